@@ -6,6 +6,7 @@
 #include "node/access/principal.h"
 #include "node/basics/json.h"
 #include "node/cluster/members.h"
+#include "node/cluster/spread.h"
 #include "node/requests/request.h"
 
 static void put_text(struct json *json, const char *name, const char *text)
@@ -201,7 +202,8 @@ uint32_t node_unready(const struct node *node)
     why |= node->storage.hangs ? NODE_UNREADY_HANGING : 0U;
     why |= node->draining ? NODE_UNREADY_DRAINING : 0U;
     why |= node->exposed ? NODE_UNREADY_EXPOSED : 0U;
-    bool is_ready = node->cluster.caught_up && node->opened && node->cluster.identity.ids.count > 0;
+    bool is_ready = node->cluster.caught_up && node->opened &&
+                    node->cluster.identity.ids.count > 0 && spread_ready(node);
     why |= is_ready ? 0U : NODE_UNREADY_CATCHING_UP;
     return why;
 }

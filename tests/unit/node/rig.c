@@ -355,7 +355,10 @@ static void carry_pull(struct rig *rig, const struct rig_bytes *question)
     struct rig *other = at_address(rig_text(question->address));
     struct node_event reply = {
         .kind = NODE_PULL_REPLY, .ticket = question->tag, .status = WEFT_STORAGE};
-    if (other && rig->linked[other->index]) {
+    struct peer_message asked;
+    cr_assert_eq(peer_decode(&asked, (struct span){question->data, question->size}), WEFT_OK);
+    if (other && rig->linked[other->index] &&
+        !(rig->spread_fails && asked.type == PEER_PULL_ACCESS)) {
         rig_step(other, &(struct node_event){.kind = NODE_PULL_ASKED,
                                              .answer = {question->tag},
                                              .bytes = {question->data, question->size}});

@@ -84,6 +84,7 @@ struct rig {
     bool insecure;         // it was started to let everybody in
     uint32_t written_late; // times that the audit log was told so
     bool guarded;          // it has access control, with the guard of tests/support/guard.h
+    bool spread_fails;     // its questions about the access list get no answer
     bool copied;           // its disk was used elsewhere before, and here by nobody
 };
 

@@ -576,6 +576,21 @@ Test(access, a_node_that_was_away_asks_before_it_serves_anybody)
     cr_expect_eq(verb_as(b, "17 write:notes", NODE_ASK_TEXT, document), 403);
 }
 
+Test(access, a_node_is_not_ready_while_it_waits_for_the_access_list)
+{
+    struct rig *a = rig_start_guarded("a", NULL);
+    cr_assert_eq(verb_as(a, MANAGER, NODE_ASK_PUT, document), 201);
+    struct rig *b = rig_start_guarded("b", "a");
+    b->spread_fails = true;
+    rig_mesh(2000);
+    cr_expect_eq(verb_as(b, MANAGER, NODE_ASK_TEXT, document), 503);
+    cr_expect_eq(node_unready(b->node), NODE_UNREADY_CATCHING_UP);
+    b->spread_fails = false;
+    rig_mesh(600);
+    cr_expect_eq(verb_as(b, MANAGER, NODE_ASK_TEXT, document), 200);
+    cr_expect_eq(node_unready(b->node), 0);
+}
+
 Test(access, lists_changed_on_two_sides_of_a_partition_become_one)
 {
     struct rig *a = rig_start_guarded("a", NULL);
