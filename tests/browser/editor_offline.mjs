@@ -251,7 +251,10 @@ async function a_text_is_read_before_the_editor_is_there_and_stays_where_it_is()
     const { page, begin } = await slowly(context);
     await page.addInitScript(() => addEventListener("DOMContentLoaded", () =>
       (globalThis.first = document.querySelector("#early").getBoundingClientRect().top)));
-    await page.goto(`${cluster.nodes[0].origin}/?by=?doc=another&doc=early`, { waitUntil: "commit" });
+    await until("the page comes with the text", async () => { // a node does not wait for a slow disk
+      const answer = await page.goto(`${cluster.nodes[0].origin}/?by=?doc=another&doc=early`, { waitUntil: "commit" });
+      return (await answer.text()).includes("Harbour rules");
+    });
     await page.waitForSelector("#early");
     expect(await page.textContent("#name") === "early", "it has no name");
     const moved = await page.evaluate(() => document.querySelector("#early").getBoundingClientRect().top - first);
@@ -270,6 +273,8 @@ async function a_text_is_read_before_the_editor_is_there_and_stays_where_it_is()
     await page.keyboard.press("Control+Home");
     await page.keyboard.type("!");
     await until("it is edited", async () => (await cluster.nodes[0].text("early")).startsWith("!".repeat(time + 1)));
+    // Until the page has its ack, a cookie keeps the text out of this browser's next page.
+    await until("nothing is unsent", async () => (await context.cookies()).length === 0);
     expect(page.errors.length === 0, page.errors.join("\n"));
     await page.close();
   }
