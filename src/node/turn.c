@@ -197,7 +197,7 @@ static void move_people(struct node *node)
     session_move(node, moving);
     if (moving && node->store->health(node->store) == STORE_BROKEN) {
         node_log(node, NODE_LOG_ERROR, "storage_failed",
-                 "people move to other nodes, and this one ends");
+                 "clients move to other nodes, and this one shuts down");
         node_drain(node);
     }
 }

@@ -48,8 +48,8 @@ static bool read_link(struct access_link *link_out, const json_t *json, const ch
 static const char *limit(struct access_link *link, enum right own)
 {
     if (link->name.size > 0 && own < RIGHT_MANAGE) {
-        return "only someone who manages all documents can make a link with a name: whoever opens "
-               "it is that person";
+        return "only someone who manages all documents can make a link with a name, because "
+               "anyone who opens it becomes that person";
     }
     if (own < RIGHT_WRITE || link->right > own)
         return "you can't make this link: it would give more than you may give";

@@ -97,10 +97,10 @@ static enum weft_status map_full(struct store_lmdb *store)
     mdb_env_info(store->env, &info);
     bool bound = info.me_mapsize >= store->map_bytes_edits;
     snprintf(problem, sizeof(problem),
-             "%.300s/data.mdb has reached %s of %llu MiB: start anew with %s", store->path,
-             bound ? "its bound" : "the end of its address space",
+             "%.300s/data.mdb has reached %s of %llu MiB: restart the node with %s", store->path,
+             bound ? "its limit" : "the end of its address space",
              (unsigned long long)((bound ? store->map_bytes_max : info.me_mapsize) >> 20),
-             bound ? "a greater max_data_bytes" : "more of it (ulimit -v)");
+             bound ? "a higher max_data_bytes" : "more of it (ulimit -v)");
     set_map_full(store, true);
     set_health(store, STORE_FULL, problem);
     return WEFT_LIMIT;
@@ -122,7 +122,7 @@ static enum weft_status broken(struct store_lmdb *store, int code)
 {
     char problem[STORE_LMDB_ERROR_BYTES];
     snprintf(problem, sizeof(problem),
-             "%.300s/data.mdb is not written any more (%s): look at the disk, then start anew",
+             "%.300s/data.mdb can't be written (%s): check the disk, then restart the node",
              store->path, mdb_strerror(code));
     set_map_full(store, false);
     set_health(store, STORE_BROKEN, problem);

@@ -223,7 +223,7 @@ void pull_fence(struct node *node)
     uint32_t code;
     node->metrics.fences++;
     node_log(node, NODE_LOG_ERROR, "fenced",
-             "another process runs this life: incarnation=%016llx begins anew",
+             "incarnation=%016llx reason=\"another process uses it too\"",
              (unsigned long long)node->storage.incarnation);
     if (!journal_writable(node, &code) || journal_mint(node)) {
         node_log(node, NODE_LOG_ERROR, "fence_failed", "no new incarnation could be stored");
