@@ -5,7 +5,7 @@ import { until } from "./support/cluster.mjs";
 import { expect } from "./support/tap.mjs";
 
 // Who types at one place with another does not have their letters in between, whatever is shown when.
-async function what_one_types_stays_together_while_others_type_at_the_cursor(page) {
+async function typed_text_stays_together_while_others_type_at_the_cursor(page) {
   await page.evaluate(() => make(["patient", "plain"]));
   const text = await page.evaluate(async () => {
     for (const letter of "brightly") {
@@ -25,7 +25,7 @@ async function what_one_types_stays_together_while_others_type_at_the_cursor(pag
 }
 
 // The view measures itself after each.
-async function what_others_write_at_once_is_shown_in_few_updates(page) {
+async function a_burst_of_remote_edits_is_shown_in_few_updates(page) {
   await page.evaluate(() => make(["patient", "plain"]));
   await page.evaluate(() => {
     const { view } = editors[0], { dispatch } = view;
@@ -45,7 +45,7 @@ async function what_others_write_at_once_is_shown_in_few_updates(page) {
 }
 
 // An edit that comes while a cursor waits to be shown waits for itself: else it would be shown right behind a key.
-async function what_others_write_waits_behind_a_key_also_when_a_cursor_waits_longer(page) {
+async function remote_edits_wait_after_a_keystroke_even_if_a_cursor_update_is_pending(page) {
   await page.evaluate(() => make(["patient", "plain"]));
   const shown = await page.evaluate(() => {
     const { setTimeout } = globalThis, { view } = editors[0], timers = [], texts = [];
@@ -77,7 +77,7 @@ async function what_others_write_waits_behind_a_key_also_when_a_cursor_waits_lon
   expect(/^k,k,k,kk,kk,\w*o\w*$/.test(shown), shown);
 }
 
-async function others_carets_are_drawn_with_their_names_and_ones_own_is_told(page) {
+async function remote_carets_are_drawn_with_names_and_the_local_caret_is_shared(page) {
   await page.evaluate(() => make(["codemirror"]));
   await page.evaluate(() => editors[0].view.focus());
   await page.keyboard.type("hello world");
@@ -100,7 +100,7 @@ async function others_carets_are_drawn_with_their_names_and_ones_own_is_told(pag
   expect(told?.anchor === 11 && told.head === 11, JSON.stringify(told));
 }
 
-async function a_name_covers_the_text_only_when_somebody_comes_or_is_pointed_at(page) {
+async function a_name_covers_the_text_only_on_arrival_or_hover(page) {
   await page.evaluate(() => make(["codemirror", "plain"]));
   await page.evaluate(() => editors[0].edit(0, 0, "hello world\nhello world"));
   const write = () => page.evaluate(() => {
@@ -164,7 +164,7 @@ async function names_beside_the_text_are_level_with_their_carets(page) {
 }
 
 // Their text comes behind the caret, whose place was in front of something else.
-async function a_caret_is_told_anew_when_others_write_at_it(page) {
+async function a_caret_is_resent_when_others_type_at_it(page) {
   await page.evaluate(() => make(["codemirror", "plain"]));
   await page.evaluate(() => editors[0].view.focus());
   await page.keyboard.type("ab");
@@ -178,7 +178,7 @@ async function a_caret_is_told_anew_when_others_write_at_it(page) {
   expect(told.join() === "nothing,3", JSON.stringify(told));
 }
 
-async function what_is_pasted_has_one_kind_of_line_end_and_no_halves_of_characters(page) {
+async function pasted_text_has_uniform_line_endings_and_no_lone_surrogates(page) {
   await page.evaluate(() => make(["codemirror"]));
   await page.evaluate(() => {
     editors[0].focus();
@@ -191,7 +191,7 @@ async function what_is_pasted_has_one_kind_of_line_end_and_no_halves_of_characte
   expect(shown === "a\nb\nc\ufffd" && text === shown, JSON.stringify([shown, text]));
 }
 
-async function an_edit_that_the_document_refuses_is_taken_back_in_the_view(page) {
+async function a_refused_edit_is_reverted_in_the_view(page) {
   await page.evaluate(() => make(["codemirror"]));
   await page.evaluate(() => {
     editors[0].edit(0, 0, "good");
@@ -210,7 +210,7 @@ async function an_edit_that_the_document_refuses_is_taken_back_in_the_view(page)
 }
 
 // An app's filters protect text from those who type here. What others wrote is in the document already.
-async function filters_of_an_app_are_for_typing(page) {
+async function app_filters_apply_only_to_local_typing(page) {
   await page.evaluate(() => make(["codemirror", "plain"]));
   await page.evaluate(() => editors[0].focus());
   await page.keyboard.type("HEADER");
@@ -241,7 +241,7 @@ async function filters_of_an_app_are_for_typing(page) {
   expect(!(await texts(page))[1][0].startsWith("no"), "typing was not filtered");
 }
 
-async function who_may_only_read_cannot_undo(page) {
+async function a_read_only_user_cannot_undo(page) {
   const locks = [() => EditorState.readOnly.of(true), () => EditorView.editable.of(false), () => {
     docs[0].allow("read");
     return [];
@@ -407,35 +407,35 @@ async function carets_in_a_Windows_document_are_where_their_people_are(page) {
 }
 
 await test_binding("bindings_codemirror_page.js", [
-  function random_edits_in_two_views_are_those_of_their_documents(page) {
+  function two_views_match_their_documents_after_random_edits(page) {
     return random_edits(page, ["codemirror", "codemirror", "plain"], [1, 2, 3, 4]);
   },
-  function random_edits_while_others_are_held_back_are_those_of_their_documents(page) {
+  function views_match_their_documents_while_remote_edits_are_delayed(page) {
     return random_edits(page, ["patient", "patient", "codemirror"], [13, 14, 15, 16, 17, 18]);
   },
-  what_one_types_stays_together_while_others_type_at_the_cursor,
-  what_others_write_at_once_is_shown_in_few_updates,
-  what_others_write_waits_behind_a_key_also_when_a_cursor_waits_longer,
-  function a_composition_goes_on_while_others_edit_its_line(page) {
+  typed_text_stays_together_while_others_type_at_the_cursor,
+  a_burst_of_remote_edits_is_shown_in_few_updates,
+  remote_edits_wait_after_a_keystroke_even_if_a_cursor_update_is_pending,
+  function a_composition_continues_while_others_edit_its_line(page) {
     return composition(page, "codemirror");
   },
-  function keys_of_undo_take_back_ones_own_and_leave_the_others(page) {
+  function undo_keys_revert_only_local_edits(page) {
     return undo_keys(page, "codemirror");
   },
-  function line_ends_of_others_stay_and_count(page) {
+  function remote_line_endings_are_preserved_and_counted(page) {
     return line_ends(page, "codemirror");
   },
   function a_caret_stays_where_it_is_when_others_write_before_it(page) {
     return caret(page, "codemirror");
   },
-  others_carets_are_drawn_with_their_names_and_ones_own_is_told,
-  a_name_covers_the_text_only_when_somebody_comes_or_is_pointed_at,
+  remote_carets_are_drawn_with_names_and_the_local_caret_is_shared,
+  a_name_covers_the_text_only_on_arrival_or_hover,
   names_beside_the_text_are_level_with_their_carets,
-  a_caret_is_told_anew_when_others_write_at_it,
-  what_is_pasted_has_one_kind_of_line_end_and_no_halves_of_characters,
-  an_edit_that_the_document_refuses_is_taken_back_in_the_view,
-  filters_of_an_app_are_for_typing,
-  who_may_only_read_cannot_undo,
+  a_caret_is_resent_when_others_type_at_it,
+  pasted_text_has_uniform_line_endings_and_no_lone_surrogates,
+  a_refused_edit_is_reverted_in_the_view,
+  app_filters_apply_only_to_local_typing,
+  a_read_only_user_cannot_undo,
   listeners_may_edit_and_undo,
   a_listener_may_write_in_the_view,
   the_view_may_be_edited_in_a_transaction_of_the_document,

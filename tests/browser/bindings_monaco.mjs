@@ -9,7 +9,7 @@ const equal = (came, wanted) =>
 
 // ---------------------------------------------------------------------------------------------------------------- text
 
-async function two_people_who_type_paste_undo_and_switch_line_ends_have_the_same_text(page) {
+async function two_people_converge_after_typing_pasting_undoing_and_switching_line_endings(page) {
   const first = Number(process.env.WEFT_SEED ?? 1);
   for (let seed = first; seed < first + 4; seed++) {
     await page.evaluate(() => make(["monaco", "monaco"]));
@@ -80,7 +80,7 @@ async function edits_in_listeners_reach_everybody(page) {
   }
 }
 
-async function an_edit_that_the_document_refuses_is_taken_back(page) {
+async function a_refused_edit_is_reverted(page) {
   await page.evaluate(() => make(["monaco"]));
   equal(await page.evaluate(async () => {
     editors[0].edit(0, 0, "good");
@@ -98,7 +98,7 @@ async function an_edit_that_the_document_refuses_is_taken_back(page) {
 
 // ---------------------------------------------------------------------------------------------------------------- undo
 
-async function each_way_to_undo_takes_back_ones_own_in_the_editor_that_is_asked(page) {
+async function every_way_to_undo_reverts_only_local_edits_in_the_right_editor(page) {
   const ways = ["editor.trigger('toolbar', 'undo')", "editor.getAction('undo').run()", "editor.getModel().undo()"];
   for (const way of ways) {
     await page.evaluate(() => make(["monaco", "monaco"]));
@@ -143,7 +143,7 @@ async function a_read_only_editor_shows_what_others_write_and_changes_nothing(pa
 
 // ------------------------------------------------------------------------------------------------------------- others
 
-async function many_changes_at_once_are_one_edit_and_leave_the_view_where_it_is(page) {
+async function a_batch_of_changes_is_one_edit_and_does_not_scroll_the_view(page) {
   await page.evaluate(() => make(["monaco", "plain"]));
   const came = await page.evaluate(() => {
     const { editor } = editors[0], model = editor.getModel();
@@ -166,7 +166,7 @@ async function many_changes_at_once_are_one_edit_and_leave_the_view_where_it_is(
 }
 
 // Else the next letter would stand behind what they wrote, and Delete would delete it.
-async function what_others_write_at_a_caret_or_selection_stays_outside(page) {
+async function remote_text_at_a_caret_or_selection_stays_outside_it(page) {
   await page.evaluate(() => make(["monaco", "plain"]));
   equal(await page.evaluate(() => {
     const { editor } = editors[0], type = (text) => editor.trigger("keyboard", "type", { text });
@@ -186,7 +186,7 @@ async function what_others_write_at_a_caret_or_selection_stays_outside(page) {
 }
 
 // An input method finds the line as it left it; others see each step.
-async function what_others_write_beside_a_composed_word_appears_when_it_is_done(page) {
+async function remote_text_next_to_a_composition_appears_when_it_ends(page) {
   await page.evaluate(() => make(["monaco", "plain"]));
   const seen = await page.evaluate(async () => {
     const { editor } = editors[0], seen = [];
@@ -208,7 +208,7 @@ async function what_others_write_beside_a_composed_word_appears_when_it_is_done(
   equal(seen, [["", ""], ["k", "k"], ["\u304b", both], [both, both]]);
 }
 
-async function carets_of_others_are_seen_with_names_and_colors_and_ones_own_is_told(page) {
+async function remote_carets_have_names_and_colors_and_the_local_caret_is_shared(page) {
   await page.evaluate(() => make(["monaco"]));
   await page.evaluate(() => editors[0].focus());
   await page.keyboard.type("hello\nworld");
@@ -241,7 +241,7 @@ async function carets_of_others_are_seen_with_names_and_colors_and_ones_own_is_t
 
 // ------------------------------------------------------------------------------------------------------------ the end
 
-async function a_binding_ends_in_any_order_and_the_last_one_counts(page) {
+async function bindings_can_end_in_any_order_and_the_latest_one_wins(page) {
   await page.evaluate(() => make(["monaco", "monaco"]));
   equal(await page.evaluate(async () => {
     const [{ editor, unbind }, { editor: other, unbind: unbind_other }] = editors, said = [];
@@ -291,35 +291,35 @@ async function two_editors_of_one_model_write_each_letter_once(page) {
 }
 
 await test_binding("bindings_monaco_page.js", [
-  function random_edits_are_those_of_the_documents(page) {
+  function editors_match_their_documents_after_random_edits(page) {
     return random_edits(page, ["monaco", "monaco", "plain"], [9, 10], true);
   },
-  two_people_who_type_paste_undo_and_switch_line_ends_have_the_same_text,
+  two_people_converge_after_typing_pasting_undoing_and_switching_line_endings,
   keys_land_at_the_caret_whatever_line_ends_the_model_has,
   another_model_shows_the_document_too,
   edits_in_listeners_reach_everybody,
-  an_edit_that_the_document_refuses_is_taken_back,
-  function keys_of_undo_take_back_ones_own_and_leave_the_others(page) {
+  a_refused_edit_is_reverted,
+  function undo_keys_revert_only_local_edits(page) {
     return undo_keys(page, "monaco");
   },
-  each_way_to_undo_takes_back_ones_own_in_the_editor_that_is_asked,
+  every_way_to_undo_reverts_only_local_edits_in_the_right_editor,
   a_read_only_editor_shows_what_others_write_and_changes_nothing,
-  function composition_goes_on_while_others_edit_its_line(page) {
+  function composition_continues_while_others_edit_its_line(page) {
     return composition(page, "monaco");
   },
-  what_others_write_beside_a_composed_word_appears_when_it_is_done,
-  many_changes_at_once_are_one_edit_and_leave_the_view_where_it_is,
+  remote_text_next_to_a_composition_appears_when_it_ends,
+  a_batch_of_changes_is_one_edit_and_does_not_scroll_the_view,
   function a_caret_stays_where_it_is_when_others_write_before_it(page) {
     return caret(page, "monaco");
   },
-  what_others_write_at_a_caret_or_selection_stays_outside,
-  function line_ends_of_others_stay_and_count(page) {
+  remote_text_at_a_caret_or_selection_stays_outside_it,
+  function remote_line_endings_are_preserved_and_counted(page) {
     return line_ends(page, "monaco");
   },
-  function half_a_character_does_not_keep_what_is_typed_next_from_the_document(page) {
+  function a_lone_surrogate_does_not_block_later_typing(page) {
     return half_a_character(page, "monaco");
   },
-  a_binding_ends_in_any_order_and_the_last_one_counts,
+  bindings_can_end_in_any_order_and_the_latest_one_wins,
   two_editors_of_one_model_write_each_letter_once,
-  carets_of_others_are_seen_with_names_and_colors_and_ones_own_is_told, // with a policy that stays
+  remote_carets_have_names_and_colors_and_the_local_caret_is_shared, // with a policy that stays
 ]);

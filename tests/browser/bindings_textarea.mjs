@@ -32,7 +32,7 @@ async function agreed(page) {
 }
 
 // In each, another person writes in the second and the third line before they hear of the edit.
-async function an_edit_happens_where_it_is_made_also_among_equal_lines(page) {
+async function an_edit_lands_in_the_right_place_even_among_identical_lines(page) {
   for (const [keys, start, end, wanted] of [
     [["Delete"], 0, 3, "abA\nabB\n"],
     [["Backspace"], 3, 6, "ab\nAabB\n"], // A is left of its line
@@ -52,7 +52,7 @@ async function an_edit_happens_where_it_is_made_also_among_equal_lines(page) {
 }
 
 // The same, by buttons of the page.
-async function a_script_edits_where_it_says_also_among_equal_lines(page) {
+async function a_scripted_edit_lands_in_the_right_place_even_among_identical_lines(page) {
   for (const [script, caret, wanted] of [
     ["area.setRangeText('', 0, 3)", 9, "abA\nabB\n"],
     ["area.setRangeText('ab\\n', 3, 3)", 0, "ab\nab\nabA\nabB\n"],
@@ -70,7 +70,7 @@ async function a_script_edits_where_it_says_also_among_equal_lines(page) {
 }
 
 // A formatter that listens to the document must not move the caret of who types.
-async function the_caret_stays_behind_letters_that_a_listener_replaces(page) {
+async function the_caret_stays_after_letters_that_a_listener_replaces(page) {
   await begin(page, "");
   await page.evaluate(() => docs[0].on("change", ({ changes }) => {
     for (const { index, text } of changes)
@@ -95,7 +95,7 @@ async function text_that_is_dragged_moves_to_where_it_is_dropped(page) {
   return undefined;
 }
 
-async function others_appear_when_nobody_goes_on_composing(page) {
+async function remote_edits_appear_when_the_input_method_goes_idle(page) {
   if (BROWSER !== "chromium") return `in ${BROWSER} the input method would keep the keys of later tests`;
   await begin(page, "");
   await page.evaluate(() => {
@@ -115,7 +115,7 @@ async function others_appear_when_nobody_goes_on_composing(page) {
   return undefined;
 }
 
-async function an_area_has_one_binding_which_any_of_its_owners_ends(page) {
+async function a_textarea_has_one_binding_that_any_owner_can_end(page) {
   await begin(page, "");
   await page.evaluate(() => {
     globalThis.stops = [editors[0].stop, bindTextarea(area, docs[0])];
@@ -138,7 +138,7 @@ async function an_area_has_one_binding_which_any_of_its_owners_ends(page) {
 }
 
 // And what another person writes meanwhile is not lost.
-async function a_text_that_a_script_sets_is_that_of_the_document(page) {
+async function text_set_by_a_script_reaches_the_document(page) {
   for (const [set, wanted] of [
     ["area.value = '**note**'", "!**note**"],
     ["area.setRangeText('s', 4, 4)", "!notes"],
@@ -178,7 +178,7 @@ async function a_form_in_a_web_component_is_reset_for_everybody(page) {
 }
 
 // As React does, which keeps the text of an area by itself.
-async function a_script_hears_of_what_others_write(page) {
+async function a_script_is_notified_of_remote_edits(page) {
   await begin(page, "");
   const heard = await page.evaluate(() => {
     const said = [];
@@ -241,7 +241,7 @@ async function lines_stay_on_the_screen_while_others_write_above_and_below(page)
   expect(left < 2, `what was undone is ${left} pixels below`);
 }
 
-async function an_edit_that_the_document_refuses_is_taken_back(page) {
+async function a_refused_edit_is_reverted(page) {
   await begin(page, "good");
   await page.evaluate(() => {
     const { transact } = docs[0];
@@ -257,7 +257,7 @@ async function an_edit_that_the_document_refuses_is_taken_back(page) {
   equal(await page.evaluate(() => errors.splice(0).length), 1, "errors that the page hears of:");
 }
 
-async function a_character_may_come_in_two_halves(page) {
+async function a_surrogate_pair_may_arrive_in_two_halves(page) {
   await begin(page, "ab", 1);
   for (const half of "\u{1f600}".split("")) {
     await page.evaluate((code) => {
@@ -268,7 +268,7 @@ async function a_character_may_come_in_two_halves(page) {
   equal(await agreed(page), "a\u{1f600}b");
 }
 
-async function a_field_of_one_line_keeps_the_line_ends_of_others(page) {
+async function a_single_line_field_preserves_remote_line_endings(page) {
   await begin(page, "");
   const said = await page.evaluate(() => {
     area.replaceWith(globalThis.area = document.createElement("input"));
@@ -323,7 +323,7 @@ function person(page, ime, random, letters) {
   };
 }
 
-async function whatever_two_people_do_no_character_is_lost_or_there_twice(page) {
+async function no_character_is_lost_or_duplicated_whatever_two_people_do(page) {
   const ime = BROWSER === "chromium" ? await page.context().newCDPSession(page) : null;
   for (let seed = 1; seed <= 2; seed++) {
     await begin(page, "");
@@ -370,41 +370,41 @@ async function whatever_two_people_do_no_character_is_lost_or_there_twice(page) 
 }
 
 await test_binding("bindings_textarea_page.js", [
-  function random_edits_are_those_of_the_documents(page) {
+  function editors_match_their_documents_after_random_edits(page) {
     return random_edits(page, ["textarea", "textarea", "plain"], [5, 6]);
   },
   function random_edits_of_a_Windows_text_are_those_of_the_documents(page) {
     return random_edits(page, ["textarea", "textarea", "plain"], [7, 8], true);
   },
-  function a_composition_goes_on_while_others_edit(page) {
+  function a_composition_continues_while_others_edit(page) {
     return composition(page, "textarea");
   },
-  function keys_of_undo_take_back_ones_own_and_leave_the_others(page) {
+  function undo_keys_revert_only_local_edits(page) {
     return undo_keys(page, "textarea");
   },
-  function line_ends_of_others_stay_and_count(page) {
+  function remote_line_endings_are_preserved_and_counted(page) {
     return line_ends(page, "textarea");
   },
   function a_caret_stays_where_it_is_when_others_write_before_it(page) {
     return caret(page, "textarea");
   },
-  function half_a_character_does_not_keep_what_is_typed_next_from_the_document(page) {
+  function a_lone_surrogate_does_not_block_later_typing(page) {
     return half_a_character(page, "textarea");
   },
-  an_edit_happens_where_it_is_made_also_among_equal_lines,
-  a_script_edits_where_it_says_also_among_equal_lines,
-  the_caret_stays_behind_letters_that_a_listener_replaces,
+  an_edit_lands_in_the_right_place_even_among_identical_lines,
+  a_scripted_edit_lands_in_the_right_place_even_among_identical_lines,
+  the_caret_stays_after_letters_that_a_listener_replaces,
   text_that_is_dragged_moves_to_where_it_is_dropped,
-  others_appear_when_nobody_goes_on_composing,
-  an_area_has_one_binding_which_any_of_its_owners_ends,
-  a_text_that_a_script_sets_is_that_of_the_document,
+  remote_edits_appear_when_the_input_method_goes_idle,
+  a_textarea_has_one_binding_that_any_owner_can_end,
+  text_set_by_a_script_reaches_the_document,
   a_form_in_a_web_component_is_reset_for_everybody,
-  a_script_hears_of_what_others_write,
+  a_script_is_notified_of_remote_edits,
   a_read_only_area_changes_nothing_and_shows_what_others_write,
   a_selection_stays_as_it_is_while_others_write_at_its_ends,
   lines_stay_on_the_screen_while_others_write_above_and_below,
-  an_edit_that_the_document_refuses_is_taken_back,
-  a_character_may_come_in_two_halves,
-  a_field_of_one_line_keeps_the_line_ends_of_others,
-  whatever_two_people_do_no_character_is_lost_or_there_twice,
+  a_refused_edit_is_reverted,
+  a_surrogate_pair_may_arrive_in_two_halves,
+  a_single_line_field_preserves_remote_line_endings,
+  no_character_is_lost_or_duplicated_whatever_two_people_do,
 ]);

@@ -94,7 +94,7 @@ async function agree(name, pages, expected, among = cluster) {
   return text;
 }
 
-async function what_two_write_while_the_network_is_cut_merges_and_is_told() {
+async function edits_made_by_two_people_while_offline_are_merged_and_reported() {
   const [near, far] = await nodes(), way = await Way.to(near);
   const mine = await browser.newContext(), theirs = await browser.newContext();
   try {
@@ -126,7 +126,7 @@ async function what_two_write_while_the_network_is_cut_merges_and_is_told() {
   }
 }
 
-async function a_node_that_is_killed_under_who_types_fast_costs_no_character() {
+async function killing_a_node_during_fast_typing_loses_nothing() {
   const [node, second] = await nodes();
   const context = await browser.newContext(), other = await browser.newContext();
   try {
@@ -152,7 +152,7 @@ async function kill_browser(folder) {
   }
 }
 
-async function tabs_killed_copied_and_cleared_profiles_and_an_older_backup_agree() {
+async function killed_tabs_copied_or_cleared_profiles_and_an_old_backup_all_converge() {
   const alone = await Cluster.start(1), [node] = alone.nodes, folder = await mkdtemp(join(tmpdir(), "weft-profile-"));
   const open = (profile) => launchProfile(join(folder, profile));
   let contexts = [await open("one")];
@@ -201,7 +201,7 @@ async function tabs_killed_copied_and_cleared_profiles_and_an_older_backup_agree
   }
 }
 
-async function undo_leaves_others_text_also_across_a_reconnect() {
+async function undo_keeps_remote_text_even_after_a_reconnect() {
   const [node] = await nodes(), way = await Way.to(node);
   const context = await browser.newContext(), theirs = await browser.newContext();
   try {
@@ -247,7 +247,7 @@ async function kept_documents(used) {
   return known;
 }
 
-async function a_full_browser_has_room_when_documents_went_that_were_not_opened_for_long() {
+async function a_full_browser_frees_space_by_evicting_long_unused_documents() {
   const [node] = await nodes(), context = await browser.newContext(), month = 30 * 86400000;
   const guard = await context.newPage(), storage = await context.newCDPSession(guard); // for as long as it is there
   await storage.send("Storage.overrideQuotaForOrigin", { quotaSize: 8000000,
@@ -277,7 +277,7 @@ async function a_full_browser_has_room_when_documents_went_that_were_not_opened_
 }
 
 // Pages of sites that have nothing to do with the node: site.test was not named to it, as this machine need not be.
-async function the_example_of_the_docs_is_a_page_and_a_site_that_is_refused_is_told_so() {
+async function the_docs_example_runs_in_a_page_and_a_refused_site_gets_an_error() {
   const [node] = await nodes(), context = await browser.newContext();
   const docs = await readFile(new URL("../../docs/client.md", import.meta.url), "utf8");
   const [, example] = /```html\n(.*?)```/s.exec(docs);
@@ -314,7 +314,7 @@ async function the_example_of_the_docs_is_a_page_and_a_site_that_is_refused_is_t
   site.close();
 }
 
-async function the_editor_of_the_docs_is_bundled_and_shows_what_another_one_writes() {
+async function the_docs_editor_can_be_bundled_and_shows_remote_edits() {
   const [node] = await nodes(), context = await browser.newContext();
   const docs = await readFile(new URL("../../docs/client.md", import.meta.url), "utf8");
   const [, example] = /`notes.js`.*?```js\n(.*?)```/s.exec(docs), [, html] = /`notes.html` is `(.*?)`/.exec(docs);
@@ -337,13 +337,13 @@ async function the_editor_of_the_docs_is_bundled_and_shows_what_another_one_writ
 }
 
 await run([
-  what_two_write_while_the_network_is_cut_merges_and_is_told,
-  a_node_that_is_killed_under_who_types_fast_costs_no_character,
-  tabs_killed_copied_and_cleared_profiles_and_an_older_backup_agree,
-  undo_leaves_others_text_also_across_a_reconnect,
-  a_full_browser_has_room_when_documents_went_that_were_not_opened_for_long,
-  the_example_of_the_docs_is_a_page_and_a_site_that_is_refused_is_told_so,
-  the_editor_of_the_docs_is_bundled_and_shows_what_another_one_writes,
+  edits_made_by_two_people_while_offline_are_merged_and_reported,
+  killing_a_node_during_fast_typing_loses_nothing,
+  killed_tabs_copied_or_cleared_profiles_and_an_old_backup_all_converge,
+  undo_keeps_remote_text_even_after_a_reconnect,
+  a_full_browser_frees_space_by_evicting_long_unused_documents,
+  the_docs_example_runs_in_a_page_and_a_refused_site_gets_an_error,
+  the_docs_editor_can_be_bundled_and_shows_remote_edits,
 ], { skip });
 await Promise.all([browser?.close(), cluster?.stop()]);
 server?.close();

@@ -72,7 +72,7 @@ const row = (page, name, words) => until(`${name}: ${words}`, async () => {
   return true;
 });
 
-async function the_cluster_page_shows_nodes_that_die_and_whether_documents_are_equal() {
+async function the_cluster_page_shows_dead_nodes_and_whether_documents_match() {
   const cluster = await Cluster.start(3, { named: true });
   const page = await browser.newPage();
   const errors = [];
@@ -115,6 +115,6 @@ async function the_cluster_page_shows_nodes_that_die_and_whether_documents_are_e
 
 await run([
   a_page_may_reach_all_nodes_of_its_cluster_and_nothing_else,
-  the_cluster_page_shows_nodes_that_die_and_whether_documents_are_equal,
+  the_cluster_page_shows_dead_nodes_and_whether_documents_match,
 ], { skip });
 await browser?.close();

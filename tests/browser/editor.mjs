@@ -57,7 +57,7 @@ async function people_see_each_others_names_and_cursors() {
   await leave(ada, await newPage(ben.context()));
 }
 
-async function tabs_of_one_browser_are_one_person_and_namesakes_are_two() {
+async function tabs_in_one_browser_are_one_person_but_namesakes_are_two() {
   const [ada, ben] = await meet("tabs-of-one"), again = await newPage(ada.context());
   const here = (page, count) => until(`${count} are here`, async () =>
     await page.getAttribute("#people", "aria-label") === `${count} people here` &&
@@ -80,7 +80,7 @@ async function tabs_of_one_browser_are_one_person_and_namesakes_are_two() {
   await again.close();
 }
 
-async function who_comes_takes_a_colour_that_is_free() {
+async function a_newcomer_gets_an_unused_colour() {
   const ada = await come(0), cleo = await somebody({ name: "Cleo", color: FOX.color });
   await open(ada, cluster.nodes[0], "colours");
   await ada.evaluate(() => localStorage.setItem("weft.colored", true)); // she chose hers
@@ -106,7 +106,7 @@ async function who_comes_takes_a_colour_that_is_free() {
   await leave(ada, cleo);
 }
 
-async function tab_belongs_to_the_text_and_leaves_it_after_escape() {
+async function tab_stays_in_the_text_until_escape_is_pressed() {
   const page = await come(0);
   await open(page, cluster.nodes[0], "tabs");
   await page.keyboard.type("one\n");
@@ -131,7 +131,7 @@ async function tab_belongs_to_the_text_and_leaves_it_after_escape() {
   await leave(page);
 }
 
-async function an_address_in_the_text_is_opened_beside_it() {
+async function a_link_in_the_text_opens_in_a_new_tab() {
   const page = await come(0), [node] = cluster.nodes, url = `${node.origin}/?doc=linked`;
   await open(page, node, "links");
   await page.keyboard.type(`See (${url}), and https://example.org/a_(b).`);
@@ -164,7 +164,7 @@ async function any_text_arrives_as_it_was_typed() {
   await leave(ada, ben);
 }
 
-async function five_megabytes_are_pasted() {
+async function five_megabytes_can_be_pasted() {
   const [ada, ben] = await meet("long");
   const line = "A line of a long text, which somebody has copied from elsewhere. 🙂\n";
   const text = line.repeat(Math.ceil(PASTE_BYTES / Buffer.byteLength(line)));
@@ -179,7 +179,7 @@ async function five_megabytes_are_pasted() {
   await leave(ada, ben);
 }
 
-async function a_composition_goes_on_while_others_edit_its_line() {
+async function a_composition_continues_while_others_edit_its_line() {
   const [ada, ben] = await meet("composed");
   await ada.keyboard.type("one line");
   await showing(ben, "one line");
@@ -196,7 +196,7 @@ async function a_composition_goes_on_while_others_edit_its_line() {
   await leave(ada, ben);
 }
 
-async function undo_takes_back_ones_own_also_behind_a_reconnect() {
+async function undo_reverts_local_edits_even_after_a_reconnect() {
   const [ada, ben] = await meet("undone");
   await ada.keyboard.insertText("mine "); // one step, however slow the machine is
   await showing(ben, "mine ");
@@ -215,7 +215,7 @@ async function undo_takes_back_ones_own_also_behind_a_reconnect() {
   await leave(ada, ben);
 }
 
-async function everything_fits_a_long_name_and_a_narrow_page() {
+async function the_layout_handles_a_long_name_and_a_narrow_page() {
   const page = await come(0), name = "Minutes of the harbour board, with all that was said ".repeat(3);
   await open(page, cluster.nodes[0], name.trim());
   expect(await page.isHidden("#state"), "there is nothing to save yet");
@@ -248,7 +248,7 @@ async function everything_fits_a_long_name_and_a_narrow_page() {
 }
 
 // Nothing takes the keys of whoever clicks into a text and types.
-async function people_without_a_name_are_asked_for_it_once_and_told_apart() {
+async function unnamed_people_are_asked_for_a_name_once_and_can_be_told_apart() {
   const pages = [], words = ["one ", "two "], [node] = cluster.nodes;
   for (const word of words) {
     const context = await browser.newContext();
@@ -280,7 +280,7 @@ async function people_without_a_name_are_asked_for_it_once_and_told_apart() {
 }
 
 // As far as axe can tell, for screen readers, keyboards and weak eyes.
-async function everybody_can_use_the_page() {
+async function the_page_is_accessible() {
   const page = await come(0), [node] = cluster.nodes, faults = [];
   const views = { // how one gets there; Escape leads back
     text: () => page.click(CONTENT),
@@ -329,7 +329,7 @@ async function everybody_can_use_the_page() {
   await leave(page);
 }
 
-async function all_of_a_document_is_printed_and_nothing_else() {
+async function printing_shows_the_whole_document_and_nothing_else() {
   const page = await come(0), [node] = cluster.nodes;
   await node.put("on paper", "A line.\n".repeat(600));
   await open(page, node, "on paper");
@@ -344,7 +344,7 @@ async function all_of_a_document_is_printed_and_nothing_else() {
   await leave(page);
 }
 
-async function who_looks_for_what_is_not_in_a_text_is_told() {
+async function a_search_without_matches_says_so() {
   const page = await come(0), [node] = cluster.nodes, said = "#paper .cm-search [role=status]";
   await node.put("searched", "The tide is out.");
   await open(page, node, "searched");
@@ -364,7 +364,7 @@ async function who_looks_for_what_is_not_in_a_text_is_told() {
   await leave(page);
 }
 
-async function the_page_with_all_that_it_loads_is_small() {
+async function the_page_and_its_assets_are_small() {
   const files = ["/", "/editor.js", "/icon.svg", "/weft_core.wasm"];
   const sizes = await Promise.all(files.map(async (path) =>
     gzipSync(Buffer.from(await (await cluster.nodes[0].get(path)).arrayBuffer()), { level: 9 }).length));
@@ -428,19 +428,19 @@ async function pictures_are_taken() {
 await runWithPeople([
   two_people_type_into_one_paragraph_at_once,
   people_see_each_others_names_and_cursors,
-  tabs_of_one_browser_are_one_person_and_namesakes_are_two,
-  who_comes_takes_a_colour_that_is_free,
-  tab_belongs_to_the_text_and_leaves_it_after_escape,
-  an_address_in_the_text_is_opened_beside_it,
+  tabs_in_one_browser_are_one_person_but_namesakes_are_two,
+  a_newcomer_gets_an_unused_colour,
+  tab_stays_in_the_text_until_escape_is_pressed,
+  a_link_in_the_text_opens_in_a_new_tab,
   any_text_arrives_as_it_was_typed,
-  five_megabytes_are_pasted,
-  a_composition_goes_on_while_others_edit_its_line,
-  undo_takes_back_ones_own_also_behind_a_reconnect,
-  everything_fits_a_long_name_and_a_narrow_page,
-  people_without_a_name_are_asked_for_it_once_and_told_apart,
-  everybody_can_use_the_page,
-  all_of_a_document_is_printed_and_nothing_else,
-  who_looks_for_what_is_not_in_a_text_is_told,
-  the_page_with_all_that_it_loads_is_small,
+  five_megabytes_can_be_pasted,
+  a_composition_continues_while_others_edit_its_line,
+  undo_reverts_local_edits_even_after_a_reconnect,
+  the_layout_handles_a_long_name_and_a_narrow_page,
+  unnamed_people_are_asked_for_a_name_once_and_can_be_told_apart,
+  the_page_is_accessible,
+  printing_shows_the_whole_document_and_nothing_else,
+  a_search_without_matches_says_so,
+  the_page_and_its_assets_are_small,
   ...(folder ? [pictures_are_taken] : []),
 ]);

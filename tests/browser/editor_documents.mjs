@@ -9,7 +9,7 @@ import {
 } from "./support/people.mjs";
 import { expect } from "./support/tap.mjs";
 
-async function who_has_a_document_open_is_asked_to_put_back_only_what_is_gone() {
+async function an_open_document_offers_a_restore_only_when_text_is_missing() {
   const page = await come(0), [node] = cluster.nodes, notices = () => page.textContent("#notices");
   await node.put("anew", "The text");
   await open(page, node, "anew");
@@ -36,7 +36,7 @@ async function who_has_a_document_open_is_asked_to_put_back_only_what_is_gone() 
 const rows = (page) => page.$$eval("#documents li", (items) => items.map((item) =>
   [...item.querySelectorAll(".name, .line, .when")].map(({ textContent }) => textContent).join("|")));
 
-async function documents_are_found_by_name_or_first_line_and_opened_whatever_they_are_called() {
+async function documents_are_found_by_name_or_first_line_and_open_under_any_name() {
   const page = await come(0), [node, other] = cluster.nodes;
   for (const name of ["Plan", "Minutes of May", "Minutes of June"])
     await node.put(name, `# ${name}\n\n- [ ] Of ${name}`);
@@ -91,7 +91,7 @@ async function documents_are_found_by_name_or_first_line_and_opened_whatever_the
   await leave(page);
 }
 
-async function a_document_is_deleted_for_everybody_once_that_was_confirmed() {
+async function a_document_is_deleted_for_everyone_after_confirmation() {
   const [ada, ben] = await meet("to go"), [node] = cluster.nodes;
   await ada.keyboard.type("Not wanted");
   await showing(ben, "Not wanted");
@@ -134,7 +134,7 @@ async function a_document_is_deleted_for_everybody_once_that_was_confirmed() {
   await leave(ada, ben);
 }
 
-async function who_types_while_the_document_is_deleted_does_not_begin_it_anew() {
+async function typing_during_a_deletion_does_not_recreate_the_document() {
   const page = await come(1), [, node] = cluster.nodes, url = `${node.origin}/v1/docs/under-hand`;
   await open(page, node, "under-hand");
   await page.keyboard.type("All that was there");
@@ -180,7 +180,7 @@ async function who_types_while_the_document_is_deleted_does_not_begin_it_anew() 
   await leave(page);
 }
 
-async function who_opens_a_deleted_document_again_is_asked_what_is_to_become_of_it() {
+async function reopening_a_deleted_document_asks_what_to_do_with_it() {
   const page = await come(0), [node] = cluster.nodes, url = `${node.origin}/v1/docs/came-back`;
   const isAsked = () => page.waitForSelector("#gone >> text=This document was deleted");
   await node.put("came-back", "Some text");
@@ -215,7 +215,7 @@ async function who_opens_a_deleted_document_again_is_asked_what_is_to_become_of_
   await leave(page);
 }
 
-async function who_put_a_document_back_writes_on_where_they_were() {
+async function typing_resumes_at_the_same_place_after_a_restore() {
   const page = await come(0), [node] = cluster.nodes, url = `${node.origin}/v1/docs/written-on`;
   const putBack = async () => {
     expect((await fetch(url, { method: "DELETE" })).ok, "it is not deleted");
@@ -236,7 +236,7 @@ async function who_put_a_document_back_writes_on_where_they_were() {
   await leave(page);
 }
 
-async function undo_takes_back_all_that_was_put_back_without_a_node() {
+async function undo_reverts_a_whole_offline_restore() {
   const page = await come(0), [node] = cluster.nodes;
   await node.put("apart", "Old.");
   await open(page, node, "apart");
@@ -255,7 +255,7 @@ async function undo_takes_back_all_that_was_put_back_without_a_node() {
   await leave(page);
 }
 
-async function on_a_phone_one_can_type_at_once_into_what_one_begins_anew() {
+async function a_phone_can_type_immediately_after_starting_over() {
   const page = await somebody(FOX, { hasTouch: true, isMobile: true, viewport: { width: 390, height: 700 } });
   const [node] = cluster.nodes;
   await node.put("by-thumb", "Some text");
@@ -267,7 +267,7 @@ async function on_a_phone_one_can_type_at_once_into_what_one_begins_anew() {
   await leave(page);
 }
 
-async function without_a_node_no_more_is_promised_than_comes_about() {
+async function the_offline_editor_promises_only_what_it_can_do() {
   const page = await come(0), [node] = cluster.nodes;
   await node.put("far-away", "Some text");
   await open(page, node, "far-away");
@@ -308,7 +308,7 @@ const versionsOf = (page) => page.$$eval("#past_list button", (rows) => rows.map
 const marked = (page, kind) => page.$$eval(`${BESIDE} .${kind}`, (pieces) =>
   pieces.map(({ textContent }) => textContent).join("|"));
 
-async function what_one_sees_can_be_downloaded_as_text() {
+async function the_visible_text_can_be_downloaded() {
   const page = await come(0), [node] = cluster.nodes;
   const download = async () => {
     const [file] = await Promise.all([page.waitForEvent("download"), (async () => {
@@ -323,7 +323,7 @@ async function what_one_sees_can_be_downloaded_as_text() {
   await leave(page);
 }
 
-async function who_takes_another_name_writes_under_it_from_then_on() {
+async function edits_after_a_rename_use_the_new_name() {
   const page = await somebody(FOX), [node] = cluster.nodes;
   await open(page, node, "renamed");
   await offline(page, true); // so that this device alone has what she wrote before
@@ -405,7 +405,7 @@ async function the_history_shows_what_each_version_changed_and_restores_it() {
   await leave(page);
 }
 
-async function the_history_is_there_where_no_node_tells_its_times() {
+async function history_works_without_timestamps_from_a_node() {
   const page = await come(0), [node] = cluster.nodes;
   const lines = Array.from({ length: 40 }, (_, i) => `Boat ${i} has to wait.`);
   await node.put("far-past", lines.join("\n"));
@@ -431,7 +431,7 @@ async function the_history_is_there_where_no_node_tells_its_times() {
   await leave(page);
 }
 
-async function who_goes_back_to_an_earlier_text_is_named_to_the_others() {
+async function others_see_who_restored_an_earlier_version() {
   const [ada, ben] = await meet("gone-back");
   await ada.keyboard.insertText("First.");
   await saying(ada, /on 2 of 2 servers/);
@@ -456,7 +456,7 @@ async function who_goes_back_to_an_earlier_text_is_named_to_the_others() {
   await leave(ada, ben);
 }
 
-async function back_closes_the_past_before_it_leaves_the_document() {
+async function back_closes_the_history_before_leaving_the_document() {
   const page = await come(0), [node] = cluster.nodes;
   await node.put("returned", "Some text");
   await page.goto(node.origin);
@@ -481,7 +481,7 @@ async function back_closes_the_past_before_it_leaves_the_document() {
   await leave(page);
 }
 
-async function the_past_of_a_document_that_was_renewed_is_over() {
+async function renewing_a_document_closes_its_history() {
   const page = await come(0), [node] = cluster.nodes;
   await open(page, node, "renewed-past");
   await page.keyboard.type("First. ");
@@ -496,7 +496,7 @@ async function the_past_of_a_document_that_was_renewed_is_over() {
   await leave(page);
 }
 
-async function escape_leaves_the_past_wherever_the_focus_is() {
+async function escape_closes_the_history_wherever_the_focus_is() {
   const page = await come(0), [node] = cluster.nodes;
   await node.put("one-moment", "Written at once");
   await open(page, node, "one-moment");
@@ -526,7 +526,7 @@ const aboutLinks = (rights) => (method, path, body, { host, authorization }) => 
   return { json: { pass: `P${body}`, expires, name: null, person: "", can: { shared: body } } };
 };
 
-async function who_has_a_link_may_do_what_it_says_and_it_is_gone_from_the_address() {
+async function a_link_grants_its_rights_and_is_removed_from_the_address_bar() {
   const rights = { Pwrite: WRITE, Pread: READ, Pview: VIEW }, [node] = cluster.nodes, page = await somebody(FOX);
   const right_of = (passes) => Math.max(...passes.map((pass) => rights[pass])) || null;
   const at = await gate(node, { right_of, answer: aboutLinks(rights) });
@@ -582,22 +582,22 @@ async function who_has_a_link_may_do_what_it_says_and_it_is_gone_from_the_addres
 }
 
 await runWithPeople([
-  who_has_a_link_may_do_what_it_says_and_it_is_gone_from_the_address,
-  who_has_a_document_open_is_asked_to_put_back_only_what_is_gone,
-  documents_are_found_by_name_or_first_line_and_opened_whatever_they_are_called,
-  a_document_is_deleted_for_everybody_once_that_was_confirmed,
-  who_types_while_the_document_is_deleted_does_not_begin_it_anew,
-  who_opens_a_deleted_document_again_is_asked_what_is_to_become_of_it,
-  who_put_a_document_back_writes_on_where_they_were,
-  undo_takes_back_all_that_was_put_back_without_a_node,
-  on_a_phone_one_can_type_at_once_into_what_one_begins_anew,
-  without_a_node_no_more_is_promised_than_comes_about,
-  what_one_sees_can_be_downloaded_as_text,
-  who_takes_another_name_writes_under_it_from_then_on,
+  a_link_grants_its_rights_and_is_removed_from_the_address_bar,
+  an_open_document_offers_a_restore_only_when_text_is_missing,
+  documents_are_found_by_name_or_first_line_and_open_under_any_name,
+  a_document_is_deleted_for_everyone_after_confirmation,
+  typing_during_a_deletion_does_not_recreate_the_document,
+  reopening_a_deleted_document_asks_what_to_do_with_it,
+  typing_resumes_at_the_same_place_after_a_restore,
+  undo_reverts_a_whole_offline_restore,
+  a_phone_can_type_immediately_after_starting_over,
+  the_offline_editor_promises_only_what_it_can_do,
+  the_visible_text_can_be_downloaded,
+  edits_after_a_rename_use_the_new_name,
   the_history_shows_what_each_version_changed_and_restores_it,
-  back_closes_the_past_before_it_leaves_the_document,
-  the_past_of_a_document_that_was_renewed_is_over,
-  escape_leaves_the_past_wherever_the_focus_is,
-  the_history_is_there_where_no_node_tells_its_times,
-  who_goes_back_to_an_earlier_text_is_named_to_the_others,
+  back_closes_the_history_before_leaving_the_document,
+  renewing_a_document_closes_its_history,
+  escape_closes_the_history_wherever_the_focus_is,
+  history_works_without_timestamps_from_a_node,
+  others_see_who_restored_an_earlier_version,
 ]);

@@ -11,7 +11,7 @@ import { expect } from "./support/tap.mjs";
 
 const PHONE = { viewport: { width: 390, height: 640 }, isMobile: true, hasTouch: true };
 
-async function closed_and_opened_again_without_any_node_nothing_is_lost_and_what_merged_is_shown() {
+async function reopening_offline_loses_nothing_and_shows_what_was_merged() {
   const [ada, ben] = await meet("away");
   await ada.keyboard.type("Before.\n");
   await showing(ben, "Before.\n");
@@ -41,7 +41,7 @@ async function closed_and_opened_again_without_any_node_nothing_is_lost_and_what
   await leave(again, ben);
 }
 
-async function a_page_that_is_loaded_again_without_its_node_says_at_once_how_many_have_it() {
+async function a_page_reloaded_offline_shows_at_once_how_many_nodes_have_its_edits() {
   const page = await come(0), [node] = cluster.nodes;
   await open(page, node, "reloaded");
   await page.keyboard.insertText("On both"); // at once: else a part of it may be what is saved
@@ -63,7 +63,7 @@ async function a_page_that_is_loaded_again_without_its_node_says_at_once_how_man
 }
 
 // A cut line says nothing, and the client waits for 5 to 12 s before it is sure.
-async function who_loses_the_network_is_told_at_once_where_the_edits_are() {
+async function losing_the_network_immediately_shows_where_edits_are_saved() {
   const way = await Way.to(cluster.nodes[0]), page = await come(0);
   await open(page, way, "cut");
   await page.keyboard.type("Before, at the usual pace.", { delay: 20 });
@@ -79,7 +79,7 @@ async function who_loses_the_network_is_told_at_once_where_the_edits_are() {
   await way.stop();
 }
 
-async function who_has_no_network_is_told_so_before_anything_is_written() {
+async function being_offline_is_shown_before_anything_is_typed() {
   const far = await Cluster.start(1, { named: true }), page = await come(0);
   await open(page, { origin: far.nodes[0].url }, "cut-off");
   await page.context().setOffline(true);
@@ -92,7 +92,7 @@ async function who_has_no_network_is_told_so_before_anything_is_written() {
   await far.stop();
 }
 
-async function its_node_is_killed_while_somebody_types() {
+async function typing_survives_a_killed_node() {
   const [ada, ben] = await meet("killed");
   const typed = Array.from({ length: 60 }, (_, index) => `<${index}>`).join("");
   const typing = ada.keyboard.type(typed, { delay: 8 });
@@ -106,7 +106,7 @@ async function its_node_is_killed_while_somebody_types() {
   await leave(ada, ben);
 }
 
-async function what_was_written_offline_arrives_though_its_document_was_left() {
+async function offline_edits_sync_even_after_leaving_the_document() {
   let page = await come(0);
   const context = page.context();
   for (const name of ["on-the-way", "on-the-way-too"]) {
@@ -136,7 +136,7 @@ async function what_was_written_offline_arrives_though_its_document_was_left() {
   await leave(page);
 }
 
-async function a_document_that_this_device_never_had_is_not_called_empty_nor_merged() {
+async function a_document_new_to_this_device_is_not_shown_as_empty_or_merged() {
   const page = await come(0), [node] = cluster.nodes;
   await node.put("unseen", "What others wrote. ");
   await open(page, node, "another");
@@ -152,7 +152,7 @@ async function a_document_that_this_device_never_had_is_not_called_empty_nor_mer
   await leave(page);
 }
 
-async function who_works_offline_does_so_in_all_tabs_and_after_a_reload() {
+async function offline_mode_applies_to_all_tabs_and_survives_a_reload() {
   const page = await come(0), tab = await newPage(page.context()), [node] = cluster.nodes;
   for (const each of [page, tab]) await open(each, node, "held-back");
   await page.keyboard.type("For all. ");
@@ -177,7 +177,7 @@ async function who_works_offline_does_so_in_all_tabs_and_after_a_reload() {
   await leave(page);
 }
 
-async function a_document_that_no_device_keeps_is_not_let_go_of_before_a_node_has_it() {
+async function a_document_without_local_storage_stays_open_until_a_node_has_it() {
   const page = await somebody(FOX);
   await page.addInitScript(() => Object.defineProperty(globalThis, "indexedDB", { value: undefined }));
   await open(page, cluster.nodes[0], "kept-nowhere");
@@ -240,7 +240,7 @@ We meet on **Thursdays at *ten***, see the [plan for \`2027\`](https://example.o
 ## Lines
 `;
 
-async function a_text_is_read_before_the_editor_is_there_and_stays_where_it_is() {
+async function text_is_readable_before_the_editor_loads_and_does_not_shift() {
   const lines = Array.from({ length: 60 }, (_, line) => `Line ${line}.\t${"It has some words. ".repeat(line % 13)}\n`);
   await cluster.nodes[0].put("early", (MARKDOWN + lines.join("")).replaceAll("\n", "\r\n"));
   const [desktop, tablet] = [{}, PHONE].map((device) => ({ ...device, viewport: { width: 820, height: 500 } }));
@@ -281,7 +281,7 @@ async function a_text_is_read_before_the_editor_is_there_and_stays_where_it_is()
   await Promise.all(contexts.map((context) => context.close()));
 }
 
-async function edits_that_no_node_has_are_not_missing_in_what_is_read_first() {
+async function the_initial_preview_includes_unsent_edits() {
   const context = await browser.newContext({ serviceWorkers: "block" }), page = await newPage(context);
   await cluster.nodes[0].put("unsent", "Of the node. ");
   await open(page, cluster.nodes[0], "unsent");
@@ -315,7 +315,7 @@ async function edits_that_no_node_has_are_not_missing_in_what_is_read_first() {
 }
 
 // Over plain http there is no worker: the page is what the browser kept of it.
-async function who_goes_back_to_a_document_has_it_without_its_node_and_as_it_was_left() {
+async function a_document_reopens_offline_as_it_was_left() {
   const context = await browser.newContext({ serviceWorkers: "block" }), page = await newPage(context);
   const [node] = cluster.nodes;
   await page.addInitScript(() => addEventListener("DOMContentLoaded", () =>
@@ -336,7 +336,7 @@ async function who_goes_back_to_a_document_has_it_without_its_node_and_as_it_was
   await leave(page);
 }
 
-async function documents_are_listed_without_the_pages_own_node_and_without_any() {
+async function documents_are_listed_when_the_home_node_or_all_nodes_are_down() {
   const page = await somebody(FOX), [own, other] = cluster.nodes;
   await open(page, own, "read here");
   await other.put("listed", "By the other node.");
@@ -360,7 +360,7 @@ async function documents_are_listed_without_the_pages_own_node_and_without_any()
 }
 
 // Another project may run at an address that a browser knows, and a server may come back without its data.
-async function text_of_another_cluster_is_offered_and_comes_back_once() {
+async function text_from_another_cluster_is_offered_and_restored_once() {
   const own = await Cluster.start(1), [node] = own.nodes, [ada, ben] = [await come(0), await come(1)];
   try {
     await open(ben, node, "plans");
@@ -391,18 +391,18 @@ async function text_of_another_cluster_is_offered_and_comes_back_once() {
 }
 
 await runWithPeople([
-  closed_and_opened_again_without_any_node_nothing_is_lost_and_what_merged_is_shown,
-  a_page_that_is_loaded_again_without_its_node_says_at_once_how_many_have_it,
-  who_loses_the_network_is_told_at_once_where_the_edits_are,
-  who_has_no_network_is_told_so_before_anything_is_written,
-  its_node_is_killed_while_somebody_types,
-  what_was_written_offline_arrives_though_its_document_was_left,
-  a_document_that_this_device_never_had_is_not_called_empty_nor_merged,
-  who_works_offline_does_so_in_all_tabs_and_after_a_reload,
-  a_document_that_no_device_keeps_is_not_let_go_of_before_a_node_has_it,
-  a_text_is_read_before_the_editor_is_there_and_stays_where_it_is,
-  edits_that_no_node_has_are_not_missing_in_what_is_read_first,
-  who_goes_back_to_a_document_has_it_without_its_node_and_as_it_was_left,
-  documents_are_listed_without_the_pages_own_node_and_without_any,
-  text_of_another_cluster_is_offered_and_comes_back_once,
+  reopening_offline_loses_nothing_and_shows_what_was_merged,
+  a_page_reloaded_offline_shows_at_once_how_many_nodes_have_its_edits,
+  losing_the_network_immediately_shows_where_edits_are_saved,
+  being_offline_is_shown_before_anything_is_typed,
+  typing_survives_a_killed_node,
+  offline_edits_sync_even_after_leaving_the_document,
+  a_document_new_to_this_device_is_not_shown_as_empty_or_merged,
+  offline_mode_applies_to_all_tabs_and_survives_a_reload,
+  a_document_without_local_storage_stays_open_until_a_node_has_it,
+  text_is_readable_before_the_editor_loads_and_does_not_shift,
+  the_initial_preview_includes_unsent_edits,
+  a_document_reopens_offline_as_it_was_left,
+  documents_are_listed_when_the_home_node_or_all_nodes_are_down,
+  text_from_another_cluster_is_offered_and_restored_once,
 ]);

@@ -96,7 +96,7 @@ async function words_are_counted_when_typing_pauses() {
   await leave(page);
 }
 
-async function help_with_keys_leads_back_to_the_text() {
+async function keyboard_help_returns_focus_to_the_text() {
   const page = await come(0);
   await open(page, cluster.nodes[0], "helped");
   await page.keyboard.type("one two");
@@ -172,7 +172,7 @@ await runWithPeople([
   buttons_beside_a_selection_format_it,
   a_touch_screen_has_buttons_above_its_keyboard,
   words_are_counted_when_typing_pauses,
-  help_with_keys_leads_back_to_the_text,
+  keyboard_help_returns_focus_to_the_text,
   a_first_visit_succeeds,
   a_first_visit_succeeds_on_a_phone,
 ]);

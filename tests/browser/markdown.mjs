@@ -7,11 +7,11 @@ const SEED = Number(process.env.WEFT_SEED ?? Math.floor(Math.random() * 2 ** 31)
 const TEXTS = 40;
 
 // Editors draw what others wrote in the line in which the caret is.
-async function showing_a_text_never_changes_it_whoever_edits_it(page) {
+async function rendering_never_changes_the_text_whoever_edits_it(page) {
   await random_edits(page, ["markdown", "markdown", "plain"], [SEED, SEED + 1, SEED + 2]);
 }
 
-async function the_first_frame_has_each_line_where_the_editor_has_it(page) {
+async function lines_in_the_first_frame_match_their_positions_in_the_editor(page) {
   for (const width of [1280, 390]) {
     await page.setViewportSize({ width, height: 800 });
     const found = await page.evaluate(([seed, count]) => differences(seed, count), [SEED + width, TEXTS]);
@@ -19,7 +19,7 @@ async function the_first_frame_has_each_line_where_the_editor_has_it(page) {
   }
 }
 
-async function an_edited_text_is_drawn_as_a_new_one(page) {
+async function edited_text_renders_the_same_as_freshly_loaded_text(page) {
   const found = await page.evaluate((seed) => stale(seed, 30), SEED);
   expect(found.length === 0, `seed ${SEED}: ${found.length} differ, as ${JSON.stringify(found[0])}`);
 }
@@ -29,13 +29,13 @@ async function every_word_can_be_read(page) {
   expect(found.length === 0, `seed ${SEED}: ${found.length} of ${TEXTS}, as ${JSON.stringify(found[0], null, 2)}`);
 }
 
-async function a_key_in_a_long_text_costs_no_more_than_in_a_short_one(page) {
+async function a_keystroke_costs_no_more_in_a_long_text_than_in_a_short_one(page) {
   const cost = await page.evaluate(() => costOfKeys("# A title\n\nA paragraph with **some** words.\n\n".repeat(10000)));
   expect(cost < 0.02, `${100 * cost} % of the time for all of the text`);
 }
 
 // Each of these took minutes, or ended the browser.
-async function no_text_keeps_a_browser_busy(page) {
+async function no_text_can_freeze_the_browser(page) {
   for (const piece of ["[a](", ">", "- ", "`a", "> ".repeat(4000) + "\n"]) {
     const begin = Date.now(), depth = await page.evaluate((text) => depthOf(text), piece.repeat(100000 / piece.length));
     expect(depth < 200 && Date.now() - begin < 5000, `${piece.slice(0, 5)}: ${depth} deep, ${Date.now() - begin} ms`);
@@ -64,7 +64,7 @@ const seen = (page) => page.evaluate(() => view.contentDOM.innerText.replace(/\n
 const equal = (came, wanted, what) =>
   expect(came === wanted, `${what}: wanted ${JSON.stringify(wanted)}, came ${JSON.stringify(came)}`);
 
-async function marks_are_seen_only_where_the_caret_is_and_not_while_a_button_is_down(page) {
+async function markup_shows_only_at_the_caret_and_not_while_a_button_is_down(page) {
   await begin(page, "Some **bold** and *slanted* words|");
   equal(await seen(page), "Some bold and slanted words", "elsewhere");
   const [x, y] = await page.evaluate(() => {
@@ -81,7 +81,7 @@ async function marks_are_seen_only_where_the_caret_is_and_not_while_a_button_is_
 }
 
 // Others write in the line at the same time.
-async function an_input_method_goes_on_in_and_beside_a_phrase(page) {
+async function an_input_method_works_inside_and_next_to_a_phrase(page) {
   for (const place of ["Some **bo|ld** words", "Some **bold**| x", "- [ ] |a task", "# |Title", "[li|nk](/x) `y`"]) {
     await begin(page, place);
     await page.evaluate(() => {
@@ -119,7 +119,7 @@ async function keys_write_markdown(page) {
   }
 }
 
-async function the_buttons_begin_lines(page) {
+async function buttons_toggle_line_prefixes(page) {
   for (const [before, name, after] of [
     ["|a\n\nb|", "list", "- |a\n\n- b|"], ["- |a\n\n- b|", "list", "|a\n\nb|"],
     ["- |a\nb|", "task", "- [ ] |a\n- [ ] b|"],
@@ -131,27 +131,27 @@ async function the_buttons_begin_lines(page) {
   }
 }
 
-async function a_box_is_ticked_by_a_click(page) {
+async function clicking_ticks_a_checkbox(page) {
   await begin(page, "|Tasks\n- [ ] one\n- [x] two");
   for (const box of await page.$$(".md-box")) await box.click();
   equal(await marked(page), "|Tasks\n- [x] one\n- [ ] two", "clicked");
 }
 
-const other_people_end_no_composition = (page) => composition(page, "markdown");
-const undo_takes_back_ones_own_edits = (page) => undo_keys(page, "markdown");
+const remote_edits_do_not_end_a_composition = (page) => composition(page, "markdown");
+const undo_reverts_local_edits = (page) => undo_keys(page, "markdown");
 
 await test_binding("markdown_page.js", [
-  showing_a_text_never_changes_it_whoever_edits_it,
-  the_first_frame_has_each_line_where_the_editor_has_it,
-  an_edited_text_is_drawn_as_a_new_one,
+  rendering_never_changes_the_text_whoever_edits_it,
+  lines_in_the_first_frame_match_their_positions_in_the_editor,
+  edited_text_renders_the_same_as_freshly_loaded_text,
   every_word_can_be_read,
-  a_key_in_a_long_text_costs_no_more_than_in_a_short_one,
-  no_text_keeps_a_browser_busy,
-  marks_are_seen_only_where_the_caret_is_and_not_while_a_button_is_down,
-  an_input_method_goes_on_in_and_beside_a_phrase,
+  a_keystroke_costs_no_more_in_a_long_text_than_in_a_short_one,
+  no_text_can_freeze_the_browser,
+  markup_shows_only_at_the_caret_and_not_while_a_button_is_down,
+  an_input_method_works_inside_and_next_to_a_phrase,
   keys_write_markdown,
-  the_buttons_begin_lines,
-  a_box_is_ticked_by_a_click,
-  other_people_end_no_composition,
-  undo_takes_back_ones_own_edits,
+  buttons_toggle_line_prefixes,
+  clicking_ticks_a_checkbox,
+  remote_edits_do_not_end_a_composition,
+  undo_reverts_local_edits,
 ]);

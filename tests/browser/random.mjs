@@ -29,7 +29,7 @@ async function course(seed) {
 }
 
 await run([
-  async function nothing_is_lost_or_doubled_while_editors_come_and_go() {
+  async function nothing_is_lost_or_duplicated_while_editors_come_and_go() {
     for (let round = 0; round < rounds; round++) await course(first_seed + round);
   },
 ], { each_ms: 90000 * rounds });

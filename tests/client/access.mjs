@@ -27,7 +27,7 @@ const jwt = (id, life_s) => {
 
 // ------------------------------------------------------------------------------------------------------------- tokens
 
-async function documents_with_tokens_of_their_own_share_a_socket_and_requests_carry_them() {
+async function documents_with_separate_tokens_share_a_socket_and_send_them_with_requests() {
   const asked = [], at = await begin({ answer: (method, path, body, headers) => {
     asked.push(headers.authorization);
     return {};
@@ -55,7 +55,7 @@ async function a_token_is_renewed_on_the_open_socket_before_it_expires() {
   assert.deepEqual([at.sockets, doc.status], [1, "connected"]);
 }
 
-async function while_there_is_no_token_one_types_on_and_it_is_sent_later() {
+async function edits_made_without_a_token_are_sent_later() {
   const at = await begin({ right_of: ([token]) => (token === "good" ? WRITE : null) }), ada = device([at]);
   let login = false;
   const get = async () => {
@@ -71,7 +71,7 @@ async function while_there_is_no_token_one_types_on_and_it_is_sent_later() {
   assert.equal(await first.text("no-login"), "typed meanwhile");
 }
 
-async function a_document_whose_token_has_expired_stays_until_there_is_another_one() {
+async function a_document_with_an_expired_token_stays_open_until_it_gets_a_new_one() {
   const at = await begin(), ada = device([at]), name = "expired";
   let login = true;
   const get = () => (login ? jwt("expired", 2) : Promise.reject(new Error("the login is down")));
@@ -115,7 +115,7 @@ async function a_reader_reads_and_sends_no_edits() {
   assert.deepEqual([reader.text.toString(), reader.refused], ["> Hello, world", []]);
 }
 
-async function what_was_written_offline_without_the_right_is_refused_and_kept() {
+async function offline_edits_without_permission_are_refused_but_kept() {
   const at = await begin(), ada = device([at]), name = "refused";
   let doc = await ada.open(name);
   doc.text.insert(0, "We offer 60 days.\n");
@@ -139,7 +139,7 @@ async function what_was_written_offline_without_the_right_is_refused_and_kept() 
   assert.deepEqual(doc.refused, []);
 }
 
-async function when_the_last_right_ends_the_local_copy_goes_but_for_unsent_edits() {
+async function losing_all_rights_deletes_the_local_copy_except_for_unsent_edits() {
   const at = await begin(), ada = device([at]), name = "secret";
   let doc = await ada.open(name);
   doc.text.insert(0, "The secret. ");
@@ -166,7 +166,7 @@ async function when_the_last_right_ends_the_local_copy_goes_but_for_unsent_edits
 
 // ------------------------------------------------------------------------------------------------------------- people
 
-async function what_somebody_else_has_saved_is_not_sent() {
+async function edits_saved_by_another_user_are_not_sent() {
   const at = await begin({ person: 1 }), browser = device([at]), name = "of Ada";
   const doc = await browser.open(name);
   await synced(doc);
@@ -187,7 +187,7 @@ async function what_somebody_else_has_saved_is_not_sent() {
   assert.equal(await first.text(name), "Dear diary, today");
 }
 
-async function signing_out_sends_what_is_unsent_and_deletes_what_is_saved() {
+async function signing_out_sends_pending_edits_and_deletes_local_data() {
   globalThis.indexedDB = new IDBFactory();
   const at = await begin(), names = async () => (await indexedDB.databases()).map((database) => database.name);
   const open = (name, options) =>
@@ -215,15 +215,15 @@ async function signing_out_sends_what_is_unsent_and_deletes_what_is_saved() {
 }
 
 await run([
-  documents_with_tokens_of_their_own_share_a_socket_and_requests_carry_them,
+  documents_with_separate_tokens_share_a_socket_and_send_them_with_requests,
   a_token_is_renewed_on_the_open_socket_before_it_expires,
-  while_there_is_no_token_one_types_on_and_it_is_sent_later,
-  a_document_whose_token_has_expired_stays_until_there_is_another_one,
+  edits_made_without_a_token_are_sent_later,
+  a_document_with_an_expired_token_stays_open_until_it_gets_a_new_one,
   a_reader_reads_and_sends_no_edits,
-  what_was_written_offline_without_the_right_is_refused_and_kept,
-  when_the_last_right_ends_the_local_copy_goes_but_for_unsent_edits,
-  what_somebody_else_has_saved_is_not_sent,
-  signing_out_sends_what_is_unsent_and_deletes_what_is_saved,
+  offline_edits_without_permission_are_refused_but_kept,
+  losing_all_rights_deletes_the_local_copy_except_for_unsent_edits,
+  edits_saved_by_another_user_are_not_sent,
+  signing_out_sends_pending_edits_and_deletes_local_data,
 ], { each_ms: 30000 });
 await stop();
 for (const each of gates) each.stop();

@@ -28,7 +28,7 @@ const counted = () => class extends WebSocket {
 
 // ------------------------------------------------------------------------------------------------------------ together
 
-async function two_who_write_see_the_same_and_synced_when_digests_match() {
+async function two_writers_converge_and_are_synced_when_digests_match() {
   const one = await device(first).open("together"), two = await device(second).open("together");
   one.text.insert(0, "Hello");
   assert.equal(one.synced, false);
@@ -45,7 +45,7 @@ async function two_who_write_see_the_same_and_synced_when_digests_match() {
   assert.equal(two.text.toString(), "Hello, world");
 }
 
-async function pending_tells_how_many_since_when_and_how_far() {
+async function pending_reports_the_count_age_and_progress_of_edits() {
   const one = await device(pair.nodes).open("pending", { replicas: 2 }), begun = Date.now();
   one.disconnect();
   one.text.insert(0, "a");
@@ -64,7 +64,7 @@ async function pending_tells_how_many_since_when_and_how_far() {
   await assert.rejects(() => one.flush({ level: "everywhere" }), RangeError);
 }
 
-async function edits_count_as_on_the_disks_that_have_them_also_those_of_an_earlier_page() {
+async function disk_counts_are_correct_even_for_edits_from_an_earlier_page() {
   const at = device(), options = { replicas: 3 }; // of two nodes
   const one = await at.open("some-disks", options);
   one.text.insert(0, "a");
@@ -88,7 +88,7 @@ async function edits_count_as_on_the_disks_that_have_them_also_those_of_an_earli
   assert.equal(enough.pending.durable, 0);
 }
 
-async function after_a_restart_edits_are_on_as_many_disks_as_before() {
+async function disk_counts_survive_a_restart() {
   const at = device(pair.nodes), one = await at.open("as-before", { replicas: 2 });
   const kept = async () => (await one.storage.load("as-before")).meta;
   second.process.kill("SIGSTOP");
@@ -105,7 +105,7 @@ async function after_a_restart_edits_are_on_as_many_disks_as_before() {
   assert.deepEqual([again.pending.count, again.pending.replicated], [0, 2]);
 }
 
-async function what_another_page_wrote_is_not_on_as_many_disks_as_what_this_one_did() {
+async function edits_from_another_page_have_their_own_disk_count() {
   const at = device(), options = { tabs: true, replicas: 2 }, one = await at.open("whose-disks", options);
   one.text.insert(0, "on both ");
   await one.flush({ level: "replicated" });
@@ -127,7 +127,7 @@ async function what_another_page_wrote_is_not_on_as_many_disks_as_what_this_one_
   assert.equal(again.pending.replicated, 1);
 }
 
-async function several_documents_share_one_socket_and_errors_are_of_one() {
+async function documents_share_one_socket_but_not_their_errors() {
   const at = device(), Counted = counted();
   const open = (name) => at.open(name, { WebSocket: Counted });
   const good = await open("shared-1"), other = await open("shared-2"), bad = await open("n".repeat(257));
@@ -148,7 +148,7 @@ async function several_documents_share_one_socket_and_errors_are_of_one() {
   assert.equal(Counted.made, 1);
 }
 
-async function a_document_that_is_left_and_opened_at_once_is_heard_again() {
+async function a_document_closed_and_reopened_at_once_still_gets_updates() {
   const at = device(), other = await at.open("strict-other"); // keeps the socket
   for (let i = 0; i < 5; i++) {
     const brief = await at.open("strict");
@@ -171,7 +171,7 @@ async function a_document_that_is_left_and_opened_at_once_is_heard_again() {
 
 // ---------------------------------------------------------------------------------------------------------- size, text
 
-async function what_is_large_goes_in_parts_and_not_in_circles() {
+async function large_edits_are_sent_in_parts_without_looping() {
   const at = device(), one = await at.open("large"), two = await device(second).open("large");
   const text = Array.from({ length: 30000 }, (_, line) => `line ${line} äöü 😀 of a long text\n`).join("");
   one.text.insert(0, "before ");
@@ -210,7 +210,7 @@ async function write_as_a_crowd(node, name, count) {
   socket.close();
 }
 
-async function a_document_of_more_authors_than_a_frame_can_name_is_joined_again() {
+async function a_document_with_more_authors_than_fit_in_a_frame_can_be_rejoined() {
   const at = device();
   await write_as_a_crowd(first, "crowded", 8000);
   let one = await at.open("crowded");
@@ -229,7 +229,7 @@ async function a_document_of_more_authors_than_a_frame_can_name_is_joined_again(
   assert.deepEqual(at.errors, []);
 }
 
-async function halves_of_characters_are_refused_and_change_nothing() {
+async function lone_surrogates_are_refused_and_change_nothing() {
   const one = await device().open("halves");
   one.text.insert(0, "a😀b");
   const wrong = [[0, 0, "\ud83d"], [0, 0, "x\ude00y"], [2, 0, "x"], [0, 2, ""], [2, 2, "x"], [5, 0, "x"], [-1, 0, "x"],
@@ -245,7 +245,7 @@ async function halves_of_characters_are_refused_and_change_nothing() {
 
 // --------------------------------------------------------------------------------------------------------------- nodes
 
-async function a_node_that_is_killed_while_one_types_loses_and_doubles_nothing() {
+async function killing_a_node_during_typing_loses_and_duplicates_nothing() {
   const cluster = await Cluster.start(2);
   try {
     const at = device(cluster.nodes), one = await at.open("typed"), two = await device(cluster.nodes[1]).open("typed");
@@ -267,7 +267,7 @@ async function a_node_that_is_killed_while_one_types_loses_and_doubles_nothing()
   }
 }
 
-async function a_node_that_restarts_or_is_an_older_backup_is_given_what_it_lacks() {
+async function a_restarted_or_restored_node_is_sent_the_edits_it_lacks() {
   const cluster = await Cluster.start(1), [node] = cluster.nodes;
   try {
     const one = await device(node).open("backup"), two = await device(node).open("backup");
@@ -306,7 +306,7 @@ async function with_server(answer, call) {
   }
 }
 
-async function a_socket_that_is_closed_for_good_ends_with_an_error() {
+async function a_permanently_closed_socket_ends_with_an_error() {
   let sockets = 0;
   const bad = (socket) => sockets++ < 9 && socket.close(4403, "forbidden");
   await with_server(bad, async (origin) => {
@@ -323,7 +323,7 @@ async function a_socket_that_is_closed_for_good_ends_with_an_error() {
   });
 }
 
-async function an_expired_token_is_asked_for_anew_once() {
+async function an_expired_token_is_refreshed_once() {
   const seen = [];
   const guard = (socket) => socket.on("message", (bytes) => {
     seen.push(decode(bytes)[6]);
@@ -344,7 +344,7 @@ async function an_expired_token_is_asked_for_anew_once() {
 // ---------------------------------------------------------------------------------------------------------------- undo
 
 // Of a document of any length a key reads what is at its place, and no more.
-async function a_key_does_not_read_the_whole_document() {
+async function a_keystroke_does_not_read_the_whole_document() {
   const one = await device().open("quick"), two = await device(second).open("quick");
   one.text.insert(0, "some text ".repeat(20000));
   await Promise.all([synced(one), synced(two)]);
@@ -371,7 +371,7 @@ async function a_key_does_not_read_the_whole_document() {
   assert.deepEqual(often, [], "at a POINT or when rows become one, not at a key");
 }
 
-async function deleted_text_that_a_node_dropped_is_nothing_to_miss() {
+async function clients_work_without_deleted_text_that_a_node_collected() {
   const long = "a text that goes away ".repeat(40);
   await first.put("dropped", long);
   const old = await device().open("dropped");
@@ -397,7 +397,7 @@ async function deleted_text_that_a_node_dropped_is_nothing_to_miss() {
 
 // What one's edits are in is made anew when a node names the epoch, and when it has text that only the complete core
 // reads; another name is another agent.
-async function undo_and_redo_go_on_in_a_known_epoch_in_the_complete_core_and_under_another_name() {
+async function undo_and_redo_survive_learning_the_epoch_loading_the_full_core_and_a_rename() {
   await first.put("undo-on", "");
   assert((await fetch(`${first.origin}/v1/docs/undo-on`, { method: "DELETE" })).ok);
   await first.put("undo-on", "a text that goes away ".repeat(40));
@@ -428,7 +428,7 @@ async function undo_and_redo_go_on_in_a_known_epoch_in_the_complete_core_and_und
   assert.deepEqual([one.undo.redo(), await first.text("undo-on"), at.errors], [false, before, []]);
 }
 
-async function edits_under_another_name_get_as_far_as_those_before() {
+async function edits_after_a_rename_reach_the_same_ack_level_as_earlier_ones() {
   const at = device(pair.nodes), one = await at.open("names", { replicas: 2, author: "Ada" });
   const two = await device(second).open("names");
   for (let i = 0; i < 40; i++) {
@@ -452,7 +452,7 @@ async function edits_under_another_name_get_as_far_as_those_before() {
   assert.deepEqual(at.errors, []);
 }
 
-async function undo_takes_back_ones_own_across_a_reconnect() {
+async function undo_reverts_local_edits_across_a_reconnect() {
   const at = device(), one = await at.open("undo"), two = await device(second).open("undo");
   one.text.insert(0, "mine");
   await same_text([two], "mine");
@@ -478,7 +478,7 @@ async function undo_takes_back_ones_own_across_a_reconnect() {
 // As someone else's program has it, under its name.
 const package_folder = join(dirname(process.env.WEFT_CORE), "../weft-client");
 
-async function the_example_of_the_package_runs() {
+async function the_package_example_runs() {
   const folder = await mkdtemp(join(tmpdir(), "weft-package-")), modules = join(folder, "node_modules");
   try {
     await cp(package_folder, join(modules, "weft-client"), { recursive: true });
@@ -494,7 +494,7 @@ async function the_example_of_the_package_runs() {
   }
 }
 
-async function the_package_is_bundled_for_browsers_also_twice_and_has_lines_to_read() {
+async function the_package_can_be_bundled_for_browsers_even_twice_and_stays_readable() {
   const client = join(package_folder, "client.js"), options = { bundle: true, format: "esm", write: false };
   const longest = Math.max(...(await readFile(client, "utf8")).split("\n").map(({ length }) => length));
   assert(longest < 1000, `a line of ${longest} characters`);
@@ -506,7 +506,7 @@ async function the_package_is_bundled_for_browsers_also_twice_and_has_lines_to_r
 
 // ------------------------------------------------------------------------------------------------------------- history
 
-async function versions_are_taken_as_nodes_list_them_in_any_epoch() {
+async function versions_listed_by_nodes_are_accepted_in_any_epoch() {
   await first.put("labelled", "");
   assert((await fetch(`${first.origin}/v1/docs/labelled`, { method: "DELETE" })).ok);
   const one = await device(first).open("labelled"), { history } = one;
@@ -557,7 +557,7 @@ async function a_version_is_found_by_its_label_its_time_and_its_moment() {
 
 // ------------------------------------------------------------------------------------------------------------ presence
 
-async function people_at_any_node_see_each_others_names_and_cursors_and_are_there_once() {
+async function people_on_any_node_appear_once_with_their_names_and_cursors() {
   const one = await device(first).open("meeting"), two = await device(second).open("meeting");
   one.text.insert(0, "Hello");
   await same_text([two], "Hello");
@@ -586,7 +586,7 @@ async function people_at_any_node_see_each_others_names_and_cursors_and_are_ther
   assert.equal(one.status, "connected");
 }
 
-async function a_caret_moves_along_with_what_is_typed_at_it_and_is_told_once() {
+async function a_caret_follows_typing_and_is_sent_only_once() {
   const one = await device(first).open("typing"), two = await device(second).open("typing");
   one.text.insert(0, "Hello!");
   one.presence.set({ cursor: { anchor: 5 } });
@@ -604,7 +604,7 @@ async function a_caret_moves_along_with_what_is_typed_at_it_and_is_told_once() {
 
 const SIZE_MAX = 46.5 * 1024; // bytes on their way to a page
 
-async function what_a_page_loads_is_small() {
+async function the_browser_download_is_small() {
   const sizes = await Promise.all(["/client.js", "/weft_core.wasm"].map((path) => new Promise((done, fail) => {
     get(first.origin + path, { headers: { "accept-encoding": "gzip" } }, async (response) => {
       let size = 0;
@@ -617,31 +617,31 @@ async function what_a_page_loads_is_small() {
 }
 
 await run([
-  what_a_page_loads_is_small,
-  the_example_of_the_package_runs,
-  the_package_is_bundled_for_browsers_also_twice_and_has_lines_to_read,
-  versions_are_taken_as_nodes_list_them_in_any_epoch,
+  the_browser_download_is_small,
+  the_package_example_runs,
+  the_package_can_be_bundled_for_browsers_even_twice_and_stays_readable,
+  versions_listed_by_nodes_are_accepted_in_any_epoch,
   a_version_is_found_by_its_label_its_time_and_its_moment,
-  two_who_write_see_the_same_and_synced_when_digests_match,
-  deleted_text_that_a_node_dropped_is_nothing_to_miss,
-  pending_tells_how_many_since_when_and_how_far,
-  edits_count_as_on_the_disks_that_have_them_also_those_of_an_earlier_page,
-  after_a_restart_edits_are_on_as_many_disks_as_before,
-  what_another_page_wrote_is_not_on_as_many_disks_as_what_this_one_did,
-  several_documents_share_one_socket_and_errors_are_of_one,
-  a_document_that_is_left_and_opened_at_once_is_heard_again,
-  what_is_large_goes_in_parts_and_not_in_circles,
-  a_document_of_more_authors_than_a_frame_can_name_is_joined_again,
-  halves_of_characters_are_refused_and_change_nothing,
-  a_node_that_is_killed_while_one_types_loses_and_doubles_nothing,
-  a_node_that_restarts_or_is_an_older_backup_is_given_what_it_lacks,
-  a_socket_that_is_closed_for_good_ends_with_an_error,
-  an_expired_token_is_asked_for_anew_once,
-  a_key_does_not_read_the_whole_document,
-  undo_takes_back_ones_own_across_a_reconnect,
-  undo_and_redo_go_on_in_a_known_epoch_in_the_complete_core_and_under_another_name,
-  edits_under_another_name_get_as_far_as_those_before,
-  people_at_any_node_see_each_others_names_and_cursors_and_are_there_once,
-  a_caret_moves_along_with_what_is_typed_at_it_and_is_told_once,
+  two_writers_converge_and_are_synced_when_digests_match,
+  clients_work_without_deleted_text_that_a_node_collected,
+  pending_reports_the_count_age_and_progress_of_edits,
+  disk_counts_are_correct_even_for_edits_from_an_earlier_page,
+  disk_counts_survive_a_restart,
+  edits_from_another_page_have_their_own_disk_count,
+  documents_share_one_socket_but_not_their_errors,
+  a_document_closed_and_reopened_at_once_still_gets_updates,
+  large_edits_are_sent_in_parts_without_looping,
+  a_document_with_more_authors_than_fit_in_a_frame_can_be_rejoined,
+  lone_surrogates_are_refused_and_change_nothing,
+  killing_a_node_during_typing_loses_and_duplicates_nothing,
+  a_restarted_or_restored_node_is_sent_the_edits_it_lacks,
+  a_permanently_closed_socket_ends_with_an_error,
+  an_expired_token_is_refreshed_once,
+  a_keystroke_does_not_read_the_whole_document,
+  undo_reverts_local_edits_across_a_reconnect,
+  undo_and_redo_survive_learning_the_epoch_loading_the_full_core_and_a_rename,
+  edits_after_a_rename_reach_the_same_ack_level_as_earlier_ones,
+  people_on_any_node_appear_once_with_their_names_and_cursors,
+  a_caret_follows_typing_and_is_sent_only_once,
 ], { each_ms: 40000 });
 await stop();

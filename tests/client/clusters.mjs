@@ -56,7 +56,7 @@ class Address {
   }
 }
 
-async function another_cluster_at_an_address_hears_nothing_and_the_text_is_a_copy() {
+async function a_different_cluster_at_the_same_address_gets_nothing_and_the_text_becomes_a_copy() {
   await Promise.all([monday.put("notes", "Monday's\n"), tuesday.put("notes", "Tuesday's\n")]);
   const address = await Address.of(monday), at = device(address), one = await at.open("notes");
   await synced(one);
@@ -93,7 +93,7 @@ async function another_cluster_at_an_address_hears_nothing_and_the_text_is_a_cop
   assert.deepEqual(at.errors, []);
 }
 
-async function pages_that_are_open_move_to_the_other_cluster_without_their_text() {
+async function open_pages_move_to_the_other_cluster_without_their_text() {
   await Promise.all([monday.put("live", "Monday's\n"), tuesday.put("live", "Tuesday's\n")]);
   const address = await Address.of(monday), at = device(address), open = () => at.open("live", { tabs: true });
   const tabs = [await open(), await open()];
@@ -109,7 +109,7 @@ async function pages_that_are_open_move_to_the_other_cluster_without_their_text(
   assert.deepEqual([await monday.text("live"), await tuesday.text("live")], ["Monday's\n", "on Tuesday's\n"]);
 }
 
-async function what_a_page_writes_that_did_not_hear_of_the_other_cluster_is_a_copy_too() {
+async function edits_from_a_page_that_missed_the_cluster_change_also_become_a_copy() {
   await Promise.all([monday.put("unheard", "Monday's"), tuesday.put("unheard", "Tuesday's")]);
   const address = await Address.of(monday), at = device(address), open = () => at.open("unheard", { tabs: true });
   const one = await open(), two = await open();
@@ -131,7 +131,7 @@ async function what_a_page_writes_that_did_not_hear_of_the_other_cluster_is_a_co
   assert.deepEqual([await monday.text("unheard"), await tuesday.text("unheard")], ["Monday's", "unsent Tuesday's"]);
 }
 
-async function a_page_of_two_clusters_has_two_documents_of_one_name() {
+async function a_page_using_two_clusters_keeps_documents_with_the_same_name_apart() {
   const here = device(await Address.of(monday)), there = device(await Address.of(tuesday)), options = { tabs: true };
   there.factory = here.factory;
   const open = () => Promise.all([here.open("both", options), there.open("both", options)]);
@@ -153,7 +153,7 @@ async function a_page_of_two_clusters_has_two_documents_of_one_name() {
   assert.deepEqual([pair.map(({ text }) => text.toString()), lost, await pair[0].copies()], [texts, [], []]);
 }
 
-async function text_goes_on_in_a_cluster_that_joined_another_one() {
+async function text_carries_over_when_its_cluster_joins_another() {
   const address = await Address.of(monday), at = device(address), one = await at.open("joined");
   one.text.insert(0, "one ");
   await synced(one);
@@ -176,7 +176,7 @@ async function text_goes_on_in_a_cluster_that_joined_another_one() {
   assert.deepEqual([await again.copies(), at.errors], [[], []]);
 }
 
-async function what_was_written_before_any_node_was_reached_goes_to_the_first() {
+async function edits_made_before_connecting_go_to_the_first_cluster_reached() {
   const address = await Address.of(tuesday), at = device(address), early = await at.open("early", { connect: false });
   early.text.insert(0, "written on the way ");
   await at.close(early);
@@ -191,12 +191,12 @@ async function what_was_written_before_any_node_was_reached_goes_to_the_first() 
 }
 
 await run([
-  another_cluster_at_an_address_hears_nothing_and_the_text_is_a_copy,
-  pages_that_are_open_move_to_the_other_cluster_without_their_text,
-  what_a_page_writes_that_did_not_hear_of_the_other_cluster_is_a_copy_too,
-  a_page_of_two_clusters_has_two_documents_of_one_name,
-  text_goes_on_in_a_cluster_that_joined_another_one,
-  what_was_written_before_any_node_was_reached_goes_to_the_first,
+  a_different_cluster_at_the_same_address_gets_nothing_and_the_text_becomes_a_copy,
+  open_pages_move_to_the_other_cluster_without_their_text,
+  edits_from_a_page_that_missed_the_cluster_change_also_become_a_copy,
+  a_page_using_two_clusters_keeps_documents_with_the_same_name_apart,
+  text_carries_over_when_its_cluster_joins_another,
+  edits_made_before_connecting_go_to_the_first_cluster_reached,
 ], { each_ms: 40000 });
 for (const each of devices) await each.stop();
 for (const { server } of addresses) {

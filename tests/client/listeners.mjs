@@ -24,7 +24,7 @@ function mirror(doc) {
 
 const append = (doc, text) => doc.text.insert(doc.text.length, text);
 
-async function an_edit_in_a_listener_stays_for_everybody() {
+async function an_edit_made_in_a_listener_reaches_everyone() {
   const ada = await device(first).open("formatter"), at = device(second), formatter = await at.open("formatter");
   const { agent } = formatter, before = mirror(formatter);
   formatter.on("change", ({ origin }) => origin === "remote" && append(formatter, "!"));
@@ -94,7 +94,7 @@ async function listeners_of_all_events_may_edit_undo_and_reconnect() {
   assert.deepEqual([at.errors, lost], [[], null]);
 }
 
-async function what_another_page_wrote_is_answered_in_a_listener_without_a_node() {
+async function a_listener_can_respond_to_another_page_while_offline() {
   const at = device(), options = { tabs: true, connect: false };
   const one = await at.open("tabs answer", options), two = await at.open("tabs answer", options);
   two.on("change", ({ origin }) => origin === "remote" && append(two, "!"));
@@ -125,7 +125,7 @@ async function a_transaction_shows_its_text_and_may_undo() {
   assert.deepEqual([one.text.toString(), copy.text], ["one ", "one "]);
 }
 
-async function who_listens_from_an_event_on_hears_what_comes_behind_it() {
+async function a_listener_added_during_an_event_gets_only_later_changes() {
   const one = await device().open("late", { connect: false }), copies = [];
   one.on("change", () => {
     if (copies.length > 1) return;
@@ -138,7 +138,7 @@ async function who_listens_from_an_event_on_hears_what_comes_behind_it() {
 }
 
 // As a page that offers the old text when the new one is whole.
-async function who_waits_in_a_listener_for_synced_hears_it() {
+async function a_listener_can_wait_for_synced() {
   const one = await device().open("waits");
   one.text.insert(0, "old");
   await synced(one);
@@ -147,7 +147,7 @@ async function who_waits_in_a_listener_for_synced_hears_it() {
   await told;
 }
 
-async function a_document_let_go_of_in_a_listener_tells_nobody_any_more() {
+async function a_document_destroyed_in_a_listener_emits_no_more_events() {
   const at = device(), one = await at.open("let go"), told = [];
   one.on("change", () => {
     append(one, ", and more");
@@ -163,7 +163,7 @@ async function a_document_let_go_of_in_a_listener_tells_nobody_any_more() {
 }
 
 // Which random numbers make as good as impossible, and a copied machine that goes on from its memory does not.
-async function two_who_share_an_id_notice_and_lose_nothing() {
+async function two_clients_that_share_an_id_notice_and_lose_nothing() {
   const { getRandomValues } = webcrypto, one_id = 123456789n;
   const open = async (node) => {
     webcrypto.getRandomValues = (numbers) => (numbers instanceof BigUint64Array ? numbers.fill(one_id)
@@ -199,7 +199,7 @@ async function a_place_in_the_text_can_be_stored_as_json() {
 }
 
 // As a component does that is unmounted at once and mounted again: React's StrictMode.
-async function a_document_destroyed_before_it_is_ready_never_is() {
+async function a_document_destroyed_early_never_becomes_ready() {
   const happened = [], brief = connect(first.origin, "brief", { storage: false, WebSocket, modules });
   brief.ready.then(() => happened.push(brief.text.toString())).catch((error) => happened.push(error.message));
   await brief.destroy();
@@ -209,15 +209,15 @@ async function a_document_destroyed_before_it_is_ready_never_is() {
 }
 
 await run([
-  an_edit_in_a_listener_stays_for_everybody,
+  an_edit_made_in_a_listener_reaches_everyone,
   listeners_of_all_events_may_edit_undo_and_reconnect,
-  what_another_page_wrote_is_answered_in_a_listener_without_a_node,
+  a_listener_can_respond_to_another_page_while_offline,
   a_transaction_shows_its_text_and_may_undo,
-  who_listens_from_an_event_on_hears_what_comes_behind_it,
-  who_waits_in_a_listener_for_synced_hears_it,
-  a_document_let_go_of_in_a_listener_tells_nobody_any_more,
-  two_who_share_an_id_notice_and_lose_nothing,
+  a_listener_added_during_an_event_gets_only_later_changes,
+  a_listener_can_wait_for_synced,
+  a_document_destroyed_in_a_listener_emits_no_more_events,
+  two_clients_that_share_an_id_notice_and_lose_nothing,
   a_place_in_the_text_can_be_stored_as_json,
-  a_document_destroyed_before_it_is_ready_never_is,
+  a_document_destroyed_early_never_becomes_ready,
 ], { each_ms: 40000 });
 await stop();

@@ -11,7 +11,7 @@ const { pair, first, second, device, stop } = await two_nodes();
 
 // ------------------------------------------------------------------------------------------------------------- offline
 
-async function what_is_written_offline_is_there_after_a_restart_and_merges() {
+async function offline_edits_survive_a_restart_and_merge() {
   const at = device(), other = await device().open("offline");
   let one = await at.open("offline");
   other.text.insert(0, "[]");
@@ -40,7 +40,7 @@ async function what_is_written_offline_is_there_after_a_restart_and_merges() {
   assert.deepEqual([other.text.toString(), one.pending.count], [text, 0]);
 }
 
-async function what_is_written_last_before_a_page_closes_is_kept_also_when_rows_become_one() {
+async function the_last_edits_before_closing_are_saved_even_during_compaction() {
   const here = device();
   let one = await here.open("last words", { connect: false });
   for (let i = 0; i < 401; i++) {
@@ -60,7 +60,7 @@ async function what_is_written_last_before_a_page_closes_is_kept_also_when_rows_
   assert.deepEqual(here.errors, []);
 }
 
-async function what_was_typed_before_any_node_spoke_is_in_the_documents_epoch() {
+async function edits_made_before_connecting_join_the_current_epoch() {
   const old = await device().open("reborn");
   old.text.insert(0, "old life");
   await old.flush();
@@ -84,7 +84,7 @@ async function what_was_typed_before_any_node_spoke_is_in_the_documents_epoch() 
   assert.deepEqual([old.text.toString(), (await again.copies()).length], [text, 0]);
 }
 
-async function who_types_while_a_document_is_renewed_goes_on_in_it() {
+async function typing_continues_through_a_renewal() {
   const at = device(), one = await at.open("typed-on", { author: "Ada" }), lost = [], flushed = [];
   let typed = "The text. ", least = typed.length;
   one.text.insert(0, typed);
@@ -142,15 +142,15 @@ async function type_while_nodes_renew(name, renewing) {
   assert.deepEqual(told, Array(24).fill(null));
 }
 
-async function all_who_type_while_a_document_is_renewed_go_on_in_it() {
+async function several_people_keep_typing_through_a_renewal() {
   await type_while_nodes_renew("typed-by-all", (round) => [pair.nodes[round % 2]]);
 }
 
-async function they_do_when_two_nodes_renew_it_at_once() {
+async function typing_continues_when_two_nodes_renew_at_once() {
   await type_while_nodes_renew("renewed-twice", () => pair.nodes);
 }
 
-async function what_is_written_offline_goes_on_in_a_long_document_that_is_renewed() {
+async function offline_edits_carry_over_when_a_long_document_is_renewed() {
   const one = await device().open("long-renewed"), text = "a line of a long text\n".repeat(200000);
   await first.put("long-renewed", text);
   await until("it has the text", () => one.text.length === text.length);
@@ -165,7 +165,7 @@ async function what_is_written_offline_goes_on_in_a_long_document_that_is_renewe
   assert(one.text.toString() === `> ${text}`);
 }
 
-async function what_was_deleted_with_a_document_stays_so_though_that_begins_with_a_part_of_it() {
+async function deleted_text_stays_deleted_when_the_new_document_starts_the_same_way() {
   const one = await device().open("template"), url = `${first.origin}/v1/docs/template`;
   one.text.insert(0, "A template. ");
   one.text.insert(12, "Filled in.");
@@ -180,7 +180,7 @@ async function what_was_deleted_with_a_document_stays_so_though_that_begins_with
   assert.deepEqual([one.text.toString(), one.pending.replicated], ["A template. ", 0]);
 }
 
-async function what_an_epoch_that_ended_meanwhile_had_is_a_recovery_copy() {
+async function an_epoch_that_ended_while_offline_becomes_a_recovery_copy() {
   const at = device(), gone = await at.open("ended");
   gone.text.insert(0, "kept by all");
   await synced(gone);
@@ -203,7 +203,7 @@ async function what_an_epoch_that_ended_meanwhile_had_is_a_recovery_copy() {
   assert.equal((await again.copies()).length, 0);
 }
 
-async function what_another_page_writes_on_in_an_epoch_that_ended_is_in_a_copy() {
+async function edits_by_another_page_in_an_ended_epoch_go_to_a_copy() {
   const at = device(), open = () => at.open("two-lives", { tabs: true }), one = await open(), two = await open();
   one.text.insert(0, "shared");
   await same_text([two], "shared");
@@ -223,7 +223,7 @@ async function what_another_page_writes_on_in_an_epoch_that_ended_is_in_a_copy()
   assert.deepEqual((await again.copies()).map(({ text }) => text), ["shared", "shared, and more and more"]);
 }
 
-async function a_page_that_finds_edits_of_an_epoch_that_ended_goes_on_keeping_what_comes(tabs = true) {
+async function a_page_keeps_saving_after_it_finds_edits_from_an_ended_epoch(tabs = true) {
   const name = `three-lives-${tabs}`, at = device(), open = () => at.open(name, { tabs });
   const one = await open(), two = await open();
   one.text.insert(0, "shared");
@@ -249,11 +249,11 @@ async function a_page_that_finds_edits_of_an_epoch_that_ended_goes_on_keeping_wh
   assert.deepEqual(at.errors, []);
 }
 
-async function what_a_page_writes_that_did_not_hear_of_the_end_is_whole_in_a_copy() {
-  await a_page_that_finds_edits_of_an_epoch_that_ended_goes_on_keeping_what_comes(false);
+async function a_page_that_missed_the_end_of_an_epoch_has_all_its_edits_in_a_copy() {
+  await a_page_keeps_saving_after_it_finds_edits_from_an_ended_epoch(false);
 }
 
-async function what_another_page_kept_is_of_its_epoch_and_not_of_the_next_one() {
+async function edits_saved_by_another_page_stay_in_their_own_epoch() {
   const at = device(), early = await at.open("of-its-epoch", { connect: false }), one = await at.open("of-its-epoch");
   one.text.insert(0, "once");
   await synced(one);
@@ -272,7 +272,7 @@ async function what_another_page_kept_is_of_its_epoch_and_not_of_the_next_one() 
 
 // ------------------------------------------------------------------------------------------------------------- storage
 
-async function a_storage_that_refuses_is_told_and_gets_all_when_it_works_again() {
+async function failing_storage_is_reported_and_catches_up_when_it_recovers() {
   const at = device(), one = await at.open("quota");
   one.text.insert(0, "kept ");
   await one.flush({ level: "kept" });
@@ -293,7 +293,7 @@ async function a_storage_that_refuses_is_told_and_gets_all_when_it_works_again()
   assert.equal(again.text.toString(), "kept refused as well and on");
 }
 
-async function a_full_storage_has_room_when_an_old_document_went() {
+async function full_storage_frees_space_by_evicting_an_old_document() {
   const at = device(), old = await at.open("long-ago");
   old.text.insert(0, "on the node");
   const meta = async () => (await old.storage.load("long-ago")).meta;
@@ -316,7 +316,7 @@ async function a_full_storage_has_room_when_an_old_document_went() {
   await until("the node still has it", () => [...at.documents].at(-1).text.toString() === "on the node");
 }
 
-async function what_went_for_lack_of_room_while_it_is_open_is_kept_anew_with_the_next_edit() {
+async function an_evicted_open_document_is_saved_again_on_the_next_edit() {
   const at = device(), one = await at.open("asleep", { connect: false });
   one.text.insert(0, "before ");
   await one.flush({ level: "kept" });
@@ -327,7 +327,7 @@ async function what_went_for_lack_of_room_while_it_is_open_is_kept_anew_with_the
   assert.equal((await at.open("asleep", { connect: false })).text.toString(), "before and after");
 }
 
-async function a_storage_that_its_user_clears_gets_all_anew() {
+async function everything_is_saved_again_after_the_user_clears_storage() {
   const at = device(), one = await at.open("cleared", { connect: false });
   one.text.insert(0, "written before ");
   await one.flush({ level: "kept" });
@@ -338,7 +338,7 @@ async function a_storage_that_its_user_clears_gets_all_anew() {
   assert.equal((await at.open("cleared", { connect: false })).text.toString(), "written before and after");
 }
 
-async function pages_of_one_device_go_on_together_without_a_node() {
+async function pages_on_one_device_stay_in_sync_without_a_node() {
   const at = device(), options = { tabs: true, connect: false };
   const one = await at.open("tabs", options), two = await at.open("tabs", options);
   for (const letter of "eno") one.text.insert(0, letter);
@@ -365,7 +365,7 @@ async function pages_of_one_device_go_on_together_without_a_node() {
   assert.deepEqual([await first.text("tabs"), again.pending.count], [text, 0]);
 }
 
-async function what_one_page_could_not_keep_waits_where_another_one_did() {
+async function edits_that_one_page_failed_to_save_stay_pending_in_another() {
   const at = device(), [one, two] = [await at.open("heard", { tabs: true }), await at.open("heard", { tabs: true })];
   const meta = async () => (await two.storage.load("heard")).meta;
   one.text.insert(0, "on the node");
@@ -390,7 +390,7 @@ async function what_one_page_could_not_keep_waits_where_another_one_did() {
   assert.deepEqual([again.text.toString(), again.pending.count], ["!!not on the node", 3]);
 }
 
-async function what_a_page_wrote_under_two_names_waits_where_another_page_hears_of_it() {
+async function edits_under_two_names_stay_pending_in_the_page_that_receives_them() {
   const at = device(), options = { tabs: true, connect: false }, one = await at.open("two-names", options);
   one.storage.append = one.storage.replace = () => Promise.reject(new Error("gone"));
   for (const name of ["Ada", "Eve"]) {
@@ -405,7 +405,7 @@ async function what_a_page_wrote_under_two_names_waits_where_another_page_hears_
   assert.deepEqual([again.text.toString(), again.pending.count], ["Eve Ada ", 2]);
 }
 
-async function what_was_let_go_of_says_so_and_ends_its_connection() {
+async function a_destroyed_document_says_so_and_closes_its_connection() {
   const at = device(), one = await at.open("destroyed"), told = [];
   await synced(one);
   for (const event of ["synced", "pending", "presence", "status"])
@@ -428,26 +428,26 @@ async function what_was_let_go_of_says_so_and_ends_its_connection() {
 }
 
 await run([
-  what_is_written_offline_is_there_after_a_restart_and_merges,
-  what_is_written_last_before_a_page_closes_is_kept_also_when_rows_become_one,
-  what_was_typed_before_any_node_spoke_is_in_the_documents_epoch,
-  who_types_while_a_document_is_renewed_goes_on_in_it,
-  all_who_type_while_a_document_is_renewed_go_on_in_it,
-  they_do_when_two_nodes_renew_it_at_once,
-  what_is_written_offline_goes_on_in_a_long_document_that_is_renewed,
-  what_was_deleted_with_a_document_stays_so_though_that_begins_with_a_part_of_it,
-  what_an_epoch_that_ended_meanwhile_had_is_a_recovery_copy,
-  what_another_page_writes_on_in_an_epoch_that_ended_is_in_a_copy,
-  a_page_that_finds_edits_of_an_epoch_that_ended_goes_on_keeping_what_comes,
-  what_a_page_writes_that_did_not_hear_of_the_end_is_whole_in_a_copy,
-  what_another_page_kept_is_of_its_epoch_and_not_of_the_next_one,
-  a_storage_that_refuses_is_told_and_gets_all_when_it_works_again,
-  a_full_storage_has_room_when_an_old_document_went,
-  what_went_for_lack_of_room_while_it_is_open_is_kept_anew_with_the_next_edit,
-  a_storage_that_its_user_clears_gets_all_anew,
-  pages_of_one_device_go_on_together_without_a_node,
-  what_one_page_could_not_keep_waits_where_another_one_did,
-  what_a_page_wrote_under_two_names_waits_where_another_page_hears_of_it,
-  what_was_let_go_of_says_so_and_ends_its_connection,
+  offline_edits_survive_a_restart_and_merge,
+  the_last_edits_before_closing_are_saved_even_during_compaction,
+  edits_made_before_connecting_join_the_current_epoch,
+  typing_continues_through_a_renewal,
+  several_people_keep_typing_through_a_renewal,
+  typing_continues_when_two_nodes_renew_at_once,
+  offline_edits_carry_over_when_a_long_document_is_renewed,
+  deleted_text_stays_deleted_when_the_new_document_starts_the_same_way,
+  an_epoch_that_ended_while_offline_becomes_a_recovery_copy,
+  edits_by_another_page_in_an_ended_epoch_go_to_a_copy,
+  a_page_keeps_saving_after_it_finds_edits_from_an_ended_epoch,
+  a_page_that_missed_the_end_of_an_epoch_has_all_its_edits_in_a_copy,
+  edits_saved_by_another_page_stay_in_their_own_epoch,
+  failing_storage_is_reported_and_catches_up_when_it_recovers,
+  full_storage_frees_space_by_evicting_an_old_document,
+  an_evicted_open_document_is_saved_again_on_the_next_edit,
+  everything_is_saved_again_after_the_user_clears_storage,
+  pages_on_one_device_stay_in_sync_without_a_node,
+  edits_that_one_page_failed_to_save_stay_pending_in_another,
+  edits_under_two_names_stay_pending_in_the_page_that_receives_them,
+  a_destroyed_document_says_so_and_closes_its_connection,
 ], { each_ms: 40000 });
 await stop();

@@ -51,7 +51,7 @@ function is_written(value, text) {
   return text === String(value) || text === value.toString(16).padStart(16, "0");
 }
 
-async function messages_of_nodes_are_read_as_the_golden_vectors_say() {
+async function node_messages_decode_as_in_the_golden_vectors() {
   const messages = golden_messages().filter(({ bytes }) => bytes[1] > 0x40);
   assert(messages.length >= 10);
   for (const { title, bytes, type, fields } of messages) {
@@ -69,7 +69,7 @@ async function messages_of_nodes_are_read_as_the_golden_vectors_say() {
   }
 }
 
-async function messages_of_clients_are_written_as_the_golden_vectors_say() {
+async function client_messages_encode_as_in_the_golden_vectors() {
   const messages = golden_messages().filter(({ bytes }) => bytes[1] < 0x40);
   assert(messages.length >= 8);
   for (const { title, bytes, type, fields } of messages) {
@@ -81,7 +81,7 @@ async function messages_of_clients_are_written_as_the_golden_vectors_say() {
   }
 }
 
-async function hostile_bytes_are_malformed_or_values_and_take_no_memory() {
+async function hostile_bytes_decode_or_fail_without_using_much_memory() {
   const seeds = ["ddff000000", "dfffffffff", "c6ffffffff", "dbffffffff", "dcffff", "91".repeat(70000),
     "81a0".repeat(5000), "a2c328", "cf", "c1", "d4", "82c0c0c0", ""];
   for (const seed of seeds) assert.throws(() => decode(unhex(seed)), MalformedError, seed.slice(0, 20));
@@ -100,7 +100,7 @@ async function hostile_bytes_are_malformed_or_values_and_take_no_memory() {
   assert(read > 500, "some are messages all the same");
 }
 
-async function values_come_back_as_they_were_written() {
+async function values_round_trip() {
   const random = seeded(3);
   const number = () => {
     const value = BigInt(Math.floor(random() * 2 ** 32)) << BigInt(Math.floor(random() * 33));
@@ -122,7 +122,7 @@ async function values_come_back_as_they_were_written() {
 
 // --------------------------------------------------------------------------------------------------------- small parts
 
-async function events_are_heard_in_the_order_in_which_they_happened() {
+async function events_are_delivered_in_order() {
   const emitter = new Emitter(), heard = [];
   emitter.on("change", (value) => value < 3 && emitter.emit("change", value + 1));
   emitter.on("change", (value) => heard.push(value));
@@ -130,7 +130,7 @@ async function events_are_heard_in_the_order_in_which_they_happened() {
   assert.deepEqual(heard, [1, 2, 3]);
 }
 
-async function whatever_others_say_of_themselves_their_names_colours_and_cursors_are_some() {
+async function remote_names_colours_and_cursors_are_always_valid() {
   const document = { position: ({ seq }) => Number(seq) };
   const presence = new Presence({ document, send: () => {}, changed: () => {} });
   const say = (state) => {
@@ -150,7 +150,7 @@ async function whatever_others_say_of_themselves_their_names_colours_and_cursors
 }
 
 // Each unit of the text says whose it is.
-async function what_merged_is_where_others_wrote() {
+async function merged_ranges_cover_exactly_the_remote_text() {
   for (let seed = 1; seed <= 300; seed++) {
     const random = seeded(seed), merged = new Merged(0);
     let text = "m".repeat(40), deleted = 0;
@@ -168,7 +168,7 @@ async function what_merged_is_where_others_wrote() {
   }
 }
 
-async function what_merged_has_bounded_ranges() {
+async function the_number_of_merged_ranges_is_bounded() {
   const merged = new Merged(0);
   for (let i = 0; i < 5000; i++) merged.note([{ index: 2 * i, deleted: 0, text: "T" }], true);
   const { ranges } = merged.summary(), last = ranges.at(-1);
@@ -190,7 +190,7 @@ async function pending_counts_each_edit_once_however_many_there_are() {
   assert.deepEqual(ledger.summary(), { count: 0, oldestMs: 0, received: 0, durable: 0, replicated: 2 });
 }
 
-async function who_waits_for_an_edit_waits_for_all_up_to_it() {
+async function waiting_for_an_edit_also_waits_for_earlier_ones() {
   const ledger = new Ledger(1);
   const write = (count) => {
     for (let i = 0; i < count; i++) ledger.add({ agent: 5n, end: BigInt(ledger.ids + 1), at: 0, edits: 1 });
@@ -204,7 +204,7 @@ async function who_waits_for_an_edit_waits_for_all_up_to_it() {
   assert.equal(ledger.has_reached(1, wanted), true);
 }
 
-async function edits_that_wait_for_a_node_that_is_away_take_bounded_memory() {
+async function edits_waiting_for_an_unreachable_node_use_bounded_memory() {
   const ledger = new Ledger(3);
   for (let i = 1; i <= 5000; i++) {
     ledger.add({ agent: 5n, end: BigInt(i), at: i, edits: 1 });
@@ -260,7 +260,7 @@ async function with_clock(call) {
   }
 }
 
-async function nodes_are_tried_in_turn_after_waits_that_grow() {
+async function nodes_are_tried_in_turn_with_increasing_delays() {
   await with_clock(async (tick, pause) => {
     const { session, sockets, told } = session_of(["ws://a", "ws://b"]);
     session.start();
@@ -284,7 +284,7 @@ async function nodes_are_tried_in_turn_after_waits_that_grow() {
   });
 }
 
-function people_spread_over_the_nodes_of_a_list_and_pages_begin_with_their_own() {
+function clients_spread_across_nodes_and_pages_try_their_own_node_first() {
   const urls = ["ws://a/", "ws://b/", "ws://c/"], first = () => urls[session_of(urls).session.url];
   const begun = Array.from({ length: 300 }, first);
   for (const url of urls) assert(begun.filter((each) => each === url).length > 30, `hardly anyone begins at ${url}`);
@@ -296,7 +296,7 @@ function people_spread_over_the_nodes_of_a_list_and_pages_begin_with_their_own()
   }
 }
 
-function what_is_no_url_of_a_node_is_refused_at_once() {
+function an_invalid_node_url_is_refused_at_once() {
   const page = "https://site.example/notes/";
   for (const [url, socket] of [["http://127.0.0.1:9338", "ws://127.0.0.1:9338/"], ["/weft", "wss://site.example/weft"],
     ["//node:9338", "wss://node:9338/"], ["wss://[::1]:9338", "wss://[::1]:9338/"]])
@@ -305,7 +305,7 @@ function what_is_no_url_of_a_node_is_refused_at_once() {
     for (const base of [page, undefined]) assert.throws(() => socket_url(url, base), /no URL of a node/, url);
 }
 
-async function a_node_that_does_not_answer_is_left_and_a_page_that_slept_is_not() {
+async function a_silent_node_is_dropped_but_not_because_the_page_slept() {
   await with_clock(async (tick, pause, clock) => {
     const { session, sockets } = session_of(["ws://a"]);
     session.start();
@@ -326,7 +326,7 @@ async function a_node_that_does_not_answer_is_left_and_a_page_that_slept_is_not(
   });
 }
 
-async function a_node_that_does_not_answer_an_edit_is_left_sooner() {
+async function a_node_that_ignores_an_edit_is_dropped_sooner() {
   await with_clock(async (tick, pause) => {
     const { session, sockets } = session_of(["ws://a"]);
     const edit = () => session.send({ type: "DELTA", room: 1, number: 1, delta: new Uint8Array(1) });
@@ -347,7 +347,7 @@ async function a_node_that_does_not_answer_an_edit_is_left_sooner() {
   });
 }
 
-async function a_clock_that_is_set_back_does_not_keep_a_dead_node() {
+async function setting_the_clock_back_does_not_hide_a_dead_node() {
   await with_clock(async (tick, pause) => {
     const { session, sockets } = session_of(["ws://a"]), { now } = Date;
     session.start();
@@ -361,7 +361,7 @@ async function a_clock_that_is_set_back_does_not_keep_a_dead_node() {
   });
 }
 
-async function how_a_socket_is_closed_says_whether_to_come_again() {
+async function the_close_code_decides_whether_to_reconnect() {
   await with_clock(async (tick, pause) => {
     const closes = [[4400, true], [4413, true], [1009, true], [4408, false, 250], [4500, false, 250], [4503, false, 1],
       [1001, false, 250]];
@@ -426,7 +426,7 @@ function room_of(text = "") {
   return { room, here, sent, told, join, take };
 }
 
-async function what_is_sent_waits_for_the_nodes_disk() {
+async function sending_is_paced_by_durable_acks() {
   const { room, sent, join } = room_of("x".repeat(700000));
   join(Uint8Array.of(0));
   const bytes = () => sent.filter(({ type }) => type === "DELTA").reduce((sum, { delta }) => sum + delta.length, 0);
@@ -442,7 +442,7 @@ async function what_is_sent_waits_for_the_nodes_disk() {
   assert(last > 700000);
 }
 
-async function another_branch_is_handed_in_and_begun_anew_but_not_for_ever() {
+async function a_forked_client_submits_its_branch_and_starts_over_a_limited_number_of_times() {
   const { room, here, told, join, take } = room_of("mine"), digest = new Uint8Array(16);
   for (let times = 1; times <= 3; times++) {
     join(here.replica.doc.version());
@@ -458,7 +458,7 @@ async function another_branch_is_handed_in_and_begun_anew_but_not_for_ever() {
   assert.deepEqual([name, reason, permanent, stuck, room.state], ["error", "broken", true, true, "ended"]);
 }
 
-async function an_epoch_that_another_tab_named_meanwhile_is_said_before_anything_is_sent() {
+async function an_epoch_learned_from_another_tab_is_announced_before_sending() {
   const { room, here, sent, join, take } = room_of("written in the epoch of the tab");
   here.replica.epoch = new Uint8Array(24).fill(1);
   join(Uint8Array.of(0));
@@ -466,7 +466,7 @@ async function an_epoch_that_another_tab_named_meanwhile_is_said_before_anything
   assert.equal(room.state, "joining");
 }
 
-async function a_refused_delta_is_sent_when_the_node_said_what_it_lacks() {
+async function a_refused_delta_is_resent_once_the_node_says_what_it_lacks() {
   const { room, here, told, join, take } = room_of("one");
   join(Uint8Array.of(0));
   assert.equal(take(), "JOIN DELTA");
@@ -521,7 +521,7 @@ async function each_storage_keeps_rows_in_order_and_replaces_all_or_nothing() {
   }
 }
 
-async function where_room_is_short_documents_go_that_were_not_opened_for_long() {
+async function long_unused_documents_are_evicted_when_space_is_low() {
   const store = await IndexedDBStore.open({ factory: new IDBFactory() });
   const there = write_version(new Map([[5n, 3n]])), own = [{ agent: 5n, end: 3n, at: 1, edits: 1 }];
   const keep = (name, days, version) => store.replace(name, () => ({
@@ -541,7 +541,7 @@ async function where_room_is_short_documents_go_that_were_not_opened_for_long() 
   assert.equal((await store.copies("last year")).length, 1, "recovery copies stay");
 }
 
-async function where_a_browser_frees_room_late_no_more_documents_go_than_it_takes() {
+async function no_extra_documents_are_evicted_when_a_browser_frees_space_late() {
   await with_clock(async (tick) => {
     const store = await IndexedDBStore.open({ factory: new IDBFactory() }), { append, replace } = store;
     const there = write_version(new Map()), meta = { token: null, version: there, seen: null, used: -1e12 };
@@ -570,7 +570,7 @@ async function where_a_browser_frees_room_late_no_more_documents_go_than_it_take
   });
 }
 
-async function a_storage_that_does_not_answer_has_failed_and_is_tried_again() {
+async function unresponsive_storage_counts_as_failed_and_is_retried() {
   await with_clock(async (tick) => {
     const store = new MemoryStore(), there = Uint8Array.of(0), failed = [];
     const keeper = new Keeper(store, "a", { changed: () => {}, failed: ({ message }) => failed.push(message),
@@ -587,7 +587,7 @@ async function a_storage_that_does_not_answer_has_failed_and_is_tried_again() {
 }
 
 // Each transaction costs a page as much as a key does.
-async function who_types_on_is_kept_in_few_transactions() {
+async function continuous_typing_is_saved_in_few_transactions() {
   const store = new MemoryStore(), document = { changed: () => {}, failed: assert.fail };
   const keeper = new Keeper(store, "a", document), sizes = [];
   const append = store.append.bind(store);
@@ -606,7 +606,7 @@ async function who_types_on_is_kept_in_few_transactions() {
   assert.equal((await store.load("a")).rows.length, 50);
 }
 
-async function what_gathered_is_kept_as_one_row_unless_some_of_it_waits_for_its_causes() {
+async function batched_edits_are_saved_as_one_row_unless_some_await_dependencies() {
   const store = new MemoryStore(), own = (end) => [{ agent: 5n, end, at: 1, edits: 1 }];
   const keeper = new Keeper(store, "a", { version: () => Uint8Array.of(0), row: () => row(9), changed: () => {},
     failed: assert.fail });
@@ -622,7 +622,7 @@ async function what_gathered_is_kept_as_one_row_unless_some_of_it_waits_for_its_
   assert.deepEqual(await kept(...apart), [first, ...apart]);
 }
 
-async function what_is_typed_while_an_old_epoch_is_set_aside_is_kept_when_the_page_closes() {
+async function edits_made_while_an_old_epoch_is_archived_survive_closing_the_page() {
   const store = new MemoryStore(), keeper = new Keeper(store, "a", { changed: () => {}, failed: () => {} });
   const [old, now] = [1, 2].map((byte) => new Uint8Array(24).fill(byte));
   const kept = async (epoch) => {
@@ -640,7 +640,7 @@ async function what_is_typed_while_an_old_epoch_is_set_aside_is_kept_when_the_pa
 
 // ------------------------------------------------------------------------------------------------------------ presence
 
-function who_types_is_where_they_were_until_their_text_is_here() {
+function a_remote_cursor_stays_put_until_its_text_arrives() {
   let length = 3; // of the text that is here: a place is its seq
   const document = { position: ({ seq }) => (seq <= length ? Number(seq) : null) };
   const presence = new Presence({ document, send: assert.fail, changed: () => {} });
@@ -655,33 +655,33 @@ function who_types_is_where_they_were_until_their_text_is_here() {
 }
 
 await run([
-  what_gathered_is_kept_as_one_row_unless_some_of_it_waits_for_its_causes,
-  what_is_typed_while_an_old_epoch_is_set_aside_is_kept_when_the_page_closes,
-  a_storage_that_does_not_answer_has_failed_and_is_tried_again,
-  who_types_on_is_kept_in_few_transactions, who_types_is_where_they_were_until_their_text_is_here,
-  what_is_sent_waits_for_the_nodes_disk,
-  another_branch_is_handed_in_and_begun_anew_but_not_for_ever,
-  an_epoch_that_another_tab_named_meanwhile_is_said_before_anything_is_sent,
-  a_refused_delta_is_sent_when_the_node_said_what_it_lacks,
-  nodes_are_tried_in_turn_after_waits_that_grow,
-  people_spread_over_the_nodes_of_a_list_and_pages_begin_with_their_own,
-  what_is_no_url_of_a_node_is_refused_at_once,
-  a_node_that_does_not_answer_is_left_and_a_page_that_slept_is_not,
-  a_node_that_does_not_answer_an_edit_is_left_sooner,
-  a_clock_that_is_set_back_does_not_keep_a_dead_node,
-  how_a_socket_is_closed_says_whether_to_come_again,
+  batched_edits_are_saved_as_one_row_unless_some_await_dependencies,
+  edits_made_while_an_old_epoch_is_archived_survive_closing_the_page,
+  unresponsive_storage_counts_as_failed_and_is_retried,
+  continuous_typing_is_saved_in_few_transactions, a_remote_cursor_stays_put_until_its_text_arrives,
+  sending_is_paced_by_durable_acks,
+  a_forked_client_submits_its_branch_and_starts_over_a_limited_number_of_times,
+  an_epoch_learned_from_another_tab_is_announced_before_sending,
+  a_refused_delta_is_resent_once_the_node_says_what_it_lacks,
+  nodes_are_tried_in_turn_with_increasing_delays,
+  clients_spread_across_nodes_and_pages_try_their_own_node_first,
+  an_invalid_node_url_is_refused_at_once,
+  a_silent_node_is_dropped_but_not_because_the_page_slept,
+  a_node_that_ignores_an_edit_is_dropped_sooner,
+  setting_the_clock_back_does_not_hide_a_dead_node,
+  the_close_code_decides_whether_to_reconnect,
   each_storage_keeps_rows_in_order_and_replaces_all_or_nothing,
-  where_room_is_short_documents_go_that_were_not_opened_for_long,
-  where_a_browser_frees_room_late_no_more_documents_go_than_it_takes,
-  messages_of_nodes_are_read_as_the_golden_vectors_say,
-  messages_of_clients_are_written_as_the_golden_vectors_say,
-  hostile_bytes_are_malformed_or_values_and_take_no_memory,
-  values_come_back_as_they_were_written,
-  whatever_others_say_of_themselves_their_names_colours_and_cursors_are_some,
-  events_are_heard_in_the_order_in_which_they_happened,
-  what_merged_is_where_others_wrote,
-  what_merged_has_bounded_ranges,
+  long_unused_documents_are_evicted_when_space_is_low,
+  no_extra_documents_are_evicted_when_a_browser_frees_space_late,
+  node_messages_decode_as_in_the_golden_vectors,
+  client_messages_encode_as_in_the_golden_vectors,
+  hostile_bytes_decode_or_fail_without_using_much_memory,
+  values_round_trip,
+  remote_names_colours_and_cursors_are_always_valid,
+  events_are_delivered_in_order,
+  merged_ranges_cover_exactly_the_remote_text,
+  the_number_of_merged_ranges_is_bounded,
   pending_counts_each_edit_once_however_many_there_are,
-  who_waits_for_an_edit_waits_for_all_up_to_it,
-  edits_that_wait_for_a_node_that_is_away_take_bounded_memory,
+  waiting_for_an_edit_also_waits_for_earlier_ones,
+  edits_waiting_for_an_unreachable_node_use_bounded_memory,
 ]);

@@ -208,7 +208,7 @@ async function history(seed) {
 }
 
 await run([
-  async function nothing_is_lost_or_doubled_whatever_happens() {
+  async function nothing_is_lost_or_duplicated_whatever_happens() {
     for (let round = 0; round < rounds; round++) await history(first_seed + round);
   },
 ], { each_ms: 60000 * rounds });

@@ -35,7 +35,7 @@ function crash(doc, at) {
   doc.destroy();
 }
 
-async function edits_that_a_node_has_do_not_wait_after_a_page_was_closed() {
+async function delivered_edits_are_not_pending_after_a_page_closes() {
   await nothing_waits_after((doc, at) => at.close(doc), "closed");
   await nothing_waits_after(async (doc, at) => {
     doc.hurry(); // as the event pagehide does
@@ -44,7 +44,7 @@ async function edits_that_a_node_has_do_not_wait_after_a_page_was_closed() {
   }, "hidden");
 }
 
-async function they_do_not_wait_after_all_tabs_were_closed_at_once() {
+async function delivered_edits_are_not_pending_after_all_tabs_close_at_once() {
   const at = device(), open = () => at.open("tabs", { tabs: true });
   for (let time = 0; time < 5; time++) {
     const tabs = [await open(), await open()];
@@ -60,7 +60,7 @@ async function they_do_not_wait_after_all_tabs_were_closed_at_once() {
   }
 }
 
-async function they_do_not_wait_after_a_crash_a_moment_later() {
+async function delivered_edits_are_not_pending_after_a_crash_a_moment_later() {
   await nothing_waits_after(async (doc, at) => {
     await sleep(900);
     crash(doc, at);
@@ -92,7 +92,7 @@ async function write_all_the_same(doc, name) {
   assert.equal(await first.text(name), "written all the same ");
 }
 
-async function a_storage_that_refuses_leaves_a_document_to_write_in() {
+async function a_document_stays_editable_when_storage_fails() {
   const refuse = () => {
     throw new DOMException("The operation is insecure.", "SecurityError");
   };
@@ -117,14 +117,14 @@ async function a_storage_that_refuses_leaves_a_document_to_write_in() {
   assert.deepEqual(errors, ["not_kept"], "it is told once");
 }
 
-async function a_storage_that_never_answers_leaves_a_document_to_write_in() {
+async function a_document_stays_editable_when_storage_never_answers() {
   const errors = [], doc = await open_with({ open: () => ({}) }, "silent", errors);
   await write_all_the_same(doc, "silent");
   assert.deepEqual(errors, ["not_kept"]);
   doc.destroy();
 }
 
-async function a_storage_that_answers_late_gives_what_it_has_and_gets_the_rest() {
+async function slow_storage_returns_its_data_and_receives_the_newer_edits() {
   const at = device(), before = await at.open("late", { connect: false }), { factory } = at;
   before.text.insert(0, "from before ");
   await before.flush({ level: "kept" });
@@ -155,11 +155,11 @@ async function a_storage_that_answers_late_gives_what_it_has_and_gets_the_rest()
 }
 
 await run([
-  edits_that_a_node_has_do_not_wait_after_a_page_was_closed,
-  they_do_not_wait_after_all_tabs_were_closed_at_once,
-  they_do_not_wait_after_a_crash_a_moment_later,
-  a_storage_that_refuses_leaves_a_document_to_write_in,
-  a_storage_that_never_answers_leaves_a_document_to_write_in,
-  a_storage_that_answers_late_gives_what_it_has_and_gets_the_rest,
+  delivered_edits_are_not_pending_after_a_page_closes,
+  delivered_edits_are_not_pending_after_all_tabs_close_at_once,
+  delivered_edits_are_not_pending_after_a_crash_a_moment_later,
+  a_document_stays_editable_when_storage_fails,
+  a_document_stays_editable_when_storage_never_answers,
+  slow_storage_returns_its_data_and_receives_the_newer_edits,
 ], { each_ms: 60000 });
 await stop();

@@ -27,7 +27,7 @@ function a_program_that_uses_all_names_compiles() {
   assert.deepEqual(used.map(({ name }) => name.text).sort(), exported.map(({ name }) => name).sort());
 }
 
-function the_types_name_what_is_exported_and_nothing_else() {
+function the_types_match_the_exports_exactly() {
   const values = exported.filter(({ flags }) => flags & ts.SymbolFlags.Value).map(({ name }) => name);
   assert.deepEqual(values.sort(), Object.keys(client).sort());
 }
@@ -43,7 +43,7 @@ function lacking(type, value, at) {
   });
 }
 
-async function the_types_of_the_bindings_compile_and_name_what_these_export() {
+async function the_binding_types_compile_and_match_their_exports() {
   const names = ["codemirror", "monaco", "textarea", "react",
     "yjs"].map((name) => path(`../../src/web/bindings/${name}.d.ts`));
   const bindings = ts.createProgram(names, { noEmit: true, strict: true, types: [], target: ts.ScriptTarget.ES2022,
@@ -59,7 +59,7 @@ async function the_types_of_the_bindings_compile_and_name_what_these_export() {
   }
 }
 
-async function what_the_types_say_of_documents_and_storages_is_there() {
+async function declared_members_of_documents_and_storages_exist() {
   const memory = new client.MemoryStore(), indexed = await client.IndexedDBStore.open({ factory: new IDBFactory() });
   const document = client.connect("http://localhost:1", "a", { WebSocket, modules, storage: memory, connect: false });
   await document.ready;
@@ -71,6 +71,6 @@ async function what_the_types_say_of_documents_and_storages_is_there() {
 }
 
 await run([
-  a_program_that_uses_all_names_compiles, the_types_name_what_is_exported_and_nothing_else,
-  the_types_of_the_bindings_compile_and_name_what_these_export, what_the_types_say_of_documents_and_storages_is_there,
+  a_program_that_uses_all_names_compiles, the_types_match_the_exports_exactly,
+  the_binding_types_compile_and_match_their_exports, declared_members_of_documents_and_storages_exist,
 ]);

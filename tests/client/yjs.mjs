@@ -156,7 +156,7 @@ async function everybody_has_every_edit_whatever_happens() {
   }
 }
 
-async function people_see_each_other_and_who_leaves_is_gone() {
+async function people_see_each_other_and_disappear_when_they_leave() {
   const [ada, eve] = await Promise.all([0, 1].map(() => open(new Device(node), "people")));
   const states = ({ provider }) => [...provider.awareness.getStates().values()];
   ada.provider.awareness.setLocalStateField("user", { name: "Ada", color: "#804000" });
@@ -173,7 +173,7 @@ async function people_see_each_other_and_who_leaves_is_gone() {
   await close(eve);
 }
 
-async function readers_read_and_writers_write_what_readers_could_not() {
+async function edits_by_a_reader_are_sent_once_it_gains_write_access() {
   const at = await gate(node, { right_of: () => READ }), writer = await open(new Device(node), "rights");
   writer.ydoc.getText("text").insert(0, "Hello");
   await writer.doc.flush();
@@ -215,7 +215,7 @@ async function a_new_line_goes_in_front_of_an_unfinished_one() {
   await other.destroy();
 }
 
-async function earlier_versions_can_be_read_until_a_renewal_which_is_said_to_be_due() {
+async function earlier_versions_are_readable_until_a_renewal_and_a_due_renewal_is_reported() {
   const page = await open(new Device(node), "past"), text = page.ydoc.getText("text");
   text.insert(0, "before");
   await page.doc.flush();
@@ -258,9 +258,9 @@ async function a_deleted_document_ends_the_provider_and_is_not_written_again() {
 }
 
 await run([
-  people_see_each_other_and_who_leaves_is_gone, readers_read_and_writers_write_what_readers_could_not,
+  people_see_each_other_and_disappear_when_they_leave, edits_by_a_reader_are_sent_once_it_gains_write_access,
   a_line_is_read_whichever_part_of_it_arrives_last, a_new_line_goes_in_front_of_an_unfinished_one,
-  earlier_versions_can_be_read_until_a_renewal_which_is_said_to_be_due,
+  earlier_versions_are_readable_until_a_renewal_and_a_due_renewal_is_reported,
   a_deleted_document_ends_the_provider_and_is_not_written_again, everybody_has_every_edit_whatever_happens,
 ], { each_ms: 60000 * rounds });
 await cluster.stop();

@@ -38,7 +38,7 @@ static const char *list(struct store *store, enum store_table table, const char 
     return listing.text;
 }
 
-Test(store, keeps_what_was_put_and_not_what_was_removed)
+Test(store, keeps_stored_keys_and_forgets_removed_ones)
 {
     struct store_fixture f;
     FOR_EACH_STORE(f)
@@ -76,7 +76,7 @@ Test(store, keeps_what_was_put_and_not_what_was_removed)
     }
 }
 
-Test(store, knows_what_a_table_takes)
+Test(store, reports_the_size_of_a_table)
 {
     enum { size = 1 << 20 };
     struct store_fixture f;
@@ -203,7 +203,7 @@ Test(store, completes_groups_in_order_two_at_a_time)
     }
 }
 
-Test(store, a_failed_group_leaves_nothing_and_fails_those_behind_it)
+Test(store, a_failed_group_writes_nothing_and_fails_later_groups)
 {
     struct store_fixture f;
     FOR_EACH_STORE(f)
@@ -239,7 +239,7 @@ Test(store, a_failed_group_leaves_nothing_and_fails_those_behind_it)
     }
 }
 
-Test(store, a_group_that_was_given_up_leaves_nothing_and_harms_no_other)
+Test(store, an_abandoned_group_writes_nothing_and_does_not_affect_others)
 {
     struct store_fixture f;
     FOR_EACH_STORE(f)
@@ -260,7 +260,7 @@ Test(store, a_group_that_was_given_up_leaves_nothing_and_harms_no_other)
     }
 }
 
-Test(store, a_group_that_makes_room_is_taken_while_there_is_none)
+Test(store, a_full_store_accepts_a_group_that_frees_space)
 {
     struct store_fixture f;
     FOR_EACH_STORE(f)
@@ -279,7 +279,7 @@ Test(store, a_group_that_makes_room_is_taken_while_there_is_none)
     }
 }
 
-Test(store, a_group_committed_before_a_failure_is_told_fails)
+Test(store, a_group_committed_before_a_failure_is_reported_also_fails)
 {
     struct store_fixture f;
     FOR_EACH_STORE(f)
@@ -399,7 +399,7 @@ static void stage_random(struct store *s, uint64_t *state)
                  WEFT_OK);
 }
 
-Test(store, both_kinds_hold_the_same_after_any_life)
+Test(store, real_and_simulated_stores_agree_after_any_sequence_of_operations)
 {
     struct store_fixture f[STORE_FIXTURE_COUNT];
     for (unsigned i = 0; i < STORE_FIXTURE_COUNT; i++)
@@ -462,7 +462,7 @@ Test(store, a_simulated_crash_forgets_what_was_not_synced)
     sim_store_destroy(copy);
 }
 
-Test(store, a_broken_simulated_store_stays_broken_until_it_is_opened_anew)
+Test(store, a_broken_simulated_store_stays_broken_until_it_is_reopened)
 {
     struct sim_store *sim;
     struct sim_store_options options = {0};

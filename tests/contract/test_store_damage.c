@@ -269,7 +269,7 @@ static void spoil_branch(struct image *image, size_t number)
     expect_found(image, number, "a page used twice");
 }
 
-Test(store_damage, each_number_that_the_tree_stands_on_is_checked)
+Test(store_damage, every_structural_field_of_the_tree_is_checked)
 {
     struct image image;
     image_open(&image);
@@ -332,7 +332,7 @@ Test(store_damage, a_page_in_use_on_the_free_list_is_found)
     remove_directory(image.path);
 }
 
-Test(store_damage, a_root_that_miscounts_is_found)
+Test(store_damage, a_root_with_wrong_counts_is_detected)
 {
     struct image image;
     image_open(&image);
@@ -430,7 +430,7 @@ Test(store_damage, a_truncated_file_is_refused_before_it_is_mapped)
     remove_directory(path);
 }
 
-Test(store_damage, a_file_without_its_unused_end_is_whole)
+Test(store_damage, a_file_that_lacks_only_its_unused_tail_is_valid)
 {
     // A group that takes pages at the end of the file and gives them back never writes them.
     char path[64];
@@ -470,7 +470,7 @@ static bool expect_null(void *context, struct span key, struct span value)
     return true;
 }
 
-Test(store_damage, a_record_whose_bits_changed_is_never_handed_out)
+Test(store_damage, a_corrupted_record_is_never_returned)
 {
     char path[64];
     char name[96];
@@ -528,7 +528,7 @@ static size_t from_hex(uint8_t *bytes, const char *hex)
     return size;
 }
 
-Test(store_damage, values_are_framed_as_the_golden_vectors_say)
+Test(store_damage, value_frames_match_the_golden_vectors)
 {
     char name[512];
     char line[1024];
@@ -604,7 +604,7 @@ Test(store_damage, a_newer_format_is_refused_with_both_numbers)
     remove_directory(path);
 }
 
-Test(store_damage, what_is_no_weft_store_is_refused)
+Test(store_damage, a_file_that_is_not_a_weft_store_is_refused)
 {
     char path[64];
     char name[96];
@@ -632,7 +632,7 @@ Test(store_damage, what_is_no_weft_store_is_refused)
     remove_directory(path);
 }
 
-Test(store_damage, a_creation_that_was_cut_short_is_begun_anew)
+Test(store_damage, an_interrupted_creation_starts_over)
 {
     char path[64];
     char name[96];
@@ -658,7 +658,7 @@ Test(store_damage, a_creation_that_was_cut_short_is_begun_anew)
     remove_directory(path);
 }
 
-Test(store_damage, an_emptied_data_file_is_no_beginning)
+Test(store_damage, an_emptied_data_file_is_not_mistaken_for_a_new_store)
 {
     char path[64];
     char name[96];

@@ -228,7 +228,7 @@ Test(store_processes, a_reader_without_address_space_for_a_larger_map_retries)
     remove_directory(path);
 }
 
-Test(store_processes, a_reader_without_rights_to_the_lock_file_gets_an_error_that_names_it)
+Test(store_processes, an_unreadable_lock_file_is_named_in_the_error)
 {
     char path[64];
     char name[96];

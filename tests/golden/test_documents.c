@@ -168,7 +168,7 @@ Test(golden, snapshots)
     golden_close(&golden, 2);
 }
 
-Test(golden, documents_that_are_created_with_a_text)
+Test(golden, documents_created_with_initial_text)
 {
     struct golden golden;
     golden_open(&golden, "initial.txt");

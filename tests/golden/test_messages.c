@@ -215,7 +215,7 @@ static void say_wire_field(struct golden *golden, char field, const struct wire_
     }
 }
 
-Test(golden, messages_of_clients_and_of_the_node_they_talk_to)
+Test(golden, messages_between_clients_and_nodes)
 {
     struct golden golden;
     static struct wire_message message;

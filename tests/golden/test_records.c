@@ -171,7 +171,7 @@ static struct record_key key_of(struct golden *golden, struct span key)
     return record_key_change(n, name);
 }
 
-Test(golden, records_of_the_store)
+Test(golden, store_records)
 {
     struct golden golden;
     struct weft_buffer encoded;

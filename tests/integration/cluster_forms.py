@@ -42,7 +42,7 @@ def edits_reach_all():
         cluster.verify()
 
 
-def a_fourth_joins_empty():
+def a_fourth_node_joins_empty():
     """a fourth node that joins with an empty directory gets all documents, and serves them"""
     with Cluster(3) as cluster:
         cluster.start()
@@ -222,7 +222,7 @@ def a_power_cut():
                    "nothing is degraded")
 
 
-def a_directory_stands_for_its_node():
+def a_data_directory_gives_access_to_its_node():
     """who may write to a data directory operates its node; who reaches a port from other machines does not"""
     with Cluster(1, options=["--insecure"]) as cluster:
         node = cluster[0]
@@ -260,7 +260,7 @@ def a_directory_stands_for_its_node():
             raise Failed(f"the audit log has {told}")
 
 
-def a_bench_of_a_node():
+def bench_serve_reaches_every_client():
     """weft bench serve: all join, and every edit reaches the disk and all that joined its document"""
     with Cluster(1) as cluster:
         cluster.start()
@@ -286,6 +286,6 @@ def metrics_are_documented():
                      f"{len(listed)} rows, {len(served)} families")
 
 
-run(edits_reach_all, a_fourth_joins_empty, a_node_says_how_to_add_one, people_on_other_machines_are_told_where_to_go,
-    verify_names_the_difference, membership, pages_of_members, a_power_cut, a_directory_stands_for_its_node,
-    a_bench_of_a_node, metrics_are_documented)
+run(edits_reach_all, a_fourth_node_joins_empty, a_node_says_how_to_add_one,
+    people_on_other_machines_are_told_where_to_go, verify_names_the_difference, membership, pages_of_members,
+    a_power_cut, a_data_directory_gives_access_to_its_node, bench_serve_reaches_every_client, metrics_are_documented)

@@ -78,7 +78,7 @@ def recovered(node, name):
     return weft("recovery", "cat", node.url, name, check=False).stdout
 
 
-def connected_clients_are_told():
+def connected_clients_are_notified():
     """a client that is connected when its document is deleted gets EPOCH, and may join the next life"""
     with Cluster(2) as cluster:
         cluster.start()
@@ -114,7 +114,7 @@ def deterministic_creation():
         cluster.wait_equal("d", holds=lambda got: got == text)
 
 
-def put_back_by_two():
+def two_restores_give_one_document():
     """a deleted document that both halves put back is there once, with its past, beside what was written meanwhile"""
     with Cluster(2) as cluster:
         cluster.start()
@@ -150,4 +150,5 @@ def put_back_by_two():
         cluster.verify()
 
 
-run(offline_edits_of_a_lost_epoch, connected_clients_are_told, deterministic_creation, put_back_by_two)
+run(offline_edits_of_a_lost_epoch, connected_clients_are_notified, deterministic_creation,
+    two_restores_give_one_document)

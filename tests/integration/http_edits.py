@@ -95,7 +95,7 @@ def check_once(text, tokens):
            f"{len(wrong)} of {len(tokens)} tokens are not there once, the first is {wrong[:1]}: {text}")
 
 
-def the_page_and_all_that_it_loads_are_the_nodes_own():
+def the_node_serves_the_page_and_all_its_assets():
     """GET / gives the page, with a policy that lets scripts of its node alone run, and what it names is there"""
     with Cluster(1) as cluster:
         cluster.start()
@@ -146,7 +146,7 @@ def editors_at_two_nodes_agree():
         check_once(cluster.wait_equal("shared"), tokens[0] + tokens[1])
 
 
-def in_doubt_it_is_sent_again_elsewhere():
+def an_unanswered_edit_is_retried_on_another_node():
     """a node is killed between request and answer; sent again to another node nothing is lost or doubled"""
     source = random.Random(SEED)
     say(f"seed {SEED}; again: WEFT_SEED={SEED}")
@@ -213,5 +213,5 @@ def the_example_finds_what_was_just_written():
             search.wait()
 
 
-run(the_example_finds_what_was_just_written, the_page_and_all_that_it_loads_are_the_nodes_own,
-    editors_at_two_nodes_agree, in_doubt_it_is_sent_again_elsewhere)
+run(the_example_finds_what_was_just_written, the_node_serves_the_page_and_all_its_assets,
+    editors_at_two_nodes_agree, an_unanswered_edit_is_retried_on_another_node)

@@ -193,7 +193,7 @@ def replicated_survives_a_lost_directory():
             story.settle()
 
 
-def every_ack_level_comes():
+def every_ack_level_is_reached():
     """durable, replicated:2 and replicated:3 are acked on three nodes, also for one who connects again
     with what is known already"""
     with Cluster(3, env=env()) as cluster:
@@ -211,4 +211,4 @@ def every_ack_level_comes():
                 raise Failed(f"asked for level {level}: {editor.ledger.acked}")
 
 
-run(durable_survives_kills, replicated_survives_a_lost_directory, every_ack_level_comes)
+run(durable_survives_kills, replicated_survives_a_lost_directory, every_ack_level_is_reached)

@@ -64,7 +64,7 @@ def labels_reach_every_node():
         expect(labels(cluster.folder + "/backup"), wanted, "labels in a backup")
 
 
-def a_newcomer_has_them():
+def a_new_node_gets_labels_and_authors():
     """a node that joins later has labels and authors as well"""
     with Cluster(1) as cluster:
         cluster.start()
@@ -148,4 +148,4 @@ def authors():
         wait_until(lambda: cluster[1].text(NAME) == "all new", 10, "the new text at the other node")
 
 
-run(labels_reach_every_node, a_newcomer_has_them, labels_end_with_the_epoch, authors)
+run(labels_reach_every_node, a_new_node_gets_labels_and_authors, labels_end_with_the_epoch, authors)

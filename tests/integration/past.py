@@ -89,7 +89,7 @@ def check_place(place, moments):
         expect(len({part["id"].split(":")[0] for part in runs}), 3, "authors")
 
 
-def the_past_is_told():
+def every_past_version_is_readable():
     """every text that was there is told by its version; differences give both texts; all have authors"""
     with Cluster(1) as cluster:
         cluster.start()
@@ -344,5 +344,5 @@ def tables_on_a_terminal():
                "a \x1b[31mbrave old\x1b[0m\x1b[32mgrave new\x1b[0m world\n", "and in colours")
 
 
-run(measured, collected, restored, renewed, half_versions, both_spellings, tables_on_a_terminal, the_past_is_told,
-    versions_in_the_log, a_readable_difference, bad_versions)
+run(measured, collected, restored, renewed, half_versions, both_spellings, tables_on_a_terminal,
+    every_past_version_is_readable, versions_in_the_log, a_readable_difference, bad_versions)

@@ -97,7 +97,7 @@ def acks_are_on_the_disk():
             editor.wait_acked()
 
 
-def nothing_is_shown_that_did_not_sync():
+def unsynced_edits_are_never_shown():
     """with fdatasync made to fail, nothing more is acked, shown or gossiped, and the node says why and ends"""
     with Cluster(2) as cluster:
         machine = Machine(cluster)
@@ -131,7 +131,7 @@ def nothing_is_shown_that_did_not_sync():
             raise Failed("the disk has what was not acked")
 
 
-def a_full_disk_is_named():
+def a_full_disk_is_reported():
     """with a full disk the log and readyz say what is full, where, and what to do; with room again edits go on"""
     with Cluster(1, env={"WEFT_RECORDER_WRITE_ERRNO": str(errno.ENOSPC)}) as cluster:
         machine = Machine(cluster)
@@ -164,4 +164,4 @@ def a_full_disk_is_named():
             raise Failed(f"with room again a PUT answers {said.status}")
 
 
-run(acks_are_on_the_disk, nothing_is_shown_that_did_not_sync, a_full_disk_is_named)
+run(acks_are_on_the_disk, unsynced_edits_are_never_shown, a_full_disk_is_reported)

@@ -28,7 +28,7 @@ def seen(editor):
     return sorted(state.decode() for state in editor.people.values())
 
 
-def people_of_two_nodes_see_each_other():
+def people_on_two_nodes_see_each_other():
     """clients of two nodes see each other come, change and go"""
     with Cluster(2) as cluster:
         cluster.start()
@@ -63,7 +63,7 @@ def a_killed_node_takes_its_people_with_it():
         wait_seen((ann, bob, eve), "ann bob eve", 10)
 
 
-def a_connection_that_nobody_closed_is_no_ghost():
+def a_stale_connection_leaves_no_ghost():
     """who moves on while the old connection hangs is there once, at once"""
     with Cluster(2) as cluster:
         cluster.start()
@@ -79,5 +79,5 @@ def a_connection_that_nobody_closed_is_no_ghost():
         wait_seen((ann, bob, eve), "ann-again bob eve-later")
 
 
-run(people_of_two_nodes_see_each_other, a_killed_node_takes_its_people_with_it,
-    a_connection_that_nobody_closed_is_no_ghost)
+run(people_on_two_nodes_see_each_other, a_killed_node_takes_its_people_with_it,
+    a_stale_connection_leaves_no_ghost)

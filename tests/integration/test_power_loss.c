@@ -236,7 +236,7 @@ Test(power_loss, the_recorder_notices_a_store_that_does_not_sync)
     machine_finish(&machine);
 }
 
-Test(power_loss, after_a_power_cut_in_mid_commit_the_store_goes_on)
+Test(power_loss, the_store_recovers_from_a_power_cut_during_a_commit)
 {
     enum { cuts = 15 };
     struct machine machine;
@@ -262,7 +262,7 @@ Test(power_loss, after_a_power_cut_in_mid_commit_the_store_goes_on)
     remove_tree(machine.root);
 }
 
-Test(power_loss, a_failed_sync_acks_nothing_ever_again)
+Test(power_loss, nothing_is_acked_after_a_failed_sync)
 {
     struct machine machine;
     char fail[64];
@@ -284,7 +284,7 @@ Test(power_loss, a_failed_sync_acks_nothing_ever_again)
     machine_finish(&machine);
 }
 
-Test(power_loss, a_sync_that_failed_on_a_full_disk_is_a_failed_sync)
+Test(power_loss, a_sync_that_fails_on_a_full_disk_counts_as_a_failed_sync)
 {
     static const char *const kinds[] = {".fail-sync", ".fail-sync-once"};
     for (unsigned kind = 0; kind < 2; kind++) {
@@ -307,7 +307,7 @@ Test(power_loss, a_sync_that_failed_on_a_full_disk_is_a_failed_sync)
     }
 }
 
-Test(power_loss, a_write_cut_short_by_a_full_disk_is_no_failed_sync)
+Test(power_loss, a_short_write_on_a_full_disk_does_not_count_as_a_failed_sync)
 {
     struct machine machine;
     char fail[64];

@@ -76,7 +76,7 @@ def one_place():
         expect(why(node.data, gone), told, "from a directory")
 
 
-def order_is_as_said():
+def the_reported_order_matches_the_text():
     """of all characters that share a place, those stand before the others that are said to"""
     with Cluster(1) as cluster:
         cluster.start()
@@ -110,7 +110,7 @@ def order_is_as_said():
         expect(shared > 6, True, "characters that share a place")
 
 
-def what_is_not_there():
+def invalid_positions_are_refused():
     """what is no place in the document is refused in one line; units are named"""
     with Cluster(1) as cluster:
         cluster.start()
@@ -129,4 +129,4 @@ def what_is_not_there():
                 raise Failed(f"{words}: exit {result.returncode}: {said} {result.stdout!r}")
 
 
-run(one_place, order_is_as_said, what_is_not_there)
+run(one_place, the_reported_order_matches_the_text, invalid_positions_are_refused)

@@ -52,7 +52,7 @@ doc.ready.then(() => bindTextarea(area, doc));
 const HTML = (script) => `<!doctype html><meta charset="utf-8"><link rel="icon" href="data:,">
 <div id="app"></div><script type="module" src="${script}"></script>`;
 
-async function it_survives_that_another_package_is_installed_later() {
+async function the_package_survives_installing_another_one() {
   await writeFile(join(folder, "package.json"), '{ "private": true, "type": "module" }');
   await writeFile(join(folder, "index.html"), HTML("/app.js"));
   await writeFile(join(folder, "app.js"), APP);
@@ -60,7 +60,7 @@ async function it_survives_that_another_package_is_installed_later() {
   npm("install", "vite@6", "webpack@5", "react@19", "react-dom@19");
 }
 
-async function types_compile_however_a_program_finds_its_packages() {
+async function types_compile_with_any_module_resolution() {
   await writeFile(join(folder, "types.ts"), `import { connect } from "weft-client";
 import { bindTextarea } from "weft-client/bindings/textarea";
 import { useWeft, type Saved } from "weft-client/react";
@@ -123,8 +123,8 @@ async function a_page_that_webpack_built_works() {
 }
 
 await run([
-  it_survives_that_another_package_is_installed_later,
-  types_compile_however_a_program_finds_its_packages,
+  the_package_survives_installing_another_one,
+  types_compile_with_any_module_resolution,
   a_page_works_on_vites_development_server,
   a_page_that_vite_built_works,
   a_page_that_webpack_built_works,

@@ -62,7 +62,7 @@ static void delete_beside(struct property *property, struct replica *writer, str
     weft_buffer_finish(&version);
 }
 
-Test(algebra, deletes_that_are_heard_of_one_by_one_are_those_of_their_author)
+Test(algebra, deletes_received_one_by_one_match_the_original)
 {
     for (struct property p = property_start("deletes one by one", 300); property_next(&p);) {
         struct replica writer;
@@ -130,7 +130,7 @@ Test(algebra, merging_is_commutative_and_idempotent)
     }
 }
 
-Test(algebra, a_local_edit_is_the_remote_application_of_its_own_delta)
+Test(algebra, a_local_edit_equals_applying_its_delta_remotely)
 {
     for (struct property p = property_start("local is remote", 300); property_next(&p);) {
         struct replica local;
@@ -163,7 +163,7 @@ Test(algebra, a_local_edit_is_the_remote_application_of_its_own_delta)
     }
 }
 
-Test(algebra, a_snapshot_loads_to_the_same_document_which_stays_editable)
+Test(algebra, a_snapshot_loads_as_the_same_document_and_stays_editable)
 {
     for (struct property p = property_start("load of snapshot", 300); property_next(&p);) {
         struct replica a;
@@ -254,7 +254,7 @@ Test(algebra, runs_split_at_any_atom_give_the_same_document_and_digest)
     }
 }
 
-Test(algebra, a_reader_brings_in_pieces_of_bounded_size_what_a_version_lacks)
+Test(algebra, a_reader_returns_missing_operations_in_bounded_pieces)
 {
     for (struct property p = property_start("delta reader", 60); property_next(&p);) {
         struct replica a;
@@ -344,7 +344,7 @@ static const struct weft_run undeleting[] = {
 };
 enum { UNDELETING = sizeof(undeleting) / sizeof(undeleting[0]), ORDERS = 720 };
 
-Test(algebra, undeletes_that_come_in_any_order_before_and_after_what_they_cancel_are_the_same)
+Test(algebra, deletes_and_undeletes_give_the_same_result_in_any_order)
 {
     for (uint32_t order = 0; order < ORDERS; order++) {
         struct weft_doc *doc = NULL;
@@ -376,7 +376,7 @@ Test(algebra, undeletes_that_come_in_any_order_before_and_after_what_they_cancel
     }
 }
 
-Test(algebra, versions_order_and_merge_as_sets_of_operations_do)
+Test(algebra, versions_compare_and_merge_like_sets_of_operations)
 {
     for (struct property p = property_start("versions", 300); property_next(&p);) {
         struct replica a;
@@ -417,7 +417,7 @@ Test(algebra, versions_order_and_merge_as_sets_of_operations_do)
     }
 }
 
-Test(algebra, typing_stays_one_run_when_the_agent_is_named_again)
+Test(algebra, typing_stays_one_run_when_the_same_agent_is_set_again)
 {
     struct weft_doc *doc = NULL;
     cr_assert_eq(weft_doc_create(&doc, NULL), WEFT_OK);
@@ -452,7 +452,7 @@ static void edit_all(struct property *property, struct weft_doc *const *docs, si
 }
 
 // What lets an edit be sent again to another node: docs/decisions/0008.
-Test(algebra, an_edit_is_a_function_of_the_operations_that_are_held)
+Test(algebra, an_edit_depends_only_on_the_operations_in_the_document)
 {
     for (struct property p = property_start("same edit, same operations", 300);
          property_next(&p);) {
@@ -486,7 +486,7 @@ Test(algebra, an_edit_is_a_function_of_the_operations_that_are_held)
 }
 
 // Typing goes on with the last run where it can; where a line begins or ends it must not always.
-Test(algebra, keys_typed_on_or_each_after_a_reload_are_the_same_operations)
+Test(algebra, reloading_between_keystrokes_gives_the_same_operations)
 {
     static const char *const keys[] = {"a", "b", "\n", "\r", "\r\n", "\xc3\xa9", "c\nd"};
     for (struct property p = property_start("typed on or reloaded", 300); property_next(&p);) {
@@ -536,7 +536,7 @@ static void strike(struct property *property, struct weft_doc *doc, uint64_t *ca
 }
 
 // Keys that follow each other are counted in late; looking at the document counts them in.
-Test(algebra, looking_between_strokes_changes_nothing)
+Test(algebra, reading_between_keystrokes_changes_nothing)
 {
     for (struct property p = property_start("strokes, looked at or not", 300); property_next(&p);) {
         struct weft_doc *docs[2];
@@ -586,7 +586,7 @@ static void strike_and_tell(struct property *property, struct weft_doc *const *d
 }
 
 // Characters heard of one by one are counted in late too. The third document only hears.
-Test(algebra, strokes_heard_of_one_by_one_give_the_document_they_were_struck_in)
+Test(algebra, keystrokes_received_one_by_one_reproduce_the_document)
 {
     static const uint64_t agents[] = {AGENT_A, AGENT_B};
     for (struct property p = property_start("strokes, heard of", 300); property_next(&p);) {

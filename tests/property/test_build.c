@@ -98,7 +98,7 @@ static void bring(const struct property *property, struct twins *twins, const st
     weft_buffer_finish(&version);
 }
 
-Test(build, a_history_at_once_is_the_same_as_run_by_run_and_goes_on_alike)
+Test(build, applying_a_history_in_bulk_equals_applying_it_run_by_run)
 {
     static const uint64_t ids[AUTHORS] = {7, 3, UINT64_C(1) << 40};
     for (struct property p = property_start("built as applied", 200); property_next(&p);) {
@@ -176,7 +176,7 @@ static struct weft_run make_run(struct random *random, struct maker makers[AUTHO
     return run;
 }
 
-Test(build, runs_that_are_invalid_known_or_too_early_meet_the_same_fate)
+Test(build, invalid_duplicate_and_early_runs_are_handled_the_same_in_bulk)
 {
     static const uint8_t text[LENGTH_MAX] = "aaaaa"; // what undeletes bring back is right, too
     for (struct property p = property_start("built of anything", 2000); property_next(&p);) {
@@ -215,7 +215,7 @@ static struct weft_run insert_of(uint64_t agent, uint64_t lamport, struct weft_i
     };
 }
 
-Test(build, what_is_less_than_the_rest_of_its_parents_run_comes_after_it)
+Test(build, a_lower_ranked_insert_goes_after_the_rest_of_its_parent_run)
 {
     // 3 typed ABC; 1 and 2 saw A, and AB, and wrote behind that at the times of B and of C.
     struct weft_run runs[DELTA_RUNS_MAX] = {

@@ -272,7 +272,7 @@ static void group_finish(struct group *group)
     }
 }
 
-Test(fork, replicas_whose_authors_forked_become_equal_whatever_meets_whom_first)
+Test(fork, replicas_with_forked_authors_converge_in_any_sync_order)
 {
     static struct group group; // large
     uint64_t moved = 0;
@@ -307,7 +307,7 @@ static struct weft_cut random_cut(struct property *p)
                              random_below(&p->random, 8)};
 }
 
-Test(fork, cuts_merge_alike_in_any_order)
+Test(fork, cuts_merge_to_the_same_result_in_any_order)
 {
     for (struct property p = property_start("cuts merge", 2000); property_next(&p);) {
         struct weft_cut cuts[6];

@@ -237,7 +237,7 @@ static void check_told(const struct property *property, const struct replica *re
     past_check_same(property, &text, &replica->told, "what the observer was told");
 }
 
-Test(history, what_was_seen_is_what_was_there_whoever_is_asked)
+Test(history, every_replica_reports_past_versions_correctly)
 {
     for (struct property p = property_start("history", 600); property_next(&p);) {
         struct world world;

@@ -287,7 +287,7 @@ static bool count_agent(void *context, uint64_t agent, uint64_t next)
     return true;
 }
 
-Test(hostile, version_vectors_of_any_bytes_are_read_or_refused)
+Test(hostile, arbitrary_bytes_parse_as_a_version_vector_or_are_refused)
 {
     for (struct property p = property_start("mutated versions", 400); property_next(&p);) {
         struct replica replica;
@@ -405,7 +405,7 @@ Test(hostile, a_failed_allocation_anywhere_changes_nothing_and_leaks_nothing)
     }
 }
 
-Test(hostile, without_memory_a_delta_with_unknown_kinds_is_applied_whole_or_not_at_all)
+Test(hostile, a_delta_with_unknown_kinds_is_atomic_when_memory_runs_out)
 {
     static const uint8_t payload[1000] = {0xff};
     const struct weft_run runs[] = {

@@ -21,7 +21,7 @@ static void random_options(struct property *property, struct weft_doc_options *o
         options->epoch.random[i] = (uint8_t)random_next(&property->random);
 }
 
-Test(initial, two_replicas_that_create_one_text_apart_merge_to_it_once)
+Test(initial, the_same_initial_text_created_on_two_replicas_appears_once)
 {
     for (struct property p = property_start("initial text", 150); property_next(&p);) {
         struct weft_doc_options options;
@@ -86,7 +86,7 @@ static void check_pieces(const struct property *property, const struct weft_doc 
     weft_doc_destroy(into);
 }
 
-Test(initial, a_text_in_pieces_arrives_whole_wherever_they_end)
+Test(initial, a_text_arrives_intact_wherever_it_is_split)
 {
     struct property p = property_start("initial text in pieces", 1);
     property_next(&p);
@@ -119,7 +119,7 @@ static struct weft_doc *create(const struct property *property, const char *doc_
     return doc;
 }
 
-Test(initial, another_name_epoch_or_text_is_another_edit)
+Test(initial, a_different_name_epoch_or_text_gives_a_different_edit)
 {
     struct property p = property_start("initial text, others", 1);
     property_next(&p);
@@ -177,7 +177,7 @@ static struct weft_doc *carry_over(const struct property *property, const struct
     return carried;
 }
 
-Test(initial, a_document_carried_over_by_two_is_one_and_has_its_text)
+Test(initial, a_document_carried_over_by_two_replicas_has_its_text_once)
 {
     for (struct property p = property_start("carried over", 150); property_next(&p);) {
         struct weft_doc_options options;

@@ -130,13 +130,13 @@ static void run_round(struct property *property)
         replica_finish(&writers[i]);
 }
 
-Test(interleaving, concurrent_blocks_at_one_place_stay_whole)
+Test(interleaving, concurrent_blocks_at_one_position_do_not_interleave)
 {
     for (struct property p = property_start("no interleaving", 6000); property_next(&p);)
         run_round(&p);
 }
 
-Test(interleaving, the_check_itself_sees_the_classic_policy_interleave)
+Test(interleaving, the_check_detects_interleaving_under_the_classic_policy)
 {
     struct property p = property_start("classic interleaves", 1);
     property_next(&p);

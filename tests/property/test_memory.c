@@ -634,7 +634,7 @@ static bool try_once(const struct call *call, uint64_t n, uint64_t count, const 
     return failed;
 }
 
-Test(memory, every_allocation_of_every_call_fails_once_and_nothing_is_changed_or_lost)
+Test(memory, no_failed_allocation_in_any_call_changes_or_loses_anything)
 {
     given_init();
     for (size_t i = 0; i < sizeof(calls) / sizeof(calls[0]); i++) {

@@ -358,12 +358,12 @@ static void run_worlds(const char *name, bool classic)
     cr_assert(!counted || made >= wanted, "%s: %" PRIu64 " operations only", name, made);
 }
 
-Test(model, replicas_that_hold_the_same_operations_are_the_same_document_and_the_oracles)
+Test(model, replicas_with_the_same_operations_match_each_other_and_the_oracle)
 {
     run_worlds("model, sided", false);
 }
 
-Test(model, with_the_classic_policy_it_is_the_rga_of_the_textbook)
+Test(model, the_classic_policy_matches_the_textbook_rga)
 {
     run_worlds("model, classic", true);
 }

@@ -240,7 +240,7 @@ static void deliver_shuffled(struct property *property, const struct world *worl
     }
 }
 
-Test(rejection, all_replicas_leave_out_the_same_runs_in_any_order)
+Test(rejection, all_replicas_reject_the_same_runs_in_any_order)
 {
     for (struct property p = property_start("rejection", 400); property_next(&p);) {
         struct world world = {.count = 0};
@@ -270,7 +270,7 @@ Test(rejection, all_replicas_leave_out_the_same_runs_in_any_order)
     }
 }
 
-Test(rejection, each_cheat_is_told_as_what_it_is)
+Test(rejection, each_kind_of_cheating_is_reported_correctly)
 {
     struct property p = property_start("cheats one by one", 1);
     property_next(&p);
@@ -316,7 +316,7 @@ static bool copy_run(void *context, const struct weft_run *run)
     return false;
 }
 
-Test(rejection, an_agent_of_the_reserved_class_has_only_the_run_that_its_id_names)
+Test(rejection, a_reserved_agent_may_only_have_the_run_that_its_id_names)
 {
     struct property p = property_start("reserved class", 1);
     property_next(&p);

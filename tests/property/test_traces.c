@@ -200,7 +200,7 @@ static bool is_too_long(const struct trace *trace)
     return true;
 }
 
-Test(traces, recorded_histories_give_their_text_in_every_way_and_order, .timeout = 600)
+Test(traces, recorded_histories_give_the_expected_text_however_they_are_replayed, .timeout = 600)
 {
     struct property p = property_start("recorded traces", 1);
     property_next(&p);
@@ -221,7 +221,7 @@ Test(traces, recorded_histories_give_their_text_in_every_way_and_order, .timeout
     trace_files_finish(&files);
 }
 
-Test(traces, made_up_histories_give_their_text_in_every_way_and_order, .timeout = 600)
+Test(traces, generated_histories_give_the_expected_text_however_they_are_replayed, .timeout = 600)
 {
     static const struct {
         uint64_t edits, authors;
@@ -254,7 +254,7 @@ static bool same_traces(const struct trace *a, const struct trace *b)
     return same;
 }
 
-Test(traces, a_seed_makes_one_history_which_reads_as_it_was_written)
+Test(traces, a_seed_determines_a_history_that_survives_writing_and_reading)
 {
     for (uint64_t authors = 1; authors <= 3; authors++) {
         struct trace first;
@@ -303,7 +303,7 @@ static enum weft_status read_text(const char *text, char error[TRACE_ERROR_SIZE]
     return status;
 }
 
-Test(traces, what_is_no_trace_is_refused_in_one_line)
+Test(traces, an_invalid_trace_is_refused_with_a_one_line_error)
 {
     static const char *const bad[] = {
         "",

@@ -103,7 +103,7 @@ static void deliver_all(struct property *property, const struct world *world, st
     }
 }
 
-Test(undo, a_character_is_gone_while_any_delete_of_it_stands_whatever_the_order)
+Test(undo, a_character_stays_deleted_until_all_its_deletes_are_undone)
 {
     for (struct property p = property_start("undo among others", 1500); property_next(&p);) {
         struct world world = {.count = random_between(&p.random, 1, WRITERS_MAX)};
@@ -142,7 +142,7 @@ Test(undo, a_character_is_gone_while_any_delete_of_it_stands_whatever_the_order)
     }
 }
 
-Test(undo, alone_it_gives_the_text_before_and_again_the_text_after)
+Test(undo, with_one_author_undo_and_redo_restore_the_exact_text)
 {
     for (struct property p = property_start("undo and redo", 200); property_next(&p);) {
         enum { STEPS_MAX = 12 };

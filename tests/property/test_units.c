@@ -152,7 +152,7 @@ static void edit_in_unit(struct property *property, struct replica *replica,
     weft_buffer_finish(&text);
 }
 
-Test(units, positions_are_those_of_a_naive_table)
+Test(units, positions_match_a_naive_table)
 {
     for (struct property p = property_start("units", 300); property_next(&p);) {
         struct replica replica;
@@ -174,7 +174,7 @@ Test(units, positions_are_those_of_a_naive_table)
     }
 }
 
-Test(units, long_text_with_few_characters_of_several_bytes_loads_as_it_was)
+Test(units, long_text_with_a_few_multibyte_characters_loads_unchanged)
 {
     static const char *const wide[] = {"\xC3\xA9", "\xE4\xB8\xAD", "\xF0\x9F\x98\x80"};
     static const uint8_t letters[400] = "letters, and then nothing but zeros";
@@ -203,7 +203,7 @@ Test(units, long_text_with_few_characters_of_several_bytes_loads_as_it_was)
     }
 }
 
-Test(units, what_is_not_utf8_is_refused_and_changes_nothing)
+Test(units, invalid_utf8_is_refused_and_changes_nothing)
 {
     static const char *const bad[] = {
         "\x80",         "\xC3",         "\xC0\x80",         "\xE0\x80\x80", "\xED\xA0\x80",

@@ -138,7 +138,7 @@ const tests = {
     assert.deepEqual(names(small).filter((name) => !names(full).includes(name)), []);
   },
 
-  async made_up_histories_give_the_bytes_that_native_code_gives() {
+  async generated_histories_give_the_same_bytes_as_native_code() {
     let compared = 0;
     const core = await Core.load(full);
     for (let seed = 1; seed <= 8; seed++) {
@@ -194,7 +194,7 @@ const tests = {
     return `${read} read`;
   },
 
-  async golden_documents_with_a_text_are_made() {
+  async golden_documents_with_initial_text_are_created() {
     const core = await Core.load(full);
     let made = 0;
     for (const entry of entries("initial.txt")) {
@@ -233,7 +233,7 @@ const tests = {
     assert.throws(() => doc.insert(0, "x"), TypeError);
   },
 
-  async places_ids_and_authors_are_told() {
+  async positions_ids_and_authors_are_reported() {
     const core = await Core.load(full), doc = core.create(), other = core.create();
     doc.setAgent(7n), other.setAgent(1n << 40n);
     doc.insert(0, "a😀b");
@@ -273,7 +273,7 @@ const tests = {
     assert.equal(author_delta(7n, " \n"), null);
   },
 
-  async a_long_history_is_told_in_parts() {
+  async a_long_history_is_returned_in_parts() {
     const core = await Core.load(small), doc = core.create(), copy = core.create();
     doc.setAgent(7n);
     doc.insert(0, "0123456789".repeat(20_000));
@@ -288,7 +288,7 @@ const tests = {
     assert.equal(copy.text(), doc.text());
   },
 
-  async memory_serves_the_next_document() {
+  async memory_is_reused_for_the_next_document() {
     const core = await Core.load(full);
     let after_one = 0;
     for (let round = 0; round < 60; round++) {
@@ -307,7 +307,7 @@ const tests = {
     assert(core.exports.memory.buffer.byteLength <= 2 * after_one, "it does not leak");
   },
 
-  async the_allocator_hands_out_pieces_that_do_not_overlap() {
+  async allocations_do_not_overlap() {
     const { exports } = await Core.load(small), held = new Map();
     let state = 1;
     const random = (below) => (state = (Math.imul(state, 1664525) + 1013904223) >>> 0) % below;

@@ -11,7 +11,7 @@
 #include "base/utf8.h"
 #include "base/varint.h"
 
-Test(varint, each_value_has_one_form_and_comes_back)
+Test(varint, each_value_has_one_encoding_and_round_trips)
 {
     for (unsigned bit = 0; bit < 64; bit++) {
         for (int off = -1; off <= 1; off++) {
@@ -32,7 +32,7 @@ Test(varint, each_value_has_one_form_and_comes_back)
     }
 }
 
-Test(varint, longer_forms_and_more_than_64_bits_are_refused)
+Test(varint, overlong_encodings_and_values_over_64_bits_are_refused)
 {
     static const struct {
         const char *bytes;
@@ -56,7 +56,7 @@ Test(varint, longer_forms_and_more_than_64_bits_are_refused)
     cr_assert_eq(value, UINT64_MAX);
 }
 
-Test(varint, differences_come_back_and_small_ones_are_small)
+Test(varint, differences_round_trip_and_small_ones_stay_small)
 {
     static const uint64_t values[] = {0, 1, 63, 64, UINT64_C(1) << 47, UINT64_MAX - 1, UINT64_MAX};
     for (size_t i = 0; i < 7; i++)
@@ -115,7 +115,7 @@ Test(utf8, every_scalar_is_valid_in_its_shortest_form_only)
     }
 }
 
-Test(utf8, a_fault_is_found_at_every_place_of_a_long_text)
+Test(utf8, an_invalid_byte_is_found_anywhere_in_a_long_text)
 {
     static const char *const faults[] = {"\x80", "\xff", "\xc3", "\xe2\x82", "\xed\xa0\x80"};
     uint8_t text[100];
@@ -134,7 +134,7 @@ Test(utf8, a_fault_is_found_at_every_place_of_a_long_text)
     cr_assert_eq(utf8_size((const uint8_t *)"a\xc3\xa9\xf0\x9f\x98\x80z", 3), 7);
 }
 
-Test(endian, is_little_and_at_any_place)
+Test(endian, is_little_endian_at_any_alignment)
 {
     uint8_t bytes[9] = {0};
     endian_put_u64(bytes + 1, UINT64_C(0x0102030405060708));
@@ -149,7 +149,7 @@ Test(endian, is_little_and_at_any_place)
     cr_assert_eq(endian_get_be64(bytes), UINT64_C(0x0102030405060708));
 }
 
-Test(hash, is_blake2b_however_it_is_fed)
+Test(hash, matches_blake2b_however_the_input_is_split)
 {
     // RFC 7693, appendix A, has "abc" at 64 bytes; these are its first ones.
     static const uint8_t abc[] = {0xba, 0x80, 0xa5, 0x3f, 0x98, 0x1c, 0x4d, 0x0d};
@@ -166,7 +166,7 @@ Test(hash, is_blake2b_however_it_is_fed)
     }
 }
 
-Test(bits, ranges_are_set_and_told_apart_wherever_they_end)
+Test(bits, ranges_can_be_set_and_tested_at_any_boundary)
 {
     enum { COUNT = 200 };
     for (uint32_t first = 0; first < COUNT; first += 7) {

@@ -17,7 +17,7 @@ static uint32_t next(uint64_t *state)
     return (uint32_t)(*state >> 33);
 }
 
-Test(map, finds_what_was_set_and_not_removed_whatever_collides)
+Test(map, lookups_stay_correct_despite_collisions_and_removals)
 {
     // Keys that differ in their high bits only, so that many share a start of probing.
     static const unsigned shifts[] = {0, 20, 40, 55};
@@ -53,7 +53,7 @@ Test(map, finds_what_was_set_and_not_removed_whatever_collides)
     }
 }
 
-Test(map, one_that_was_large_once_costs_no_more_when_little_is_in_it)
+Test(map, a_nearly_empty_map_is_cheap_even_if_it_was_once_large)
 {
     struct test_allocator counted = test_allocator_make();
     struct weft_allocator allocator = test_allocator_use(&counted);
@@ -82,7 +82,7 @@ Test(map, one_that_was_large_once_costs_no_more_when_little_is_in_it)
     cr_assert_eq(counted.used, 0);
 }
 
-Test(map, a_reservation_without_memory_leaves_all_as_it_was)
+Test(map, a_failed_reservation_changes_nothing)
 {
     struct test_allocator counted = test_allocator_make();
     struct weft_allocator allocator = test_allocator_use(&counted);
@@ -123,7 +123,7 @@ static void check_order(const struct ordmap *map, const uint64_t *keys, size_t c
     cr_assert_eq(at.node, ORDMAP_NONE);
 }
 
-Test(ordmap, ascends_whatever_the_order_of_putting)
+Test(ordmap, stays_sorted_for_any_insertion_order)
 {
     enum { COUNT = 5000 };
     static uint64_t keys[COUNT];
@@ -154,7 +154,7 @@ Test(ordmap, ascends_whatever_the_order_of_putting)
     }
 }
 
-Test(ordmap, takes_all_entries_at_once_and_goes_on_from_there)
+Test(ordmap, can_be_bulk_loaded_and_then_modified)
 {
     enum { MORE = 100, COUNT_MAX = 40000 };
     static const uint32_t counts[] = {0, 1, 31, 32, 33, 1024, 1025, 32768, 32769};
@@ -184,7 +184,7 @@ Test(ordmap, takes_all_entries_at_once_and_goes_on_from_there)
     }
 }
 
-Test(ordmap, of_few_entries_takes_one_node)
+Test(ordmap, a_small_map_uses_one_node)
 {
     struct weft_allocator allocator = weft_allocator_libc();
     struct ordmap map;
@@ -197,7 +197,7 @@ Test(ordmap, of_few_entries_takes_one_node)
     ordmap_finish(&map);
 }
 
-Test(ordmap, what_was_reserved_needs_no_memory_to_put)
+Test(ordmap, inserting_into_reserved_space_does_not_allocate)
 {
     struct test_allocator counted = test_allocator_make();
     struct weft_allocator allocator = test_allocator_use(&counted);

@@ -21,7 +21,7 @@ static void check(const struct pool *pool)
         cr_assert_eq(*POOL_AT(pool, uint32_t, SHIFT, i), i * 7, "%u of %u", i, pool->count);
 }
 
-Test(pool, elements_stay_through_growing_in_any_steps_and_trimming)
+Test(pool, elements_survive_growing_and_trimming)
 {
     static const uint32_t steps[] = {1, 2, 15, 1, 16, 17, 1000, 1, 4096, 3};
     struct test_allocator counted = test_allocator_make();
@@ -42,7 +42,7 @@ Test(pool, elements_stay_through_growing_in_any_steps_and_trimming)
     cr_assert_eq(counted.used, 0);
 }
 
-Test(pool, without_memory_all_is_as_it_was)
+Test(pool, running_out_of_memory_changes_nothing)
 {
     struct test_allocator counted = test_allocator_make();
     struct weft_allocator allocator = test_allocator_use(&counted);
@@ -61,7 +61,7 @@ Test(pool, without_memory_all_is_as_it_was)
     cr_assert_eq(counted.used, 0);
 }
 
-Test(pool, what_an_empty_one_reserves_at_once_is_one_array)
+Test(pool, the_first_reservation_of_an_empty_pool_is_contiguous)
 {
     struct weft_allocator allocator = weft_allocator_libc();
     for (uint32_t count = 1; count < 100; count += 7) {

@@ -13,7 +13,7 @@ static void add(struct cluster_ids *ids, uint8_t n)
     cluster_ids_add(ids, (const uint8_t[CLUSTER_ID_SIZE]){1, n});
 }
 
-Test(cluster_ids, a_set_is_the_same_in_whatever_order_ids_came_and_keeps_the_oldest)
+Test(cluster_ids, a_set_ignores_insertion_order_and_keeps_the_oldest_ids)
 {
     struct cluster_ids up = {0}, down = {0}, halves[2] = {{0}, {0}};
     for (uint8_t n = 0; n < 100; n++) {
@@ -39,7 +39,7 @@ static enum weft_status read(struct cluster_ids *ids_out, const void *bytes, siz
     return reader.failed || pack_left(&reader) > 0 ? WEFT_MALFORMED : WEFT_OK;
 }
 
-Test(cluster_ids, a_list_from_outside_may_have_any_length_and_order)
+Test(cluster_ids, a_received_list_may_have_any_length_and_order)
 {
     uint8_t bytes[3 + 1000 * (2 + CLUSTER_ID_SIZE)] = {0xdc, 1000 >> 8, 1000 & 255};
     struct cluster_ids ids;

@@ -156,7 +156,7 @@ static void torment(const char *file, const char *part, const char *word, decode
     cr_assert_gt(count, 0, "%s: no %s", file, word);
 }
 
-Test(malformed, messages_of_clients_and_nodes)
+Test(malformed, client_and_node_messages)
 {
     torment("wire.txt", "bytes", NULL, wire, true);
     torment("peer.txt", "bytes", NULL, peer, true);
@@ -168,7 +168,7 @@ Test(malformed, version_vectors_and_deltas)
     torment("delta.txt", "bytes", NULL, delta, false);
 }
 
-Test(malformed, version_vectors_that_say_an_agent_twice_or_nothing_of_it)
+Test(malformed, version_vectors_with_duplicate_or_empty_agents)
 {
     // Two agents of one id, then of descending ids; next 0; more entries declared than there are.
     static const uint8_t bad[][19] = {

@@ -43,7 +43,7 @@ Test(pack, integers_of_any_width_are_read_and_signed_ones_are_not)
     cr_expect(reader.failed); // past 32 bits
 }
 
-Test(pack, no_count_or_size_is_believed_before_its_bytes_are_there)
+Test(pack, counts_and_sizes_are_not_trusted_until_their_bytes_are_present)
 {
     struct pack_reader reader = READER("\xdd\x04\x00\x00\x00zz");
     cr_expect_eq(pack_read_array(&reader), 0);
@@ -65,7 +65,7 @@ Test(pack, no_count_or_size_is_believed_before_its_bytes_are_there)
     cr_expect_not(reader.failed);
 }
 
-Test(pack, text_must_be_utf8_and_bytes_need_not)
+Test(pack, strings_must_be_utf8_but_binary_data_need_not_be)
 {
     struct pack_reader reader = READER("\xa2\xc3\xa9\xa1\xff\x01");
     cr_expect_eq(pack_read_str(&reader).size, 2);
@@ -78,7 +78,7 @@ Test(pack, text_must_be_utf8_and_bytes_need_not)
     cr_expect_not(reader.failed);
 }
 
-Test(pack, nil_is_told_from_nothing)
+Test(pack, nil_is_distinct_from_a_missing_value)
 {
     struct pack_reader reader = READER("\xc0\xc4\x00\xc0\x07\xc0");
     cr_expect_null(pack_read_bin_or_nil(&reader).data);
@@ -88,7 +88,7 @@ Test(pack, nil_is_told_from_nothing)
     cr_expect(pack_take_nil(&reader) && !pack_take_nil(&reader) && !reader.failed);
 }
 
-Test(pack, skipping_ends_at_a_depth_and_at_the_end_of_the_bytes)
+Test(pack, skipping_stops_at_the_depth_limit_and_at_the_end_of_input)
 {
     for (size_t depth = 1; depth < 200; depth++) {
         uint8_t bytes[201];
@@ -110,7 +110,7 @@ Test(pack, skipping_ends_at_a_depth_and_at_the_end_of_the_bytes)
     cr_expect(!reader.failed && pack_left(&reader) == 0, "%zu left", pack_left(&reader));
 }
 
-Test(pack, a_writer_without_memory_leaves_the_buffer_as_it_was)
+Test(pack, a_writer_that_runs_out_of_memory_leaves_the_buffer_unchanged)
 {
     struct test_allocator counted = test_allocator_make();
     struct weft_allocator allocator = test_allocator_use(&counted);

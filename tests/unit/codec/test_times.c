@@ -24,7 +24,7 @@ static void expect(const struct times *times, const char *wanted)
     cr_assert_str_eq(text, wanted);
 }
 
-Test(times, what_goes_on_in_one_second_is_one_step)
+Test(times, consecutive_edits_in_one_second_form_one_step)
 {
     struct times times;
     times_init(&times, NULL);
@@ -41,7 +41,7 @@ Test(times, what_goes_on_in_one_second_is_one_step)
     times_finish(&times);
 }
 
-Test(times, what_is_said_twice_is_the_earlier_of_both)
+Test(times, the_earlier_of_two_times_for_an_edit_wins)
 {
     struct times times;
     times_init(&times, NULL);
@@ -98,7 +98,7 @@ Test(times, order_does_not_matter)
     }
 }
 
-Test(times, they_stay_small_and_recent_ones_exact)
+Test(times, the_table_stays_small_and_recent_times_stay_exact)
 {
     struct times times;
     struct weft_buffer bytes;
@@ -121,7 +121,7 @@ Test(times, they_stay_small_and_recent_ones_exact)
     times_finish(&times);
 }
 
-Test(times, bytes_of_anyone_are_times_or_malformed)
+Test(times, arbitrary_bytes_parse_as_times_or_are_malformed)
 {
     struct times times;
     struct weft_buffer bytes;

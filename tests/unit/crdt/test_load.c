@@ -85,7 +85,7 @@ static enum weft_status load(const struct kept_row *rows, uint32_t row_count,
 
 static const struct kept_slot whole = {.row = 0};
 
-Test(load, slots_are_all_elements_and_each_once)
+Test(load, slots_cover_every_element_exactly_once)
 {
     const struct kept_slot none_of_that_row[] = {{.row = 1}};
     const struct kept_slot less[] = {{.row = 0, .length = 5}};
@@ -98,13 +98,13 @@ Test(load, slots_are_all_elements_and_each_once)
     cr_expect_eq(load(NULL, 0, twice, 2), WEFT_MALFORMED);
 }
 
-Test(load, slots_of_one_row_and_state_that_touch_are_one)
+Test(load, adjacent_slots_with_the_same_row_and_state_are_merged)
 {
     const struct kept_slot touching[] = {{.row = 0, .length = 3}, {.row = 0}};
     cr_expect_eq(load(NULL, 0, touching, 2), WEFT_MALFORMED);
 }
 
-Test(load, a_slot_is_in_the_state_that_the_deletes_left_it_in)
+Test(load, the_state_of_a_slot_must_match_the_deletes)
 {
     const struct kept_slot deleted[] = {{.row = 0, .deleted = true}};
     const struct kept_row row = {
@@ -123,7 +123,7 @@ static enum weft_status load_row(struct kept_row row)
     return load(&row, 1, &whole, 1);
 }
 
-Test(load, rows_keep_the_rules_of_runs)
+Test(load, rows_obey_the_same_rules_as_runs)
 {
     const struct kept_row nothing = {
         .kind = WEFT_RUN_NOP, .lamport = 7, .length = 1, .target = OP_NONE};

@@ -44,7 +44,7 @@ static void fill(struct oplog *log)
     }
 }
 
-Test(oplog, any_atom_is_found_wherever_one_looked_before)
+Test(oplog, any_atom_is_found_regardless_of_the_previous_lookup)
 {
     struct test_allocator counted = test_allocator_make();
     struct weft_allocator allocator = test_allocator_use(&counted);
@@ -82,7 +82,7 @@ Test(oplog, any_atom_is_found_wherever_one_looked_before)
     cr_assert_eq(counted.used, 0);
 }
 
-Test(oplog, payloads_come_back_and_a_reservation_without_memory_changes_nothing)
+Test(oplog, payloads_round_trip_and_a_failed_reservation_changes_nothing)
 {
     struct test_allocator counted = test_allocator_make();
     struct weft_allocator allocator = test_allocator_use(&counted);

@@ -28,7 +28,7 @@ static uint32_t drain(struct parking *parking)
     return count;
 }
 
-Test(parking, a_run_wakes_when_its_atom_comes_and_not_before)
+Test(parking, a_run_wakes_only_when_its_atom_arrives)
 {
     struct test_allocator counted = test_allocator_make();
     struct weft_allocator allocator = test_allocator_use(&counted);
@@ -55,7 +55,7 @@ Test(parking, a_run_wakes_when_its_atom_comes_and_not_before)
     cr_assert_eq(counted.used, 0);
 }
 
-Test(parking, text_is_a_copy_and_a_run_is_kept_once)
+Test(parking, text_is_copied_and_a_run_is_stored_only_once)
 {
     struct weft_allocator allocator = weft_allocator_libc();
     struct parking parking;
@@ -79,7 +79,7 @@ Test(parking, text_is_a_copy_and_a_run_is_kept_once)
     parking_finish(&parking);
 }
 
-Test(parking, limits_on_number_and_bytes_are_kept)
+Test(parking, count_and_byte_limits_are_enforced)
 {
     struct weft_allocator allocator = weft_allocator_libc();
     struct parking parking;
@@ -102,7 +102,7 @@ Test(parking, limits_on_number_and_bytes_are_kept)
     parking_finish(&parking);
 }
 
-Test(parking, without_memory_nothing_is_kept_and_nothing_lost)
+Test(parking, running_out_of_memory_stores_nothing_and_loses_nothing)
 {
     struct test_allocator counted = test_allocator_make();
     struct weft_allocator allocator = test_allocator_use(&counted);

@@ -148,7 +148,7 @@ static bool none_is_gone(uint32_t iv)
     return false;
 }
 
-Test(text, loses_any_elements_text_keeps_their_places_and_takes_it_back)
+Test(text, any_text_can_be_dropped_and_restored_while_its_elements_stay_in_place)
 {
     struct text text;
     static uint64_t bits[ELEMENTS / 64 + 1];

@@ -28,7 +28,7 @@ static void pull(struct weft_doc *into, const struct weft_doc *from)
     weft_buffer_finish(&delta);
 }
 
-Test(batch, one_delta_cuts_a_document_everywhere)
+Test(batch, one_delta_can_split_a_document_at_every_position)
 {
     static uint8_t paste[LENGTH];
     memset(paste, 'a', sizeof(paste));

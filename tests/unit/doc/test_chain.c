@@ -61,7 +61,7 @@ static struct chain chain_of(struct weft_doc *doc)
     return chain;
 }
 
-Test(chain, is_the_same_however_a_run_was_cut_and_whenever_one_asked)
+Test(chain, does_not_depend_on_how_a_run_is_split_or_when_it_is_queried)
 {
     static const uint32_t pieces[] = {1, 7, 127, 128, 129, 1000, 1023, 1024, 1025, 2048, LONG};
     struct chain whole;
@@ -89,7 +89,7 @@ Test(chain, is_the_same_however_a_run_was_cut_and_whenever_one_asked)
     }
 }
 
-Test(chain, is_the_same_however_deletes_were_cut_with_others_in_between)
+Test(chain, does_not_depend_on_how_interleaved_deletes_are_split)
 {
     enum { OTHER = 3, DELETED = 15 };
     for (int backward = 0; backward < 2; backward++) {
@@ -138,7 +138,7 @@ static struct chain chain_with(struct weft_run run)
     return chain;
 }
 
-Test(chain, is_another_when_any_part_of_an_operation_is)
+Test(chain, changes_when_any_part_of_an_operation_changes)
 {
     const struct weft_run insert = {.length = 2,
                                     .lamport = 100,

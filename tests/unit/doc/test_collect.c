@@ -119,7 +119,7 @@ static bool count_gone(void *context, const struct weft_diff_span *span)
     return true;
 }
 
-Test(collect, what_is_gone_is_said_and_never_guessed)
+Test(collect, collected_text_is_reported_as_collected_and_never_guessed)
 {
     struct weft_buffer before;
     struct weft_doc *doc = make_halved(&before);
@@ -153,7 +153,7 @@ Test(collect, what_is_gone_is_said_and_never_guessed)
     weft_doc_destroy(whole);
 }
 
-Test(collect, a_newcomer_gets_the_hash_for_the_text_and_tells_it_on)
+Test(collect, a_new_replica_gets_a_hash_instead_of_the_text_and_passes_it_on)
 {
     struct weft_buffer before;
     struct weft_doc *doc = make_halved(&before);
@@ -181,7 +181,7 @@ Test(collect, a_newcomer_gets_the_hash_for_the_text_and_tells_it_on)
     weft_doc_destroy(third);
 }
 
-Test(collect, a_chain_that_ends_among_what_is_gone_is_not_known_and_no_other)
+Test(collect, a_chain_that_ends_in_collected_text_is_unknown_but_never_wrong)
 {
     struct weft_buffer before;
     struct weft_doc *doc = make_halved(&before);
@@ -203,7 +203,7 @@ Test(collect, a_chain_that_ends_among_what_is_gone_is_not_known_and_no_other)
     weft_doc_destroy(whole);
 }
 
-Test(collect, who_has_the_text_can_undo_and_so_gives_it_back_to_all)
+Test(collect, a_replica_that_still_has_the_text_can_undo_and_restore_it_for_all)
 {
     struct weft_doc *alice = make(ALICE);
     struct weft_doc *bob = make(BOB);
@@ -240,7 +240,7 @@ Test(collect, who_has_the_text_can_undo_and_so_gives_it_back_to_all)
     weft_buffer_finish(&delta);
 }
 
-Test(collect, undoing_what_is_gone_says_so_once_and_goes_on_with_the_step_before)
+Test(collect, undo_reports_collected_text_once_and_moves_to_the_previous_step)
 {
     struct weft_doc *doc = make(ALICE);
     struct weft_undo *undo;
@@ -298,7 +298,7 @@ static enum weft_status apply(struct weft_doc *doc, const struct weft_run *run)
     return status != WEFT_OK ? status : result.reason;
 }
 
-Test(collect, a_blank_without_its_delete_is_not_shown_and_nobody_is_equal_to_it)
+Test(collect, a_blank_without_its_delete_is_hidden_and_changes_the_digest)
 {
     uint8_t bytes[64];
     struct weft_doc *docs[2] = {make(BOB), make(BOB)};
@@ -332,7 +332,7 @@ Test(collect, a_blank_without_its_delete_is_not_shown_and_nobody_is_equal_to_it)
     weft_doc_destroy(loaded);
 }
 
-Test(collect, what_lacks_its_text_can_be_deleted_where_its_delete_is_nowhere)
+Test(collect, elements_without_text_can_be_deleted_if_their_delete_is_missing)
 {
     uint8_t bytes[64];
     struct weft_doc *doc = make(BOB);
@@ -361,7 +361,7 @@ Test(collect, what_lacks_its_text_can_be_deleted_where_its_delete_is_nowhere)
     weft_doc_destroy(loaded);
 }
 
-Test(collect, gaps_outside_of_a_part_whose_hash_is_told_are_malformed)
+Test(collect, gaps_outside_a_hashed_part_are_malformed)
 {
     uint8_t bytes[64];
     struct weft_doc *doc = make(BOB);

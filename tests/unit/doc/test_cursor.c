@@ -47,7 +47,7 @@ static bool is(struct weft_cursor a, struct weft_cursor b)
     return a.id.agent == b.id.agent && a.id.seq == b.id.seq && a.side == b.side;
 }
 
-Test(cursor, what_is_typed_at_it_comes_before_or_after_it_by_its_side)
+Test(cursor, its_side_decides_whether_new_text_goes_before_or_after_it)
 {
     struct weft_doc *doc = doc_with("abc");
     struct weft_cursor after = at(doc, 2, WEFT_AFTER);
@@ -79,7 +79,7 @@ Test(cursor, survives_the_deletion_of_its_character)
     weft_doc_destroy(doc);
 }
 
-Test(cursor, the_ends_stay_the_ends)
+Test(cursor, cursors_at_the_start_and_end_stay_there)
 {
     struct weft_doc *doc = doc_with("");
     cr_expect(is(at(doc, 0, WEFT_AFTER), WEFT_CURSOR_START));
@@ -104,7 +104,7 @@ Test(cursor, the_ends_stay_the_ends)
     weft_doc_destroy(doc);
 }
 
-Test(cursor, counts_in_the_unit_that_is_named)
+Test(cursor, counts_in_the_requested_unit)
 {
     static const uint64_t ends[][4] = {{0, 1, 2, 3}, {0, 1, 3, 4}, {0, 2, 6, 7}}; // of é 𝄞 x
     struct weft_doc *doc = doc_with("\u00e9\U0001d11ex");
@@ -127,7 +127,7 @@ Test(cursor, counts_in_the_unit_that_is_named)
     weft_doc_destroy(doc);
 }
 
-Test(cursor, is_refused_where_no_place_is)
+Test(cursor, is_refused_at_an_invalid_position)
 {
     struct weft_doc *doc = doc_with("a\U0001d11e");
     struct weft_cursor cursor = WEFT_CURSOR_END;

@@ -118,7 +118,7 @@ static struct patched run(const char *old_text, size_t old_size, const char *new
     return patched;
 }
 
-Test(diff, small_texts_give_the_edits_one_expects)
+Test(diff, small_texts_give_the_expected_edits)
 {
     static const struct {
         const char *old_text, *new_text;
@@ -249,7 +249,7 @@ Test(diff, texts_without_anything_in_common_take_bounded_time)
     free(b);
 }
 
-Test(diff, a_change_in_each_of_6500_lines_is_found_as_such)
+Test(diff, a_change_in_each_of_6500_lines_is_found_line_by_line)
 {
     enum { LINE = 40, LINES = 6500 };
     char *a = malloc(LINE * LINES);
@@ -322,7 +322,7 @@ static void drop_lines(struct lines *lines)
     free(lines->b);
 }
 
-Test(diff, many_changed_lines_cost_what_they_cost_one_by_one)
+Test(diff, many_changed_lines_cost_the_same_together_as_separately)
 {
     static const struct {
         size_t lines, changed;
@@ -341,7 +341,7 @@ Test(diff, many_changed_lines_cost_what_they_cost_one_by_one)
     }
 }
 
-Test(diff, lines_that_moved_go_and_come_and_the_others_stay)
+Test(diff, moved_lines_are_deleted_and_reinserted_and_the_others_stay)
 {
     struct lines lines = make_lines(20000, 1, true);
     // The last tenth comes first.
@@ -380,7 +380,7 @@ Test(diff, few_long_lines_that_stay_outweigh_many_short_ones_that_moved)
     free(b);
 }
 
-Test(diff, lines_that_are_equal_anchor_nothing_and_stay_correct)
+Test(diff, repeated_lines_are_not_used_as_anchors_and_stay_correct)
 {
     enum { LINES = 30000, LINE = 6 };
     char *a = malloc(LINE * LINES);
@@ -465,7 +465,7 @@ static void *resize_noted(void *context, void *old, size_t old_size, size_t new_
     return resize_counted(&without_end, old, old_size, new_size);
 }
 
-Test(diff, texts_that_are_ascii_are_not_unpacked)
+Test(diff, ascii_texts_are_not_unpacked)
 {
     enum { SIZE = 1000000 };
     char *a = malloc(SIZE);
@@ -503,7 +503,7 @@ static int fail_each_allocation(struct span old_text, struct span new_text)
     }
 }
 
-Test(diff, without_memory_there_is_no_edit_at_all)
+Test(diff, running_out_of_memory_produces_no_edits)
 {
     const char *old_text = "the quick brown fox jumps over the lazy dog and does it once again";
     const char *new_text = "a quack brawn fix jimps ever a crazy dig, ind dies at ince agoin, too";

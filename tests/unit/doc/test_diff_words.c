@@ -51,7 +51,7 @@ static void apply(char out[TEXT_MAX], const char *old_text, const char *new_text
     weft_buffer_finish(&edits);
 }
 
-Test(diff_words, nothing_stays_by_chance_and_no_word_goes_that_is_there)
+Test(diff_words, changes_follow_word_boundaries_and_keep_unchanged_words)
 {
     static const struct {
         const char *old_text, *new_text, *marked;
@@ -92,7 +92,7 @@ static void write_text(char text[TEXT_MAX], unsigned *seed, int word_count)
         strcat(text, words[(size_t)rand_r(seed) % (sizeof words / sizeof words[0])]);
 }
 
-Test(diff_words, the_edits_of_any_two_texts_make_one_the_other)
+Test(diff_words, the_edits_turn_any_text_into_any_other)
 {
     unsigned seed = 7;
     for (int round = 0; round < 20000; round++) {

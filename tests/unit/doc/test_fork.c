@@ -97,7 +97,7 @@ static void assert_equal(struct weft_doc *a, struct weft_doc *b)
 
 // ------------------------------------------------------------------------------------------ chains
 
-Test(fork, the_chain_over_a_part_is_that_of_when_there_was_no_more)
+Test(fork, the_chain_of_a_prefix_is_unaffected_by_later_edits)
 {
     struct weft_doc *doc = make(FORKED);
     uint8_t then[32];
@@ -125,7 +125,7 @@ Test(fork, the_chain_over_a_part_is_that_of_when_there_was_no_more)
 // ---------------------------------------------------------------------------------------
 // rebuilding
 
-Test(fork, one_branch_stays_with_what_hangs_on_it_and_the_other_goes_with_what_hangs_on_that)
+Test(fork, one_branch_is_kept_and_the_other_dropped_along_with_their_dependents)
 {
     struct weft_doc *a = make(FORKED);
     struct weft_doc *b = make(FORKED);
@@ -168,7 +168,7 @@ Test(fork, one_branch_stays_with_what_hangs_on_it_and_the_other_goes_with_what_h
     weft_doc_destroy(b);
 }
 
-Test(fork, a_deletion_across_the_cut_stays_as_far_as_it_names_what_stays)
+Test(fork, a_deletion_across_the_cut_still_applies_to_the_surviving_text)
 {
     struct weft_doc *a = make(FORKED);
     struct weft_doc *b = make(FORKED);
@@ -190,7 +190,7 @@ Test(fork, a_deletion_across_the_cut_stays_as_far_as_it_names_what_stays)
     weft_doc_destroy(b);
 }
 
-Test(fork, backspacing_into_the_branch_that_stays_is_moved_with_it)
+Test(fork, backspacing_into_the_surviving_branch_moves_with_it)
 {
     struct weft_doc *a = make(FORKED);
     insert(a, FORKED, 0, "abcd");
@@ -208,7 +208,7 @@ Test(fork, backspacing_into_the_branch_that_stays_is_moved_with_it)
     weft_doc_destroy(a);
 }
 
-Test(fork, a_document_that_was_created_with_a_text_keeps_it)
+Test(fork, a_document_keeps_its_initial_text)
 {
     struct weft_doc *a = make(FORKED);
     static uint8_t text[40000];
@@ -226,7 +226,7 @@ Test(fork, a_document_that_was_created_with_a_text_keeps_it)
     weft_doc_destroy(a);
 }
 
-Test(fork, a_branch_that_is_the_start_of_the_other_is_within_the_cuts)
+Test(fork, a_prefix_of_the_other_branch_needs_no_rebuild)
 {
     struct weft_doc *a = make(FORKED);
     struct weft_doc *b = make(FORKED);
@@ -264,7 +264,7 @@ static enum weft_status check(struct weft_id *at, const struct weft_doc *doc,
     return status;
 }
 
-Test(fork, a_delta_of_another_branch_is_told_by_its_first_atom_that_differs)
+Test(fork, a_delta_from_another_branch_is_detected_at_its_first_differing_atom)
 {
     struct weft_doc *a = make(FORKED);
     struct weft_doc *b = make(FORKED);
@@ -291,7 +291,7 @@ Test(fork, a_delta_of_another_branch_is_told_by_its_first_atom_that_differs)
     weft_doc_destroy(c);
 }
 
-Test(fork, what_comes_late_of_a_branch_that_went_is_left_out_with_what_hangs_on_it)
+Test(fork, late_edits_from_a_dropped_branch_are_rejected_with_their_dependents)
 {
     struct weft_doc *a = make(FORKED);
     struct weft_doc *late = make(FORKED);
@@ -345,7 +345,7 @@ static void note_text(void *context, struct weft_id id, const uint8_t *text, siz
     cr_assert_eq(weft_buffer_append(seen, line, (size_t)length), WEFT_OK);
 }
 
-Test(fork, what_of_a_delta_a_document_has_not_is_told)
+Test(fork, the_parts_of_a_delta_that_a_document_lacks_are_listed)
 {
     struct weft_doc *a = make(FORKED);
     struct weft_doc *b = make(FORKED);
@@ -372,7 +372,7 @@ Test(fork, what_of_a_delta_a_document_has_not_is_told)
     weft_doc_destroy(b);
 }
 
-Test(fork, what_is_left_of_collected_text_is_told_too)
+Test(fork, the_remains_of_collected_text_are_listed_too)
 {
     enum { LENGTH = 2000 };
     struct weft_doc *a = make(FORKED);
@@ -404,7 +404,7 @@ Test(fork, what_is_left_of_collected_text_is_told_too)
     weft_doc_destroy(b);
 }
 
-Test(fork, chains_are_equal_or_not_told_when_text_was_collected)
+Test(fork, chains_are_equal_or_unknown_after_text_is_collected)
 {
     enum { LENGTH = 1500 };
     struct weft_doc *a = make(FORKED);
@@ -438,7 +438,7 @@ Test(fork, chains_are_equal_or_not_told_when_text_was_collected)
     weft_doc_destroy(b);
 }
 
-Test(fork, a_delta_whose_text_is_apart_is_refused)
+Test(fork, a_delta_with_detached_text_is_refused)
 {
     struct weft_doc *a = make(FORKED);
     struct weft_buffer delta;
@@ -459,7 +459,7 @@ Test(fork, a_delta_whose_text_is_apart_is_refused)
     weft_doc_destroy(a);
 }
 
-Test(fork, bytes_that_are_no_cuts_are_refused)
+Test(fork, malformed_cuts_are_refused)
 {
     uint8_t two[2 * WEFT_CUT_SIZE] = {0};
     struct weft_buffer cuts;

@@ -154,7 +154,7 @@ static void check_blame_at(const struct weft_doc *doc, struct at at, enum weft_u
 
 static const struct at nothing = {.size = 0};
 
-Test(history, text_at_a_version_is_the_text_that_was_there)
+Test(history, returns_the_text_as_it_was_at_a_version)
 {
     struct weft_doc *doc = doc_make(1);
     check_text_at(doc, nothing, "");
@@ -176,7 +176,7 @@ Test(history, text_at_a_version_is_the_text_that_was_there)
     weft_doc_destroy(doc);
 }
 
-Test(history, a_version_counts_only_the_undeletes_that_are_in_it)
+Test(history, a_version_counts_only_its_own_undeletes)
 {
     struct weft_doc *a = doc_make(1);
     struct weft_doc *b = doc_make(2);
@@ -205,7 +205,7 @@ Test(history, a_version_counts_only_the_undeletes_that_are_in_it)
     weft_doc_destroy(b);
 }
 
-Test(history, a_difference_names_what_stays_comes_and_goes_with_positions_in_both_texts)
+Test(history, a_diff_lists_kept_added_and_removed_text_with_both_positions)
 {
     struct weft_doc *a = doc_make(1);
     struct weft_doc *b = doc_make(2);
@@ -246,7 +246,7 @@ static bool add_span(void *context, const struct weft_diff_span *span)
     return true;
 }
 
-Test(history, a_text_of_many_pages_is_given_page_by_page_and_is_one_run_of_its_author)
+Test(history, a_long_text_is_returned_page_by_page_and_blamed_as_one_run)
 {
     enum { SIZE = 100000 };
     struct weft_doc *doc = doc_make(1);
@@ -393,7 +393,7 @@ static void check_refused(struct weft_doc *doc, const void *bytes, size_t size,
     weft_buffer_finish(&text);
 }
 
-Test(history, a_version_that_is_none_or_beyond_the_document_is_refused)
+Test(history, an_invalid_or_future_version_is_refused)
 {
     struct weft_doc *doc = doc_make(1);
     insert(doc, 0, "abc");
@@ -415,7 +415,7 @@ Test(history, a_version_that_is_none_or_beyond_the_document_is_refused)
     weft_doc_destroy(doc);
 }
 
-Test(history, restoring_ends_where_time_does)
+Test(history, restoring_fails_when_the_clock_is_exhausted)
 {
     struct weft_doc *doc = doc_make(1);
     insert(doc, 0, "abc");
@@ -466,7 +466,7 @@ static struct weft_doc *busy_document(const struct weft_doc_options *options, st
     return doc;
 }
 
-Test(history, every_allocation_that_fails_is_told_and_changes_nothing)
+Test(history, every_failed_allocation_is_reported_and_changes_nothing)
 {
     struct test_allocator counted = test_allocator_make();
     struct weft_allocator allocator = test_allocator_use(&counted);

@@ -106,7 +106,7 @@ static void check_same(struct weft_doc *doc, const struct script *script, struct
     cr_assert_null(weft_doc_check(doc));
 }
 
-Test(kinds, all_go_from_replica_to_replica_as_they_are)
+Test(kinds, all_kinds_replicate_unchanged)
 {
     struct script script = all_kinds();
     struct weft_doc *first = doc_of(&script);
@@ -130,7 +130,7 @@ Test(kinds, all_go_from_replica_to_replica_as_they_are)
     weft_doc_destroy(second);
 }
 
-Test(kinds, all_wait_for_their_causes_and_come_out_of_waiting_as_they_are)
+Test(kinds, all_kinds_wait_for_their_dependencies_and_then_apply_unchanged)
 {
     struct script script = all_kinds();
     struct weft_doc *first = doc_of(&script);
@@ -152,7 +152,7 @@ Test(kinds, all_wait_for_their_causes_and_come_out_of_waiting_as_they_are)
     weft_doc_destroy(second);
 }
 
-Test(kinds, all_are_read_in_pieces_a_large_one_alone)
+Test(kinds, all_kinds_are_read_in_pieces_and_a_large_run_gets_its_own)
 {
     struct script script = all_kinds();
     struct weft_doc *first = doc_of(&script);
@@ -181,7 +181,7 @@ Test(kinds, all_are_read_in_pieces_a_large_one_alone)
     weft_doc_destroy(second);
 }
 
-Test(kinds, all_are_kept_in_a_snapshot_and_the_document_is_edited_on)
+Test(kinds, all_kinds_survive_a_snapshot_and_the_document_stays_editable)
 {
     struct script script = all_kinds();
     struct weft_doc *first = doc_of(&script);
@@ -220,7 +220,7 @@ Test(kinds, all_are_kept_in_a_snapshot_and_the_document_is_edited_on)
     weft_doc_destroy(second);
 }
 
-Test(kinds, one_byte_of_what_one_carries_changes_the_digest)
+Test(kinds, changing_one_payload_byte_changes_the_digest)
 {
     struct script script = all_kinds();
     struct weft_doc *first = doc_of(&script);
@@ -241,7 +241,7 @@ Test(kinds, one_byte_of_what_one_carries_changes_the_digest)
     weft_doc_destroy(first);
 }
 
-Test(kinds, a_version_may_stand_between_any_two)
+Test(kinds, a_version_can_fall_between_any_two_operations)
 {
     struct script script = all_kinds();
     struct weft_doc *doc = doc_of(&script);

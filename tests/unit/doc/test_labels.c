@@ -118,7 +118,7 @@ Test(labels, a_name_is_at_most_64_bytes_of_utf8_without_controls)
     cr_assert_not(weft_name_is_valid(long_name, WEFT_NAME_BYTES_MAX + 1));
 }
 
-Test(labels, a_label_names_a_version_and_travels_as_an_edit_does)
+Test(labels, a_label_names_a_version_and_replicates_like_an_edit)
 {
     struct weft_doc *one = make(1);
     struct weft_doc *two = make(2);
@@ -159,7 +159,7 @@ Test(labels, labels_and_authors_are_kept_in_snapshots)
     weft_doc_destroy(doc);
 }
 
-Test(labels, a_name_that_is_set_again_moves_and_one_taken_away_is_gone)
+Test(labels, a_label_can_be_moved_and_removed)
 {
     struct weft_doc *doc = make(1);
     insert(doc, 0, "a");
@@ -175,7 +175,7 @@ Test(labels, a_name_that_is_set_again_moves_and_one_taken_away_is_gone)
     weft_doc_destroy(doc);
 }
 
-Test(labels, of_two_set_at_one_time_all_replicas_choose_the_same)
+Test(labels, all_replicas_pick_the_same_of_two_concurrent_labels)
 {
     struct weft_doc *one = make(1);
     struct weft_doc *two = make(2);
@@ -193,7 +193,7 @@ Test(labels, of_two_set_at_one_time_all_replicas_choose_the_same)
     weft_doc_destroy(two);
 }
 
-Test(labels, what_cannot_be_set_leaves_the_document_as_it_was)
+Test(labels, an_invalid_label_leaves_the_document_unchanged)
 {
     struct weft_doc *doc = make(1);
     struct weft_doc *nobody;
@@ -231,7 +231,7 @@ Test(labels, what_cannot_be_set_leaves_the_document_as_it_was)
     weft_doc_destroy(doc);
 }
 
-Test(labels, an_agent_is_who_it_says_first_and_else_who_others_said_first)
+Test(labels, the_first_name_an_agent_gives_itself_beats_names_from_others)
 {
     struct weft_doc *doc = make(1);
     cr_assert_eq(introduce(doc, 2, "Bob, as one says"), WEFT_OK);
@@ -263,7 +263,7 @@ static void apply_payload(struct weft_doc *doc, uint8_t kind, uint8_t seq, const
     cr_assert_eq(result.atoms_applied, 1);
 }
 
-Test(labels, what_is_not_as_it_should_be_says_nothing)
+Test(labels, malformed_labels_and_authors_are_ignored)
 {
     struct weft_doc *doc = make(1);
     insert(doc, 0, "a");

@@ -165,7 +165,7 @@ static bool keep_last(void *context, const struct weft_run *run)
 }
 
 // Nodes that apply one edit must make one operation of it (decision 8), also in another build.
-Test(lines, where_an_edit_hangs_is_a_contract_between_builds)
+Test(lines, an_edit_attaches_to_the_same_place_in_every_build)
 {
     static const struct {
         const char *text;

@@ -64,7 +64,7 @@ static const struct weft_parked *of(const struct seen *seen, uint64_t agent)
     return NULL;
 }
 
-Test(parked, says_which_runs_wait_since_when_and_why)
+Test(parked, reports_which_runs_are_waiting_since_when_and_why)
 {
     struct weft_doc *doc = NULL;
     cr_assert_eq(weft_doc_create(&doc, NULL), WEFT_OK);
@@ -111,7 +111,7 @@ Test(parked, says_which_runs_wait_since_when_and_why)
     weft_doc_destroy(doc);
 }
 
-Test(parked, what_lacks_nothing_but_memory_says_so_and_comes_with_the_next_delta)
+Test(parked, a_run_parked_for_lack_of_memory_says_so_and_applies_with_the_next_delta)
 {
     static char text[20000];
     memset(text, 'p', sizeof(text) - 1);

@@ -93,7 +93,7 @@ static void undo_to(struct editor *editor, bool redo, const char *expected)
     weft_buffer_finish(&delta);
 }
 
-Test(undo, steps_end_at_pauses_and_where_the_place_changes)
+Test(undo, a_pause_or_a_change_of_position_ends_a_step)
 {
     struct editor a = editor_make(1);
     insert(&a, 0, "one", 0);
@@ -119,7 +119,7 @@ Test(undo, steps_end_at_pauses_and_where_the_place_changes)
     editor_finish(&a);
 }
 
-Test(undo, what_two_deleted_and_one_undoes_stays_deleted)
+Test(undo, text_deleted_by_two_people_stays_deleted_when_one_undoes)
 {
     struct editor a = editor_make(1);
     struct editor b = editor_make(2);
@@ -146,7 +146,7 @@ Test(undo, what_two_deleted_and_one_undoes_stays_deleted)
     editor_finish(&b);
 }
 
-Test(undo, goes_on_with_the_steps_of_another_agent_also_in_another_document)
+Test(undo, steps_carry_over_to_another_agent_and_another_document)
 {
     struct editor a = editor_make(1);
     struct editor b = editor_make(2);
@@ -175,7 +175,7 @@ Test(undo, goes_on_with_the_steps_of_another_agent_also_in_another_document)
     editor_finish(&b);
 }
 
-Test(undo, edits_of_others_in_between_stay_and_a_reloaded_document_goes_on)
+Test(undo, undo_keeps_remote_edits_and_still_works_after_a_reload)
 {
     struct editor a = editor_make(1);
     struct editor b = editor_make(2);
@@ -220,7 +220,7 @@ static void keep_text(char *out, const struct weft_doc *doc)
     weft_buffer_finish(&text);
 }
 
-Test(undo, all_steps_undone_and_redone_give_every_text_in_between)
+Test(undo, undoing_and_redoing_all_steps_visits_every_intermediate_text)
 {
     static char texts[STEPS + 1][TEXT_MAX];
     uint32_t rounds = property_is_sanitized() ? 8 : 40;

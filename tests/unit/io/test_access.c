@@ -245,7 +245,7 @@ Test(access, a_login_signs_people_in_with_each_algorithm, .init = begin_login, .
     access_close(access);
 }
 
-Test(access, refuses_tokens_that_prove_nothing, .init = begin_login, .fini = end)
+Test(access, refuses_tokens_that_cannot_be_verified, .init = begin_login, .fini = end)
 {
     static char modulus[TOKEN_BYTES], own_key[TOKEN_BYTES + 200];
     number_of(modulus, rsa, OSSL_PKEY_PARAM_RSA_N);
@@ -343,7 +343,8 @@ Test(access, each_changed_byte_of_a_token_is_noticed, .init = begin, .fini = end
     access_close(access);
 }
 
-Test(access, keys_are_kept_for_a_start_without_the_login, .init = begin_login, .fini = end)
+Test(access, keys_are_cached_so_that_a_node_can_start_while_the_login_is_down, .init = begin_login,
+     .fini = end)
 {
     struct access *access = open_access(true);
     struct claims claims;
@@ -367,7 +368,7 @@ Test(access, keys_are_kept_for_a_start_without_the_login, .init = begin_login, .
 // ---------------------------------------------------------------------------------- links and
 // passes
 
-Test(access, a_link_gives_what_it_says_until_it_ends, .init = begin, .fini = end)
+Test(access, a_link_grants_its_rights_until_it_expires, .init = begin, .fini = end)
 {
     struct access *access = open_access(false);
     struct claims claims;
@@ -410,7 +411,7 @@ Test(access, a_link_gives_what_it_says_until_it_ends, .init = begin, .fini = end
     access_close(access);
 }
 
-Test(access, a_link_made_from_a_link_ends_with_it, .init = begin, .fini = end)
+Test(access, a_link_made_from_another_link_expires_with_it, .init = begin, .fini = end)
 {
     struct access *access = open_access(false);
     struct claims first, claims;
@@ -437,7 +438,7 @@ Test(access, a_link_made_from_a_link_ends_with_it, .init = begin, .fini = end)
     access_close(access);
 }
 
-Test(access, who_opens_a_link_stays_the_same_person, .init = begin, .fini = end)
+Test(access, someone_who_opens_a_link_keeps_their_identity, .init = begin, .fini = end)
 {
     struct access *access = open_access(false);
     struct claims a, b;
@@ -469,7 +470,8 @@ Test(access, who_opens_a_link_stays_the_same_person, .init = begin, .fini = end)
     access_close(access);
 }
 
-Test(access, the_managers_link_opens_for_minutes_and_lasts, .init = begin, .fini = end)
+Test(access, the_manager_link_expires_in_minutes_but_its_pass_stays_valid, .init = begin,
+     .fini = end)
 {
     struct access *access = open_access(false);
     struct claims claims;
@@ -487,7 +489,7 @@ Test(access, the_managers_link_opens_for_minutes_and_lasts, .init = begin, .fini
     access_close(access);
 }
 
-Test(access, a_pass_holds_what_a_long_token_says, .init = begin, .fini = end)
+Test(access, a_pass_carries_the_claims_of_a_long_token, .init = begin, .fini = end)
 {
     static char text[12000];
     struct access *access = open_access(false);
@@ -516,7 +518,7 @@ Test(access, a_pass_holds_what_a_long_token_says, .init = begin, .fini = end)
 // ----------------------------------------------------------------------------------------------
 // time
 
-Test(access, checking_a_token_costs_little, .init = begin_login, .fini = end)
+Test(access, checking_a_token_is_cheap, .init = begin_login, .fini = end)
 {
     const struct {
         const char *header;

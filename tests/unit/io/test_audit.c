@@ -36,7 +36,7 @@ static void expect(const json_t *json, const char *name, const char *value)
     cr_assert(found != NULL && strcmp(found, value) == 0, "%s is %s", name, found);
 }
 
-Test(audit, whatever_a_document_is_called_its_line_says_so_exactly)
+Test(audit, any_document_name_is_logged_exactly)
 {
     char path[] = "/tmp/weft-audit-XXXXXX";
     char moved[sizeof(path) + 2];
@@ -89,7 +89,7 @@ ssize_t write(int fd, const void *bytes, size_t size)
     return syscall(SYS_write, fd, bytes, size);
 }
 
-Test(audit, a_disk_that_hangs_keeps_nobody_waiting)
+Test(audit, a_hanging_disk_blocks_nobody)
 {
     char path[] = "/tmp/weft-audit-XXXXXX";
     char error[200];
@@ -115,7 +115,7 @@ Test(audit, a_disk_that_hangs_keeps_nobody_waiting)
     unlink(path);
 }
 
-Test(audit, what_cannot_be_written_is_counted)
+Test(audit, lines_that_cannot_be_written_are_counted)
 {
     char error[200];
     struct audit *audit;

@@ -93,7 +93,7 @@ static void fragments_pings_and_single_bytes_make_one_message(void)
     close(fd);
 }
 
-static void a_head_in_pieces_is_waited_for(void)
+static void a_request_head_may_arrive_in_pieces(void)
 {
     static const char head[] = "GET / HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\n"
                                "Connection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
@@ -132,7 +132,7 @@ static int try_upgrade(const char *line, const char *fields)
 #define VERSION "Sec-WebSocket-Version: 13\r\n"
 #define PROTOCOL "Sec-WebSocket-Protocol: weft.v1\r\n"
 
-static void upgrades_that_are_not_right_are_answered_in_http(void)
+static void invalid_upgrades_get_an_http_error(void)
 {
     static const struct {
         const char *line;
@@ -167,7 +167,7 @@ static void upgrades_that_are_not_right_are_answered_in_http(void)
     wait_for_all_closed();
 }
 
-static void the_node_closes_with_code_and_reason_behind_what_it_sent(void)
+static void the_node_sends_its_close_code_and_reason_after_pending_messages(void)
 {
     char answer[256];
     uint64_t size;
@@ -185,7 +185,7 @@ static void the_node_closes_with_code_and_reason_behind_what_it_sent(void)
     wait_for_all_closed();
 }
 
-static void a_client_that_does_not_answer_a_close_is_cut(void)
+static void a_client_that_ignores_a_close_frame_is_disconnected(void)
 {
     int fd = fake_websocket(fake_node_port(fake));
     fake_websocket_send(fd, BINARY, "close 4503", 10);
@@ -205,7 +205,7 @@ static void a_client_closes_and_is_answered(void)
     wait_for_all_closed();
 }
 
-static void a_close_frame_that_is_not_valid_is_answered_with_an_error(void)
+static void an_invalid_close_frame_gets_an_error(void)
 {
     static const struct {
         const char *payload;
@@ -234,7 +234,7 @@ static void a_close_frame_that_is_not_valid_is_answered_with_an_error(void)
     wait_for_all_closed();
 }
 
-static void what_no_client_may_send_is_told_and_closed(void)
+static void forbidden_frames_get_an_error_and_close_the_connection(void)
 {
     static char large[65537];
     int fd = fake_websocket(fake_node_port(fake));
@@ -361,7 +361,7 @@ static void a_reader_that_stopped_reading_can_be_closed(void)
     wait_for_all_closed();
 }
 
-static void one_who_leaves_many_messages_unfinished_keeps_nobody_else_out(void)
+static void a_client_with_many_unfinished_messages_does_not_lock_others_out(void)
 {
     enum { MANY = 1030 }; // of 64 KB each: more than the port keeps
     static char part[65000];
@@ -381,7 +381,7 @@ static void one_who_leaves_many_messages_unfinished_keeps_nobody_else_out(void)
     wait_for_all_closed();
 }
 
-static void one_who_takes_all_places_keeps_nobody_else_out(void)
+static void a_client_that_takes_all_slots_does_not_lock_others_out(void)
 {
     static int fds[FAKE_CLIENTS_MAX];
     for (uint32_t i = 0; i < FAKE_CLIENTS_MAX; i++)
@@ -397,7 +397,7 @@ static void one_who_takes_all_places_keeps_nobody_else_out(void)
     wait_for_all_closed();
 }
 
-static void heads_that_never_end_keep_nobody_out(void)
+static void unfinished_request_heads_do_not_lock_others_out(void)
 {
     static int fds[FAKE_CONNECTIONS_MAX];
     for (uint32_t i = 0; i < FAKE_CONNECTIONS_MAX; i++) {
@@ -412,7 +412,7 @@ static void heads_that_never_end_keep_nobody_out(void)
         close(fds[i]);
 }
 
-static void many_connect_at_once_and_leave_at_once(void)
+static void many_clients_connect_and_leave_at_once(void)
 {
     enum { MANY = 400 };
     int fds[MANY];
@@ -427,7 +427,7 @@ static void many_connect_at_once_and_leave_at_once(void)
     wait_for_all_closed();
 }
 
-static void who_would_wait_too_long_is_told_when_to_come_back(void)
+static void a_client_that_would_wait_too_long_is_told_when_to_retry(void)
 {
     enum { MANY = 600 }; // more than are accepted in two goes
     int fds[MANY];
@@ -502,7 +502,7 @@ static void stopping_with_clients_of_all_kinds_is_clean(void)
 }
 
 /// Twenty clients of one address send what takes two seconds. Another one is answered meanwhile.
-static void who_sends_costly_messages_waits_for_all_others(void)
+static void a_client_with_expensive_messages_waits_for_all_others(void)
 {
     int costly[20];
     for (size_t i = 0; i < sizeof(costly) / sizeof(costly[0]); i++)
@@ -530,7 +530,7 @@ static void who_sends_costly_messages_waits_for_all_others(void)
 }
 
 /// Clients of one address wait for their turn. The first one has half of them closed.
-static void clients_that_wait_are_served_although_others_are_closed(void)
+static void waiting_clients_are_served_even_when_others_are_closed(void)
 {
     enum { MANY = 20 };
     static const char *const orders[] = {"halve 0", "halve 1"};
@@ -565,24 +565,24 @@ int main(int argc, char **argv)
     const struct tap_test tests[] = {
         NAMED(messages_of_every_size_arrive_whole),
         NAMED(fragments_pings_and_single_bytes_make_one_message),
-        NAMED(a_head_in_pieces_is_waited_for),
-        NAMED(upgrades_that_are_not_right_are_answered_in_http),
-        NAMED(the_node_closes_with_code_and_reason_behind_what_it_sent),
-        NAMED(a_client_that_does_not_answer_a_close_is_cut),
+        NAMED(a_request_head_may_arrive_in_pieces),
+        NAMED(invalid_upgrades_get_an_http_error),
+        NAMED(the_node_sends_its_close_code_and_reason_after_pending_messages),
+        NAMED(a_client_that_ignores_a_close_frame_is_disconnected),
         NAMED(a_client_closes_and_is_answered),
-        NAMED(a_close_frame_that_is_not_valid_is_answered_with_an_error),
-        NAMED(what_no_client_may_send_is_told_and_closed),
+        NAMED(an_invalid_close_frame_gets_an_error),
+        NAMED(forbidden_frames_get_an_error_and_close_the_connection),
         NAMED(garbage_of_all_sorts_leaves_the_port_alive),
         NAMED(frames_without_a_mask_do_no_harm),
         NAMED(a_slow_reader_gets_everything_in_order_and_blocks_nobody),
         NAMED(a_reader_that_stopped_reading_can_be_closed),
-        NAMED(one_who_leaves_many_messages_unfinished_keeps_nobody_else_out),
-        NAMED(one_who_takes_all_places_keeps_nobody_else_out),
-        NAMED(who_sends_costly_messages_waits_for_all_others),
-        NAMED(clients_that_wait_are_served_although_others_are_closed),
-        NAMED(heads_that_never_end_keep_nobody_out),
-        NAMED(many_connect_at_once_and_leave_at_once),
-        NAMED(who_would_wait_too_long_is_told_when_to_come_back),
+        NAMED(a_client_with_many_unfinished_messages_does_not_lock_others_out),
+        NAMED(a_client_that_takes_all_slots_does_not_lock_others_out),
+        NAMED(a_client_with_expensive_messages_waits_for_all_others),
+        NAMED(waiting_clients_are_served_even_when_others_are_closed),
+        NAMED(unfinished_request_heads_do_not_lock_others_out),
+        NAMED(many_clients_connect_and_leave_at_once),
+        NAMED(a_client_that_would_wait_too_long_is_told_when_to_retry),
         NAMED(messages_are_read_no_faster_than_a_node_can_apply_them),
         NAMED(stopping_with_clients_of_all_kinds_is_clean),
     };

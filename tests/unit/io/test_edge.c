@@ -71,7 +71,7 @@ Test(edge, messages_of_all_kinds_are_decoded_one_by_one_as_they_arrive)
 }
 
 /// Each byte of each message takes each value, and each message ends at each place.
-Test(edge, any_bytes_are_a_message_or_refused)
+Test(edge, arbitrary_bytes_decode_as_a_message_or_are_refused)
 {
     struct weft_buffer bytes;
     struct edge_message message;

@@ -31,7 +31,7 @@ static bool is(struct span span, const char *text)
 
 #define HEAD(line, fields) line " HTTP/1.1\r\nHost: a\r\n" fields "\r\n"
 
-Test(http_head, gives_method_path_query_and_fields_as_they_came)
+Test(http_head, returns_method_path_query_and_fields_unchanged)
 {
     struct http_head head;
     const char *text =
@@ -61,7 +61,7 @@ Test(http_head, needs_every_byte_of_a_head)
     }
 }
 
-Test(http_head, refuses_what_two_readers_could_understand_differently)
+Test(http_head, refuses_ambiguous_requests)
 {
     static const struct {
         const char *text;
@@ -120,7 +120,7 @@ Test(http_head, is_bounded_in_bytes_and_lines)
     free(text);
 }
 
-Test(http_head, any_bytes_give_an_answer)
+Test(http_head, handles_arbitrary_bytes)
 {
     static const char alphabet[] = "GET /?%: HTTP/1.10\r\n\r\nHost\0\xff,;\"chunked";
     struct http_head head;
@@ -174,7 +174,7 @@ static enum http_chunks_state decode(const char *text, size_t step, char *out)
     return chunks.state;
 }
 
-Test(http_chunks, give_the_same_body_however_they_arrive)
+Test(http_chunks, the_body_is_the_same_however_the_chunks_arrive)
 {
     char out[128];
     const char *text = "5;a=b\r\nhello\r\n1\r\n \r\n00a\r\n0123456789\r\n0\r\nTrailer: x\r\n\r\n";
@@ -184,7 +184,7 @@ Test(http_chunks, give_the_same_body_however_they_arrive)
     }
 }
 
-Test(http_chunks, refuse_what_is_malformed)
+Test(http_chunks, malformed_chunks_are_refused)
 {
     static const char *const bad[] = {
         "\r\n",
@@ -224,7 +224,7 @@ static const char *page_of_cluster(void *context, uint32_t index)
     return index < sizeof(pages) / sizeof(pages[0]) ? pages[index] : NULL;
 }
 
-Test(http_origin, lets_own_allowed_and_local_pages_act_and_no_others)
+Test(http_origin, accepts_only_its_own_allowed_and_local_origins)
 {
     static const char *const listed[] = {"https://docs.example.com"};
     char own[80] = "";
@@ -295,7 +295,7 @@ Test(http_origin, lets_own_allowed_and_local_pages_act_and_no_others)
     cr_assert(!http_origin_is_valid("a") && !http_origin_is_valid("https://a/b"));
 }
 
-Test(http_origin, names_the_nodes_that_fit_into_a_pages_policy)
+Test(http_origin, lists_as_many_nodes_as_fit_in_the_page_policy)
 {
     static const char first[] = " https://docs-1.example.net:443 wss://docs-1.example.net:443";
     static const char second[] = " http://10.0.0.2:9338 ws://10.0.0.2:9338";
@@ -318,7 +318,7 @@ Test(http_origin, names_the_nodes_that_fit_into_a_pages_policy)
     cr_assert_str_eq(out, " https://id.example:443 wss://id.example:443");
 }
 
-Test(http_origin, a_node_that_is_open_to_its_machine_answers_no_proxy)
+Test(http_origin, a_local_only_node_refuses_proxied_requests)
 {
     static const char *const fields[] = {"Forwarded: for=1.2.3.4", "X-Forwarded-For: 1.2.3.4",
                                          "Via: 1.1 proxy", "X-Other: 1"};
@@ -334,7 +334,7 @@ Test(http_origin, a_node_that_is_open_to_its_machine_answers_no_proxy)
     }
 }
 
-Test(address, parses_what_options_and_headers_write)
+Test(address, parses_addresses_from_options_and_headers)
 {
     static const struct {
         const char *text;
@@ -414,7 +414,7 @@ Test(http_route, an_encoded_slash_is_part_of_the_id)
     }
 }
 
-Test(http_patch, becomes_the_same_in_msgpack)
+Test(http_patch, converts_to_equivalent_msgpack)
 {
     struct weft_buffer out;
     const char *why = "";

@@ -82,7 +82,7 @@ static void the_editors_page_begins_with_the_text_of_its_document(void)
     check_exchanges(fake_node_port(fake), exchanges, sizeof(exchanges) / sizeof(exchanges[0]));
 }
 
-static void a_page_with_text_is_the_same_compressed(void)
+static void a_page_with_text_is_the_same_when_compressed(void)
 {
     char answer[4096];
     char page[4096] = "";
@@ -105,7 +105,7 @@ static void a_page_with_text_is_the_same_compressed(void)
                "was\n%s", page);
 }
 
-static void requests_reach_the_node_as_they_were_meant(void)
+static void requests_reach_the_node_correctly_parsed(void)
 {
     static const struct exchange exchanges[] = {
         {ASK("GET /v1/docs?prefix=a%26&after=b&limit=7&sort=changed&search=%C3%BC%20b", "", ""),
@@ -181,7 +181,7 @@ static void requests_reach_the_node_as_they_were_meant(void)
 
 /// A page with other members in its policy is another page to a browser, also when it asks whether
 /// its copy is still good.
-static void a_credential_goes_along_where_other_sites_cannot_use_it(void)
+static void credentials_are_accepted_only_where_other_sites_cannot_abuse_them(void)
 {
 #define COOKIES "Cookie: a=b; weft_pass=p; weft_passes=q\r\n"
     static const struct exchange exchanges[] = {
@@ -216,7 +216,7 @@ static void a_credential_goes_along_where_other_sites_cannot_use_it(void)
     tap_checks(has(answer, "431") && has(answer, "POST /v1/pass"), "%s", answer);
 }
 
-static void a_page_is_known_by_its_bytes_and_by_what_it_may_connect_to(void)
+static void the_etag_of_a_page_covers_its_content_and_connection_policy(void)
 {
     static const char hash[] = "ETag: \"0123456789abcdef0123456789abcdef-";
     char request[512];
@@ -233,7 +233,7 @@ static void a_page_is_known_by_its_bytes_and_by_what_it_may_connect_to(void)
     tap_checks(has(answer, "200 OK"), "%s", answer);
 }
 
-static void pages_of_other_nodes_may_read_and_edit_and_those_of_strangers_not(void)
+static void pages_from_other_nodes_may_read_and_edit_but_foreign_pages_may_not(void)
 {
 #define MEMBER "Origin: http://node-2.example:9338\r\n"
 #define MAY_READ "Access-Control-Allow-Origin: http://node-2.example:9338\r\n"
@@ -263,7 +263,7 @@ static void pages_of_other_nodes_may_read_and_edit_and_those_of_strangers_not(vo
 
 #define ON_TEXT "If-Match: \"00112233445566778899aabbccddeeff\"\r\nContent-Length: 1\r\n"
 
-static void what_is_not_right_is_refused_with_a_reason(void)
+static void invalid_requests_are_refused_with_a_reason(void)
 {
     static const struct exchange exchanges[] = {
         {ASK("GET /v1/nothing", "", ""), "404 Not Found", "application/problem+json"},
@@ -337,7 +337,7 @@ static unsigned count_of(const char *text, const char *part)
     return count;
 }
 
-static void requests_sent_ahead_are_answered_in_order(void)
+static void pipelined_requests_are_answered_in_order(void)
 {
     static char answer[1 << 20];
     bool ended;
@@ -364,7 +364,7 @@ static void requests_sent_ahead_are_answered_in_order(void)
     tap_check(count_of(answer, "HTTP/1.1 200") == 6 && !has(answer, "never"));
 }
 
-static void a_thousand_requests_sent_ahead_byte_by_byte_and_at_once(void)
+static void a_thousand_pipelined_requests_work_byte_by_byte_and_all_at_once(void)
 {
     static char answer[1 << 20];
     static const char one[] = "GET /v1/docs/a HTTP/1.1\r\nHost: localhost\r\n\r\n";
@@ -389,7 +389,7 @@ static uint64_t count_requests(void)
     return fake_node_count(fake).requests;
 }
 
-static void who_asks_for_much_waits_behind_who_asks_for_little(void)
+static void large_requests_wait_behind_small_ones(void)
 {
     enum { MANY = 40 };
     int fds[MANY];
@@ -491,7 +491,7 @@ static void expect_100_is_answered_before_the_body(void)
                   "HTTP/1.1 404"));
 }
 
-static void an_upload_that_is_refused_still_hears_why(void)
+static void a_refused_upload_still_receives_the_reason(void)
 {
     static char block[1 << 20];
     static char answer[4096];
@@ -507,7 +507,7 @@ static void an_upload_that_is_refused_still_hears_why(void)
     alive();
 }
 
-static void connections_of_all_sorts_that_break_off_cost_nothing(void)
+static void aborted_connections_leak_nothing(void)
 {
     static const char *const beginnings[] = {
         "",
@@ -531,7 +531,7 @@ static void connections_of_all_sorts_that_break_off_cost_nothing(void)
     alive();
 }
 
-static void more_connections_than_fit_push_out_those_that_idle(void)
+static void excess_connections_evict_idle_ones(void)
 {
     static char answer[4096];
     int idle[200];
@@ -547,7 +547,7 @@ static void more_connections_than_fit_push_out_those_that_idle(void)
     alive();
 }
 
-static void one_who_begins_many_uploads_keeps_nobody_else_out(void)
+static void a_client_with_many_unfinished_uploads_does_not_lock_others_out(void)
 {
     static const char again[] = "GET /v1/docs HTTP/1.1\r\nHost: localhost\r\n\r\n";
     static char answer[4096];
@@ -569,7 +569,7 @@ static void one_who_begins_many_uploads_keeps_nobody_else_out(void)
     close(idle);
 }
 
-static void a_proxy_says_for_whom_it_connects(void)
+static void a_proxy_passes_on_the_client_address(void)
 {
     static const char header[] = "PROXY TCP4 203.0.113.1 127.0.0.1 1 2\r\n";
     static char answer[4096];
@@ -607,7 +607,7 @@ static void a_proxy_says_for_whom_it_connects(void)
 #define LONG_NAME TEN(TEN("%C3%A4"))
 #define EPOCH TEN("0000") "00000001"
 
-static void the_admin_port_tells_health_and_takes_no_orders(void)
+static void the_admin_port_reports_health_and_accepts_no_commands(void)
 {
     static const struct exchange exchanges[] = {
         {ASK("GET /healthz", "", ""), "200 OK", "ok\n"},
@@ -645,7 +645,7 @@ static void a_node_is_operated_by_programs_and_not_by_pages(void)
     check_exchanges(fake_node_port(fake), exchanges, sizeof(exchanges) / sizeof(exchanges[0]));
 }
 
-static void a_draining_port_sends_askers_elsewhere(void)
+static void a_draining_port_sends_clients_elsewhere(void)
 {
     int stream = fake_connect(fake_node_port(fake));
     static char answer[1 << 16];
@@ -674,27 +674,27 @@ int main(int argc, char **argv)
 #test, test                                                                                \
     }
     const struct tap_test tests[] = {
-        NAMED(requests_reach_the_node_as_they_were_meant),
-        NAMED(a_credential_goes_along_where_other_sites_cannot_use_it),
+        NAMED(requests_reach_the_node_correctly_parsed),
+        NAMED(credentials_are_accepted_only_where_other_sites_cannot_abuse_them),
         NAMED(the_editors_page_begins_with_the_text_of_its_document),
-        NAMED(a_page_with_text_is_the_same_compressed),
-        NAMED(a_page_is_known_by_its_bytes_and_by_what_it_may_connect_to),
-        NAMED(pages_of_other_nodes_may_read_and_edit_and_those_of_strangers_not),
-        NAMED(what_is_not_right_is_refused_with_a_reason),
-        NAMED(requests_sent_ahead_are_answered_in_order),
-        NAMED(a_thousand_requests_sent_ahead_byte_by_byte_and_at_once),
-        NAMED(who_asks_for_much_waits_behind_who_asks_for_little),
+        NAMED(a_page_with_text_is_the_same_when_compressed),
+        NAMED(the_etag_of_a_page_covers_its_content_and_connection_policy),
+        NAMED(pages_from_other_nodes_may_read_and_edit_but_foreign_pages_may_not),
+        NAMED(invalid_requests_are_refused_with_a_reason),
+        NAMED(pipelined_requests_are_answered_in_order),
+        NAMED(a_thousand_pipelined_requests_work_byte_by_byte_and_all_at_once),
+        NAMED(large_requests_wait_behind_small_ones),
         NAMED(a_large_answer_arrives_whole_though_others_leave_theirs_unread),
         NAMED(a_change_feed_streams_and_its_reader_may_leave),
         NAMED(expect_100_is_answered_before_the_body),
-        NAMED(an_upload_that_is_refused_still_hears_why),
-        NAMED(connections_of_all_sorts_that_break_off_cost_nothing),
-        NAMED(more_connections_than_fit_push_out_those_that_idle),
-        NAMED(one_who_begins_many_uploads_keeps_nobody_else_out),
-        NAMED(a_proxy_says_for_whom_it_connects),
-        NAMED(the_admin_port_tells_health_and_takes_no_orders),
+        NAMED(a_refused_upload_still_receives_the_reason),
+        NAMED(aborted_connections_leak_nothing),
+        NAMED(excess_connections_evict_idle_ones),
+        NAMED(a_client_with_many_unfinished_uploads_does_not_lock_others_out),
+        NAMED(a_proxy_passes_on_the_client_address),
+        NAMED(the_admin_port_reports_health_and_accepts_no_commands),
         NAMED(a_node_is_operated_by_programs_and_not_by_pages),
-        NAMED(a_draining_port_sends_askers_elsewhere),
+        NAMED(a_draining_port_sends_clients_elsewhere),
     };
     fake = fake_node_start();
     int result = tap_main(tests, sizeof(tests) / sizeof(tests[0]), argc, argv);

@@ -42,7 +42,7 @@ static void end(struct capture *capture)
     close(capture->fds[0]);
 }
 
-Test(log, a_line_of_text_has_time_level_event_node_and_details)
+Test(log, a_text_line_has_time_level_event_node_and_details)
 {
     static struct capture capture;
     int year, ms;
@@ -77,7 +77,7 @@ Test(log, lines_for_the_journal_begin_with_their_priority)
     cr_assert_not_null(strstr(capture.text, "Z error broken\n<6>2"), "%s", capture.text);
 }
 
-Test(log, a_line_of_json_is_an_object_whatever_the_details)
+Test(log, a_json_line_is_an_object_whatever_the_details)
 {
     static struct capture capture;
     static const char *const details[] = {
@@ -123,7 +123,7 @@ Test(log, a_line_of_json_is_an_object_whatever_the_details)
 /// A name that somebody chose to look like two fields of the log.
 static const char forged[] = "a\\\" node=other x=\"\\";
 
-Test(log, a_quoted_text_is_one_value_and_comes_back_whole)
+Test(log, quoted_text_is_one_value_and_round_trips)
 {
     static struct capture capture;
     char details[64] = "doc=";
@@ -138,7 +138,7 @@ Test(log, a_quoted_text_is_one_value_and_comes_back_whole)
     json_decref(object);
 }
 
-Test(log, a_quoted_text_that_does_not_fit_ends_between_two_characters)
+Test(log, long_quoted_text_is_truncated_between_characters)
 {
     char out[QUOTE_BYTES_MIN + 2];
     quote_text(out, sizeof(out), span_of_text("abcdef"));
@@ -149,7 +149,7 @@ Test(log, a_quoted_text_that_does_not_fit_ends_between_two_characters)
     cr_assert_str_eq(out, "\"abcd\"");
 }
 
-Test(log, repeats_are_held_back)
+Test(log, repeated_lines_are_suppressed)
 {
     static struct capture capture;
     unsigned lines = 0;
@@ -164,7 +164,7 @@ Test(log, repeats_are_held_back)
     cr_assert_not_null(strstr(capture.text, "other"));
 }
 
-Test(log, never_waits_for_a_reader_that_does_not_read)
+Test(log, never_blocks_on_a_stalled_reader)
 {
     static struct capture capture;
     static char details[1500];

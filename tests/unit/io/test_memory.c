@@ -52,7 +52,7 @@ static uint64_t limit(const char *groups, const char *file_a, const char *limit_
     return found;
 }
 
-Test(memory, a_container_s_limit_counts_wherever_it_is_mounted)
+Test(memory, a_container_limit_is_found_wherever_it_is_mounted)
 {
     static const char second[] = "0::/system.slice/weft.service\n";
     static const char first[] = "12:cpu,cpuacct:/x\n7:memory:/docker/abc\n";

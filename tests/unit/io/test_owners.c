@@ -16,7 +16,7 @@ static struct owner *owner_of(const char *text)
     return owners_at(&owners, &peer.ip);
 }
 
-Test(owners, an_owner_is_an_address_or_a_network_of_ipv6)
+Test(owners, an_owner_is_an_address_or_an_ipv6_network)
 {
     owners_init(&owners, 1);
     memset(owners.key, 7, sizeof(owners.key)); // else two may meet by chance
@@ -26,7 +26,7 @@ Test(owners, an_owner_is_an_address_or_a_network_of_ipv6)
     cr_assert_neq(owner_of("2001:db8:1:2::1"), owner_of("2001:db8:1:3::1"));
 }
 
-Test(owners, the_oldest_holding_of_whoever_holds_most_has_to_go)
+Test(owners, the_largest_owner_loses_its_oldest_holding_first)
 {
     struct holding many[3] = {{0}};
     struct holding one = {.owner = &owners.owners[1]};
@@ -44,7 +44,7 @@ Test(owners, the_oldest_holding_of_whoever_holds_most_has_to_go)
     cr_assert_null(owners_excess(&owners));
 }
 
-Test(owners, whatever_changes_nobody_goes_who_holds_less_than_half_of_the_most)
+Test(owners, an_owner_with_less_than_half_of_the_largest_share_is_never_evicted)
 {
     enum { HOLDINGS = 60, OWNERS = 12 };
     struct holding holdings[HOLDINGS] = {{0}};

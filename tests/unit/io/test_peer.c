@@ -31,7 +31,7 @@ static void expect(int fd, const char *text)
     cr_assert_str_eq(found, text);
 }
 
-Test(peer, ranges_hold_their_addresses)
+Test(peer, ranges_contain_their_addresses)
 {
     static const struct {
         const char *range, *inside, *outside;

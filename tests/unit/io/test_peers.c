@@ -14,7 +14,7 @@ static const struct seal_keys other_key = {.count = 1, .bytes = {{8}}};
 
 // -------------------------------------------------------------------------------------------- bus
 
-static void two_meet_and_hear_each_other_once_however_often_they_dial(void)
+static void two_peers_get_each_message_once_however_often_they_dial(void)
 {
     begin();
     struct station s[2] = {0};
@@ -40,7 +40,7 @@ static void two_meet_and_hear_each_other_once_however_often_they_dial(void)
     end(s, 2);
 }
 
-static void three_in_a_mesh_all_hear_a_broadcast_but_not_their_own(void)
+static void a_broadcast_in_a_mesh_reaches_everyone_but_its_sender(void)
 {
     begin();
     struct station s[3] = {0};
@@ -82,7 +82,7 @@ static void a_burst_far_beyond_the_pipes_queue_arrives_whole_and_in_order(void)
     end(s, 2);
 }
 
-static void what_waits_is_bounded_and_what_is_dropped_is_counted(void)
+static void the_queue_is_bounded_and_drops_are_counted(void)
 {
     begin();
     struct station s[1] = {0};
@@ -97,7 +97,7 @@ static void what_waits_is_bounded_and_what_is_dropped_is_counted(void)
     end(s, 1);
 }
 
-static void the_loss_switch_drops_the_share_it_is_told(void)
+static void the_loss_switch_drops_the_configured_share(void)
 {
     begin();
     struct station s[2] = {0};
@@ -121,7 +121,7 @@ static void the_loss_switch_drops_the_share_it_is_told(void)
     end(s, 2);
 }
 
-static void a_dropped_link_comes_back_and_a_hung_up_one_does_not(void)
+static void a_dropped_link_reconnects_but_a_hung_up_link_does_not(void)
 {
     begin();
     struct station s[2] = {0};
@@ -147,7 +147,7 @@ static void a_dropped_link_comes_back_and_a_hung_up_one_does_not(void)
     end(s, 2);
 }
 
-static void a_link_that_is_dropped_while_messages_stream_both_ways_comes_back(void)
+static void a_link_dropped_during_two_way_traffic_reconnects(void)
 {
     begin();
     struct station s[2] = {0};
@@ -242,7 +242,7 @@ static void dialers_that_come_and_go_leave_nothing_behind(void)
 
 // ------------------------------------------------------------------------------------------- seals
 
-static void another_key_or_none_hears_nothing_and_is_closed(void)
+static void a_peer_with_a_wrong_or_missing_key_gets_nothing_and_is_closed(void)
 {
     const struct {
         const struct seal_keys *first, *second;
@@ -278,7 +278,7 @@ static void another_key_or_none_hears_nothing_and_is_closed(void)
     }
 }
 
-static void keys_are_changed_one_node_after_the_other_without_losing_the_link(void)
+static void keys_can_be_rotated_node_by_node_without_losing_the_link(void)
 {
     static const struct seal_keys both[2] = {{.count = 2, .bytes = {{7}, {8}}},
                                              {.count = 2, .bytes = {{8}, {7}}}};
@@ -403,7 +403,7 @@ static int say_as(struct sealer *sealer, const struct station *to, uint8_t envel
     return fd;
 }
 
-static void a_recording_of_a_peer_brings_no_link_up(void)
+static void replaying_recorded_peer_traffic_does_not_establish_a_link(void)
 {
     begin();
     struct station s[1] = {0};
@@ -468,7 +468,7 @@ static uint64_t count_bus_received(const struct station *station)
     return peers_count(station->peers).bus_received;
 }
 
-static void a_loop_that_was_busy_while_much_came_hears_the_bus_again(void)
+static void a_busy_loop_resumes_reading_the_bus_after_a_flood(void)
 {
     begin();
     uv_loop_t other;
@@ -503,7 +503,7 @@ static void a_loop_that_was_busy_while_much_came_hears_the_bus_again(void)
     end(s, 1);
 }
 
-static void closing_with_everything_under_way_is_clean(void)
+static void closing_with_traffic_in_flight_is_clean(void)
 {
     for (int round = 0; round < 10; round++) {
         begin();
@@ -611,21 +611,21 @@ int main(int argc, char **argv)
 #test, test                                                                                \
     }
     const struct tap_test tests[] = {
-        NAMED(two_meet_and_hear_each_other_once_however_often_they_dial),
-        NAMED(three_in_a_mesh_all_hear_a_broadcast_but_not_their_own),
+        NAMED(two_peers_get_each_message_once_however_often_they_dial),
+        NAMED(a_broadcast_in_a_mesh_reaches_everyone_but_its_sender),
         NAMED(a_burst_far_beyond_the_pipes_queue_arrives_whole_and_in_order),
-        NAMED(what_waits_is_bounded_and_what_is_dropped_is_counted),
-        NAMED(the_loss_switch_drops_the_share_it_is_told),
-        NAMED(a_dropped_link_comes_back_and_a_hung_up_one_does_not),
-        NAMED(a_link_that_is_dropped_while_messages_stream_both_ways_comes_back),
+        NAMED(the_queue_is_bounded_and_drops_are_counted),
+        NAMED(the_loss_switch_drops_the_configured_share),
+        NAMED(a_dropped_link_reconnects_but_a_hung_up_link_does_not),
+        NAMED(a_link_dropped_during_two_way_traffic_reconnects),
         NAMED(a_peer_that_restarts_on_its_address_is_found_again),
         NAMED(dialers_that_come_and_go_leave_nothing_behind),
-        NAMED(another_key_or_none_hears_nothing_and_is_closed),
-        NAMED(keys_are_changed_one_node_after_the_other_without_losing_the_link),
+        NAMED(a_peer_with_a_wrong_or_missing_key_gets_nothing_and_is_closed),
+        NAMED(keys_can_be_rotated_node_by_node_without_losing_the_link),
         NAMED(strangers_with_garbage_are_closed_and_cost_nothing),
-        NAMED(a_recording_of_a_peer_brings_no_link_up),
-        NAMED(a_loop_that_was_busy_while_much_came_hears_the_bus_again),
-        NAMED(closing_with_everything_under_way_is_clean),
+        NAMED(replaying_recorded_peer_traffic_does_not_establish_a_link),
+        NAMED(a_busy_loop_resumes_reading_the_bus_after_a_flood),
+        NAMED(closing_with_traffic_in_flight_is_clean),
         NAMED(addresses_that_cannot_be_used_are_refused_with_a_reason),
         NAMED(others_are_told_the_announced_address),
     };

@@ -153,7 +153,7 @@ static void a_question_that_nobody_answers_fails(void)
     end(s, 2);
 }
 
-static void what_a_node_leaves_open_is_answered_with_nothing_and_lets_others_in(void)
+static void unanswered_questions_get_an_empty_reply_and_free_their_slots(void)
 {
     begin();
     struct station s[2] = {0};
@@ -193,7 +193,7 @@ static void one_question_too_many_is_refused_and_the_others_are_answered(void)
     end(s, 2);
 }
 
-static void what_takes_long_on_its_way_is_waited_for_as_long_as_some_of_it_comes(void)
+static void a_slow_transfer_continues_as_long_as_data_arrives(void)
 {
     const size_t size = 1 << 20; // 1 s each way, at least
     uint8_t *bytes = malloc(size);
@@ -226,7 +226,7 @@ static void what_takes_long_on_its_way_is_waited_for_as_long_as_some_of_it_comes
     free(bytes);
 }
 
-static void a_link_that_brings_nothing_any_more_is_given_up(void)
+static void a_stalled_link_is_abandoned(void)
 {
     begin();
     struct station s[2] = {0};
@@ -249,7 +249,7 @@ static void a_link_that_brings_nothing_any_more_is_given_up(void)
     end(s, 2);
 }
 
-static void one_that_takes_questions_and_never_answers_is_given_up(void)
+static void a_peer_that_never_answers_is_abandoned(void)
 {
     begin();
     struct station s[2] = {0};
@@ -268,7 +268,7 @@ static void one_that_takes_questions_and_never_answers_is_given_up(void)
     end(s, 2);
 }
 
-static void a_peer_behind_a_narrow_link_keeps_nobody_else_from_an_answer(void)
+static void a_peer_on_a_slow_link_does_not_block_answers_to_others(void)
 {
     begin();
     struct station s[3] = {0};
@@ -300,12 +300,12 @@ int main(int argc, char **argv)
     const struct tap_test tests[] = {
         NAMED(a_question_gets_its_answer_whatever_its_size),
         NAMED(a_question_that_nobody_answers_fails),
-        NAMED(what_a_node_leaves_open_is_answered_with_nothing_and_lets_others_in),
+        NAMED(unanswered_questions_get_an_empty_reply_and_free_their_slots),
         NAMED(one_question_too_many_is_refused_and_the_others_are_answered),
-        NAMED(what_takes_long_on_its_way_is_waited_for_as_long_as_some_of_it_comes),
-        NAMED(a_link_that_brings_nothing_any_more_is_given_up),
-        NAMED(one_that_takes_questions_and_never_answers_is_given_up),
-        NAMED(a_peer_behind_a_narrow_link_keeps_nobody_else_from_an_answer),
+        NAMED(a_slow_transfer_continues_as_long_as_data_arrives),
+        NAMED(a_stalled_link_is_abandoned),
+        NAMED(a_peer_that_never_answers_is_abandoned),
+        NAMED(a_peer_on_a_slow_link_does_not_block_answers_to_others),
     };
     return tap_main(tests, sizeof tests / sizeof *tests, argc, argv);
 }

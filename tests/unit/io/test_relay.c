@@ -165,7 +165,7 @@ static void bytes_cross_whole_and_in_order_however_late_they_are_read(void)
     tear_down(&bench);
 }
 
-static void a_peer_that_resets_ends_what_is_read_and_fails_no_write(void)
+static void a_peer_reset_ends_reading_without_failing_writes(void)
 {
     static uint8_t bytes[1 << 16];
     for (int round = 0; round < 20; round++) {
@@ -200,7 +200,7 @@ static void nng_sees_no_end_while_it_is_in_the_middle_of_a_message(void)
     }
 }
 
-static void what_was_said_last_arrives_before_the_end(void)
+static void the_last_bytes_arrive_before_the_end_of_the_stream(void)
 {
     static uint8_t bytes[1 << 20];
     for (int side = 0; side < 2; side++) {
@@ -258,7 +258,7 @@ static void a_gate_leads_to_its_address_by_name_or_number(void)
     peers_relay_destroy(relay);
 }
 
-static void a_gate_to_nowhere_ends_what_is_read_and_leaves_nothing_behind(void)
+static void a_gate_to_nowhere_ends_reading_and_leaks_nothing(void)
 {
     struct peers_relay *relay = peers_relay_create();
     const char *nowhere[] = {"tcp://127.0.0.1:1", "tcp://no-such-name.invalid:1", "tcp://[::1]:1"};
@@ -419,11 +419,11 @@ int main(int argc, char **argv)
     }
     const struct tap_test tests[] = {
         NAMED(bytes_cross_whole_and_in_order_however_late_they_are_read),
-        NAMED(a_peer_that_resets_ends_what_is_read_and_fails_no_write),
+        NAMED(a_peer_reset_ends_reading_without_failing_writes),
         NAMED(nng_sees_no_end_while_it_is_in_the_middle_of_a_message),
-        NAMED(what_was_said_last_arrives_before_the_end),
+        NAMED(the_last_bytes_arrive_before_the_end_of_the_stream),
         NAMED(a_gate_leads_to_its_address_by_name_or_number),
-        NAMED(a_gate_to_nowhere_ends_what_is_read_and_leaves_nothing_behind),
+        NAMED(a_gate_to_nowhere_ends_reading_and_leaks_nothing),
         NAMED(a_bus_outlives_peers_that_reset_while_messages_go_both_ways),
     };
     return tap_main(tests, sizeof tests / sizeof *tests, argc, argv);

@@ -88,7 +88,7 @@ Test(seal, opens_only_with_the_same_key_kind_and_question)
     }
 }
 
-Test(seal, any_altered_bit_is_seen)
+Test(seal, any_altered_bit_is_detected)
 {
     cr_assert(seal_start());
     struct sealer sealer;
@@ -104,7 +104,7 @@ Test(seal, any_altered_bit_is_seen)
     cr_assert_eq(open_copy(&key, SEAL_BUS, nothing, envelope, size), SEAL_OPENED);
 }
 
-Test(seal, numbers_rise_and_senders_differ_between_lives)
+Test(seal, numbers_increase_and_the_sender_changes_after_a_restart)
 {
     cr_assert(seal_start());
     struct sealer first, second;
@@ -173,7 +173,7 @@ Test(seal, two_copies_of_a_sealer_never_use_a_nonce_twice)
     cr_assert_neq(memcmp(one + nonce, other + nonce, SEAL_NONCE_BYTES), 0);
 }
 
-Test(seal, reads_keys_and_refuses_files_that_are_wrong_or_open_to_everyone)
+Test(seal, reads_keys_and_refuses_invalid_or_world_accessible_files)
 {
     cr_assert(seal_start());
     char path[] = "/tmp/weft-key-XXXXXX";

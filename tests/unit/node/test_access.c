@@ -90,7 +90,7 @@ Test(access, nothing_is_served_before_a_credential_is_verified)
     cr_expect_eq(node_metrics(rig->node)->documents_loaded, 1, "only the access list is open");
 }
 
-Test(access, hello_and_joined_say_who_and_what)
+Test(access, hello_and_joined_report_identity_and_rights)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     const struct wire_message *hello = rig_sign_in(rig, 0, "ada write:notes");
@@ -106,7 +106,7 @@ Test(access, hello_and_joined_say_who_and_what)
                   rig->memory.used - used);
 }
 
-Test(access, a_document_that_may_not_be_read_looks_like_none)
+Test(access, a_forbidden_document_looks_like_a_missing_one)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
@@ -159,7 +159,7 @@ Test(access, each_verb_needs_its_right)
     cr_expect_eq(rig->response.status, 200, "the control socket may do everything");
 }
 
-Test(access, lists_have_what_one_may_view_and_end_at_such_a_name)
+Test(access, lists_show_only_viewable_documents_and_end_on_a_viewable_name)
 {
     static const char *const names[] = {"a", "b/1", "b/2", "c", "secret", "team/x", "z"};
     struct rig *rig = rig_start_guarded("a", NULL);
@@ -193,7 +193,7 @@ Test(access, lists_have_what_one_may_view_and_end_at_such_a_name)
     cr_expect_not_null(strstr(rig->response.body, "changed_by"));
 }
 
-Test(access, a_reader_may_not_write_and_stays)
+Test(access, a_reader_cannot_write_but_stays_connected)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     struct author author;
@@ -245,7 +245,7 @@ Test(access, open_rooms_follow_the_access_list_at_once)
     author_finish(&author);
 }
 
-Test(access, a_revocation_voids_what_was_issued_before_it_and_links_made_by_them)
+Test(access, a_revocation_voids_earlier_tokens_and_links_made_with_them)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
@@ -277,7 +277,7 @@ Test(access, a_revocation_voids_what_was_issued_before_it_and_links_made_by_them
     cr_expect_eq(verb_as(rig, "- manage:* by:18 issued:5", NODE_ASK_TEXT, document), 403);
 }
 
-Test(access, names_that_look_like_lines_or_groups_get_nothing_by_it)
+Test(access, names_that_imitate_list_entries_or_groups_gain_no_rights)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
@@ -293,7 +293,7 @@ Test(access, names_that_look_like_lines_or_groups_get_nothing_by_it)
                        "%s", rig->response.body);
 }
 
-Test(access, a_link_in_the_name_of_an_operator_operates_nothing)
+Test(access, a_link_issued_for_an_operator_grants_no_operator_rights)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     struct node_ask ask = {.verb = NODE_ASK_GRANT,
@@ -306,7 +306,7 @@ Test(access, a_link_in_the_name_of_an_operator_operates_nothing)
     cr_expect_eq(verb_as(rig, "ops view:notes by:anna", NODE_ASK_STATUS, ""), 403);
 }
 
-Test(access, who_may_only_view_gets_no_deleted_text)
+Test(access, a_viewer_receives_no_deleted_text)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     struct author author;
@@ -361,7 +361,7 @@ Test(access, a_full_list_still_locks_people_out)
     cr_expect_eq(revoke(rig, "eve"), 200);
 }
 
-Test(access, nobody_gets_a_stream_of_nothing)
+Test(access, the_change_feed_is_refused_without_any_view_right)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     cr_expect_eq(verb_as(rig, "", NODE_ASK_CHANGES, ""), 401);
@@ -369,7 +369,7 @@ Test(access, nobody_gets_a_stream_of_nothing)
     cr_expect_eq(verb_as(rig, "", NODE_ASK_CHANGES, ""), 200);
 }
 
-Test(access, nobody_writes_the_list_of_a_node_without_access_control)
+Test(access, the_list_cannot_be_written_on_a_node_without_access_control)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author author;
@@ -428,7 +428,7 @@ static uint32_t replace(struct rig *rig, const char *credential)
     return rig_join(rig, 0, document);
 }
 
-Test(access, nobody_passes_for_someone_else)
+Test(access, nobody_can_impersonate_someone_else)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     rig_sign_in(rig, 0, "Ada write:*");
@@ -484,7 +484,7 @@ Test(access, credentials_are_renewed_on_the_open_socket_for_the_same_person)
     cr_expect_eq(rig->closed[0], WIRE_UNAUTHORIZED);
 }
 
-Test(access, who_shows_a_token_and_a_link_stays_who_it_is_and_has_the_greater_right)
+Test(access, a_token_plus_a_link_keeps_the_identity_and_gives_the_greater_right)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     struct wire_message hello = {.type = WIRE_HELLO,
@@ -511,7 +511,7 @@ static void apart(struct rig *a, struct rig *b, uint64_t ms)
     a->parted[b->index] = b->parted[a->index] = false;
 }
 
-Test(access, a_revocation_counts_the_nodes_on_which_it_is_in_force)
+Test(access, a_revocation_reports_how_many_nodes_enforce_it)
 {
     struct rig *a = rig_start_guarded("a", NULL);
     struct rig *b = rig_start_guarded("b", "a");
@@ -555,7 +555,7 @@ Test(access, the_audit_log_names_what_was_written_after_a_revocation)
     cr_assert_eq(a->written_late, 0);
 }
 
-Test(access, a_node_that_was_away_asks_before_it_serves_anybody)
+Test(access, a_returning_node_checks_with_its_peers_before_serving_anyone)
 {
     struct rig *a = rig_start_guarded("a", NULL);
     struct rig *b = rig_start_guarded("b", "a");
@@ -591,7 +591,7 @@ Test(access, a_node_is_not_ready_while_it_waits_for_the_access_list)
     cr_expect_eq(node_unready(b->node), 0);
 }
 
-Test(access, lists_changed_on_two_sides_of_a_partition_become_one)
+Test(access, lists_changed_on_both_sides_of_a_partition_merge)
 {
     struct rig *a = rig_start_guarded("a", NULL);
     struct rig *b = rig_start_guarded("b", "a");
@@ -682,7 +682,7 @@ Test(access, erasing_leaves_nothing_on_any_node_however_long_it_was_away)
     cr_expect(has_copies(a));
 }
 
-Test(access, a_node_that_lets_everybody_in_does_not_stay_in_a_cluster_with_access_control)
+Test(access, an_open_node_cannot_stay_in_a_cluster_with_access_control)
 {
     struct rig *guarded = rig_start_guarded("a", NULL);
     struct rig *open = rig_start("b", NULL, "a");

@@ -30,7 +30,7 @@ static void expect(struct rig *rig, const struct cluster_ids *ids)
               ids->count);
 }
 
-Test(cluster_id, a_lone_node_tells_at_once_and_keeps_its_id)
+Test(cluster_id, a_lone_node_reports_its_id_at_once_and_keeps_it)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, NULL);
@@ -48,7 +48,7 @@ Test(cluster_id, a_lone_node_tells_at_once_and_keeps_its_id)
                  "it begins with the time at which it was drawn: %s", a->response.body);
 }
 
-Test(cluster_id, who_joins_with_an_empty_disk_waits_until_a_member_tells)
+Test(cluster_id, a_node_that_joins_with_an_empty_disk_waits_for_the_id_from_a_member)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     const struct cluster_ids ids = ask(a);
@@ -73,7 +73,7 @@ Test(cluster_id, who_joins_with_an_empty_disk_waits_until_a_member_tells)
     expect(a, &ids);
 }
 
-Test(cluster_id, who_reaches_nobody_is_a_cluster_of_its_own_after_a_while)
+Test(cluster_id, a_node_that_reaches_nobody_eventually_forms_its_own_cluster)
 {
     struct rig *b = rig_start("b", NULL, "a");
     rig_wait(b, CLUSTER_WAIT_MS - 1);
@@ -92,7 +92,7 @@ Test(cluster_id, who_reaches_nobody_is_a_cluster_of_its_own_after_a_while)
     expect(b, &both);
 }
 
-Test(cluster_id, nodes_that_start_together_have_one_id_at_once)
+Test(cluster_id, nodes_that_start_together_agree_on_an_id_at_once)
 {
     struct rig *a = rig_start("a", NULL, "b");
     struct rig *b = rig_start("b", NULL, "c");
@@ -111,7 +111,7 @@ Test(cluster_id, nodes_that_start_together_have_one_id_at_once)
     expect(a, &ids);
 }
 
-Test(cluster_id, who_joins_through_another_newcomer_waits_for_the_cluster_behind_it)
+Test(cluster_id, a_node_that_joins_through_another_new_node_waits_for_the_cluster_id)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     const struct cluster_ids ids = ask(a);
@@ -150,7 +150,7 @@ static struct cluster_ids join_clusters(struct rig *all[4])
     return both;
 }
 
-Test(cluster_id, of_two_clusters_that_join_the_older_id_stays_and_the_other_is_an_alias)
+Test(cluster_id, merged_clusters_keep_the_older_id_and_make_the_other_an_alias)
 {
     struct rig *all[4];
     const struct cluster_ids both = join_clusters(all);
@@ -163,7 +163,7 @@ Test(cluster_id, of_two_clusters_that_join_the_older_id_stays_and_the_other_is_a
     }
 }
 
-Test(cluster_id, clients_are_told_when_all_members_know)
+Test(cluster_id, clients_get_the_id_once_all_members_know_it)
 {
     struct rig *all[4];
     const struct cluster_ids both = join_clusters(all);
@@ -183,7 +183,7 @@ Test(cluster_id, clients_are_told_when_all_members_know)
     }
 }
 
-Test(cluster_id, what_clients_are_told_is_on_the_disk_though_a_commit_failed)
+Test(cluster_id, the_id_sent_to_clients_is_on_disk_even_after_a_failed_commit)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     rig_put(a, document, "text");
@@ -196,7 +196,7 @@ Test(cluster_id, what_clients_are_told_is_on_the_disk_though_a_commit_failed)
     expect(b, &ids);
 }
 
-Test(cluster_id, a_copy_gets_an_id_of_its_own_once)
+Test(cluster_id, a_copy_started_as_a_new_cluster_gets_a_new_id_only_once)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");

@@ -107,7 +107,7 @@ static void begin(int count)
     damage(all[1]);
 }
 
-Test(damage, what_came_meanwhile_for_an_epoch_that_lost_is_kept_apart)
+Test(damage, pending_edits_for_a_losing_epoch_go_to_a_recovery_copy)
 {
     begin(2);
     struct rig *a = all[0];
@@ -128,7 +128,7 @@ Test(damage, what_came_meanwhile_for_an_epoch_that_lost_is_kept_apart)
     }
 }
 
-Test(damage, what_came_meanwhile_for_a_greater_epoch_is_what_counts)
+Test(damage, pending_edits_for_a_greater_epoch_win)
 {
     begin(3);
     struct rig *a = all[0];
@@ -152,7 +152,7 @@ Test(damage, what_came_meanwhile_for_a_greater_epoch_is_what_counts)
     cr_assert(rig_shows(c, document, "anew"));
 }
 
-Test(damage, an_epoch_of_which_nothing_is_left_is_followed_by_one_with_the_last_text_there_is)
+Test(damage, a_destroyed_epoch_is_replaced_by_one_with_the_last_known_text)
 {
     begin(3);
     only(all[0], all[1], 15000); // healed
@@ -173,7 +173,7 @@ Test(damage, an_epoch_of_which_nothing_is_left_is_followed_by_one_with_the_last_
     }
 }
 
-Test(damage, what_came_meanwhile_in_any_order_is_in_the_healed_document)
+Test(damage, pending_edits_reach_the_healed_document_in_any_order)
 {
     begin(4);
     struct rig *a = all[0];
@@ -201,7 +201,7 @@ Test(damage, what_came_meanwhile_in_any_order_is_in_the_healed_document)
     cr_assert(rig_shows(d, document, "text and more"));
 }
 
-Test(damage, what_came_meanwhile_and_stands_on_nothing_that_is_left_is_kept_apart)
+Test(damage, pending_edits_that_depend_on_lost_edits_go_to_a_recovery_copy)
 {
     begin(4);
     struct rig *a = all[0];
@@ -222,7 +222,7 @@ Test(damage, what_came_meanwhile_and_stands_on_nothing_that_is_left_is_kept_apar
     cr_assert_not_null(strstr(b->response.body, first_epoch), "%s", b->response.body);
 }
 
-Test(damage, what_came_meanwhile_of_a_branch_that_went_is_kept_apart)
+Test(damage, pending_edits_from_a_dropped_branch_go_to_a_recovery_copy)
 {
     struct author here, there, third;
     memset(all, 0, sizeof(all));
@@ -268,7 +268,7 @@ static void restart_damaged(struct rig *rig)
     rig_restart(rig);
 }
 
-Test(damage, a_feed_whose_last_entry_is_damaged_is_not_asked_for_again_and_again)
+Test(damage, a_feed_with_a_damaged_last_entry_is_not_requested_forever)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     rig_put(a, "other", "text");
@@ -281,7 +281,7 @@ Test(damage, a_feed_whose_last_entry_is_damaged_is_not_asked_for_again_and_again
     cr_assert_lt(node_metrics(b->node)->pulls_asked, 40);
 }
 
-Test(damage, who_found_a_damaged_entry_asks_others_before_it_says_what_it_holds)
+Test(damage, a_node_with_a_damaged_entry_asks_its_peers_before_reporting_what_it_has)
 {
     struct peer_message question = {.count_max = 8};
     struct rig *a = rig_start("a", NULL, NULL);
@@ -323,7 +323,7 @@ static void begin_unsure(void)
     }
 }
 
-Test(damage, comparing_with_who_is_unsure_too_makes_nobody_sure)
+Test(damage, two_unsure_nodes_stay_unsure_after_comparing)
 {
     begin_unsure();
     struct rig *a = all[0];
@@ -342,7 +342,7 @@ Test(damage, comparing_with_who_is_unsure_too_makes_nobody_sure)
     cr_assert(rig_shows(a, document, "text"));
 }
 
-Test(damage, where_all_are_unsure_they_go_on_after_a_while)
+Test(damage, nodes_eventually_continue_if_all_of_them_are_unsure)
 {
     begin_unsure();
     struct rig *a = all[0];
@@ -437,7 +437,7 @@ static bool lists_since(struct rig *rig, struct peer_message question)
     return listed;
 }
 
-Test(damage, what_stays_below_the_journal_is_compared_since_a_checkpoint)
+Test(damage, entries_kept_below_the_journal_are_included_in_a_checkpoint_comparison)
 {
     begin(2);
     struct rig *a = all[0];
@@ -464,7 +464,7 @@ Test(damage, what_stays_below_the_journal_is_compared_since_a_checkpoint)
     expect_none_kept(b);
 }
 
-Test(damage, who_pulls_what_stays_below_the_journal_holds_it_when_it_can_be_read)
+Test(damage, pulled_entries_from_below_the_journal_count_only_once_they_are_readable)
 {
     begin(3);
     struct rig *a = all[0];
@@ -528,7 +528,7 @@ static void begin_above(void)
     whisper(b, c);
 }
 
-Test(damage, what_came_meanwhile_is_there_when_a_restart_finds_the_document_whole)
+Test(damage, pending_edits_survive_when_a_restart_finds_the_document_intact)
 {
     begin_above();
     struct rig *b = all[1];
@@ -558,13 +558,13 @@ static void expect_edit_of_c(void)
         cr_assert(rig_shows(all[i], document, "AC text, and the end"));
 }
 
-Test(damage, what_came_meanwhile_is_there_although_a_restart_finds_nothing_damaged)
+Test(damage, pending_edits_survive_when_a_restart_finds_no_damage)
 {
     begin_above();
     expect_edit_of_c();
 }
 
-Test(damage, what_came_meanwhile_and_left_the_journal_is_there_after_a_restart)
+Test(damage, pending_edits_that_left_the_journal_survive_a_restart)
 {
     begin_above();
     all[1]->node->limits.journal_bytes_max = JOURNAL_BYTES;
@@ -573,7 +573,7 @@ Test(damage, what_came_meanwhile_and_left_the_journal_is_there_after_a_restart)
     expect_edit_of_c();
 }
 
-Test(damage, an_entry_below_the_journal_that_is_damaged_too_is_asked_back_once)
+Test(damage, a_damaged_entry_below_the_journal_is_requested_only_once)
 {
     begin(3);
     struct rig *a = all[0];

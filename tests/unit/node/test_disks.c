@@ -7,7 +7,7 @@
 
 TestSuite(disks, .fini = rig_finish_all);
 
-Test(disks, people_are_moved_off_a_full_disk_once_a_minute_while_another_node_can_store)
+Test(disks, clients_are_moved_off_a_full_disk_once_a_minute_if_another_node_has_space)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -40,7 +40,7 @@ Test(disks, people_are_moved_off_a_full_disk_once_a_minute_while_another_node_ca
     cr_expect_eq(node_unready(b->node), NODE_UNREADY_SPACE, "it stays");
 }
 
-Test(disks, a_node_whose_disk_failed_ends_when_its_people_can_go_elsewhere)
+Test(disks, a_node_with_a_failed_disk_exits_once_its_clients_can_go_elsewhere)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     sim_store_fail_next(a->store, WEFT_STORAGE);

@@ -138,7 +138,7 @@ static bool is_shown(const char *path)
     return strstr(page, trace) != NULL;
 }
 
-Test(edit_path, is_the_one_that_the_architecture_shows)
+Test(edit_path, matches_the_architecture_document)
 {
     const char *path = getenv("WEFT_ARCHITECTURE");
     struct author author;

@@ -59,7 +59,7 @@ static void pull(struct author *into, const struct author *from)
 // ----------------------------------------------------------------------------------- at the
 // ingress
 
-Test(forks, a_document_without_authors_is_searched_for_them_once)
+Test(forks, chains_are_fetched_only_once_for_a_document_without_authors)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -77,7 +77,7 @@ Test(forks, a_document_without_authors_is_searched_for_them_once)
     cr_assert_leq(node_metrics(a->node)->pulls_asked, before + 2);
 }
 
-Test(forks, a_client_whose_history_is_another_branch_is_told_and_its_branch_is_kept)
+Test(forks, a_client_on_another_branch_is_notified_and_its_branch_is_saved)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author one, two;
@@ -128,7 +128,7 @@ static uint32_t two_of_one_id(struct rig *rig, struct author *one, struct author
     return room;
 }
 
-Test(forks, a_branch_whose_commit_failed_is_kept_when_it_comes_again)
+Test(forks, a_branch_whose_commit_failed_is_saved_when_it_is_resent)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author one, two;
@@ -154,7 +154,7 @@ Test(forks, a_branch_whose_commit_failed_is_kept_when_it_comes_again)
     author_finish(&two);
 }
 
-Test(forks, a_branch_whose_commit_failed_does_not_go_on_behind_the_other)
+Test(forks, a_branch_whose_commit_failed_is_not_appended_to_the_other)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author one, two;
@@ -196,7 +196,7 @@ static void type_much(struct author *author, struct rig *rig, uint32_t room, con
     rig_settle(rig);
 }
 
-Test(forks, a_branch_is_kept_though_text_before_it_was_collected)
+Test(forks, a_branch_is_saved_even_if_earlier_text_was_collected)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author one, two;
@@ -242,7 +242,7 @@ static void hand_in(struct rig *rig, uint32_t ref, const struct author *author)
     rig_settle(rig);
 }
 
-Test(forks, what_clients_make_of_copies_has_a_bound)
+Test(forks, recovery_copies_created_by_clients_are_limited)
 {
     struct node_limits limits = {.recovery_bytes_max = 1000};
     struct rig *rig = rig_start("a", &limits, NULL);
@@ -278,7 +278,7 @@ Test(forks, what_clients_make_of_copies_has_a_bound)
     author_finish(&more);
 }
 
-Test(forks, a_branch_that_there_is_no_room_for_does_not_go_on_behind_the_other)
+Test(forks, a_branch_that_does_not_fit_is_not_appended_to_the_other)
 {
     struct node_limits limits = {.recovery_bytes_max = 1};
     struct rig *rig = rig_start("a", &limits, NULL);
@@ -297,7 +297,7 @@ Test(forks, a_branch_that_there_is_no_room_for_does_not_go_on_behind_the_other)
     author_finish(&two);
 }
 
-Test(forks, a_branch_that_comes_again_is_kept_though_there_is_no_more_room)
+Test(forks, a_resent_branch_is_accepted_even_when_space_has_run_out)
 {
     struct node_limits limits = {.recovery_bytes_max = 350};
     struct rig *rig = rig_start("a", &limits, NULL);
@@ -323,7 +323,7 @@ Test(forks, a_branch_that_comes_again_is_kept_though_there_is_no_more_room)
     author_finish(&two);
 }
 
-Test(forks, what_is_handed_in_again_takes_no_more_room)
+Test(forks, resubmitted_edits_use_no_extra_space)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author one, two;
@@ -341,7 +341,7 @@ Test(forks, what_is_handed_in_again_takes_no_more_room)
     author_finish(&two);
 }
 
-Test(forks, many_copies_of_little_take_room_too)
+Test(forks, many_small_copies_also_count_against_the_limit)
 {
     struct node_limits limits = {.recovery_bytes_max = 5000};
     struct rig *rig = rig_start("a", &limits, NULL);
@@ -394,7 +394,7 @@ Test(forks, a_copy_is_read_in_bounded_memory)
     author_finish(&author);
 }
 
-Test(forks, an_edit_that_is_sent_again_is_no_fork)
+Test(forks, a_resent_edit_is_not_a_fork)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author author;
@@ -466,7 +466,7 @@ static void halves_finish(struct halves *halves)
     author_finish(&halves->on_b);
 }
 
-Test(forks, two_halves_keep_one_branch_and_all_that_hangs_on_it)
+Test(forks, both_sides_of_a_partition_keep_one_branch_and_its_dependents)
 {
     struct halves halves = {rig_start("a", NULL, NULL), NULL, .room_a = 0};
     char text[256];
@@ -494,7 +494,7 @@ Test(forks, two_halves_keep_one_branch_and_all_that_hangs_on_it)
     halves_finish(&halves);
 }
 
-Test(forks, who_comes_back_with_a_branch_that_went_begins_anew_and_hands_it_in)
+Test(forks, a_client_with_a_dropped_branch_starts_over_and_submits_it)
 {
     struct halves halves = {rig_start("a", NULL, NULL), NULL, .room_a = 0};
     char text[256];
@@ -552,7 +552,7 @@ Test(forks, who_comes_back_with_a_branch_that_went_begins_anew_and_hands_it_in)
     halves_finish(&halves);
 }
 
-Test(forks, what_is_handed_in_where_others_forked_is_compared_before_it_counts_as_known)
+Test(forks, edits_submitted_to_a_forked_document_are_compared_before_being_skipped)
 {
     struct halves halves = {rig_start("a", NULL, NULL), NULL, .room_a = 0};
     struct author here, there;
@@ -577,7 +577,7 @@ Test(forks, what_is_handed_in_where_others_forked_is_compared_before_it_counts_a
     halves_finish(&halves);
 }
 
-Test(forks, what_one_client_hands_in_at_once_has_the_document_once)
+Test(forks, a_batch_of_submissions_from_one_client_stores_the_document_once)
 {
     struct halves halves = {rig_start("a", NULL, NULL), NULL, .room_a = 0};
     uint64_t bytes[3] = {0};
@@ -605,7 +605,7 @@ Test(forks, what_one_client_hands_in_at_once_has_the_document_once)
     halves_finish(&halves);
 }
 
-Test(forks, a_fork_in_collected_text_keeps_no_other_document_from_arriving)
+Test(forks, a_fork_in_collected_text_does_not_block_other_documents)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -635,7 +635,7 @@ Test(forks, a_fork_in_collected_text_keeps_no_other_document_from_arriving)
     author_finish(&at_b);
 }
 
-Test(forks, a_node_that_was_away_and_one_that_is_new_agree_with_those_that_healed)
+Test(forks, returning_and_new_nodes_agree_with_the_nodes_that_healed)
 {
     struct halves halves = {rig_start("a", NULL, NULL), NULL, .room_a = 0};
     halves.b = rig_start("b", NULL, "a");

@@ -53,7 +53,7 @@ static void give_frame(void *context, struct span bytes)
              &(struct node_event){.kind = NODE_CLIENT_CLOSED, .client = {1, rig->generation[1]}});
 }
 
-Test(hostile, frames_of_clients)
+Test(hostile, client_frames)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author author;
@@ -100,7 +100,7 @@ Test(hostile, frames_of_clients)
     author_finish(&author);
 }
 
-Test(hostile, a_message_that_only_nodes_say_closes)
+Test(hostile, a_node_only_message_from_a_client_closes_the_connection)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_greet(rig, 0, 0);
@@ -188,7 +188,7 @@ static void listen(struct said *said, struct rig *rig)
     }
 }
 
-Test(hostile, messages_of_peers, .timeout = 60)
+Test(hostile, peer_messages, .timeout = 60)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -245,7 +245,7 @@ static void claim_epoch(struct rig *rig, uint64_t incarnation, uint64_t counter)
     weft_buffer_finish(&bytes);
 }
 
-Test(hostile, an_epoch_that_none_could_follow_does_not_count)
+Test(hostile, an_epoch_with_no_possible_successor_is_ignored)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_put(rig, document, "text");
@@ -264,7 +264,7 @@ Test(hostile, an_epoch_that_none_could_follow_does_not_count)
     cr_assert_eq(rig_take(rig, 0)->code, WIRE_EPOCH_MISMATCH, "no node can catch up with it");
 }
 
-Test(hostile, questions_of_peers, .timeout = 60)
+Test(hostile, peer_requests, .timeout = 60)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");

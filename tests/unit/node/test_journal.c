@@ -10,7 +10,7 @@
 
 TestSuite(journal, .fini = rig_finish_all);
 
-Test(journal, what_was_acked_durable_is_there_after_a_kill)
+Test(journal, edits_acked_as_durable_survive_a_kill)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_put(rig, document, "kept");
@@ -55,7 +55,7 @@ Test(journal, merging_while_running_keeps_it_short_and_loses_nothing)
     }
 }
 
-Test(journal, a_large_text_is_not_written_again_for_each_small_part_of_it)
+Test(journal, a_large_text_is_not_rewritten_for_every_small_change)
 {
     enum { text_size = 1 << 20, edit_size = 40 << 10, edits = 12 };
     struct rig *rig = rig_start("a", NULL, NULL);
@@ -83,7 +83,7 @@ Test(journal, a_large_text_is_not_written_again_for_each_small_part_of_it)
     cr_expect_str_eq(rig->response.body, digest);
 }
 
-Test(journal, without_space_it_reads_on_and_recovers_by_itself)
+Test(journal, a_full_disk_still_serves_reads_and_recovers_automatically)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author author;
@@ -124,7 +124,7 @@ Test(journal, without_space_it_reads_on_and_recovers_by_itself)
     author_finish(&author);
 }
 
-Test(journal, a_disk_that_hangs_is_told_and_is_well_after_the_next_quick_write)
+Test(journal, a_hanging_disk_is_reported_until_the_next_fast_write)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct node_ask put = {
@@ -147,7 +147,7 @@ Test(journal, a_disk_that_hangs_is_told_and_is_well_after_the_next_quick_write)
     cr_expect_eq(node_metrics(rig->node)->commit_age_ms, 0);
 }
 
-Test(journal, a_failed_commit_is_taken_back_and_subscribers_resync)
+Test(journal, a_failed_commit_is_rolled_back_and_subscribers_resync)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author author;
@@ -193,7 +193,7 @@ Test(journal, a_failed_commit_that_merged_and_pruned_loses_nothing)
     cr_assert(rig_shows(rig, document, "kept, and more"));
 }
 
-Test(journal, each_edit_of_a_failed_commit_is_named_before_a_later_one_is_acked)
+Test(journal, each_edit_of_a_failed_commit_is_reported_before_a_later_one_is_acked)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author authors[3]; // one connection carries the edits of all
@@ -237,7 +237,7 @@ Test(journal, after_a_failed_sync_nothing_is_written_any_more)
     cr_assert(rig_shows(rig, document, "kept"));
 }
 
-Test(journal, idle_documents_leave_memory_and_come_back)
+Test(journal, idle_documents_are_evicted_and_reloaded)
 {
     struct rig *rig = rig_start("a", &(struct node_limits){.documents_bytes_max = 1}, NULL);
     rig_put(rig, document, "text");
@@ -248,7 +248,7 @@ Test(journal, idle_documents_leave_memory_and_come_back)
     cr_assert(rig_shows(rig, document, "text"));
 }
 
-Test(journal, names_that_were_only_asked_for_leave_memory_at_once)
+Test(journal, lookups_of_missing_documents_hold_no_memory)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_put(rig, "kept", "text"); // idle before the others, and not to be evicted
@@ -263,7 +263,7 @@ Test(journal, names_that_were_only_asked_for_leave_memory_at_once)
     cr_assert_eq(node_metrics(rig->node)->documents_loaded, before);
 }
 
-Test(journal, without_memory_an_edit_is_whole_or_not_at_all)
+Test(journal, an_edit_is_atomic_when_memory_runs_out)
 {
     for (uint64_t after = 1; after < 60; after++) {
         struct rig *rig = rig_start("a", NULL, NULL);
@@ -283,7 +283,7 @@ Test(journal, without_memory_an_edit_is_whole_or_not_at_all)
     }
 }
 
-Test(journal, every_edit_is_answered_also_without_memory)
+Test(journal, every_edit_is_answered_even_when_memory_runs_out)
 {
     // More than a group has place for: the list of those to be answered grows.
     enum { EDITS = 20 };

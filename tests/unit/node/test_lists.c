@@ -59,7 +59,7 @@ static struct rig *start_with_three(void)
     return rig;
 }
 
-Test(lists, the_latest_changed_come_first_and_say_by_whom_and_how_they_begin)
+Test(lists, recently_changed_documents_come_first_with_author_and_first_line)
 {
     struct rig *rig = start_with_three();
     const struct node_ask all = {.limit = 2};
@@ -82,7 +82,7 @@ Test(lists, the_latest_changed_come_first_and_say_by_whom_and_how_they_begin)
     cr_expect_eq(rig->response.status, 400);
 }
 
-Test(lists, the_first_line_is_one_that_says_more_than_the_name)
+Test(lists, the_first_line_shown_does_not_just_repeat_the_name)
 {
     struct rig *rig = start_with_three();
     cr_expect(says(rig, "Plan", "\"first_line\":\"Freeze on the 4th.\""));
@@ -95,7 +95,7 @@ Test(lists, the_first_line_is_one_that_says_more_than_the_name)
     cr_expect_not(says(rig, "Plan", "first_line"));
 }
 
-Test(lists, names_and_first_lines_are_searched_without_regard_to_case)
+Test(lists, searching_names_and_first_lines_ignores_case)
 {
     static const struct {
         const char *search, *names;
@@ -126,7 +126,7 @@ static bool make_old(void *context, struct span name, struct span value)
     return true;
 }
 
-Test(lists, documents_of_an_older_version_are_added_after_the_start)
+Test(lists, documents_from_an_older_release_are_added_after_startup)
 {
     struct rig *rig = start_with_three();
     struct store *store = sim_store_port(rig->store);
@@ -144,7 +144,7 @@ Test(lists, documents_of_an_older_version_are_added_after_the_start)
     cr_expect_eq(sim_store_count(rig->store, STORE_RECENT), 2);
 }
 
-Test(lists, what_a_killed_node_had_not_written_down_is_added_after_the_start)
+Test(lists, entries_that_a_killed_node_had_not_saved_are_added_after_startup)
 {
     struct rig *rig = start_with_three();
     for (int i = 0; i < 3; i++) { // nobody pauses for a second
@@ -168,7 +168,7 @@ Test(lists, a_page_that_ends_with_a_damaged_document_is_not_the_last_one)
     cr_expect_str_eq(names(rig, (struct node_ask){.limit = 2}), " Old Minutes Minutes Plan");
 }
 
-Test(lists, lists_have_pages)
+Test(lists, lists_are_paginated)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_put(rig, "a/1", "x");

@@ -18,7 +18,7 @@ static bool lists(struct rig *rig, const char *text)
     return strstr(rig->response.body, text) != NULL;
 }
 
-Test(members, one_seed_is_enough_to_know_all)
+Test(members, one_seed_is_enough_to_discover_all_members)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -52,7 +52,7 @@ static void expect_members(struct rig *rig, uint32_t members, uint32_t peers)
                  (unsigned)node_metrics(rig->node)->peers);
 }
 
-Test(members, a_node_that_starts_alone_lists_whom_it_knew_as_down)
+Test(members, a_node_that_starts_alone_lists_known_members_as_down)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -80,7 +80,7 @@ Test(members, a_node_that_starts_alone_lists_whom_it_knew_as_down)
     expect_members(a, 1, 0);
 }
 
-Test(members, a_node_says_that_it_met_nobody_until_it_does)
+Test(members, a_node_reports_being_alone_until_it_meets_a_peer)
 {
     struct rig *seed = rig_start("a", NULL, NULL);
     switch_off(seed);
@@ -96,7 +96,7 @@ Test(members, a_node_says_that_it_met_nobody_until_it_does)
     cr_assert_not(node_metrics(b->node)->alone);
 }
 
-Test(members, two_of_one_name_say_so_until_one_has_another)
+Test(members, duplicate_names_are_reported_until_one_node_is_renamed)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -110,7 +110,7 @@ Test(members, two_of_one_name_say_so_until_one_has_another)
     }
 }
 
-Test(members, after_a_power_cut_all_find_each_other_without_the_seed_they_joined)
+Test(members, after_a_power_cut_nodes_find_each_other_without_their_seed)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -132,7 +132,7 @@ Test(members, after_a_power_cut_all_find_each_other_without_the_seed_they_joined
     cr_assert(rig_shows(a, document, "text"));
 }
 
-Test(members, who_moved_on_while_a_node_was_down_takes_the_place_of_what_it_was)
+Test(members, a_member_that_moved_while_a_node_was_down_replaces_its_old_entry)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -168,7 +168,7 @@ Test(members, leave_and_forget_end_a_membership)
     cr_assert_eq(node_metrics(a->node)->members, 0);
 }
 
-Test(members, who_was_forgotten_and_speaks_is_a_member_again)
+Test(members, a_forgotten_member_rejoins_when_it_is_heard_from)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -218,7 +218,7 @@ static void hear_beat(struct rig *rig, const char *name, uint64_t incarnation, u
     weft_buffer_finish(&bytes);
 }
 
-Test(members, who_speaks_takes_the_place_of_the_dead)
+Test(members, a_live_node_replaces_a_dead_one_in_a_full_member_list)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_settle(rig);
@@ -231,7 +231,7 @@ Test(members, who_speaks_takes_the_place_of_the_dead)
     cr_assert_not_null(members_find(rig->node, 2000), "those who are only told of push nobody out");
 }
 
-Test(members, who_starts_without_its_data_takes_the_place_of_what_it_was)
+Test(members, a_node_that_restarts_without_its_data_replaces_its_old_entry)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_settle(rig);
@@ -264,7 +264,7 @@ static long long status_of(struct rig *rig, const char *row, const char *number)
     return at && at < end ? atoll(at + strlen(name)) : -1;
 }
 
-Test(members, a_status_tells_what_was_done_and_who_lags_since_when)
+Test(members, status_reports_activity_and_which_members_lag_since_when)
 {
     static const char self[] = "{\"name\":\"b\"";
     static const char other[] = "{\"name\":\"a\"";
@@ -308,7 +308,7 @@ static const char *pages_of(const struct rig *rig)
     return text;
 }
 
-Test(members, pages_of_all_members_may_act_until_theirs_is_forgotten)
+Test(members, pages_from_any_member_are_allowed_until_that_member_is_forgotten)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");

@@ -186,7 +186,7 @@ Test(past, collecting_deleted_text_does_not_change_the_document)
     cr_assert_eq(rig_request(a, NODE_ASK_COLLECT, "none", ""), 404);
 }
 
-Test(past, the_list_of_recovery_copies_has_pages)
+Test(past, the_list_of_recovery_copies_is_paginated)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     const char *names[] = {"a", "b", "b"};

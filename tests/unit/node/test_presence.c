@@ -128,7 +128,7 @@ static void leave(struct rig *rig, uint32_t slot)
     rig_wait(rig, PRESENCE_MS);
 }
 
-Test(presence, all_in_a_document_are_told_and_who_comes_later_too)
+Test(presence, presence_reaches_everyone_in_a_document_including_late_joiners)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     enter(rig, 0, "ann", 1);
@@ -141,7 +141,7 @@ Test(presence, all_in_a_document_are_told_and_who_comes_later_too)
     cr_assert(sees(rig, 0, "ann,bob") && sees(rig, 2, "ann,bob"));
 }
 
-Test(presence, who_says_so_or_leaves_or_closes_is_gone_at_once)
+Test(presence, a_client_that_clears_its_state_leaves_or_disconnects_disappears_at_once)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     const char *names[] = {"ann", "bob", "joe", "eve"};
@@ -160,7 +160,7 @@ Test(presence, who_says_so_or_leaves_or_closes_is_gone_at_once)
     cr_assert_eq(node_metrics(rig->node)->presence_people, 0);
 }
 
-Test(presence, states_in_a_row_leave_as_one_message_with_the_last)
+Test(presence, rapid_updates_are_sent_as_one_message_with_the_latest_state)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     char state[16];
@@ -183,7 +183,7 @@ Test(presence, states_in_a_row_leave_as_one_message_with_the_last)
     cr_assert_eq(node_metrics(rig->node)->presence_coalesced, 39);
 }
 
-Test(presence, who_reads_slowly_is_told_how_it_is_and_not_how_it_was)
+Test(presence, a_slow_reader_gets_the_current_state_and_skips_older_ones)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     enter(rig, 0, "ann", 1);
@@ -206,7 +206,7 @@ Test(presence, who_reads_slowly_is_told_how_it_is_and_not_how_it_was)
     cr_assert(sees(rig, 1, "ann"));
 }
 
-Test(presence, who_connects_again_is_there_once_under_the_same_number)
+Test(presence, a_reconnecting_client_appears_once_with_the_same_number)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     enter(rig, 0, "ann", 1);
@@ -222,7 +222,7 @@ Test(presence, who_connects_again_is_there_once_under_the_same_number)
     cr_assert(sees(rig, 1, "ann again"));
 }
 
-Test(presence, who_tells_no_secret_has_another_number_each_time)
+Test(presence, a_client_without_a_secret_gets_a_new_number_each_time)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     for (uint32_t slot = 0; slot < 2; slot++) {
@@ -232,7 +232,7 @@ Test(presence, who_tells_no_secret_has_another_number_each_time)
     cr_assert_neq(look(rig, 0)->own, look(rig, 1)->own);
 }
 
-Test(presence, what_cannot_be_a_state_is_an_error_of_the_document)
+Test(presence, an_invalid_state_causes_a_document_error)
 {
     static char large[PRESENCE_BYTES_MAX + 2];
     static const uint8_t text[] = {0x93, WIRE_PRESENCE, 1, 0xa1, 'x'}; // a str, no bin
@@ -254,7 +254,7 @@ Test(presence, what_cannot_be_a_state_is_an_error_of_the_document)
     cr_assert(sees(rig, 1, "ann"), "what it said before stays");
 }
 
-Test(presence, nobody_waits_for_a_disk_to_see_who_is_here)
+Test(presence, presence_does_not_wait_for_the_disk)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author ann;
@@ -270,7 +270,7 @@ Test(presence, nobody_waits_for_a_disk_to_see_who_is_here)
     author_finish(&ann);
 }
 
-Test(presence, after_an_epoch_everyone_comes_anew)
+Test(presence, everyone_rejoins_after_an_epoch_change)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     enter(rig, 0, "ann", 1);
@@ -289,7 +289,7 @@ Test(presence, after_an_epoch_everyone_comes_anew)
     cr_assert(sees(rig, 1, "ann"));
 }
 
-Test(presence, without_memory_nobody_is_lost_or_doubled)
+Test(presence, nobody_is_lost_or_duplicated_when_memory_runs_out)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     enter(rig, 0, "ann", 1);
@@ -334,7 +334,7 @@ static void lose_bus(struct rig *rig)
         rig->bus.items[i].data[0] ^= 0xff; // nothing that anyone understands
 }
 
-Test(presence, clients_of_all_nodes_see_each_other)
+Test(presence, clients_on_all_nodes_see_each_other)
 {
     struct rig *a, *b;
     start_two(&a, &b);
@@ -352,7 +352,7 @@ Test(presence, clients_of_all_nodes_see_each_other)
     cr_assert(sees(c, 0, "ann moved"));
 }
 
-Test(presence, what_the_bus_loses_is_said_again)
+Test(presence, states_lost_on_the_bus_are_resent)
 {
     struct rig *a, *b;
     start_two(&a, &b);
@@ -381,7 +381,7 @@ Test(presence, what_the_bus_loses_is_said_again)
     cr_assert(sees(b, 0, "bob"));
 }
 
-Test(presence, a_node_that_is_not_heard_takes_its_people_with_it)
+Test(presence, the_clients_of_a_silent_node_disappear)
 {
     struct rig *a, *b;
     start_two(&a, &b);
@@ -396,7 +396,7 @@ Test(presence, a_node_that_is_not_heard_takes_its_people_with_it)
     cr_assert(sees(a, 0, "ann,bob") && sees(b, 0, "ann,bob"), "at once when they hear each other");
 }
 
-Test(presence, a_node_that_starts_anew_leaves_no_ghosts)
+Test(presence, a_restarted_node_leaves_no_ghosts)
 {
     struct rig *a, *b;
     start_two(&a, &b);
@@ -409,7 +409,7 @@ Test(presence, a_node_that_starts_anew_leaves_no_ghosts)
     cr_assert(sees(a, 1, "ann,bob") && sees(b, 0, "ann,bob"));
 }
 
-Test(presence, who_moves_to_another_node_is_there_once_though_the_first_one_does_not_know)
+Test(presence, a_client_that_switches_nodes_appears_once_before_the_old_node_notices)
 {
     struct rig *a, *b;
     start_two(&a, &b);
@@ -443,7 +443,7 @@ static void crowd(struct rig *rig, const char *name, uint32_t count, uint64_t fi
     weft_buffer_finish(&bytes);
 }
 
-Test(presence, a_crowd_is_told_less_often)
+Test(presence, a_crowd_gets_less_frequent_updates)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     for (uint32_t slot = 0; slot < 4; slot++)
@@ -459,7 +459,7 @@ Test(presence, a_crowd_is_told_less_often)
     cr_assert_not_null(rig_find(rig, 0, WIRE_NODE_PRESENCE));
 }
 
-Test(presence, of_a_crowd_some_are_told_of_in_messages_that_fit)
+Test(presence, only_part_of_a_crowd_is_reported_so_that_messages_fit)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     const struct wire_message *message;
@@ -497,7 +497,7 @@ static const char *here(struct rig *rig)
     return said;
 }
 
-Test(presence, lists_of_all_nodes_say_who_has_a_document_open)
+Test(presence, lists_on_every_node_show_who_has_a_document_open)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");

@@ -50,7 +50,7 @@ static bool hand_in(struct rig *rig, const char *name, struct span delta)
     return rig_take(rig, 0)->type == WIRE_ACK;
 }
 
-Test(recovery, a_copy_that_is_taken_away_makes_room)
+Test(recovery, removing_a_copy_frees_space)
 {
     struct node_limits limits = {.recovery_bytes_max = 20000};
     struct rig *rig = rig_start("a", &limits, NULL);
@@ -75,7 +75,7 @@ Test(recovery, a_copy_that_is_taken_away_makes_room)
     cr_assert_eq(take_away(rig, "none"), 400);
 }
 
-Test(recovery, a_copy_of_many_parts_goes_in_steps)
+Test(recovery, a_copy_with_many_parts_is_removed_in_steps)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     const struct archive_copy copy = {.name.counter = 0};
@@ -91,7 +91,7 @@ Test(recovery, a_copy_of_many_parts_goes_in_steps)
     cr_assert_eq(recovery_bytes(rig->node), 0);
 }
 
-Test(recovery, what_a_document_stands_on_stays_while_its_epoch_lasts)
+Test(recovery, a_copy_that_a_document_depends_on_is_kept_until_its_epoch_ends)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     char copy[2 * WIRE_EPOCH_SIZE + 1];
@@ -103,7 +103,7 @@ Test(recovery, what_a_document_stands_on_stays_while_its_epoch_lasts)
     cr_assert_eq(take_away(rig, copy), 404);
 }
 
-Test(recovery, a_copy_whose_removal_fails_is_there_still)
+Test(recovery, a_copy_remains_if_its_removal_fails)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     char epoch[49];
@@ -118,7 +118,7 @@ Test(recovery, a_copy_whose_removal_fails_is_there_still)
     cr_assert_not(first_copy(rig, epoch));
 }
 
-Test(recovery, what_others_left_keeps_nobody_from_renewing_or_deleting_a_document)
+Test(recovery, copies_left_by_others_do_not_block_renewing_or_deleting_a_document)
 {
     struct node_limits limits = {.recovery_bytes_max = 1};
     struct rig *rig = rig_start("a", &limits, NULL);
@@ -129,7 +129,7 @@ Test(recovery, what_others_left_keeps_nobody_from_renewing_or_deleting_a_documen
     cr_assert(rig_keeps(rig, "text"));
 }
 
-Test(recovery, when_one_document_has_taken_all_there_is_the_others_have_a_share)
+Test(recovery, other_documents_still_get_a_share_when_one_has_used_all_the_space)
 {
     struct node_limits limits = {.recovery_bytes_max = 2000 * RECOVERY_SHARES};
     struct rig *rig = rig_start("a", &limits, NULL);
@@ -185,7 +185,7 @@ static void read_times(struct rig *rig, char *out)
     memset(last - 17, 'x', 16);
 }
 
-Test(recovery, a_deleted_document_comes_back_with_its_past)
+Test(recovery, a_deleted_document_is_restored_with_its_history)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     char epoch[49];
@@ -230,7 +230,7 @@ Test(recovery, a_deleted_document_comes_back_with_its_past)
     cr_assert_neq(strstr(after, strrchr(before, ':')), NULL, "they are on the disk");
 }
 
-Test(recovery, what_was_written_meanwhile_stands_beside_what_comes_back)
+Test(recovery, text_written_after_a_deletion_is_kept_next_to_the_restored_text)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     char epoch[49];
@@ -244,7 +244,7 @@ Test(recovery, what_was_written_meanwhile_stands_beside_what_comes_back)
               rig_shows(rig, document, "A fragment. What was there. "));
 }
 
-Test(recovery, two_halves_that_put_a_copy_back_have_done_one_thing)
+Test(recovery, a_copy_restored_on_both_sides_of_a_partition_appears_once)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -266,7 +266,7 @@ Test(recovery, two_halves_that_put_a_copy_back_have_done_one_thing)
     cr_assert(rig_shows(b, document, "B It was so, and more. A\n"));
 }
 
-Test(recovery, a_copy_comes_back_only_once_through_several_deletions)
+Test(recovery, a_copy_is_restored_only_once_across_several_deletions)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     char first[49];
@@ -283,7 +283,7 @@ Test(recovery, a_copy_comes_back_only_once_through_several_deletions)
     cr_assert(rig_shows(rig, document, "It was so, and more.\n"));
 }
 
-Test(recovery, what_cannot_be_put_back_is_refused_and_changes_nothing)
+Test(recovery, an_impossible_restore_is_refused_and_changes_nothing)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     const char *none = "000000000000000000000000000000000000000000000000";
@@ -318,7 +318,7 @@ Test(recovery, what_cannot_be_put_back_is_refused_and_changes_nothing)
     cr_assert(rig_shows(rig, document, "two"));
 }
 
-Test(recovery, what_came_too_late_for_a_renewal_does_not_bring_its_text_back_twice)
+Test(recovery, restoring_edits_that_missed_a_renewal_does_not_duplicate_the_text)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -351,7 +351,7 @@ Test(recovery, what_came_too_late_for_a_renewal_does_not_bring_its_text_back_twi
     author_finish(&author);
 }
 
-Test(recovery, what_the_asker_has_of_a_copy_comes_back_with_it)
+Test(recovery, a_restore_includes_the_edits_that_only_the_requester_has)
 {
     // Room for the text once, with what is added to it.
     struct node_limits limits = {.document_bytes_max = 120};
@@ -391,7 +391,7 @@ Test(recovery, what_the_asker_has_of_a_copy_comes_back_with_it)
     author_finish(&author);
 }
 
-Test(recovery, without_memory_a_copy_comes_back_whole_or_not_at_all)
+Test(recovery, a_restore_is_atomic_when_memory_runs_out)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     char epoch[49];
@@ -414,7 +414,7 @@ Test(recovery, without_memory_a_copy_comes_back_whole_or_not_at_all)
     cr_assert_gt(after, 20);
 }
 
-Test(recovery, a_copy_that_has_no_room_is_refused)
+Test(recovery, a_copy_that_does_not_fit_is_refused)
 {
     struct node_limits limits = {.document_bytes_max = 2000};
     struct rig *rig = rig_start("a", &limits, NULL);

@@ -46,7 +46,7 @@ static void renew(struct rig *rig)
                                                                  .document = rig_text(document)}});
 }
 
-Test(renewal, what_came_just_before_an_epoch_ended_is_shown_in_it)
+Test(renewal, edits_that_arrive_just_before_an_epoch_ends_are_shown_in_it)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -69,7 +69,7 @@ Test(renewal, what_came_just_before_an_epoch_ended_is_shown_in_it)
     author_finish(&author);
 }
 
-Test(renewal, a_renewal_elsewhere_waits_for_all_that_its_text_has)
+Test(renewal, a_remote_renewal_waits_for_all_the_edits_in_its_text)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -123,7 +123,7 @@ Test(renewal, clients_of_other_nodes_switch_when_the_whole_new_text_has_arrived)
     cr_assert_str_eq(digest, a->response.body);
 }
 
-Test(renewal, who_saw_more_than_a_renewed_text_has_is_told_where_that_ends)
+Test(renewal, a_client_that_is_ahead_of_a_renewal_learns_which_edits_were_left_out)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -172,7 +172,7 @@ static struct one version_of_one(const struct wire_message *message)
     return one;
 }
 
-Test(renewal, of_two_at_once_the_rooms_are_told_of_the_one_that_stays)
+Test(renewal, rooms_are_told_the_winner_of_two_concurrent_renewals)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -212,7 +212,7 @@ Test(renewal, of_two_at_once_the_rooms_are_told_of_the_one_that_stays)
     author_finish(&second);
 }
 
-Test(renewal, who_went_on_in_one_that_is_lost_is_told_that_all_since_is_left_out)
+Test(renewal, a_client_in_a_losing_renewal_learns_that_its_later_edits_were_left_out)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
@@ -252,7 +252,7 @@ Test(renewal, who_went_on_in_one_that_is_lost_is_told_that_all_since_is_left_out
     author_finish(&authors[1]);
 }
 
-Test(renewal, edits_are_not_said_to_be_on_other_disks_once_their_epoch_ended)
+Test(renewal, edits_are_not_reported_as_replicated_after_their_epoch_ends)
 {
     for (int renewed = 0; renewed < 2; renewed++) {
         struct rig *a = rig_start("a", NULL, NULL);
@@ -278,7 +278,7 @@ Test(renewal, edits_are_not_said_to_be_on_other_disks_once_their_epoch_ended)
     }
 }
 
-Test(renewal, a_failed_one_behind_it_leaves_nobody_in_the_former_document)
+Test(renewal, a_failed_second_renewal_leaves_nobody_in_the_old_epoch)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author author;
@@ -300,7 +300,7 @@ Test(renewal, a_failed_one_behind_it_leaves_nobody_in_the_former_document)
     author_finish(&author);
 }
 
-Test(renewal, who_may_be_in_another_epoch_than_the_disk_joins_anew)
+Test(renewal, a_client_rejoins_if_its_epoch_may_differ_from_the_one_on_disk)
 {
     bool lacked = true;
     for (uint64_t after = 0; lacked; after++) {
@@ -329,7 +329,7 @@ Test(renewal, who_may_be_in_another_epoch_than_the_disk_joins_anew)
     }
 }
 
-Test(renewal, who_comes_meanwhile_waits_until_the_room_was_told)
+Test(renewal, a_join_during_a_renewal_waits_until_the_room_is_notified)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");

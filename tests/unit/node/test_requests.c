@@ -284,7 +284,7 @@ Test(requests, if_match_prevents_overwriting_later_edits)
     cr_assert_eq(rig->response.status, 412);
 }
 
-Test(requests, an_edit_with_an_id_is_made_once)
+Test(requests, an_edit_with_an_id_is_applied_once)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     char etag[64];

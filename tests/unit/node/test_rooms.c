@@ -37,7 +37,7 @@ static bool holds(const struct weft_doc *doc, const char *text)
     return same;
 }
 
-Test(rooms, a_slow_subscriber_goes_on_from_its_cursor)
+Test(rooms, a_slow_subscriber_resumes_from_its_cursor)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author author;
@@ -64,7 +64,7 @@ Test(rooms, a_slow_subscriber_goes_on_from_its_cursor)
     author_finish(&reader);
 }
 
-Test(rooms, who_falls_off_the_ring_is_resynced_with_what_it_lacks)
+Test(rooms, a_subscriber_that_falls_off_the_ring_is_resynced_with_the_missing_edits)
 {
     struct rig *rig = rig_start("a", &(struct node_limits){.room_ring_bytes_max = 200}, NULL);
     struct author author;
@@ -138,7 +138,7 @@ Test(rooms, a_resync_that_fills_the_socket_leaves_acks_for_later)
     author_finish(&other);
 }
 
-Test(rooms, a_point_follows_a_second_of_quiet_and_names_what_is_there)
+Test(rooms, a_point_with_the_current_digest_follows_a_second_of_quiet)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author author;
@@ -210,7 +210,7 @@ Test(rooms, deleting_ends_the_room_once_it_is_on_disk)
     author_finish(&author);
 }
 
-Test(rooms, edits_beside_a_deletion_wait_for_its_outcome)
+Test(rooms, edits_concurrent_with_a_deletion_wait_for_its_outcome)
 {
     for (int fails = 0; fails < 2; fails++) {
         struct rig *rig = rig_start("a", NULL, NULL);
@@ -278,7 +278,7 @@ Test(rooms, orphans_of_an_ended_epoch_are_readable_as_a_recovery_copy)
     author_finish(&author);
 }
 
-Test(rooms, an_epoch_that_is_greater_than_the_nodes_is_behind)
+Test(rooms, joining_with_a_newer_epoch_reports_that_the_node_is_behind)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_greet(rig, 0, 0);
@@ -292,7 +292,7 @@ Test(rooms, an_epoch_that_is_greater_than_the_nodes_is_behind)
     cr_assert_eq(rig_take(rig, 0)->code, WIRE_BEHIND);
 }
 
-Test(rooms, documents_that_take_more_than_their_share_of_memory_do_not_grow)
+Test(rooms, documents_over_their_share_of_memory_cannot_grow)
 {
     enum { BYTES = 4 << 20 };
     struct rig *rig = rig_start("a", &(struct node_limits){.documents_bytes_max = BYTES / 2}, NULL);
@@ -332,7 +332,7 @@ static size_t untaken(const struct rig *rig, uint32_t slot)
     return size;
 }
 
-Test(rooms, who_comes_back_with_a_token_gets_no_version_however_many_agents_there_are)
+Test(rooms, rejoining_with_a_token_sends_no_version_however_many_agents_there_are)
 {
     enum { AGENTS = 3000 };
     struct rig *rig = rig_start("a", NULL, NULL);
@@ -401,7 +401,7 @@ Test(rooms, who_comes_back_with_a_token_gets_no_version_however_many_agents_ther
     author_finish(&crowd);
 }
 
-Test(rooms, a_damaged_record_harms_its_document_alone)
+Test(rooms, a_damaged_record_affects_only_its_own_document)
 {
     struct rig *rig = rig_start("a", &(struct node_limits){.journal_bytes_max = 1}, NULL);
     rig_put(rig, document, "damaged");
@@ -420,7 +420,7 @@ Test(rooms, a_damaged_record_harms_its_document_alone)
     rig_join(rig, 0, "other");
 }
 
-Test(rooms, a_newcomer_with_little_memory_takes_many_documents_in_parts)
+Test(rooms, a_new_node_with_little_memory_fetches_many_documents_in_batches)
 {
     enum { documents = 600 };
     struct rig *a = rig_start("a", NULL, NULL);

@@ -8,7 +8,7 @@
 
 TestSuite(sessions, .fini = rig_finish_all);
 
-Test(sessions, hello_is_answered_with_the_limits_that_hold)
+Test(sessions, hello_is_answered_with_the_current_limits)
 {
     struct rig *rig = rig_start("a", &(struct node_limits){.rooms_per_client_max = 3}, NULL);
     rig_open(rig, 0);
@@ -22,7 +22,7 @@ Test(sessions, hello_is_answered_with_the_limits_that_hold)
     cr_assert_eq(hello->heartbeat_ms, CLIENT_HEARTBEAT_MS);
 }
 
-Test(sessions, a_room_past_the_announced_limit_is_refused_by_an_error)
+Test(sessions, a_room_over_the_announced_limit_is_refused_with_an_error)
 {
     struct rig *rig = rig_start("a", &(struct node_limits){.rooms_per_client_max = 1}, NULL);
     rig_greet(rig, 0, 0);
@@ -37,7 +37,7 @@ Test(sessions, a_room_past_the_announced_limit_is_refused_by_an_error)
     cr_assert_eq(rig->closed[0], 0);
 }
 
-Test(sessions, what_comes_before_hello_closes)
+Test(sessions, any_message_before_hello_closes_the_session)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_open(rig, 0);
@@ -50,7 +50,7 @@ Test(sessions, what_comes_before_hello_closes)
     cr_assert_eq(rig->closed[1], WIRE_BAD_REQUEST);
 }
 
-Test(sessions, another_protocol_version_closes)
+Test(sessions, a_different_protocol_version_closes_the_session)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_open(rig, 0);
@@ -60,7 +60,7 @@ Test(sessions, another_protocol_version_closes)
     cr_assert_eq(rig->closed[0], WIRE_UPGRADE_REQUIRED);
 }
 
-Test(sessions, many_clients_are_asked_for_fewer_signs_of_life)
+Test(sessions, clients_are_asked_to_ping_less_often_when_there_are_many)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_open(rig, 0);
@@ -75,7 +75,7 @@ Test(sessions, many_clients_are_asked_for_fewer_signs_of_life)
     cr_assert_eq(rig->closed[0], WIRE_SLOW_CONSUMER);
 }
 
-Test(sessions, silence_closes_at_its_time_and_not_before)
+Test(sessions, a_silent_client_is_closed_at_the_timeout_and_no_earlier)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_open(rig, 0);
@@ -94,7 +94,7 @@ Test(sessions, silence_closes_at_its_time_and_not_before)
     cr_assert_eq(rig->closed[1], WIRE_SLOW_CONSUMER);
 }
 
-Test(sessions, nobody_is_late_because_the_node_is)
+Test(sessions, clients_do_not_time_out_because_the_node_is_slow)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_open(rig, 0);
@@ -106,7 +106,7 @@ Test(sessions, nobody_is_late_because_the_node_is)
     cr_assert_eq(rig->closed[0], WIRE_HELLO_TIMEOUT);
 }
 
-Test(sessions, a_client_that_takes_nothing_is_closed)
+Test(sessions, a_client_that_stops_reading_is_closed)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_greet(rig, 0, 0);
@@ -122,7 +122,7 @@ Test(sessions, a_client_that_takes_nothing_is_closed)
     cr_assert_eq(node_metrics(rig->node)->clients_blocked, 0);
 }
 
-Test(sessions, a_frame_over_the_limit_closes)
+Test(sessions, a_frame_over_the_limit_closes_the_session)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     static uint8_t bytes[LIMIT_FRAME_BYTES + 1];
@@ -142,7 +142,7 @@ Test(sessions, slots_past_the_limit_are_closed_at_once)
     cr_assert_eq(node_metrics(rig->node)->clients, 1);
 }
 
-Test(sessions, draining_says_move_and_then_closes)
+Test(sessions, draining_tells_clients_to_move_and_then_closes)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_greet(rig, 0, 0);
@@ -185,7 +185,7 @@ Test(sessions, acks_come_level_by_level)
     author_finish(&author);
 }
 
-Test(sessions, received_is_told_to_who_was_slow_and_not_to_who_was_closed)
+Test(sessions, a_received_ack_goes_to_a_slow_client_but_not_to_a_closed_one)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author slow, gone;
@@ -213,7 +213,7 @@ Test(sessions, received_is_told_to_who_was_slow_and_not_to_who_was_closed)
     author_finish(&gone);
 }
 
-Test(sessions, who_sent_an_edit_is_not_shown_it)
+Test(sessions, an_edit_is_not_echoed_to_its_sender)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author ann, ben;
@@ -283,7 +283,7 @@ Test(sessions, gathered_edits_are_bounded)
     author_finish(&author);
 }
 
-Test(sessions, a_number_that_does_not_grow_closes)
+Test(sessions, a_number_that_does_not_increase_closes_the_session)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author author;
@@ -297,7 +297,7 @@ Test(sessions, a_number_that_does_not_grow_closes)
     author_finish(&author);
 }
 
-Test(sessions, who_leaves_and_comes_back_is_not_acked_what_it_gathered_before)
+Test(sessions, a_client_that_rejoins_gets_no_ack_for_edits_gathered_before_it_left)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author author;

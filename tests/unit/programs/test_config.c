@@ -41,7 +41,7 @@ static bool read_text(struct config *config, const char *text)
     return taken;
 }
 
-Test(config, defaults_are_those_of_the_design)
+Test(config, defaults_match_the_design)
 {
     struct config *config = fresh();
     struct serve_options options = config_options(config);
@@ -60,7 +60,7 @@ Test(config, defaults_are_those_of_the_design)
     config_destroy(config);
 }
 
-Test(config, a_flag_beats_the_environment_beats_the_file_beats_the_default)
+Test(config, precedence_is_flag_then_environment_then_file_then_default)
 {
     struct config *config = fresh();
     cr_assert(set(config, CONFIG_FILE, "max_clients", "1"), "%s", error);
@@ -71,7 +71,7 @@ Test(config, a_flag_beats_the_environment_beats_the_file_beats_the_default)
     config_destroy(config);
 }
 
-Test(config, a_list_at_a_higher_place_replaces_that_of_a_lower_one)
+Test(config, a_list_from_a_higher_priority_source_replaces_a_lower_one)
 {
     struct config *config = fresh();
     char variable[] = "WEFT_JOIN=tcp://b:1, tcp://c:1";
@@ -85,7 +85,7 @@ Test(config, a_list_at_a_higher_place_replaces_that_of_a_lower_one)
     config_destroy(config);
 }
 
-Test(config, units_are_understood_and_numbers_without_sense_are_not)
+Test(config, units_are_parsed_and_invalid_numbers_are_refused)
 {
     static const struct {
         const char *name;
@@ -155,7 +155,7 @@ Test(config, a_typo_is_an_error_that_names_the_nearest_option)
     config_destroy(config);
 }
 
-Test(config, a_name_is_near_what_may_be_a_slip_in_it_and_not_another_word)
+Test(config, names_are_suggested_for_typos_but_not_for_unrelated_words)
 {
     static const char *const names[] = {"serve", "ls", "cat", "rm", "show", "restore"};
     static const char *const slips[][2] = {
@@ -170,7 +170,7 @@ Test(config, a_name_is_near_what_may_be_a_slip_in_it_and_not_another_word)
                        words[i]);
 }
 
-Test(config, variables_of_tests_are_left_alone_and_debug_switches_are_taken)
+Test(config, test_variables_are_ignored_and_debug_switches_are_accepted)
 {
     struct config *config = fresh();
     char traces[] = "WEFT_TRACES=/t";
@@ -197,7 +197,7 @@ Test(config, a_secret_may_be_named_by_its_file_variable)
     config_destroy(config);
 }
 
-Test(config, a_file_that_is_not_one_is_named_with_its_line)
+Test(config, an_invalid_file_is_reported_with_its_name_and_line)
 {
     struct config *config = fresh();
     cr_assert_not(config_read_file(config, "/nonexistent/weft.conf", error));
@@ -223,7 +223,7 @@ static void find_frame(void *context, const struct config_option *option, const 
         snprintf(line->text, sizeof(line->text), "%s %d %s", value, (int)source, where);
 }
 
-Test(config, what_is_printed_reads_back_as_the_same_number_and_says_where_it_is_from)
+Test(config, printed_values_read_back_the_same_and_name_their_source)
 {
     struct config *config = fresh();
     struct line line = {""};

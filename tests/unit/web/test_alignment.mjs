@@ -13,7 +13,7 @@ function random_of(seed) {
 }
 
 // Each character is one of a kind: capitals are written here, small letters there.
-function edits_here_do_the_same_there_whatever_is_edited_there() {
+function local_edits_map_correctly_across_any_remote_edits() {
   for (let seed = SEED; seed < SEED + 300; seed++) {
     const random = random_of(seed), alignment = new Alignment();
     let here = [..."0123456789"], there = [...here], next = 0;
@@ -46,7 +46,7 @@ function edits_here_do_the_same_there_whatever_is_edited_there() {
   }
 }
 
-function what_both_delete_leaves_no_trace() {
+function text_deleted_on_both_sides_leaves_no_trace() {
   const alignment = new Alignment();
   alignment.edited_there({ index: 2, deleted: 3, text: "" });
   assert.deepEqual(alignment.edited_here({ index: 1, deleted: 5, text: "" }), [{ index: 2, deleted: 1, text: "" },
@@ -54,12 +54,12 @@ function what_both_delete_leaves_no_trace() {
   assert.deepEqual([1, 2, 9].map((at) => [alignment.before(at), alignment.after(at)]), [[1, 1], [2, 2], [9, 9]]);
 }
 
-function a_caret_stays_behind_a_letter_that_is_replaced() {
+function a_caret_stays_after_a_replaced_letter() {
   const alignment = new Alignment();
   alignment.edited_there({ index: 0, deleted: 1, text: "H" });
   alignment.edited_there({ index: 3, deleted: 0, text: "new" });
   assert.deepEqual([0, 1, 3].map((at) => alignment.after(at)), [0, 1, 3]);
 }
 
-await run([edits_here_do_the_same_there_whatever_is_edited_there, what_both_delete_leaves_no_trace,
-  a_caret_stays_behind_a_letter_that_is_replaced]);
+await run([local_edits_map_correctly_across_any_remote_edits, text_deleted_on_both_sides_leaves_no_trace,
+  a_caret_stays_after_a_replaced_letter]);

@@ -13,7 +13,7 @@ function random_of(seed) {
 }
 
 // No character occurs twice, so that each can be found again.
-function changes_in_order_and_their_batch_give_the_same_text() {
+function a_batch_gives_the_same_text_as_its_changes_in_order() {
   for (let seed = SEED; seed < SEED + 5000; seed++) {
     const random = random_of(seed), before = "0123456789".slice(random(11)), changes = [];
     let text = before, next = 0x4000;
@@ -35,4 +35,4 @@ function changes_in_order_and_their_batch_give_the_same_text() {
   }
 }
 
-await run([changes_in_order_and_their_batch_give_the_same_text]);
+await run([a_batch_gives_the_same_text_as_its_changes_in_order]);

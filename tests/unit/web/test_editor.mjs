@@ -18,7 +18,7 @@ const state = (parts, pending) => ({ status: "connected", offline: false, synced
   pending: { count: 0, oldestMs: 0, received: 0, durable: 0, replicated: 0, kept: true, ...pending } });
 const said = (parts, pending) => whereEdits(state(parts, pending), now);
 
-function edits_are_said_to_be_on_as_many_nodes_as_told_so() {
+function the_status_shows_how_many_nodes_confirmed_the_edits() {
   assert.deepEqual(said({ changedMs: earlier }, { replicated: 3 }), { text: "Saved", tone: "good",
     title: "Everything is saved", detail: "Your changes are on 3 of 3 servers. Last change: 09:14." });
   assert.equal(said({}, { replicated: 1, durable: 4 }).detail, "Your changes are on 1 of 3 servers.");
@@ -26,7 +26,7 @@ function edits_are_said_to_be_on_as_many_nodes_as_told_so() {
   assert.equal(said({ nodes: 1 }, { replicated: 1 }).detail, "Your changes are on the server.");
 }
 
-function nothing_is_said_to_be_anywhere_before_it_is() {
+function the_status_never_claims_a_save_too_early() {
   for (const status of ["connecting", "connected", "reconnecting", "disconnected"])
     for (const persisted of [true, false, null])
       for (const kept of [true, false])
@@ -49,7 +49,7 @@ function one_word_says_whether_edits_are_saved() {
     ["unsaved", "unsaved"]);
 }
 
-function edits_that_wait_are_counted_and_dated() {
+function pending_edits_are_counted_and_dated() {
   const away = { status: "reconnecting" }, waiting = { count: 12, oldestMs: earlier };
   expect(/12 changes since 09:14 are saved on this device/.test(said(away, waiting).detail), "the device");
   assert.equal(said({ ...away, offline: true }, waiting).detail, "12 changes are saved on this device.");
@@ -68,7 +68,7 @@ function lists_say_how_long_ago_something_was() {
   assert.match(ago(now - 400 * day, now), /\d{4}/);
 }
 
-function who_is_cut_off_is_told_at_once_and_else_when_edits_take_longer_than_usual() {
+function offline_shows_at_once_and_delays_only_when_longer_than_usual() {
   const waits = { count: 1, oldestMs: now - 1000 };
   assert.equal(said({}, waits).text, "Saving…");
   assert.equal(said({ cutOff: true }, waits).text, "Offline");
@@ -92,13 +92,13 @@ function errors_say_what_to_do_or_nothing() {
     "While you were away, others changed 2 places and deleted 1 character.");
 }
 
-function any_name_that_a_node_takes_is_taken() {
+function the_editor_accepts_any_name_that_a_node_accepts() {
   for (const name of [".", "..", "a/b", "#", "%2e", "Übersicht", "שלום", "😀", "x".repeat(256)])
     assert.equal(wrongWithName(name), "", name);
   for (const name of ["", "a\nb", "\u007f", "\ud83d", "é".repeat(129)]) assert.notEqual(wrongWithName(name), "", name);
 }
 
-function days_of_the_past_are_told_as_one_says_them() {
+function past_dates_are_worded_naturally() {
   const days = [0, 1, 2, 400].map((ago) => day(earlier - ago * 86400000, now));
   assert.deepEqual(days.slice(0, 2), ["Today", "Yesterday"]);
   expect(/^\D*\d\d?\D*$/.test(days[2]) && /\d{4}/.test(days[3]), `the year is told of others: ${days}`);
@@ -151,21 +151,21 @@ async function putBackInto(text, answer) {
   return text;
 }
 
-async function what_a_node_put_back_without_an_answer_is_not_written_as_well() {
+async function a_restore_whose_answer_was_lost_is_not_applied_twice() {
   assert.equal(await putBackInto("", (arrive) => {
     setTimeout(arrive, 20); // by way of the room
     throw new TypeError("the connection broke");
   }), "All of it");
 }
 
-async function what_a_renewed_document_lacks_of_a_copy_is_written_at_once() {
+async function text_from_a_copy_that_a_renewed_document_lacks_is_added_at_once() {
   const before = Date.now();
   assert.equal(await putBackInto("All of", () => ({ ok: false, status: 412 })), "All of\n\nAll of it");
   expect(Date.now() - before < 2000, "it waits for what does not come");
 }
 
 // A browser whose storage is damaged, or that allows none, may have a worker of before.
-async function a_page_is_loaded_where_the_worker_cannot_read_its_cache() {
+async function a_page_loads_even_if_the_worker_cannot_read_its_cache() {
   const worker = readFileSync(new URL("../../../src/web/editor/sw.js", import.meta.url), "utf8");
   const refuse = async () => { throw new Error("the operation is insecure"); };
   for (const open of [() => new Promise(() => {}), refuse]) {
@@ -179,13 +179,13 @@ async function a_page_is_loaded_where_the_worker_cannot_read_its_cache() {
   }
 }
 
-await run([edits_are_said_to_be_on_as_many_nodes_as_told_so, nothing_is_said_to_be_anywhere_before_it_is,
-  one_word_says_whether_edits_are_saved, edits_that_wait_are_counted_and_dated,
+await run([the_status_shows_how_many_nodes_confirmed_the_edits, the_status_never_claims_a_save_too_early,
+  one_word_says_whether_edits_are_saved, pending_edits_are_counted_and_dated,
   lists_say_how_long_ago_something_was,
-  who_is_cut_off_is_told_at_once_and_else_when_edits_take_longer_than_usual,
-  errors_say_what_to_do_or_nothing, any_name_that_a_node_takes_is_taken,
-  days_of_the_past_are_told_as_one_says_them,
+  offline_shows_at_once_and_delays_only_when_longer_than_usual,
+  errors_say_what_to_do_or_nothing, the_editor_accepts_any_name_that_a_node_accepts,
+  past_dates_are_worded_naturally,
   changes_are_marked_as_a_person_would_make_them, guests_share_the_colours_evenly,
-  an_author_has_the_same_colour_for_everybody, what_a_node_put_back_without_an_answer_is_not_written_as_well,
-  what_a_renewed_document_lacks_of_a_copy_is_written_at_once,
-  a_page_is_loaded_where_the_worker_cannot_read_its_cache]);
+  an_author_has_the_same_colour_for_everybody, a_restore_whose_answer_was_lost_is_not_applied_twice,
+  text_from_a_copy_that_a_renewed_document_lacks_is_added_at_once,
+  a_page_loads_even_if_the_worker_cannot_read_its_cache]);

@@ -19,7 +19,7 @@ function random_of(seed) {
 const PIECES = ["", "", "a", "bc", "\n", "\r\n", "\r\n\r\n", "\r", "x\r\ny", "\ny", "z\r"];
 const text_of = (random) => Array.from({ length: random(6) }, () => PIECES[random(PIECES.length)]).join("");
 
-function any_change_of_the_document_gives_what_is_shown_of_it() {
+function any_document_change_is_mirrored_in_the_displayed_text() {
   for (let seed = SEED; seed < SEED + 1000; seed++) {
     const random = random_of(seed);
     let document = text_of(random), view = shown(document), ends = new LineEnds(document);
@@ -35,7 +35,7 @@ function any_change_of_the_document_gives_what_is_shown_of_it() {
   }
 }
 
-function any_edit_of_what_is_shown_gives_the_same_in_the_document() {
+function any_edit_to_the_displayed_text_is_mirrored_in_the_document() {
   for (let seed = SEED; seed < SEED + 1000; seed++) {
     const random = random_of(seed);
     let document = text_of(random), view = shown(document);
@@ -50,7 +50,7 @@ function any_edit_of_what_is_shown_gives_the_same_in_the_document() {
   }
 }
 
-function many_changes_at_once_are_as_one_after_the_other() {
+function a_batch_of_changes_equals_applying_them_one_by_one() {
   for (let seed = SEED; seed < SEED + 2000; seed++) {
     const random = random_of(seed), ends = new LineEnds("");
     ends.begin("");
@@ -80,7 +80,7 @@ function a_new_line_ends_like_the_others() {
   assert.equal(pasted.text, "\n");
 }
 
-function positions_go_both_ways() {
+function positions_convert_both_ways() {
   const document = "one\r\n\r\ntwo\nthree\r\n", ends = new LineEnds(document), view = shown(document);
   for (let at = 0; at <= view.length; at++) {
     assert.equal(shown(document.slice(0, ends.toDocument(at))), view.slice(0, at));
@@ -89,6 +89,6 @@ function positions_go_both_ways() {
   assert.equal(ends.toShown(4), 3); // between "\r" and "\n"
 }
 
-await run([any_change_of_the_document_gives_what_is_shown_of_it,
-  any_edit_of_what_is_shown_gives_the_same_in_the_document, many_changes_at_once_are_as_one_after_the_other,
-  a_new_line_ends_like_the_others, positions_go_both_ways]);
+await run([any_document_change_is_mirrored_in_the_displayed_text,
+  any_edit_to_the_displayed_text_is_mirrored_in_the_document, a_batch_of_changes_equals_applying_them_one_by_one,
+  a_new_line_ends_like_the_others, positions_convert_both_ways]);

@@ -53,14 +53,14 @@ class History {
   }
 }
 
-function what_is_typed_is_shown_sentence_by_sentence() {
+function typing_is_shown_sentence_by_sentence() {
   const history = new History(), text = SENTENCES.join(" ");
   history.type(ADA, NOON, 0, text);
   const { texts } = history;
   assert.deepEqual(texts, SENTENCES.map((_, i) => SENTENCES.slice(0, i + 1).join(" ")));
 }
 
-function long_histories_have_as_many_moments_as_one_can_look_at() {
+function long_histories_have_a_manageable_number_of_moments() {
   const history = new History();
   let second = NOON, end = 0;
   for (let line = 0; line < 3000; line++) {
@@ -72,7 +72,7 @@ function long_histories_have_as_many_moments_as_one_can_look_at() {
   for (const text of texts) expect(/[.!]\n?$/.test(text), `ends in a line: ${text.slice(-20)}`);
 }
 
-function two_who_write_at_once_are_both_shown_in_whole_words() {
+function concurrent_writers_are_both_shown_in_whole_words() {
   const history = new History(), [hers, his] = [SENTENCES.slice(0, 30).join(" "), SENTENCES.slice(30).join(" ")];
   history.by(ADA, NOON, (doc) => doc.insert(0, "\n"));
   for (let i = 0; i < Math.max(hers.length, his.length); i++) {
@@ -86,20 +86,20 @@ function two_who_write_at_once_are_both_shown_in_whole_words() {
     expect(word === "" || words.has(word) || words.has(`${word}.`), `half a word: ${word}`);
 }
 
-function somebody_who_goes_on_behind_anothers_sentence_begins_another_moment() {
+function continuing_after_a_sentence_by_someone_else_starts_a_new_moment() {
   const history = new History(), second = history.type(ADA, NOON, 0, "The tide is out.");
   history.type(BEN, second, 16, " So we wait.");
   assert.deepEqual(history.texts, ["The tide is out.", "The tide is out. So we wait."]);
 }
 
-function what_somebody_else_took_out_is_in_a_moment_before() {
+function text_deleted_by_someone_else_appears_in_an_earlier_moment() {
   const history = new History(), second = history.type(ADA, NOON, 0, "Boats wait. All.");
   history.by(BEN, second, (doc) => doc.delete(11, 5));
   history.type(ADA, second + 1, 11, "!");
   assert.deepEqual(history.texts, ["Boats wait.", "Boats wait. All.", "Boats wait.", "Boats wait.!"]);
 }
 
-function a_long_pause_is_a_moment_wherever_it_was() {
+function a_long_pause_always_creates_a_moment() {
   const history = new History();
   history.type(ADA, NOON, 0, "Boats: 12");
   history.type(ADA, NOON + DAY_S, 9, "3");
@@ -107,7 +107,7 @@ function a_long_pause_is_a_moment_wherever_it_was() {
   assert.deepEqual(history.texts, ["Boats: 12", "Boats: 123", "Boats: 1234"]);
 }
 
-function what_was_there_before_much_was_deleted_is_a_moment() {
+function the_text_before_a_large_deletion_is_a_moment() {
   const history = new History(), text = "Boats wait for the tide, all of them, and so do";
   const second = history.type(ADA, NOON, 0, text);
   history.by(ADA, second, (doc) => doc.delete(6, 40));
@@ -115,7 +115,7 @@ function what_was_there_before_much_was_deleted_is_a_moment() {
   expect(history.texts.includes(text), history.texts.join("|"));
 }
 
-function what_was_there_before_a_long_text_was_put_in_is_a_moment() {
+function the_text_before_a_large_insertion_is_a_moment() {
   const history = new History(), typed = "Our minutes, typed with care.", text = `${SENTENCES.join("\n")}\n`.repeat(40);
   let second = history.type(ADA, NOON, 0, typed) + 3;
   history.by(ADA, second, (doc) => doc.delete(0, doc.length));
@@ -130,7 +130,7 @@ function what_was_there_before_a_long_text_was_put_in_is_a_moment() {
   expect(history.texts.includes(`Then:\n${text}`), "what it was put beside");
 }
 
-function all_is_taken_out_at_once_and_not_in_pieces() {
+function deleting_everything_is_shown_as_one_step() {
   const history = new History(), pieces = ["Boats wait for the tide", ", all of them.\nAnd so do we."];
   const second = history.type(ADA, NOON, 0, pieces.join(""));
   history.type(BEN, second, 23, " that comes at noon");
@@ -140,7 +140,7 @@ function all_is_taken_out_at_once_and_not_in_pieces() {
   assert.deepEqual(texts.slice(-3), [pieces.join(" that comes at noon"), "", "Gone."]);
 }
 
-function what_was_written_offline_is_told_in_parts() {
+function offline_edits_are_shown_in_parts() {
   const history = new History(), text = SENTENCES.join("\n");
   history.by(ADA, NOON, (doc) => doc.insert(0, "Boats\n"));
   history.by(BEN, NOON + DAY_S, (doc) => [...text].forEach((key) => doc.insert(doc.length, key)));
@@ -162,7 +162,7 @@ function a_text_that_is_replaced_at_once_is_not_shown_in_pieces() {
   expect(history.texts.slice(before - 1).every(({ length }) => length >= text.length), "a piece is shown");
 }
 
-function names_and_labels_are_no_moments() {
+function names_and_labels_do_not_create_moments() {
   const history = new History();
   history.type(ADA, NOON, 0, "One.");
   history.by(BEN, NOON + DAY_S, (doc) => doc.apply(author_delta(BEN, "Ben")));
@@ -176,7 +176,7 @@ function names_and_labels_are_no_moments() {
 
 const counts = (moments) => moments.map(({ added, removed }) => `+${added} -${removed}`).join(", ");
 
-function words_are_counted_that_a_moment_added_and_removed() {
+function a_moment_counts_its_added_and_removed_words() {
   const history = new History(), { doc } = history;
   let second = history.type(ADA, NOON, 0, "We meet on Wednesdays at nine.") + 60;
   const before = doc.version();
@@ -194,7 +194,7 @@ function words_are_counted_that_a_moment_added_and_removed() {
   assert.equal(counts(history.told({ pauseMs: 60000 }).slice(-1)), "+3 -3", "what came back was added");
 }
 
-function people_are_told_apart_and_two_guests_are_two() {
+function people_are_told_apart_even_if_both_are_guests() {
   const history = new History(), says = (agent, name) => history.by(agent, NOON, (doc) =>
     doc.apply(author_delta(agent, name)));
   history.doc.initial("There from the start. "); // by nobody
@@ -209,7 +209,7 @@ function people_are_told_apart_and_two_guests_are_two() {
   assert.deepEqual(people, ["", "Ada", "Guest 1", "Ada", "Guest 2", "Guest 3"]);
 }
 
-function what_was_sent_later_is_marked() {
+function edits_sent_late_are_marked() {
   const history = new History(), other = core.create();
   history.type(ADA, NOON, 0, "One. ");
   other.apply(history.doc.deltaSince());
@@ -228,7 +228,7 @@ function what_was_sent_later_is_marked() {
   assert.deepEqual(history.told().map(({ offline }) => offline), [false, false, true, false, false, true]);
 }
 
-function moments_are_one_while_the_same_people_write() {
+function moments_are_grouped_while_the_same_people_write() {
   const history = new History(), minutes = (count) => NOON + 60 * count, { doc } = history;
   for (const [at, agent] of [[0, ADA], [10, BEN], [20, ADA], [60, ADA], [70, BEN], [80, BEN], [90, 7n]])
     history.type(agent, minutes(at), doc.length, "Boats wait. ");
@@ -259,7 +259,7 @@ function isWhole(version, log) {
 }
 
 // Three write at once, hear of each other now and then, and go to nodes whose clocks differ.
-function nothing_is_in_a_moment_without_what_it_stands_on() {
+function a_moment_includes_everything_its_edits_depend_on() {
   const hear = (doc, other) => {
     const delta = other.deltaSince(doc.version());
     if (delta.length > 0) doc.apply(delta);
@@ -288,14 +288,14 @@ function nothing_is_in_a_moment_without_what_it_stands_on() {
   }
 }
 
-await run([what_is_typed_is_shown_sentence_by_sentence, long_histories_have_as_many_moments_as_one_can_look_at,
-  two_who_write_at_once_are_both_shown_in_whole_words,
-  somebody_who_goes_on_behind_anothers_sentence_begins_another_moment,
-  what_somebody_else_took_out_is_in_a_moment_before, a_long_pause_is_a_moment_wherever_it_was,
-  what_was_there_before_much_was_deleted_is_a_moment, what_was_there_before_a_long_text_was_put_in_is_a_moment,
-  all_is_taken_out_at_once_and_not_in_pieces,
-  what_was_written_offline_is_told_in_parts, a_text_that_is_replaced_at_once_is_not_shown_in_pieces,
-  names_and_labels_are_no_moments, words_are_counted_that_a_moment_added_and_removed,
-  people_are_told_apart_and_two_guests_are_two, what_was_sent_later_is_marked,
-  moments_are_one_while_the_same_people_write, a_version_with_a_name_is_a_moment,
-  nothing_is_in_a_moment_without_what_it_stands_on]);
+await run([typing_is_shown_sentence_by_sentence, long_histories_have_a_manageable_number_of_moments,
+  concurrent_writers_are_both_shown_in_whole_words,
+  continuing_after_a_sentence_by_someone_else_starts_a_new_moment,
+  text_deleted_by_someone_else_appears_in_an_earlier_moment, a_long_pause_always_creates_a_moment,
+  the_text_before_a_large_deletion_is_a_moment, the_text_before_a_large_insertion_is_a_moment,
+  deleting_everything_is_shown_as_one_step,
+  offline_edits_are_shown_in_parts, a_text_that_is_replaced_at_once_is_not_shown_in_pieces,
+  names_and_labels_do_not_create_moments, a_moment_counts_its_added_and_removed_words,
+  people_are_told_apart_even_if_both_are_guests, edits_sent_late_are_marked,
+  moments_are_grouped_while_the_same_people_write, a_version_with_a_name_is_a_moment,
+  a_moment_includes_everything_its_edits_depend_on]);
