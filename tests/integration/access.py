@@ -71,7 +71,7 @@ def key_of(link):
 
 
 def a_team_with_links():
-    """a node that others can reach prints a link for its manager, who invites people and locks them out"""
+    """a reachable node prints a link for its manager, who can invite people and lock them out"""
     with Cluster(1) as cluster:
         node = cluster[0]
         node.options = ["--public-url", "http://docs.example.org", "--audit", f"{cluster.folder}/audit"]
@@ -163,7 +163,7 @@ def a_team_with_links():
 
 
 def another_cluster_key():
-    """the key of a running cluster is changed: the nodes stay linked, and people's links stay valid"""
+    """changing the key of a running cluster keeps the nodes connected and people's links valid"""
     with Cluster(2) as cluster:
         path, old, new = f"{cluster.folder}/key", secrets.token_hex(32), secrets.token_hex(32)
 
@@ -197,7 +197,7 @@ def another_cluster_key():
 
 
 def open_to_this_machine_only():
-    """without options, everybody on the machine may do everything, but nobody who comes through a proxy"""
+    """by default, local users may do everything and requests through a proxy are refused"""
     with Cluster(1) as cluster:
         node = cluster.start()[0]
         expect(node.request("PUT", node.document("d"), body="x"), 201)
@@ -267,7 +267,7 @@ class Answers(http.server.BaseHTTPRequestHandler):
 
 
 def a_company_with_a_login():
-    """people sign in with tokens of an OpenID issuer, groups have rights, and nobody notices when the issuer is down"""
+    """people sign in with OpenID tokens, groups have rights, and an issuer outage goes unnoticed"""
     with Cluster(1) as cluster:
         node = cluster[0]
         issuer = Issuer(cluster.folder)
@@ -308,7 +308,7 @@ def a_company_with_a_login():
 # -------------------------------------------------------------------------------------- a product
 
 def a_product_with_its_own_users():
-    """a backend signs tokens with a shared secret; a pass stands for a long one, and revoking a user acts at once"""
+    """a backend signs tokens with a shared secret, a pass replaces a long token, and revocation is immediate"""
     with Cluster(1) as cluster:
         node = cluster[0]
         secret = os.path.join(cluster.folder, "jwt.secret")

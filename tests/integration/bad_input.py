@@ -34,7 +34,7 @@ def refuse(code, words, *arguments, stdin=None, env=None):
 
 
 def commands():
-    """unknown documents, bad URLs, bad options and traces that are none end with a line and a code"""
+    """unknown documents, bad URLs, bad options and invalid traces give a one-line error and an exit code"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -126,7 +126,7 @@ def commands():
 
 
 def serving():
-    """occupied ports, unsafe addresses, bad keys and options stop a node with a line and a code"""
+    """busy ports, unsafe addresses, bad keys and bad options stop a node with a one-line error and an exit code"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -199,7 +199,7 @@ def serving():
 
 
 def directories():
-    """a directory of a newer format, a truncated or foreign data file, and no directory at all are named"""
+    """a newer format, a truncated or foreign data file and a missing directory are each reported"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -238,7 +238,7 @@ def directories():
 
 
 def frames():
-    """garbage frames, msgpack bombs, torn handshakes and oversized messages close or answer, and the node lives"""
+    """the node survives garbage frames, msgpack bombs, broken handshakes and oversized messages"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -310,7 +310,7 @@ def frames():
 
 
 def crowds():
-    """more connections than descriptors keep out neither clients nor those who watch"""
+    """having more connections than file descriptors locks out neither clients nor monitoring"""
     with Cluster(1) as cluster:
         node = cluster[0]
         node.prefix = ["prlimit", "--nofile=200:200"]

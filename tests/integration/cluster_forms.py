@@ -14,7 +14,7 @@ from support.websocket import Closed, WebSocket
 
 
 def edits_reach_all():
-    """three nodes find each other from one address, and what any of them takes reaches all"""
+    """three nodes find each other from one address, and an edit on any of them reaches all"""
     with Cluster(3) as cluster:
         cluster.start()
         for number, node in enumerate(cluster):
@@ -61,7 +61,7 @@ def a_fourth_node_joins_empty():
 
 
 def a_node_says_how_to_add_one():
-    """the command that a node prints for another one on its machine works as it stands"""
+    """the command that a node prints for starting a second local node works as printed"""
     with Cluster(1) as cluster:
         cluster.start()
         first = cluster[0]
@@ -77,7 +77,7 @@ def a_node_says_how_to_add_one():
 
 
 def people_on_other_machines_are_told_where_to_go():
-    """a node that listens everywhere prints an address of this machine that is not loopback, and answers there"""
+    """a node that listens on all interfaces prints a non-loopback address and answers there"""
     listed = subprocess.run(["hostname", "-I"], capture_output=True, text=True, check=True).stdout.split()
     addresses = [address for address in listed if "." in address]
     with Cluster(1, options=["--insecure"]) as cluster:
@@ -112,7 +112,7 @@ def verify_names_the_difference():
 
 
 def membership():
-    """members are listed, one that leaves says goodbye, one that is forgotten is not dialed again"""
+    """members are listed, a leaving member says goodbye, and a forgotten member is not dialed again"""
     with Cluster(3) as cluster:
         cluster.start()
         rows = weft("cluster", "members", cluster[0].url, "-o", "ndjson").stdout.splitlines()
@@ -147,7 +147,7 @@ def membership():
 
 
 def pages_of_members():
-    """a page goes on at every other node when its own is dead, after a restart as well; strangers do not"""
+    """a page can fail over to any other node, even after a restart; foreign pages are refused"""
     with Cluster(3) as cluster:
         pages = [f"https://docs-{number}.example.org" for number in range(3)]
         for node, page in zip(cluster, pages):
@@ -188,7 +188,7 @@ def pages_of_members():
 
 
 def a_power_cut():
-    """all are killed; one alone remembers the others as down, and without --join they find each other"""
+    """after all nodes are killed, the first one back lists the others as down, and they reunite without --join"""
     with Cluster(3) as cluster:
         cluster.start()
         seed, *others = cluster
@@ -223,7 +223,7 @@ def a_power_cut():
 
 
 def a_data_directory_gives_access_to_its_node():
-    """who may write to a data directory operates its node; who reaches a port from other machines does not"""
+    """write access to a data directory allows operating its node; remote access to a port does not"""
     with Cluster(1, options=["--insecure"]) as cluster:
         node = cluster[0]
         node.data = os.path.join(cluster.folder, "a long name " * 10)
@@ -261,7 +261,7 @@ def a_data_directory_gives_access_to_its_node():
 
 
 def bench_serve_reaches_every_client():
-    """weft bench serve: all join, and every edit reaches the disk and all that joined its document"""
+    """weft bench serve: all clients join, and every edit reaches the disk and everyone in its document"""
     with Cluster(1) as cluster:
         cluster.start()
         result = json.loads(weft("bench", "serve", "-c", "60", "-d", "6", "-r", "20", "-s", "1", "-o", "ndjson",

@@ -45,7 +45,7 @@ def compare(network, directory, what):
 
 
 def same_live_and_stopped():
-    """ls, cat, dump and log give the same on a running node's directory, a stopped one's, and by network"""
+    """ls, cat, dump and log give the same output for a live directory, a stopped one and over the network"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -67,7 +67,7 @@ def same_live_and_stopped():
 
 
 def same_after_a_crash():
-    """a directory left by kill -9 reads as the node did, before and after it runs again"""
+    """after kill -9, a directory gives the same answers as the node did, both before and after a restart"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -81,7 +81,7 @@ def same_after_a_crash():
 
 
 def backups():
-    """a backup taken from a live node or directory opens and holds the same"""
+    """a backup of a live node or directory opens and has the same content"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -95,7 +95,7 @@ def backups():
 
 
 def peers_see_the_same():
-    """three nodes' directories give one digest for each document"""
+    """the directories of three nodes give the same digest for each document"""
     with Cluster(3) as cluster:
         cluster.start()
         fill(cluster[1])
@@ -113,7 +113,7 @@ KINDS = bytes.fromhex("00000101000000000000000405030105a008092420020300006100ff1
 
 
 def unknown_kinds():
-    """operations of a kind that nodes do not know are acked, passed on, kept and shown as they are"""
+    """operations of an unknown kind are acked, forwarded, stored and shown unchanged"""
     with Cluster(2) as cluster:
         cluster.start()
         writer = Editor("later").connect(cluster[0].address)

@@ -133,7 +133,7 @@ def nginx():
 
 
 def metrics():
-    """each metric in the alerts and the dashboard is one that a node has, and each alert says what to do"""
+    """every metric in the alerts and the dashboard exists on a node, and every alert says what to do"""
     with Cluster(1) as cluster:
         page = cluster.start()[0].get("/metrics", port=9340).body.decode()
     served = set(re.findall(r"^# TYPE (\w+)", page, re.MULTILINE))

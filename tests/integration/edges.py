@@ -67,7 +67,7 @@ def edges_and_nodes_come_and_go():
 
 
 def edges_wait_for_their_node():
-    """an edge passes nothing on before its node has said whether it lets everybody in"""
+    """an edge forwards nothing until its node has said whether it uses access control"""
     with Cluster(1) as cluster, socket.socket(socket.AF_UNIX) as silent:
         os.mkdir(cluster[0].data)
         silent.bind(f"{cluster[0].data}/edge-1")

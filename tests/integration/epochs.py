@@ -31,7 +31,7 @@ def refused_epoch(editor, node):
 
 
 def offline_edits_of_a_lost_epoch():
-    """edits made offline in a deleted epoch: epoch_mismatch, and a recovery copy that can be read"""
+    """offline edits in a deleted epoch get epoch_mismatch and end up in a readable recovery copy"""
     with Cluster(3) as cluster:
         cluster.start()
         node = cluster[0]
@@ -79,7 +79,7 @@ def recovered(node, name):
 
 
 def connected_clients_are_notified():
-    """a client that is connected when its document is deleted gets EPOCH, and may join the next life"""
+    """a client that is connected when its document is deleted gets EPOCH and can join the next epoch"""
     with Cluster(2) as cluster:
         cluster.start()
         editor = Editor("d").connect(cluster[0].address)
@@ -96,7 +96,7 @@ def connected_clients_are_notified():
 
 
 def deterministic_creation():
-    """creating with the same text twice, anywhere, is one edit"""
+    """creating a document twice with the same text, on any nodes, counts as one edit"""
     with Cluster(2) as cluster:
         cluster[0].start()
         cluster[1].joins = []
@@ -115,7 +115,7 @@ def deterministic_creation():
 
 
 def two_restores_give_one_document():
-    """a deleted document that both halves put back is there once, with its past, beside what was written meanwhile"""
+    """a document restored on both sides of a partition appears once, with its history, next to any newer text"""
     with Cluster(2) as cluster:
         cluster.start()
         one, other = cluster

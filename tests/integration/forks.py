@@ -82,7 +82,7 @@ def fork_across(cluster):
 
 
 def two_nodes_take_two_branches():
-    """two nodes take different edits under one id: one branch stays, the other is readable, all are equal"""
+    """two nodes accept different edits under one id: one branch wins, the other stays readable, and all agree"""
     with Cluster(2) as cluster:
         two_lonely_nodes(cluster)
         sides = fork_across(cluster)
@@ -135,7 +135,7 @@ def two_nodes_take_two_branches():
 
 
 def one_node_refuses_the_second_branch():
-    """a restored profile at a node that has more: agent_conflict, all that it sends is readable"""
+    """a restored profile gets agent_conflict from a node with newer edits, and everything it sends stays readable"""
     with Cluster(2) as cluster:
         cluster.start()
         author = Editor("d").connect(cluster[0].address)
@@ -162,7 +162,7 @@ def one_node_refuses_the_second_branch():
 
 
 def two_forks_of_one_id():
-    """an id that forked twice, at different edits: all nodes equal, every branch in the text or a copy"""
+    """when an id forks twice at different edits, all nodes agree and every branch is in the text or in a copy"""
     with Cluster(3) as cluster:
         two_lonely_nodes(cluster)
         author = Editor("d").connect(cluster[0].address)

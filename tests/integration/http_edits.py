@@ -96,7 +96,7 @@ def check_once(text, tokens):
 
 
 def the_node_serves_the_page_and_all_its_assets():
-    """GET / gives the page, with a policy that lets scripts of its node alone run, and what it names is there"""
+    """GET / returns the page with a policy that allows only the node's scripts, and all its assets exist"""
     with Cluster(1) as cluster:
         cluster.start()
         response = cluster[0].get("/")
@@ -121,7 +121,7 @@ def the_node_serves_the_page_and_all_its_assets():
 
 
 def editors_at_two_nodes_agree():
-    """two that type at two nodes at one time end with one text that has each edit once"""
+    """two people typing on two nodes at once end up with the same text, which has each edit once"""
     with Cluster(2) as cluster:
         cluster.start()
         tokens = [[f"<{name}{number}>" for number in range(20)] for name in "ab"]
@@ -147,7 +147,7 @@ def editors_at_two_nodes_agree():
 
 
 def an_unanswered_edit_is_retried_on_another_node():
-    """a node is killed between request and answer; sent again to another node nothing is lost or doubled"""
+    """when a node is killed before it answers, retrying on another node loses and duplicates nothing"""
     source = random.Random(SEED)
     say(f"seed {SEED}; again: WEFT_SEED={SEED}")
     with Cluster(2) as cluster:

@@ -23,7 +23,7 @@ def note_many(editor, prefix, count):
 
 
 def copied_while_running():
-    """a directory copied while its node runs, started as a second node: both go on, and all agree"""
+    """a copy of a running node's directory starts as a second node; both keep working and all nodes agree"""
     with Cluster(2) as cluster:
         cluster.start()
         first = Editor("d").connect(cluster[0].address)
@@ -53,7 +53,7 @@ def copied_while_running():
 
 
 def restored_backup():
-    """a node restored from an old backup while clients hold newer acked edits: nothing lost or doubled"""
+    """restoring a node from an old backup while clients hold newer acked edits loses and duplicates nothing"""
     with Cluster(3) as cluster:
         cluster.start()
         node = cluster[0]
@@ -84,7 +84,7 @@ def restored_backup():
 
 
 def emptied_directory():
-    """a node that lost its directory comes back under its old name, gets all and counts anew"""
+    """a node that lost its directory returns under its old name, gets all documents and restarts its numbering"""
     with Cluster(3) as cluster:
         cluster.start()
         node = cluster[0]

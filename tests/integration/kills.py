@@ -136,7 +136,7 @@ def env():
 
 
 def durable_survives_kills():
-    """edits acked durable survive kill -9 at random moments, gossiped or not, and none is doubled"""
+    """edits acked as durable survive kill -9 at random moments, gossiped or not, and none is duplicated"""
     source = random.Random(SEED)
     kills = rounds(24)
     say(f"seed {SEED}, {kills} kills, bus loss {LOSS or 0}; again: WEFT_SEED={SEED}")
@@ -166,7 +166,7 @@ def durable_survives_kills():
 
 
 def replicated_survives_a_lost_directory():
-    """edits acked replicated:2 survive the loss of the whole directory of the node that took them"""
+    """edits acked as replicated:2 survive losing the whole directory of the node that accepted them"""
     source = random.Random(SEED + 1)
     losses = max(1, rounds(24) // 6)
     with Cluster(3, env=env()) as cluster:
@@ -194,8 +194,7 @@ def replicated_survives_a_lost_directory():
 
 
 def every_ack_level_is_reached():
-    """durable, replicated:2 and replicated:3 are acked on three nodes, also for one who connects again
-    with what is known already"""
+    """three nodes ack durable, replicated:2 and replicated:3, even to a client that reconnects with known edits"""
     with Cluster(3, env=env()) as cluster:
         cluster.start()
         for replicas in (0, 2, 3):

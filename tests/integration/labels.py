@@ -29,7 +29,7 @@ def show(place, version):
 
 
 def labels_reach_every_node():
-    """a label that is set at one node names the same text on all, in their directories and after restarts"""
+    """a label set on one node names the same text on all nodes, in their directories and after restarts"""
     with Cluster(3) as cluster:
         cluster.start()
         weft("put", cluster[0].url, NAME, "--author", "Anna", stdin=b"one\n")
@@ -78,7 +78,7 @@ def a_new_node_gets_labels_and_authors():
 
 
 def labels_end_with_the_epoch():
-    """deleting a document ends its labels; what is refused leaves it as it was, and says why"""
+    """deleting a document removes its labels; a refused request changes nothing and says why"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -111,7 +111,7 @@ def labels_end_with_the_epoch():
 
 
 def authors():
-    """who edits is said with the first edit: by X-Weft-Author, by the client itself, else the node is named"""
+    """the first edit records its author: from X-Weft-Author, from the client, or else the node's name"""
     with Cluster(2) as cluster:
         cluster.start()
         node = cluster[0]

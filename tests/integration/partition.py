@@ -40,8 +40,8 @@ def create(node, name, text):
 
 
 def halves_merge():
-    """cut halves create one document with the same text and edit it differently: one text after healing,
-    nothing doubled, connected again within 15 s and equal within 5 s more"""
+    """both sides of a partition create the same document and edit it differently; after healing they reconnect within
+    15 s and agree within 5 s more, with nothing duplicated"""
     with Network(4) as network, Cluster(4) as cluster:
         key = f"{cluster.folder}/key"
         with open(os.open(key, os.O_WRONLY | os.O_CREAT, 0o600), "w", encoding="ascii") as file:

@@ -90,7 +90,7 @@ def check_place(place, moments):
 
 
 def every_past_version_is_readable():
-    """every text that was there is told by its version; differences give both texts; all have authors"""
+    """every past text can be read by its version, diffs reproduce both texts, and all text has an author"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -101,7 +101,7 @@ def every_past_version_is_readable():
 
 
 def versions_in_the_log():
-    """weft log --versions names versions that weft show takes; the last is what weft dump prints"""
+    """weft log --versions lists versions that weft show accepts, and the last one matches weft dump"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -122,7 +122,7 @@ def versions_in_the_log():
 
 
 def a_readable_difference():
-    """weft diff shows lines that changed, with three around them and marks in them"""
+    """weft diff shows changed lines with three lines of context and marks the changes within them"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -139,7 +139,7 @@ def a_readable_difference():
 
 
 def bad_versions():
-    """what is no version, or not of this document, is refused in one line"""
+    """an invalid version, or one from another document, is refused with a one-line error"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -162,7 +162,7 @@ def bad_versions():
 
 
 def restored():
-    """a document goes back to a version while someone writes, on all nodes, and that is taken back"""
+    """a version is restored on all nodes while someone is typing, and the restore can be undone"""
     with Cluster(2) as cluster:
         cluster.start()
         first, second = cluster[0], cluster[1]
@@ -185,7 +185,7 @@ def restored():
 
 
 def renewed():
-    """a renewed document has its text and no past, which a recovery copy has"""
+    """a renewed document keeps its text, and its history moves to a recovery copy"""
     with Cluster(2) as cluster:
         cluster.start()
         first, second = cluster[0], cluster[1]
@@ -206,7 +206,7 @@ def renewed():
 
 
 def collected():
-    """deleted text is dropped at one node, which says so; versions from then on stay, and nodes stay equal"""
+    """a node collects deleted text and says so; later versions stay readable and the nodes still agree"""
     with Cluster(2) as cluster:
         cluster.start()
         first, second = cluster[0], cluster[1]
@@ -233,7 +233,7 @@ def collected():
 
 
 def measured():
-    """weft bench core prints an object for each trace, with all its figures, whatever the order of its words"""
+    """weft bench core prints an object with all figures for each trace, whatever the order of its arguments"""
     times = ("local_ms", "remote_op_ms", "remote_message_ms", "delta_ms", "load_ms", "read_ms")
     sizes = ("memory_bytes", "history_bytes", "history_compressed_bytes", "message_bytes", "edits", "runs")
     with tempfile.TemporaryDirectory() as folder:
@@ -270,7 +270,7 @@ def on_a_terminal(*arguments, **env):
 
 
 def half_versions():
-    """a version without what its edits build on is refused: nobody ever was there"""
+    """a version that lacks the dependencies of its edits never existed and is refused"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -296,7 +296,7 @@ def half_versions():
 
 
 def both_spellings():
-    """a version is taken as the HTTP API says it too; of a document that was deleted it names the epoch"""
+    """versions are also accepted in the HTTP API's format, which names the epoch once a document has been deleted"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -321,7 +321,7 @@ def both_spellings():
 
 
 def tables_on_a_terminal():
-    """on a terminal log, blame and dump are tables with headings, and a difference goes by words"""
+    """on a terminal, log, blame and dump print tables with headings, and diff compares words"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]

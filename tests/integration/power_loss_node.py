@@ -57,7 +57,7 @@ def held(place, name):
 
 
 def acks_are_on_the_disk():
-    """at each durable ack the image of the disk as last synced, opened, holds the edit"""
+    """at each durable ack, the last synced image of the disk contains the edit"""
     source = random.Random(SEED)
     say(f"seed {SEED}")
     with Cluster(1) as cluster:
@@ -98,7 +98,7 @@ def acks_are_on_the_disk():
 
 
 def unsynced_edits_are_never_shown():
-    """with fdatasync made to fail, nothing more is acked, shown or gossiped, and the node says why and ends"""
+    """once fdatasync fails, nothing more is acked, shown or gossiped, and the node says why and exits"""
     with Cluster(2) as cluster:
         machine = Machine(cluster)
         cluster.start()
@@ -132,7 +132,7 @@ def unsynced_edits_are_never_shown():
 
 
 def a_full_disk_is_reported():
-    """with a full disk the log and readyz say what is full, where, and what to do; with room again edits go on"""
+    """the log and readyz say which disk is full and what to do, and edits resume once there is space"""
     with Cluster(1, env={"WEFT_RECORDER_WRITE_ERRNO": str(errno.ENOSPC)}) as cluster:
         machine = Machine(cluster)
         node = machine.node

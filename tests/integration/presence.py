@@ -29,7 +29,7 @@ def seen(editor):
 
 
 def people_on_two_nodes_see_each_other():
-    """clients of two nodes see each other come, change and go"""
+    """clients on two nodes see each other join, change and leave"""
     with Cluster(2) as cluster:
         cluster.start()
         ann, bob = enter("ann", cluster[0]), enter("bob", cluster[1])
@@ -45,7 +45,7 @@ def people_on_two_nodes_see_each_other():
 
 
 def a_killed_node_takes_its_people_with_it():
-    """who was connected to a killed node vanishes; who connects again, there or elsewhere, is there once"""
+    """the clients of a killed node disappear, and appear once when they reconnect to any node"""
     with Cluster(3) as cluster:
         cluster.start()
         ann, bob, eve = (enter(name, node) for name, node in zip(("ann", "bob", "eve"), cluster))
@@ -64,7 +64,7 @@ def a_killed_node_takes_its_people_with_it():
 
 
 def a_stale_connection_leaves_no_ghost():
-    """who moves on while the old connection hangs is there once, at once"""
+    """a client that reconnects while its old connection hangs appears immediately, and only once"""
     with Cluster(2) as cluster:
         cluster.start()
         ann, bob = enter("ann", cluster[0]), enter("bob", cluster[1])

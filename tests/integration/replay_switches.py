@@ -67,8 +67,8 @@ def play(cluster, path, switch_every, halfway_length):
 
 
 def generated():
-    """a generated history over three nodes, one killed and restarted, one stopped for 5 s: one text, and a
-    fourth node that joins empty reaches the same digest"""
+    """three nodes agree on a generated history although one is killed and restarted and one is paused for 5 s; a fourth
+    node that joins empty reaches the same digest"""
     with Cluster(3) as cluster:
         cluster.start()
         path = f"{cluster.folder}/trace.json.gz"
@@ -80,7 +80,7 @@ def generated():
 
 
 def paper():
-    """automerge-paper over three nodes, likewise"""
+    """the same holds for the automerge-paper trace"""
     folder = traces_folder()
     path = folder and f"{folder}/sequential/automerge-paper.json.gz"
     if not path or not os.path.exists(path):
@@ -91,7 +91,7 @@ def paper():
 
 
 def interrupted():
-    """a replay that is interrupted says how many edits it typed, and how many of them are on a disk"""
+    """an interrupted replay reports how many edits it typed and how many of them are on disk"""
     with Cluster(1) as cluster:
         cluster.start()
         path = f"{cluster.folder}/trace.json.gz"
@@ -108,7 +108,7 @@ def interrupted():
 
 
 def crowded():
-    """who follows a document of more authors than a frame can name goes on when its node comes back"""
+    """a client following a document with more authors than fit in a frame resumes when its node comes back"""
     authors = 8000
     with Cluster(1) as cluster:
         cluster.start()

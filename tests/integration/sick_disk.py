@@ -40,7 +40,7 @@ def write_there(cluster, control):
 
 
 def failed():
-    """after an I/O error a node moves its people to another one, and ends with exit code 4"""
+    """after an I/O error, a node moves its clients to another node and exits with code 4"""
     with Cluster(2) as cluster:
         control = make_sick(cluster[0], f"{cluster.folder}/image", ".fail-sync")
         cluster.start()
@@ -52,7 +52,7 @@ def failed():
 
 
 def hangs():
-    """a node whose disk hangs says so, moves its people, and still ends within 10 s of SIGTERM"""
+    """a node whose disk hangs says so, moves its clients, and still exits within 10 s of SIGTERM"""
     with Cluster(2) as cluster:
         node = cluster[0]
         control = make_sick(node, f"{cluster.folder}/image", ".hang-sync")
@@ -68,7 +68,7 @@ def hangs():
 
 
 def terminal_closed():
-    """SIGHUP ends no node, also when it has no files to open again"""
+    """SIGHUP does not stop a node, even one with no files to reopen"""
     with Cluster(1) as cluster:
         node = cluster[0]
         cluster.start()

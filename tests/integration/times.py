@@ -55,7 +55,7 @@ def check(place, texts, seconds, what):
 
 
 def the_same_everywhere():
-    """each edit has the time at which it entered the cluster, on every node, whatever became of its journal"""
+    """every node reports the time at which each edit entered the cluster, whatever happened to its journal"""
     with Cluster(2) as cluster:
         cluster.start()
         long = "a line of some length that makes the journal be merged\n" * 2000
@@ -89,7 +89,7 @@ def the_same_everywhere():
 
 
 def times_are_read():
-    """a time is ISO 8601, in UTC unless it says otherwise; what is none is refused"""
+    """times are ISO 8601 and default to UTC; invalid times are refused"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -121,7 +121,7 @@ def times_are_read():
 
 
 def after_an_accident():
-    """documents that a script has emptied, deleted and written over are what they were before, on all nodes"""
+    """documents that a script emptied, deleted or overwrote can be restored on all nodes"""
     with Cluster(2) as cluster:
         cluster.start()
         node, names = cluster[0], ("changed", "deleted", "emptied", "kept", "replaced")

@@ -95,7 +95,8 @@ def start(cluster, certificate, key):
 
 
 def people_and_programs():
-    """HTTP and WebSockets work over TLS for slow, impatient and half-closed clients, and http:// leads to https://"""
+    """HTTP and WebSockets work over TLS for slow, impatient and half-closed clients, and http:// redirects to
+    https://"""
     with Cluster(1) as cluster:
         certificate, key = make_certificate(cluster.folder, "one")
         node, context = start(cluster, certificate, key), trust(certificate)
@@ -144,7 +145,7 @@ def people_and_programs():
 
 
 def certificates():
-    """certificate and key are replaced while people are connected; a pair that does not fit is refused"""
+    """the certificate and key can be replaced while people are connected; a mismatched pair is refused"""
     with Cluster(1) as cluster:
         certificate, key = make_certificate(cluster.folder, "used")
         other, other_key = make_certificate(cluster.folder, "other")

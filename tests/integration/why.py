@@ -39,7 +39,7 @@ def three_at_one_place(node):
 
 
 def one_place():
-    """what was put at one place by people who did not see each other is told, and which goes first"""
+    """weft why lists concurrent inserts at one position and says which comes first"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -77,7 +77,7 @@ def one_place():
 
 
 def the_reported_order_matches_the_text():
-    """of all characters that share a place, those stand before the others that are said to"""
+    """characters that share a position appear in the order that weft why reports"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]
@@ -111,7 +111,7 @@ def the_reported_order_matches_the_text():
 
 
 def invalid_positions_are_refused():
-    """what is no place in the document is refused in one line; units are named"""
+    """a position outside the document is refused with a one-line error; units are named"""
     with Cluster(1) as cluster:
         cluster.start()
         node = cluster[0]

@@ -50,7 +50,7 @@ def halt(runner, machine):
 
 
 def boot():
-    """Debian's base system with what the package depends on, and nothing else, comes up"""
+    """a base Debian system with only the package's dependencies boots"""
     global container
     field = subprocess.run(["dpkg-deb", "-f", PACKAGE, "Depends"], capture_output=True, text=True, check=True).stdout
     depends = ",".join(each.split()[0] for each in field.split(", "))
@@ -71,7 +71,7 @@ def boot():
 
 
 def installs():
-    """after the installation a node runs, takes edits and writes a log with priorities"""
+    """after installation, a node runs, accepts edits and writes a log with priorities"""
     inside("dpkg -i /root/weft.deb")
     started()
     inside(f"echo Hello | weft put {URL} notes")
@@ -105,14 +105,14 @@ def never_gives_up():
 
 
 def backups():
-    """a backup is where one asked for it, or one is told why not"""
+    """a backup is written to the requested place, or an error says why not"""
     inside(f"weft backup {URL} /var/backups/weft/monday")
     assert inside("weft cat /var/backups/weft/monday notes") == "Hello\n"
     assert "Read-only file system" in inside(f"weft backup {URL} /tmp/monday", 4)
 
 
 def links():
-    """if others can reach the node, root makes the first link"""
+    """root creates the first link when others can reach the node"""
     inside("sed -i 's/^#listen/listen/' /etc/weft/weft.conf; systemctl restart weft")
     wait("weft link /var/lib/weft | grep 'http://.*/#k='")
     inside("sed -i 's/^listen/#listen/' /etc/weft/weft.conf; systemctl restart weft")

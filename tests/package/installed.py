@@ -53,7 +53,7 @@ def check_says(text):
 
 
 def installs():
-    """meson install leaves the program, both libraries, all public headers and a pkg-config file."""
+    """meson install installs the program, both libraries, all public headers and a pkg-config file."""
     run("meson", "install", "-C", BUILD, "--no-rebuild", "--quiet", "--destdir", ROOT)
     public = {os.path.basename(path) for path in glob.glob(os.path.join(SOURCE, "include/weft/*.h"))}
     there = set(os.listdir(os.path.join(PREFIX, "include/weft")))
@@ -66,7 +66,7 @@ def installs():
 
 
 def versions():
-    """The program, the headers and the pkg-config file are of one version."""
+    """The program, the headers and the pkg-config file have the same version."""
     version = pkg_config("--modversion")[0]
     assert run(os.path.join(PREFIX, "bin/weft"), "--version").split()[1].split("~")[0] == version
     with open(os.path.join(PREFIX, "include/weft/weft.h"), encoding="utf-8") as file:
@@ -83,14 +83,14 @@ def shared():
 
 
 def static():
-    """The same, static: pkg-config --static names all that the archive needs."""
+    """A static build works too: pkg-config --static lists everything that the archive needs."""
     if not glob.glob(os.path.join(run("pkg-config", "--variable=libdir", "libsodium").strip(), "libsodium.a")):
         raise tap.Skip("no static libsodium here")
     check_says(run(build("static", "-static", *pkg_config("--static", "--cflags", "--libs"))))
 
 
 def insides():
-    """The static library leaves its own names to whoever links it."""
+    """The static library's internal names do not clash with those of the program that links it."""
     names = ["rga_apply", "rga_init", "map_find", "hash_init", "tree_seek", "text_init"]
     source = os.path.join(SCRATCH.name, "insides.c")
     with open(source, "w", encoding="utf-8") as file:
@@ -106,7 +106,7 @@ def insides():
 
 
 def manual():
-    """There is a manual page for each command, each public function and the configuration, and no reference to none."""
+    """Each command, each public function and the configuration has a manual page, and no reference is broken."""
     pages = {os.path.basename(path): path for path in glob.glob(MANUAL)}
     overview = run(os.path.join(PREFIX, "bin/weft"), "help")
     commands = re.findall(r"^  (\w+(?: \w+)?) {2,}\S", overview, re.MULTILINE)
@@ -123,7 +123,7 @@ def manual():
 
 
 def completion():
-    """bash completes commands, their second words and their options"""
+    """bash completes commands, subcommands and options"""
     script = os.path.join(PREFIX, "share/bash-completion/completions/weft")
 
     def complete(*words):
@@ -137,7 +137,7 @@ def completion():
 
 
 def lint():
-    """mandoc finds nothing to say about the manual pages."""
+    """mandoc reports no problems in the manual pages."""
     if not shutil.which("mandoc"):
         raise tap.Skip("no mandoc")
     said = subprocess.run(["mandoc", "-Tlint", "-Wstyle", *glob.glob(MANUAL)], capture_output=True, text=True,

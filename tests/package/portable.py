@@ -70,7 +70,7 @@ def wait(what, condition):
 
 
 def tarball():
-    """the tarball needs nothing of the system that it is unpacked on"""
+    """the tarball needs nothing from the system that it is unpacked on"""
     subprocess.run(["nsenter", f"--target={network.pid}", "--net", "ip", "link", "set", "lo", "up"], check=True)
     root = os.path.join(SCRATCH, "busybox")
     os.makedirs(root)
@@ -90,7 +90,7 @@ def tarball():
 
 
 def library():
-    """a program of the docs is built with the packages of libweft, and runs"""
+    """an example from the docs builds against the libweft packages and runs"""
     root = os.path.join(SCRATCH, "libweft")
     for package in glob.glob(f"{PACKAGES}/libweft*.deb"):
         subprocess.run(["dpkg-deb", "-x", package, root], check=True)
@@ -173,7 +173,7 @@ def compose():
 
 
 def kubernetes():
-    """so do three with the variables of kubernetes.yaml"""
+    """three containers with the variables of kubernetes.yaml form a cluster too"""
     text = read("docs/deploy/kubernetes.yaml")
     shared = dict(re.findall(r'- {name: (WEFT_\w+), value: "(.*)"}', text))
     assert len(shared) == 6, shared

@@ -20,7 +20,7 @@ def read(name):
 
 
 def prometheus():
-    """in a healthy cluster no alert fires and the dashboard shows something everywhere; a dead node is noticed"""
+    """in a healthy cluster no alert fires and every dashboard panel has data; a dead node is noticed"""
     with Cluster(3) as cluster:
         cluster.start()
         config, address = f"{cluster.folder}/prometheus.yml", f"{cluster[0].address}:9090"
