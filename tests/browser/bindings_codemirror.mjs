@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The binding of CodeMirror, on documents without a connection.
+// The CodeMirror binding, tested on documents without a connection.
 import { caret, composition, line_ends, random_edits, test_binding, texts, undo_keys } from "./support/bindings.mjs";
 import { until } from "./support/cluster.mjs";
 import { expect } from "./support/tap.mjs";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The page of bindings_codemirror.mjs.
+// The page for bindings_codemirror.mjs.
 import { defaultKeymap } from "@codemirror/commands";
 import { Compartment, EditorState } from "@codemirror/state";
 import { EditorView, ViewPlugin, keymap } from "@codemirror/view";

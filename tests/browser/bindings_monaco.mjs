@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The binding of Monaco, on documents without a connection.
+// The Monaco binding, tested on documents without a connection.
 import { caret, composition, half_a_character, line_ends, random_edits, test_binding, undo_keys } from
   "./support/bindings.mjs";
 import { expect } from "./support/tap.mjs";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The page of bindings_monaco.mjs, with all of Monaco but its workers.
+// The page for bindings_monaco.mjs. It loads all of Monaco except its workers.
 import "monaco-editor/esm/vs/editor/editor.all.js";
 import * as monaco from "monaco-editor/esm/vs/editor/editor.api.js";
 import { bindMonaco } from "../../src/web/bindings/monaco.js";

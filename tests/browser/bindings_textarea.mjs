@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The binding of a textarea, on documents without a connection.
+// The textarea binding, tested on documents without a connection.
 import {
   caret, composition, half_a_character, line_ends, random_edits, test_binding, texts, undo_keys,
 } from "./support/bindings.mjs";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The page of bindings_textarea.mjs.
+// The page for bindings_textarea.mjs.
 import { bindTextarea } from "../../src/web/bindings/textarea.js";
 import { serve } from "./support/bindings_page.js";
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The client in Chromium: networks that are cut, nodes that are killed, tabs, profiles and backups. Each piece that is
-// written is another one, so that the texts themselves show what was lost or doubled.
+// The client in Chromium: network outages, killed nodes, tabs, profiles and backups. Every piece of typed text is
+// unique, so the text itself shows what was lost or duplicated.
 import assert from "node:assert/strict";
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";

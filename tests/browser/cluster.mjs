@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Pages and the cluster behind them: what a page may reach, and what the cluster page shows of it.
+// Pages and their cluster: which hosts a page may reach, and what the cluster page shows.
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { launch, there } from "./support/browser.mjs";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The editor page as people use it together, and how it looks. Pictures of it go to the folder WEFT_SCREENSHOTS.
+// Editing together in the editor page, and how the page looks. Screenshots go to the folder WEFT_SCREENSHOTS.
 import { mkdir } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The editor's documents: found, deleted, put back, and their past.
+// Finding, deleting and restoring documents in the editor, and viewing their history.
 import { readFile } from "node:fs/promises";
 import { sleep, until } from "./support/cluster.mjs";
 import { gate, HELLO, NONE, READ, VIEW, WRITE } from "./support/gate.mjs";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What the editor page shows before its node said anything, without it, and when that is back.
+// What the editor page shows before its node answers, while the node is down, and when it comes back.
 import { rm } from "node:fs/promises";
 import { Cluster, sleep, slow, until } from "./support/cluster.mjs";
 import { Way } from "./support/network.mjs";

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What helps while one writes in the editor page: buttons for Markdown, keys and the word count, with a mouse and on a
-// touch screen.
+// The editor's writing aids, with a mouse and on a touch screen: Markdown buttons, shortcuts and the word count.
 import { until } from "./support/cluster.mjs";
 import {
   cluster, come, CONTENT, FOX, leave, open, paste, runWithPeople, showing, somebody,

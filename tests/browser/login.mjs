@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The editor with a company's login: an OpenID issuer of this test stands in for Keycloak.
+// The editor with a company login. The test runs its own OpenID issuer in place of Keycloak.
 import { createHash, generateKeyPairSync, randomUUID, sign } from "node:crypto";
 import { createServer } from "node:http";
 import { launch, there } from "./support/browser.mjs";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The page of markdown.mjs: texts as the editor shows them, before it is there, in it, and to be read.
+// The page for markdown.mjs. It renders text in three ways: before the editor loads, in the editor, and for reading.
 import { ensureSyntaxTree, forceParsing } from "@codemirror/language";
 import { EditorState } from "@codemirror/state";
 import { weft } from "../../src/web/bindings/codemirror.js";

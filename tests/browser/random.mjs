@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
-// People write in textareas and CodeMirror while these come and go, connections end, and programs answer events with
-// edits of their own, on real nodes. tests/client/random.mjs does more to the client, but has no page.
+// People type in textareas and CodeMirror on real nodes while editors come and go, connections drop, and programs
+// respond to events with their own edits. tests/client/random.mjs stresses the client harder, but without a page.
 //
-//     WEFT_SEED=N     the course of a run before, as far as the machine's timing allows
-//     WEFT_ROUNDS=N   how long: a course for each 20, of which there is one at least
+//     WEFT_SEED=N     repeats an earlier run, as far as the machine's timing allows
+//     WEFT_ROUNDS=N   how long to run: one history per 20 rounds, and at least one
 import assert from "node:assert/strict";
 
 import { Cluster } from "./support/cluster.mjs";

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The page of random.mjs: three people in one document, each with an editor that comes and goes. What they write is one
-// character each time, always another one, so that the text itself shows what was lost or doubled.
+// The page for random.mjs: three people in one document, each with an editor that comes and goes. They type one unique
+// character at a time, so the text itself shows what was lost or duplicated.
 import { EditorView } from "@codemirror/view";
 import { weft } from "../../src/web/bindings/codemirror.js";
 import { bindTextarea } from "../../src/web/bindings/textarea.js";

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Whether libweft still does its work within a budget of instructions: twice what is in the list.
+"""Checks that libweft stays within its instruction budget, which is twice the count in the list.
 
 budget.py REPLAY LIST FOLDER            compares (TAP)
-budget.py REPLAY LIST FOLDER --record   writes the list anew
+budget.py REPLAY LIST FOLDER --record   rewrites the list
 
-valgrind counts what REPLAY executes inside of the functions of the benchmark that are timed, with all that they call.
-The same binary gives the same count, whatever else the machine does. A line of the list is: edits, authors, way,
-instructions of one run.
+valgrind counts the instructions that REPLAY executes in the benchmark's timed functions and everything they call. The
+same binary gives the same count, however busy the machine is. Each line of the list has: edits, authors, way,
+instructions per run.
 """
 import re
 import subprocess

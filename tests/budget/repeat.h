@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Messages that cost their sender next to nothing: budget.py counts what they cost here.
+// Messages that cost their sender almost nothing. budget.py counts what they cost the receiver.
 #ifndef WEFT_TESTS_BUDGET_REPEAT_H
 #define WEFT_TESTS_BUDGET_REPEAT_H
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Replays a made-up history as the benchmark does, each way a few times: budget.py counts the
-// instructions of each.
+// Replays a generated history like the benchmark does, a few times in each way. budget.py counts
+// the instructions for each.
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// What people may do, as their client sees it: tokens travel and are renewed, readers edit nothing, and what may not be
-// sent is not lost. A gate in front of a real node says what the node of this test's user would.
+// Access rights as the client sees them: tokens are sent and renewed, readers cannot edit, and edits that may not be
+// sent are kept. A gate in front of a real node answers as a node with access control would.
 import assert from "node:assert/strict";
 
 import { connect, forget } from "../../src/web/client/index.js";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The client against real nodes, in node: nothing typed is lost or doubled, and nothing is said before it is so.
+// The client in Node.js against real nodes: nothing typed is lost or duplicated, and no status is reported too early.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";

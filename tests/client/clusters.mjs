@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Two clusters that know nothing of each other have a document of the same name. Whatever address leads to which, text
-// of the one never gets into the other, and nothing that was written is lost.
+// Two unrelated clusters have a document with the same name. Whichever cluster an address leads to, text never leaks
+// from one to the other, and nothing is lost.
 import assert from "node:assert/strict";
 
 import { decode, encode } from "../../src/web/client/msgpack.js";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Programs that edit, undo, reconnect or let go of a document inside of its listeners, against real nodes.
+// Programs that edit, undo, reconnect or destroy a document inside its listeners, against real nodes.
 import assert from "node:assert/strict";
 import { webcrypto } from "node:crypto";
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What the client keeps: without a node, in documents that ended meanwhile, and where storages refuse.
+// What the client saves while offline, when a document's epoch has ended, and when storage fails.
 import assert from "node:assert/strict";
 
 import { connect, IndexedDBStore } from "../../src/web/client/index.js";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The parts of the client by themselves: what goes over the wire, one room without a network, what is kept.
+// Parts of the client in isolation: the wire format, a room without a network, and storage.
 //
 //     node parts.mjs GOLDEN     the folder of the golden vectors
 import assert from "node:assert/strict";

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// People write, delete, undo and take other names on several devices while pages crash, storages refuse, profiles are
-// copied, sockets break, nodes are killed, and the document is deleted or begun anew. Programs answer events with edits
-// of their own. Each piece that is written is another one, so that the texts themselves, and those of recovery copies,
-// show what was lost or doubled.
+// People type, delete, undo and change their names on several devices while pages crash, storage fails, profiles are
+// copied, sockets break, nodes are killed, and the document is deleted or restarted. Programs respond to events with
+// their own edits. Every piece of typed text is unique, so the texts and recovery copies show what was lost or
+// duplicated.
 //
-//     WEFT_SEED=N     the history of a run before, as far as the machine's timing allows
-//     WEFT_ROUNDS=N   how long: a history for each 20, of which there is one at least
+//     WEFT_SEED=N     repeats an earlier run, as far as the machine's timing allows
+//     WEFT_ROUNDS=N   how long to run: one history per 20 rounds, and at least one
 import assert from "node:assert/strict";
 
 import { Cluster, sleep, until } from "../browser/support/cluster.mjs";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Pages that end in every way, and browsers whose storage hangs or refuses: what the client says of the edits is so.
+// The client reports the state of edits correctly however a page closes, and when storage hangs or fails.
 import assert from "node:assert/strict";
 
 import { connect } from "../../src/web/client/index.js";

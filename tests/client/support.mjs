@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The client in node: npm's ws for sockets, fake-indexeddb for the browser's storage, the core as the build made it.
+// Runs the client in Node.js, with npm's ws for sockets, fake-indexeddb for storage, and the core from the build.
 import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
 

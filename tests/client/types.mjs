@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// src/web/client/index.d.ts: whether programs compile with it, and whether it tells of what there is.
+// Checks that programs compile against src/web/client/index.d.ts, and that it matches the real exports.
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A program with all that weft-client exports, to be compiled and never run; types.mjs says when a name is missing.
+// Uses everything that weft-client exports. It is compiled but never run; types.mjs reports any missing name.
 import {
   connect, forget, IndexedDBStore, MemoryStore, WeftError,
   type Access, type At, type Change, type ChangeEvent, type Copy, type Cursor, type Events, type Kept, type Level,

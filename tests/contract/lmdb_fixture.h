@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Steps that the tests of the store on LMDB share. Each fails the test if it does not work.
+// Steps shared by the LMDB store tests. Each one fails the test on error.
 #ifndef WEFT_CONTRACT_LMDB_FIXTURE_H
 #define WEFT_CONTRACT_LMDB_FIXTURE_H
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The store port's implementations behind one face; see store_fixture.h.
+// Implements store_fixture.h.
 #include "store_fixture.h"
 
 #include <criterion/criterion.h>

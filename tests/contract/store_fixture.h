@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The store port's implementations behind one face, so that one suite runs on each.
+// One interface to all implementations of the store port, so that the same suite runs on each.
 #ifndef WEFT_CONTRACT_STORE_FIXTURE_H
 #define WEFT_CONTRACT_STORE_FIXTURE_H
 

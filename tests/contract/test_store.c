@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What node/ports.h promises of a store, on each implementation.
+// Checks the store contract in node/ports.h against each implementation.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>

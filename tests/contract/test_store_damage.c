@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A damaged data file: whatever bit is wrong, it is found or it changes nothing, and nothing
-// crashes.
+// Damaged data files: any wrong bit is either detected or harmless, and nothing crashes.
 #include <criterion/criterion.h>
 #include <fcntl.h>
 #include <lmdb.h>

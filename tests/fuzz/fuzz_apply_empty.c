@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Any bytes as a delta for an empty document; what came of it goes to a second one.
+// Applies arbitrary bytes as a delta to an empty document, then syncs the result to a second one.
 #include "target.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)

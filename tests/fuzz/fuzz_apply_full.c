@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Any bytes as two deltas for a document with a history: agents 1 and 2, inserts on both sides,
-// deletes both ways, characters of all sizes.
+// Applies arbitrary bytes as two deltas to a document with a history: agents 1 and 2, inserts on
+// both sides, deletes in both directions, and characters of all sizes.
 #include "target.h"
 
 static void edit(struct weft_doc *doc, uint64_t agent)

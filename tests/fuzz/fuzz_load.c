@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Any bytes as a snapshot: two sizes (u16 little-endian), structure, text, the rest are tombstones.
+// Loads arbitrary bytes as a snapshot: two sizes (u16 little-endian), then the structure, the text
+// and the tombstones.
 #include "target.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)

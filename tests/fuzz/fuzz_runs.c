@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Any bytes as runs: 8 bytes each make one, whose numbers are small, so that they fit together.
-// Every delta is well-formed; what is in it need not be sound.
+// Turns arbitrary bytes into runs, 8 bytes each, with small numbers so that the runs fit together.
+// Every delta is well-formed, but its content may be invalid.
 #include "target.h"
 
 #include "tests/support/deltas.h"

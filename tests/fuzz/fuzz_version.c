@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Any bytes as two version vectors: one size byte, the first, the second.
+// Reads arbitrary bytes as two version vectors: one size byte, then the first and the second.
 #include "target.h"
 
 #include <weft/version.h>

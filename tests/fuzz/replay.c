@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A fuzz target without a fuzzer: its seeds, what was kept of failures, and a fixed row of changes
-// to them, the same in each run.
+// Runs a fuzz target without a fuzzer, on its seeds, on saved failures, and on a fixed sequence of
+// mutations of them.
 //
 //     replay_TARGET TARGET SEEDS [FILE ...]    SEEDS has lines "TARGET HEX"
 #include "target.h"

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Inputs for the fuzz targets to start from, made of the golden vectors.
+"""Builds seed inputs for the fuzz targets from the golden vectors.
 
     seeds.py GOLDEN OUT       a file for each input: OUT/TARGET/NAME
     seeds.py GOLDEN --lines   "TARGET HEX" lines on stdout, for the tests

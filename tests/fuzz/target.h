@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What the libFuzzer targets share. A broken law aborts, which the fuzzer reports with its input.
+// Shared by the libFuzzer targets. A violated property aborts, and the fuzzer reports the input.
 #ifndef WEFT_TESTS_FUZZ_TARGET_H
 #define WEFT_TESTS_FUZZ_TARGET_H
 

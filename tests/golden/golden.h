@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Golden vectors: text files of bytes in hex and of what they mean, for people and tests alike.
+// Golden vectors: text files with bytes in hex and their meaning, read by both people and tests.
 //
 //   # a comment
-//   a join of who was here before        the vector's name
+//   a join by a returning client         the vector's name
 //   bytes 96 02 01 ...                   a part: its key and its bytes; `-` is no bytes
-//       JOIN                             what it means, four spaces in front
+//       JOIN                             what it means, indented by four spaces
 //       ref 1
 //                                        an empty line ends the vector
 //

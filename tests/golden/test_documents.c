@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Version vectors, deltas, snapshots, texts that documents are created with:
-// tests/golden/version.txt, delta.txt, snapshot.txt, initial.txt.
+// Version vectors, deltas, snapshots and initial texts: tests/golden/version.txt, delta.txt,
+// snapshot.txt, initial.txt.
 #include <string.h>
 
 #include <criterion/criterion.h>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Messages of clients and of nodes, and the envelope of the latter: tests/golden/wire.txt,
-// peer.txt, seal.txt.
+// Client messages, node messages and their envelope: tests/golden/wire.txt, peer.txt, seal.txt.
 #include <stdio.h>
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Every bad input gets one line that says what and why, the right exit code, and the node lives."""
+"""Every bad input gets a one-line explanation and the right exit code, and the node survives."""
 import gzip
 import os
 import re

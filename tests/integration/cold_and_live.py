@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""What weft dump and weft cat say on a data directory, live or stopped, is what the network says."""
+"""weft dump and weft cat give the same output for a data directory, live or stopped, as over the network."""
 import json
 
 from support.client import Editor

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""People who connect through edges have the same service as at the node itself."""
+"""People who connect through edges get the same service as at the node itself."""
 import json
 import os
 import socket

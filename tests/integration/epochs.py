@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""A document that was deleted and created anew while a client was away: told, kept apart, nothing merged."""
+"""A document is deleted and recreated while a client is away. The client is notified and its edits stay separate."""
 import json
 
 from support.client import Editor, JOIN, ORPHANS

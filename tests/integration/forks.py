@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""One agent id used twice: all nodes are equal again, nothing typed is lost, and who typed it is told."""
+"""One agent id is used twice. All nodes converge, nothing typed is lost, and the author is notified."""
 from support.client import Editor, ORPHANS, new_agent
 from support.cluster import Cluster, Failed, wait_until, weft
 from support.tap import run

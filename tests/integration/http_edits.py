@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Editing over HTTP alone: PATCH with If-Match and X-Weft-Id, beside the change feed. And the files of the pages."""
+"""Editing over plain HTTP (PATCH with If-Match and X-Weft-Id, plus the change feed), and serving the pages' files."""
 import base64
 import hashlib
 import http.client

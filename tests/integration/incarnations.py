@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""A copied, restored or emptied directory cannot harm the others: equal digests, nothing lost or doubled."""
+"""A copied, restored or emptied directory cannot harm other nodes: digests match, nothing is lost or duplicated."""
 import json
 import os
 import shutil

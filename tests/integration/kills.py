@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Every edit that was acked durable survives kill -9, whoever keeps the ledger and wherever he goes next.
+"""Every edit acked as durable survives kill -9, whichever client made it and wherever that client goes next.
 
-Two kinds of rounds. Under load: a client types, its node is killed at a random moment, the directory of the
-dead node must hold all that it acked, and the client moves on to another node. Unheard: the other nodes
-are stopped (SIGSTOP), so that nothing could be gossiped; a client types and is gone for ever with its
-replica; its node is killed; only that node's disk can hold the edits, and in the end all nodes must.
+There are two kinds of rounds. Under load: a client types and its node is killed at a random moment. The dead node's
+directory must hold everything it acked, and the client moves to another node. Unheard: the other nodes are paused
+(SIGSTOP) so that nothing can be gossiped. A client types and disappears with its replica, and its node is killed. Only
+that node's disk can have the edits, and in the end all nodes must have them.
 
-WEFT_ROUNDS sets how many kills, WEFT_BUS_LOSS which share of all bus messages is dropped. With WEFT_EDGES, some
-clients connect through edges.
+WEFT_ROUNDS sets the number of kills, and WEFT_BUS_LOSS the share of bus messages to drop. With WEFT_EDGES, some clients
+connect through edges.
 """
 import os
 import random

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Labels of versions, and who edits: on every node, in directories, through restarts and deletions."""
+"""Version labels and authors: on every node, in directories, and across restarts and deletions."""
 import json
 import urllib.parse
 

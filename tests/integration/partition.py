@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Two halves of a cut cluster create and edit the same document; after healing there is one text.
+"""Both sides of a partitioned cluster create and edit the same document. After healing they have the same text.
 
 WEFT_CUTS lists how many seconds each cut lasts, by default 8.
 """

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""weft log, show, diff and blame: what a document was, by network and from a directory."""
+"""weft log, show, diff and blame: a document's history, over the network and from a directory."""
 import json
 import os
 import pty

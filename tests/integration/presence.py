@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Who is in a document, on real nodes: everyone sees everyone once, wherever they are connected, and nobody else."""
+"""Presence on real nodes: everyone in a document sees everyone else exactly once, whichever node they use."""
 from support.client import Editor
 from support.cluster import Cluster, Failed
 from support.tap import run

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""A disk that fails or hangs under a node: its people are told to move, and the process ends in time.
+"""When a node's disk fails or hangs, its clients are told to move and the process exits in time.
 
-The recorder (recorder/recorder.c) is preloaded into the node and makes its disk sick.
+The recorder (recorder/recorder.c) is preloaded into the node and injects the disk faults.
 """
 import json
 import os

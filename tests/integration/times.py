@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""When edits arrived: the same on every node, in directories, through merging and restarts; versions by time."""
+"""Edit times are the same on every node, in directories, and across merges and restarts. Also: versions by time."""
 import json
 import time
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""weft why: who put a character where it stands, what else is there, who deleted it."""
+"""weft why: who inserted a character, what else is at that position, and who deleted it."""
 import json
 import random
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// weft-client as others get it: installed from its archive into an empty project, with React, Vite and webpack.
+// weft-client as users get it: installed from its archive into an empty project, with React, Vite and webpack.
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";

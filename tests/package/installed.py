@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Installs weft below a scratch folder, and builds and runs a reader's program with what pkg-config says of it."""
+"""Installs weft in a scratch folder, then builds an example program with the flags from pkg-config and runs it."""
 import glob
 import os
 import re

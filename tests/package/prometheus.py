@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""docs/deploy/ with a real Prometheus: it reads the metrics of three nodes, the alerts, and what the dashboard asks."""
+"""docs/deploy/ with a real Prometheus, which scrapes three nodes and evaluates the alerts and dashboard queries."""
 import json
 import os
 import re

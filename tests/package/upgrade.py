@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""A cluster of the last release becomes one of this build, node by node, and goes back, while people write."""
+"""Upgrades a cluster from the last release to this build, node by node, and downgrades it again while people type."""
 import os
 import secrets
 

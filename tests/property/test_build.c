@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Many runs that come into an empty document are applied without its tree, which is built in the
-// end (crdt/rga_build.h). An observer is told every change, so where there is one each run goes to
-// its place at once: both ways must give the same document, to the last row.
+// When many runs are applied to an empty document, its tree is built only at the end
+// (crdt/rga_build.h). An observer must see every change, so with an observer each run is placed
+// immediately. Both paths must give the same document, row for row.
 #include <criterion/criterion.h>
 #include <string.h>
 

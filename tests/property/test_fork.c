@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Replicas among which agent ids were used twice become equal, whatever meets whom first, and no
-// character is neither in the document nor in what a replica put aside.
+// Replicas with reused agent ids converge in any sync order, and every character ends up either in
+// the document or in what a replica set aside.
 #include <criterion/criterion.h>
 #include <string.h>
 

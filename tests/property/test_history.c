@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The past of replicas that edit, undo, redo, restore and hear of each other at random: what was
-// seen is what libweft says was there, on every replica, for ever; and what the oracle says.
+// Replicas edit, undo, redo, restore and sync at random. On every replica, the history that libweft
+// reports must always match what was seen at the time, and must match the oracle.
 #include <criterion/criterion.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Bytes from anywhere: sound deltas, snapshots and versions with bytes changed. Nothing crashes,
-// the document stays sound, memory stays within a multiple of what came in, and what is refused
-// changes nothing.
+// Untrusted input: valid deltas, snapshots and versions with mutated bytes. Nothing crashes, the
+// document stays valid, memory stays within a multiple of the input size, and refused input changes
+// nothing.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>

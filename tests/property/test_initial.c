@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Creation with a text is one edit, whoever does it and however often.
+// Creating a document with a text is one edit, whoever does it and however often.
 #include <criterion/criterion.h>
 #include <string.h>
 

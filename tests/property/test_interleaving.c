@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // With the sided policy, blocks that different people write concurrently at one place never mix.
 //
-// Writers work apart at one place of a common text; each writes a block of letters and lines in
-// some shape. After merging every block must stand in one piece.
+// Writers work independently at one position in a shared text. Each writes a block of letters and
+// lines in some pattern. After merging, every block must be in one piece.
 #include <criterion/criterion.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Every allocation of every call fails once: alone, and with all that follow it. The call says so,
-// the document is as it was, what the call makes is as if it had not been called, and nothing
-// leaks; when there is memory again, the same call does what it does where none ever failed.
+// Every allocation in every call is made to fail, both alone and together with all later ones. The
+// call must report the failure, leave the document and its outputs unchanged, and leak nothing.
+// Once memory is available again, the same call must behave as if it had never failed.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>

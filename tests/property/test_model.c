@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
-// The model test: some replicas edit, undo, redo and restore at random; their messages are lost,
-// sent again, reordered, doubled, overlapped; processes restart. In the end all hold one document,
-// the one of the oracle, and what was seen in between is what libweft says was there.
+// The model test: replicas edit, undo, redo and restore at random. Their messages are lost, resent,
+// reordered, duplicated and overlapped, and processes restart. In the end every replica must match
+// the oracle, and the history that libweft reports must match what was seen along the way.
 //
-// A law ends when it has made OPERATIONS atoms, a tenth of them under a sanitizer; what counts is
-// an inserted, deleted or undeleted element of a world's document, once, however many replicas hold
-// it.
+// A law stops after OPERATIONS atoms, or a tenth of that under a sanitizer. Each inserted, deleted
+// or undeleted element of a world's document counts once, however many replicas hold it.
 #include <criterion/criterion.h>
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
-// A run that breaks a rule is left out by every replica, in whatever order things arrive, and so is
-// what its author did after it; nothing else is.
+// In any delivery order, every replica rejects a run that breaks a rule, along with its author's
+// later runs, and nothing else.
 //
-// Two honest authors and one of each kind of cheat. Every delta reaches every replica, in another
-// order each time. All must become the document that has only what is sound.
+// There are two honest authors and one cheat of each kind. Every delta reaches every replica, in a
+// different order each time. All replicas must end up with only the valid runs.
 #include <criterion/criterion.h>
 #include <string.h>
 

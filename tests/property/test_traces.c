@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Real editing histories, and made-up ones: replayed as local edits, then from messages in several
-// orders, from one whole delta and from a snapshot; with either policy.
+// Replays real and generated editing histories under both policies: as local edits, from messages
+// in several orders, from a single delta, and from a snapshot.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Undo among others: several delete parts of one text that overlap, some of them undo, redo, undo
-// again; whatever the order in which all that arrives, a character is gone if and only if some
-// delete of it stands.
+// Concurrent undo: several authors delete overlapping parts of a text, and some undo, redo and undo
+// again. In any delivery order, a character is deleted if and only if one of its deletes is still
+// in effect.
 #include <criterion/criterion.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Counts the messages and bytes that clusters of different sizes send: while nobody types, while
-// one person types alone, and while somebody at another node reads along. docs/benchmarks.md has
-// the table that this prints.
+// Counts the messages and bytes that clusters of different sizes send: while idle, while one person
+// types alone, and while someone on another node watches. It prints the table in
+// docs/benchmarks.md.
 #include <stdio.h>
 #include <stdlib.h>
 

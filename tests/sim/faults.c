@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The plan of a seed, and its faults one by one.
+// The fault plan for a seed, and the individual faults.
 #include "faults.h"
 
 #include <stdio.h>

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: MIT
-// What goes wrong in one simulation: a mix that the seed draws, and the happenings that carry it
-// out.
+// The faults of one simulation: a mix chosen by the seed, and the events that carry it out.
 //
-// Each seed switches whole classes of faults off (swarm testing: Groce et al. 2012), because a mix
-// that always does everything hides what only a few of them together bring about.
+// Each seed switches off whole classes of faults (swarm testing: Groce et al. 2012), because always
+// enabling everything hides bugs that only a few faults together can trigger.
 #ifndef WEFT_SIM_FAULTS_H
 #define WEFT_SIM_FAULTS_H
 

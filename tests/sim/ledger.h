@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
-// What was promised to clients: every inserted character, and on whose word it may be forgotten.
+// The promises made to clients: every inserted character, and what would allow it to disappear.
 //
-// Each inserted element of a whole simulation is one scalar value of its own, a *marker*. So loss,
-// doubling and leaks between documents can be read off the text itself; nothing here trusts ids,
-// version vectors or digests of the code under test.
+// Each inserted element in a simulation is a unique scalar value, a *marker*. Loss, duplication and
+// leaks between documents therefore show in the text itself. Nothing here trusts the ids, version
+// vectors or digests of the code under test.
 //
 //   insert / delete sent  ->  marker exists / may be gone
 //   ack from a store      ->  evidence: that store, or n stores, hold it since then
-//   a disk is lost        ->  evidence that hung on that disk alone is void
-//   the end               ->  what evidence still stands must be seen in the text
+//   a disk is lost        ->  evidence that relied only on that disk is void
+//   the end               ->  markers with valid evidence must be in the text
 //
 // May include: base/, weft/.
 #ifndef WEFT_SIM_LEDGER_H

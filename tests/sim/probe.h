@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Looks at what is really on a disk at the moment of an ack: a copy of it is opened by a process of
-// its own, alone in an empty world, and asked for the text. May include: node/.
+// Checks what is really on a disk at the moment of an ack. A separate process, alone in an empty
+// world, opens a copy of the disk and is asked for the text. May include: node/.
 #ifndef WEFT_SIM_PROBE_H
 #define WEFT_SIM_PROBE_H
 

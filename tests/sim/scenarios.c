@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Written simulations. Each is a script over a small cluster, then the usual conclusion: heal,
-// agree, lights out, agree again, and what the ledger binds must be there. What a scenario expects
-// besides is in its second function. The seed draws delays and ties only.
+// Scripted simulations. Each runs a script on a small cluster, followed by the usual ending: heal,
+// converge, kill all nodes, converge again, and check the ledger's promises. A scenario's second
+// function holds any further checks. The seed decides only delays and ties.
 #include "scenarios.h"
 
 #include <stdio.h>

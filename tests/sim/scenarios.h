@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Written simulations: the situations that the promises name, each as a short script.
+// Scripted simulations: one short script for each situation that the guarantees mention.
 #ifndef WEFT_SIM_SCENARIOS_H
 #define WEFT_SIM_SCENARIOS_H
 

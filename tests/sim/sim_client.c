@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The session: connecting, greeting, moving on, and what a client does next.
+// The session: connecting, greeting, switching nodes, and choosing the client's next action.
 #include "sim_client.h"
 
 #include <stdio.h>

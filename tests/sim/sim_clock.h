@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The clock port on virtual time. Each node's clock starts elsewhere and runs at a rate of its own;
-// its wall clock may jump by years. May include: node/ports.h.
+// The clock port in virtual time. Each node's clock has its own start and rate, and its wall clock
+// may jump by years. May include: node/ports.h.
 #ifndef WEFT_SIM_CLOCK_H
 #define WEFT_SIM_CLOCK_H
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The store thread as happenings: sync, then tell.
+// The store thread as simulated events: sync first, then notify the node.
 #include "sim_disk.h"
 
 #include <assert.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Randomness that a seed repeats.
+// Seeded randomness.
 #include "sim_entropy.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The entropy port: a stream per life of a node, drawn from the seed. May include: node/ports.h.
+// The entropy port: one seeded stream for each run of a node. May include: node/ports.h.
 #ifndef WEFT_SIM_ENTROPY_H
 #define WEFT_SIM_ENTROPY_H
 

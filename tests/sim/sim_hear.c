@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What a node says about a room, and what the simulator checks and notes then.
+// Handles a node's messages about a room: what the simulator checks and records for each.
 #include "sim_room.h"
 
 #include <stdio.h>

@@ -4,12 +4,12 @@
 //   sim --seed S [--steps N] [--verbose]     one seed; --steps ends its harm early
 //   sim --seeds A..B [--shard I/N]           many, each in a process of its own
 //   sim --kept FILE                          the seeds of a file, first number of each line
-//   sim --scenario NAME | --scenarios        written ones (scenarios.h)
+//   sim --scenario NAME | --scenarios        scripted ones (scenarios.h)
 //   sim --plan S                             what a seed switches on
 //   ... --forks                              with authors who use one id twice
 //   ... --collects                           with nodes that drop deleted text
-//   ... --undeletes                           with documents that are deleted and put back
-//   ... --renews                             with documents that begin anew with their text
+//   ... --undeletes                          with documents that are deleted and restored
+//   ... --renews                             with documents that are renewed
 //
 // Exit: 0 all held, 1 something broke, 2 usage.
 #include <errno.h>

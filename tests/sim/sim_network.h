@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What the wires do: who reaches whom, and how long, how often, in which order.
+// The simulated network: who can reach whom, and how messages are delayed, repeated and reordered.
 //
 //   client links   ordered, may break at any moment with data in flight both ways, may be slow
 //   bus pipes      a hint channel: loss, doubling, delay, reordering, and a burst limit as nng's

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Lives of a node's process, and its ports.
+// Starting and stopping a node's process, and its ports.
 #include "sim_node.h"
 
 #include <assert.h>

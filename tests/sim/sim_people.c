@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Who is here, in the simulator: a state is a number of four bytes.
+// Presence in the simulator. A state is a four-byte number.
 #include "sim_people.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Who is in a document, as one client was told. May include: codec/wire.h.
+// One client's view of who is in a document. May include: codec/wire.h.
 #ifndef WEFT_SIM_PEOPLE_H
 #define WEFT_SIM_PEOPLE_H
 

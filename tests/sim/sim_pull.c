@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Pull: a question to an address, a reply or a time-out, never both and never two.
+// Pull: a question to an address gets exactly one reply or one timeout.
 #include "sim_network.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Takes the former replica's edits back, one by one, until its text is the one that the next epoch
-// began with, and makes them again upon that.
+// Reverts the old replica's edits one by one until its text matches the start of the next epoch,
+// then reapplies them on top of that.
 #include "sim_renewal.h"
 
 #include <stdlib.h>

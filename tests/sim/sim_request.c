@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Requests under way; answers travel back with a delay, or are lost with the process.
+// Requests in flight. Answers arrive after a delay, or are lost with the process.
 #include "sim_request.h"
 
 #include <stdio.h>

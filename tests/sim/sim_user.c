@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Requests as another kind of client; what they are answered goes to the ledger.
+// HTTP requests as another kind of client. Their answers go to the ledger.
 #include "sim_user.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The course of a simulation.
+// The phases of a simulation.
 #include "simulation.h"
 
 #include <stdio.h>

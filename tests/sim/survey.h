@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
-// What all nodes and clients show of all documents at one moment, and the checks of the end.
+// A snapshot of every document on every node and client, and the final checks.
 //
 //   convergence   equal epoch, digest and text everywhere; every replica's invariants hold
-//   promises      what the ledger still binds is in the text, or in a recovery copy of a lost epoch
+//   promises      everything still promised is in the text, or in a recovery copy of a lost epoch
 //
 // May include: node/, weft/.
 #ifndef WEFT_SIM_SURVEY_H

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// An allocator for tests: counts, limits, and fails on demand. Asserts that old sizes are told
-// truly.
+// A test allocator that counts, enforces limits and fails on demand. It asserts that callers pass
+// the correct old size.
 #ifndef WEFT_TESTS_ALLOCATOR_H
 #define WEFT_TESTS_ALLOCATOR_H
 

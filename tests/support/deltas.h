@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Deltas written run by run, so that tests can say what no document would: an encoder of its own,
-// after docs/delta-format.md.
+// An independent encoder that follows docs/delta-format.md. It writes deltas run by run, so that
+// tests can build deltas that no document would produce.
 #ifndef WEFT_TESTS_DELTAS_H
 #define WEFT_TESTS_DELTAS_H
 

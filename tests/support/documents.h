@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Documents in tests: made, edited at random beside a naive text, synchronised, compared.
+// Test documents: create them, edit them at random alongside a naive text, sync and compare them.
 #ifndef WEFT_TESTS_DOCUMENTS_H
 #define WEFT_TESTS_DOCUMENTS_H
 

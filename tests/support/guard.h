@@ -5,8 +5,8 @@
 //   - read:notes by:17                       a link that 17 made; `-` is a guest
 //   later                                    it cannot be checked yet
 //
-// Whatever does not begin with a subject and a space, or is no such word, is invalid; what expired
-// by the guard's clock is expired. May include: node/ports.h.
+// A credential is invalid if it does not start with a subject and a space, or has an unknown word.
+// Expiry follows the guard's clock. May include: node/ports.h.
 #ifndef WEFT_TESTS_GUARD_H
 #define WEFT_TESTS_GUARD_H
 

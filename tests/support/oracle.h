@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What the order of elements has to be, written so that one can see that it is right, and slow.
+// The reference order of elements, written to be obviously correct rather than fast.
 //
 //   oracle_tree   the definition (docs/crdt.md): the in-order walk of the tree of parents;
 //                 left children ascending by id, the element, right children descending by id

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A document's past in tests: what was seen at some time, held against what libweft and the oracle
-// say of it later.
+// Records what a test document looked like at some point, and later compares that with what libweft
+// and the oracle report.
 #ifndef WEFT_TESTS_PAST_H
 #define WEFT_TESTS_PAST_H
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A law that is tried in many random rounds.
+// A law that is checked over many random rounds.
 //
 //   for (struct property p = property_start("merging is commutative", 200); property_next(&p);)
 //       ... CHECK(&p, condition, "what went wrong: %d", n);

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: MIT
-"""Sums up meson's test logs: prints `PASSED FAILED SKIPPED` over all tests of all logs given, and on
-stderr what each that failed had to say.
+"""Sums up meson's test logs. Prints `PASSED FAILED SKIPPED` for all tests in the given logs, and the output of each
+failed test on stderr.
 
-A test program that speaks TAP counts as many tests as it reports, any other as one. One that crashed,
-timed out or reported fewer than it planned has failed once more than it says.
+A program that prints TAP counts as the number of tests it reports; any other counts as one. A crash, a timeout or fewer
+results than planned counts as one extra failure.
 """
 import json
 import re

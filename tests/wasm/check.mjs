@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The WebAssembly core in node: it writes the bytes that the native library writes, its patches tell what happens to
+// The WebAssembly core in Node.js: it writes the same bytes as the native library, its patches describe the changes to
 // the text, and it is small. Prints TAP.
 //
 //     node check.mjs COMPLETE.JS WEFT_CORE.WASM WEFT_CORE_FULL.WASM HISTORY GOLDEN

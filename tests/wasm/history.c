@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Makes up histories of a few replicas and prints every step, and what the replicas then are, a
-// line each. check.mjs takes the same steps in the WebAssembly core; big_endian.sh has the same
-// printed on such a machine.
+// Generates histories for a few replicas and prints each step and the resulting state, one per
+// line. check.mjs runs the same steps in the WebAssembly core, and big_endian.sh runs them on a
+// big-endian machine.
 //
 //     history SEED STEPS
 //

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// What the tests of the bindings share: the page, and what every binding has to do. In the page are `docs`, documents
-// without a connection, and `editors`, one on each of them (bindings_page.js).
+// Shared by the binding tests: the page, and the checks that every binding must pass. The page has `docs` (documents
+// without a connection) and `editors` (one per document); see bindings_page.js.
 import { BROWSER, open_page } from "./fixture.mjs";
 import { expect, run } from "./tap.mjs";
 

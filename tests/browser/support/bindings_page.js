@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Runs in the page of a binding's test, whose module calls serve() with the kinds of editors that it has.
+// Runs in the page of a binding test. The test's module calls serve() with the kinds of editors it provides.
 import { documents, exchange } from "./document.js";
 
 let state = 1;

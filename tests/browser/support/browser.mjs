@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Chromium, driven by playwright-core: one process, a context of its own for each user.
+// Chromium, driven by playwright-core: one process, with a separate context for each user.
 import { createRequire } from "node:module";
 import { existsSync } from "node:fs";
 import { HOST } from "./cluster.mjs";

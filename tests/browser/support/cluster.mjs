@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Nodes of the real program, with data of their own under a folder that goes with them. They are at a loopback address
-// of this process: a node keeps its ports through restarts, where on 127.0.0.1 any connection may take one meanwhile.
+// Real nodes, with their data in a folder that is deleted with them. They listen on a loopback address unique to this
+// process, so a node keeps its ports across restarts. On 127.0.0.1, any connection could take one in between.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { cp, mkdtemp, open, readFile, rm } from "node:fs/promises";

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Runs in the page: documents with the interface that the client gives to bindings, over the real core, but without a
-// connection: what goes from one to another, and when, is said by the test.
+// Runs in the page: documents that use the real core and offer bindings the same interface as the client, but have no
+// connection. The test decides which edits are exchanged, and when.
 import { Emitter } from "../../../src/web/client/emitter.js";
 import { Core } from "../../../src/web/core/core.js";
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Debian's Firefox, driven over WebDriver BiDi, which it speaks itself: https://w3c.github.io/webdriver-bidi/
+// Debian's Firefox, driven over its built-in WebDriver BiDi: https://w3c.github.io/webdriver-bidi/
 import { spawn } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { createRequire } from "node:module";

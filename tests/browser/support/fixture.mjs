@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A page of a test's own: a module of tests/browser, bundled as the build does, with what it imports from npm.
+// A test's own page: a module from tests/browser and its npm imports, bundled the same way as in the build.
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";

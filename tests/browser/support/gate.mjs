@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A gate in front of a real node that checks who comes, so that a test can take rights away at any moment. It passes on
+// A gate in front of a real node that checks credentials, so that a test can revoke rights at any moment. It forwards
 // everything else.
 import { createServer, request } from "node:http";
 import { createRequire } from "node:module";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A way to a node that can be cut: what is sent then goes nowhere, and nobody is told, as with a cable.
+// A route to a node that can be cut like a cable: data then vanishes, and neither side is notified.
 import net from "node:net";
 import { HOST } from "./cluster.mjs";
 

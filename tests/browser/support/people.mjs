@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// People who write in the editor page: two real nodes, and a browser in which Ada and Ben have one of their own each.
+// People who use the editor page: two real nodes, and a browser in which Ada and Ben each have their own.
 import { launch, there } from "./browser.mjs";
 import { Cluster, until } from "./cluster.mjs";
 import { expect, run } from "./tap.mjs";

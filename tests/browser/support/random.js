@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Random numbers from 0 to 1 that a seed repeats: mulberry32.
+// Seeded random numbers from 0 to 1 (mulberry32).
 export const seeded = (seed) => () => {
   seed = (seed + 0x6d2b79f5) | 0;
   let t = Math.imul(seed ^ (seed >>> 15), 1 | seed);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Runs tests one after the other and says how it went, as TAP. A test is a function whose name is its sentence; the
-// first that fails does not keep the others from running. One that cannot run here returns why.
+// Runs tests in order and reports the results as TAP. A test is a function whose name says what it shows. A failure
+// does not stop the other tests. A test that cannot run here returns the reason.
 export const say = (text) => console.log(String(text).replace(/^/gm, "# "));
 
 export async function run(tests, { skip = null, each_ms = 240000 } = {}) {

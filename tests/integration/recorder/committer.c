@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
-// A program to be killed, or to have its syncs fail: commits a record for each line that it reads,
-// and says what became of it.
+// A program for tests to kill or to give failing syncs. It commits a record for each line it reads
+// and prints the outcome.
 //
 //   committer DIR [--unsynced]
 //   stdin  "N\n"                       put record N and commit
-//   stdout "ack N\n"                   it is durable, says the store
+//   stdout "ack N\n"                   the store reports it as durable
 //          "fail N STATUS HEALTH\n"    numbers of enum weft_status and enum store_health
 //
-// --unsynced takes the syncs away: what a test must notice.
+// --unsynced skips the syncs, which a test must notice.
 #include <lmdb.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What committer.c writes, for those who look for it.
+// The records that committer.c writes, for tests that look for them.
 #ifndef WEFT_INTEGRATION_COMMITTER_H
 #define WEFT_INTEGRATION_COMMITTER_H
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A preloaded library that keeps, beside a program's files, an image of them as last synced: what a
-// power cut would leave if nothing had been written out by chance. kill -9 cannot show that.
+// A preloaded library that keeps an image of a program's files as they were last synced. This is
+// what a power cut would leave if nothing else had reached the disk. kill -9 cannot show that.
 //
 //   write, pwrite, writev ...  --> the file  and  pending writes of that file, in memory
 //   fdatasync, fsync           --> the file's pending writes go to the image, then the call returns
@@ -20,8 +20,8 @@
 //
 // Faults, each counted over all recorded files from 1:
 //
-//   WEFT_RECORDER_FAIL_SYNC_FROM=n    the n-th fdatasync/fsync and all behind it fail with EIO
-//   WEFT_RECORDER_FAIL_WRITE_FROM=n   the n-th write and all behind it fail
+//   WEFT_RECORDER_FAIL_SYNC_FROM=n    the n-th fdatasync/fsync and all later ones fail with EIO
+//   WEFT_RECORDER_FAIL_WRITE_FROM=n   the n-th write and all later ones fail
 //   WEFT_RECORDER_WRITE_ERRNO=code    with this instead of EIO
 //   IMAGE/.fail-sync, IMAGE/.fail-write   existing: as if n had been reached; may come and go
 //   IMAGE/.fail-sync-once             the next sync fails, and this file is gone

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""What the scenarios share: nodes as processes, a client of the wire, TAP."""
+"""Shared by the scenarios: node processes, a wire protocol client, and TAP output."""
 import os
 import sys
 

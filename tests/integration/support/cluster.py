@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Real nodes: processes of the `weft` binary that WEFT_BINARY names, each on a loopback address of its own.
 
-A node keeps its ports through restarts and no other process can take them, because 127.0.0.0/8 has
-room for all. Nothing here sleeps for luck: what is waited for has a condition and a deadline.
+A node keeps its ports across restarts, and no other process can take them, because 127.0.0.0/8 has enough addresses for
+all. Nothing here sleeps for a fixed time: every wait has a condition and a deadline.
 """
 import http.client
 import json

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A document of libweft, through the shared library that WEFT_LIBRARY names."""
+"""A libweft document, accessed through the shared library that WEFT_LIBRARY names."""
 import ctypes
 import os
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A network of namespaces: each node in one of its own, joined by a router that can drop all between halves.
+"""A network with one namespace per node, joined by a router that can drop all traffic between two halves.
 
     node 1 (10.77.1.2) --- 10.77.1.1 |        |
     node 2 (10.77.2.2) --- 10.77.2.1 | router |   cut(): packets between halves vanish, as when a cable

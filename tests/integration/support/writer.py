@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Somebody who goes on writing while nodes come and go, as people's browsers do."""
+"""A client that keeps typing while nodes come and go, like a person's browser."""
 import threading
 import time
 

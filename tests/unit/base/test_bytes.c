@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// base/varint.h, base/utf8.h, base/endian.h, base/hash.h, base/bits.h: every border of their forms.
+// base/varint.h, base/utf8.h, base/endian.h, base/hash.h, base/bits.h: all boundary cases.
 #include <stdlib.h>
 #include <string.h>
 

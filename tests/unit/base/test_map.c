@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// base/map.h and base/ordmap.h beside a plain array that holds the same.
+// base/map.h and base/ordmap.h, compared with a plain array that holds the same entries.
 #include <stdlib.h>
 
 #include <criterion/criterion.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// base/pool.h: elements stay what they are while the pool grows, shrinks and runs out of memory.
+// base/pool.h: elements are preserved while the pool grows, shrinks and runs out of memory.
 #include <criterion/criterion.h>
 
 #include "base/pool.h"

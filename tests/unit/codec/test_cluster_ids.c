@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Sets of cluster ids: whichever way they come together, all nodes get the same set.
+// Sets of cluster ids: all nodes get the same set, in whatever order the sets are merged.
 #include <string.h>
 
 #include <criterion/criterion.h>

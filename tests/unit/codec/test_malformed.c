@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Every decoder on every golden vector, cut at each place, lengthened, and with each byte changed.
-// Inputs are in blocks of their own size, so that a sanitizer sees what reads past their end.
+// Runs every decoder on every golden vector: truncated at each byte, extended, and with each byte
+// changed. Inputs are allocated at their exact size, so that a sanitizer catches any overread.
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// codec/pack.h: what is not believed, what sticks, and what a writer leaves behind.
+// codec/pack.h: untrusted input, sticky errors, and the state that a writer leaves behind.
 #include <string.h>
 
 #include <criterion/criterion.h>

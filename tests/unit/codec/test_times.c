@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// When operations arrived: steps, the earlier of two, and small for ever.
+// Arrival times of operations: steps, keeping the earlier of two times, and bounded size.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>

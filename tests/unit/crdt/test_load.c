@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// crdt/rga_load.h: what a kept sequence may not say of its rows and slots.
+// crdt/rga_load.h: a stored sequence with invalid rows or slots is refused.
 #include <criterion/criterion.h>
 
 #include "crdt/rga_load.h"

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// crdt/oplog.h: rows of many agents are found again by any of their atoms, wherever one looked
-// before.
+// crdt/oplog.h: any atom finds its row among many agents, regardless of the previous lookup.
 #include <string.h>
 
 #include <criterion/criterion.h>

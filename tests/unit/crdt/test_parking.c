@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// crdt/parking.h: who wakes when, what the limits refuse, and that text is copied and given back.
+// crdt/parking.h: when runs wake, what the limits refuse, and how text is copied and freed.
 #include <string.h>
 
 #include <criterion/criterion.h>

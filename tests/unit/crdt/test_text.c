@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// crdt/text.h: counting and finding across pages and samples, beside counting one by one.
+// crdt/text.h: counting and finding across pages and samples, compared with a naive count.
 #include <string.h>
 
 #include <criterion/criterion.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Chains and digests: the same however runs were cut and whenever one asked, and another when any
-// part of any operation is another.
+// Chains and digests do not depend on how runs are split or when they are queried, and they change
+// when any part of any operation changes.
 #include <criterion/criterion.h>
 #include <string.h>
 

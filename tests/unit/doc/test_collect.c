@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// weft_doc_collect(): what goes, what stays, and what is said of what is gone.
+// weft_doc_collect(): what is dropped, what is kept, and how dropped text is reported.
 #include <string.h>
 
 #include <criterion/criterion.h>

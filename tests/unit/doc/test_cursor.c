@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Cursors: places that stay while text around them comes and goes.
+// Cursors: positions that stay in place while the text around them changes.
 #include <criterion/criterion.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Unit tests of doc/diff_words.h: what people would call the difference, and that it is one.
+// Unit tests of doc/diff_words.h: diffs are correct and look natural to people.
 #include <criterion/criterion.h>
 #include <stdint.h>
 #include <stdio.h>

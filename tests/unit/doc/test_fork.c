@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// One agent id with two contents: finding it, and what is left of a document without a branch.
+// Forked agent ids: detecting them, and what remains of a document when a branch is dropped.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>

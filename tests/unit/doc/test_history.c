@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A document's past: text at a version, differences, authors, and back to it.
+// A document's history: text at a version, diffs, authors, and restoring a version.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>

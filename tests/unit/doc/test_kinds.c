@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Operations of kinds that this build does not know, or knows and does not use: whatever they carry
-// is kept, counted, and passed on untouched by all ways that operations go.
+// Operations of unknown or unused kinds: their payload is stored, counted, and passed on unchanged
+// along every path.
 #include <criterion/criterion.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Labels of versions, and who agents are.
+// Version labels and author names.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What is kept aside can be asked for: which runs, since when, why, and until what comes.
+// Querying parked runs: which ones wait, since when, why, and for what.
 #include <criterion/criterion.h>
 #include <string.h>
 

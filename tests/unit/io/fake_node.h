@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: MIT
-// The clients' port with a stand-in for the node, on a thread of its own: what tests talk to.
+// The client port with a fake node behind it, running on its own thread for tests to talk to.
 //
-// To a client it sends back what it gets, after "echo:"; some messages are orders (see
-// fake_node.c). A request is answered with one line that says how it was understood; a watch
-// streams.
+// It echoes client messages with the prefix "echo:", but treats some as commands (see fake_node.c).
+// It answers a request with one line that says how it was parsed, and a watch with a stream.
 #ifndef WEFT_TESTS_UNIT_IO_FAKE_NODE_H
 #define WEFT_TESTS_UNIT_IO_FAKE_NODE_H
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Several peers on one loop, each with what it was told: for the tests that drive nng.
+// Several peers on one loop, each recording what it receives, for the tests that drive nng.
 #ifndef WEFT_TESTS_UNIT_IO_STATION_H
 #define WEFT_TESTS_UNIT_IO_STATION_H
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// io/access: which tokens, links and passes prove something, and what. Most of them are hostile.
+// io/access: which tokens, links and passes are valid, and what they grant. Most cases are hostile.
 #include "io/access/access.h"
 
 #include <stdio.h>

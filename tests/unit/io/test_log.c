@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// io/log.h: the form of lines, repeats that are held back, and readers that do not read.
+// io/log.h: line formats, suppressed repeats, and stalled readers.
 #include "io/log.h"
 
 #include <fcntl.h>

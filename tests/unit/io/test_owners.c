@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// io/clients/owners.h: who has to go when a shared limit is reached.
+// io/clients/owners.h: who is evicted when a shared limit is reached.
 #include "io/clients/owners.h"
 
 #include <stdlib.h>

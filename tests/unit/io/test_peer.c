@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// io/clients/peer.h: whom a connection through proxies is for.
+// io/clients/peer.h: finding the real client address behind proxies.
 #include "io/clients/peer.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Questions and answers of io/peers/peers.h with real sockets, also over a link that brings little.
+// Questions and answers of io/peers/peers.h over real sockets, including slow links.
 #include "station.h"
 
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A node on ports in memory.
+// A node with in-memory ports.
 #include "rig.h"
 
 #include <criterion/criterion.h>

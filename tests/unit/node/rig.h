@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// A node on ports in memory, for tests that look at one thing at a time: time passes when the test
-// says so, a commit is done when the test says so, and all that the node sends is kept to be looked
-// at. The store is the simulator's. tests/sim runs whole histories; this shows single steps.
+// A node with in-memory ports, for tests that check one thing at a time. The test decides when time
+// passes and when a commit completes, and everything the node sends is recorded. The store comes
+// from the simulator. tests/sim runs whole histories; this rig runs single steps.
 //
 //   rig_step() and those below -> node_step() -> frames[], closes, response, bus[], pulls[]
 //   rig_settle()               -> turns and commits until nothing is under way

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What clients, programs and authors do with a node on ports in memory.
+// Actions of clients, programs and authors on a node with in-memory ports.
 #include <criterion/criterion.h>
 #include <string.h>
 

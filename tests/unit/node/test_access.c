@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Access rights: who may join, read, write and manage, and how that changes while they are here.
+// Access rights: who may join, read, write and manage, and how changes affect connected clients.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>

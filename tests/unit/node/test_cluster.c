@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Nodes among themselves: gossip, pull, incarnations, epochs.
+// Communication between nodes: gossip, pull, incarnations, epochs.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Which cluster clients are told that they are in, whoever joins whom.
+// The cluster id that clients receive, whichever node joins which.
 #include <criterion/criterion.h>
 #include <string.h>
 

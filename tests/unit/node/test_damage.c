@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// What becomes of documents and journals that are damaged on one disk of several.
+// Documents and journals that are damaged on one of several disks. Pending edits are those that
+// arrive while a document is damaged.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>

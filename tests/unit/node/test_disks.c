@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Nodes that cannot store what is edited, and where their people go.
+// Nodes that cannot store edits, and where their clients go.
 #include <criterion/criterion.h>
 
 #include "node/limits.h"

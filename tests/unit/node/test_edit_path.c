@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The path of an edit through the floors of a node, as docs/architecture.md shows it. The linker
-// leads calls of the functions below here first (--wrap), which writes down that they were called.
+// The path of an edit through the layers of a node, as docs/architecture.md shows it. The linker
+// redirects calls to the functions below (--wrap), so that the test can record them.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// One agent id with two contents: refused to a client, healed among nodes, kept readable.
+// Forked agent ids: a client's fork is refused, nodes heal theirs, and both branches stay readable.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>

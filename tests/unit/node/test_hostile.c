@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Bytes that nobody should send: each decoder of the node, each message cut at every byte and with
-// every byte changed. The node lives, and serves the others as before.
+// Hostile input for each of the node's decoders: every message is truncated at each byte and has
+// each byte changed. The node must survive and keep serving everyone else.
 #include <criterion/criterion.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Who belongs to the cluster: members that come, go, are forgotten, and what is told of them.
+// Cluster membership: members that join, leave or are forgotten, and how they are reported.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>

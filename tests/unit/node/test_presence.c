@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Who is here: what they say of themselves, and who is told of it when.
+// Presence: the states that clients publish, who receives them, and when.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>

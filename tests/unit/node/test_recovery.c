@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Recovery copies: put back, or taken away, so that others have room.
+// Recovery copies: restoring them, and removing them to free space.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Renewed documents: what those who are in one are told, so that they find their own edits in the
-// text that it goes on with.
+// Renewed documents: what connected clients are told, so that they can find their own edits in the
+// new text.
 #include <criterion/criterion.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Sessions: from opening to closing, and what may be said when.
+// Sessions from open to close, and which messages are allowed when.
 #include <criterion/criterion.h>
 
 #include "node/limits.h"

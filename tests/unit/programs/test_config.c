@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The configuration: one name in three spellings, who wins, units, and what is said of mistakes.
+// Configuration: the three spellings of an option, precedence, units, and error messages.
 #include <criterion/criterion.h>
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The histogram that benchmarks keep times in.
+// The histogram in which benchmarks record times.
 #include <criterion/criterion.h>
 
 #include "bench/latency.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Two copies of a text that are edited apart: node test_alignment.mjs
+// Two copies of a text that are edited independently: node test_alignment.mjs
 import assert from "node:assert/strict";
 import { run } from "../../browser/support/tap.mjs";
 import { Alignment } from "../../../src/web/bindings/alignment.js";

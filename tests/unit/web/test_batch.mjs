@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Changes in order and at once: node test_batch.mjs
+// Changes applied in order and as a batch: node test_batch.mjs
 import assert from "node:assert/strict";
 import { run } from "../../browser/support/tap.mjs";
 import { apply_batch, batch_of, position_after } from "../../../src/web/bindings/batch.js";

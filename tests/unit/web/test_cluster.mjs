@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What the cluster page makes of the nodes' answers: the parts of src/web/cluster that need no browser.
+// How the cluster page interprets the nodes' answers: the parts of src/web/cluster that need no browser.
 import assert from "node:assert/strict";
 import { expect, run } from "../../browser/support/tap.mjs";
 import { compare, Documents } from "../../../src/web/cluster/documents.js";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What editors show of documents with Windows line ends: node test_line_ends.mjs
+// How editors show documents with Windows line endings: node test_line_ends.mjs
 import assert from "node:assert/strict";
 import { run } from "../../browser/support/tap.mjs";
 import { apply_batch, batch_of } from "../../../src/web/bindings/batch.js";

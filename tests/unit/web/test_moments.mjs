@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// How the client makes moments of a history, with the complete core: node test_moments.mjs WEFT_CORE_FULL.WASM
+// How the client splits a history into moments, with the complete core: node test_moments.mjs WEFT_CORE_FULL.WASM
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { expect, run } from "../../browser/support/tap.mjs";
