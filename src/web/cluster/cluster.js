@@ -104,7 +104,7 @@ function showNodes() {
 
 function stateOf({ state, nodes: names }, count) {
   if (state === "equal") return [`Identical on ${names.length} of ${plural(count, "node")}`, ""];
-  if (state === "moving") return ["Changing, or being compared", ""];
+  if (state === "moving") return ["Being edited or compared", ""];
   return [`${state === "damaged" ? "Damaged" : "Different"} on ${listed(names)}`, "bad"];
 }
 

@@ -26,7 +26,7 @@ const ROWS = [ // what, Markdown, keys
   ["Find and replace", "", ["Mod-f"]],
   ["Print", "", ["Mod-p"]],
   ["Go to the formatting buttons", "", ["Alt-F10"]],
-  ["Hear whether it's saved", "", ["Mod-s"]],
+  ["Announce save status", "", ["Mod-s"]],
   ["Leave the text", "", ["Escape", "Tab"]],
   ["Shortcuts and Markdown", "", ["Mod-/"]],
 ];

@@ -28,7 +28,7 @@ export class Restored {
     const { id, restored: { at, when } } = found;
     this.known.add(`${id} ${at}`);
     const who = personOf(found).name, what = String(when).slice(0, 100);
-    notice("gone_back", `${who} restored the version from ${what}. Newer text is in the history.`, {
+    notice("gone_back", `${who} restored the version from ${what}. Later changes are still in the history.`, {
       actions: { "Open history": (close) => {
         close();
         this.openHistory();

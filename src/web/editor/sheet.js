@@ -155,7 +155,7 @@ export class Sheet {
     showPeople(me, others, (ids, name) => {
       const there = this.doc.presence.others.find(({ id, cursor }) => cursor && ids.includes(id))?.cursor;
       if (there) this.goTo(there.head);
-      else notice("nowhere", `${name} isn't in the text right now.`);
+      else notice("nowhere", `${name} has no cursor in the text right now.`);
     });
   }
 

@@ -12,7 +12,7 @@ import { goToPlace } from "./place.js";
 import { searching } from "./search.js";
 
 const AROUND_PX = 90;
-const EMPTY = "Start writing. # makes a heading, - a list, [] a task.";
+const EMPTY = "Start writing. Type # for a heading, - for a list, [] for a task.";
 
 const setMarks = StateEffect.define();
 const marks = StateField.define({

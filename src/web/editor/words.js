@@ -89,7 +89,7 @@ export function whereEdits(state, now = Date.now()) {
       detail: "Your latest changes are on their way to the server." };
   if (word === "connecting")
     return { text: "Connecting…", tone: "busy", title: "Connecting",
-      detail: `You can already write.${persisted ? " Your changes are saved on this device first." : ""}` };
+      detail: `You can start writing.${persisted ? " Your changes are saved on this device first." : ""}` };
   if (word !== "saved") return whereOfflineEdits(state, now);
   if (replicated === 0)
     return { text: "Saved", tone: "good", title: SAVED,
