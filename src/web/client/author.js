@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The author of an agent's edits, as an operation of its own: the first one that the agent does in a document
+// Records who wrote an agent's edits. This is a separate operation, the agent's first in a document
 // (docs/delta-format.md, kind 6).
 import { agent_bytes } from "./versions.js";
 
@@ -8,14 +8,14 @@ const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g;
 
 const encoder = new TextEncoder();
 
-/** A name as nodes take it, which may be empty. */
+/** Cleans up a name so that nodes accept it. The result may be empty. */
 export function author_name(name) {
   let said = name.replace(CONTROLS, " ").trim();
   while (encoder.encode(said).length > NAME_BYTES_MAX) said = [...said].slice(0, -1).join("");
   return said;
 }
 
-/** A delta in which an agent that did nothing so far says its name; null where nothing is left of it. */
+/** Builds the delta in which a new agent states its name; null if the cleaned-up name is empty. */
 export function author_delta(agent, name) {
   const text = encoder.encode(author_name(name)), id = agent_bytes(agent);
   if (text.length === 0) return null;

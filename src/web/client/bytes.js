@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Small things about bytes and sequences.
+// Small helpers for bytes and sequences.
 export function equal_bytes(a, b) {
   return a.length === b.length && a.every((byte, index) => byte === b[index]);
 }
 
-// Pairs of what a generator yields and whether it was the last.
+// Yields each value of a generator, paired with whether it is the last.
 export function* with_last(values) {
   let { value, done } = values.next();
   try {

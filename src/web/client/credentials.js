@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
-// The tokens with which a connection proves who its user is: those of all documents that share it. A document's `token`
-// is a text, a list of them, or a function that gets that. If it fails, the last text stays in use: it may still be
-// valid. The first of all says who the user is.
+// The tokens that authenticate a connection, collected from all documents that share it. A document's `token` is a
+// string, a list of strings, or a function that returns either. If the function fails, the previous token stays in use,
+// since it may still be valid. The very first token identifies the user.
 
-const TOKENS_MAX = 16; // that a node takes
-const RENEWED_AT = 0.8; // of a token's life
+const TOKENS_MAX = 16; // the most that a node accepts
+const RENEWED_AT = 0.8; // fraction of a token's lifetime
 
 /**
- * In how many ms a token should be renewed; Infinity if it does not say. The device's clock may be wrong: if it is not
- * within the token's life, that life begins now.
+ * Returns the ms until a token should be renewed, or Infinity if it has no expiry. The device's clock may be wrong: if
+ * it is outside the token's lifetime, assume that the lifetime starts now.
  */
 export function renewal_ms(token, now = Date.now()) {
   try {
@@ -21,18 +21,18 @@ export function renewal_ms(token, now = Date.now()) {
 }
 
 export class Credentials {
-  // wanted(): the `token` of each document.
+  // wanted() returns the `token` of each document.
   constructor(wanted) {
     this.wanted = wanted;
-    this.known = new Map(); // a document's `token` -> { text, due }: in ms, when it should be renewed
+    this.known = new Map(); // a document's `token` -> { text, due }; due: when to renew it, in ms
   }
 
-  /** All texts, each once. */
+  /** All token strings, without duplicates. */
   get texts() {
     return [...new Set([...this.known.values()].flatMap(({ text }) => text))].slice(0, TOKENS_MAX);
   }
 
-  /** When the first of them should be renewed. */
+  /** When the next token is due for renewal. */
   get due() {
     return Math.min(...[...this.known.values()].map(({ due }) => due));
   }
@@ -41,17 +41,17 @@ export class Credentials {
     return this.wanted().some((token) => typeof token === "function");
   }
 
-  /** Whether what a document's `token` stands for should have been renewed by now. */
+  /** Whether a document's `token` is due for renewal. */
   is_due(token) {
     return this.known.get(token)?.due <= Date.now();
   }
 
-  /** Whether there is what a document's `token` stands for. */
+  /** Whether a document's `token` has been resolved to a string, or is not set. */
   has(token) {
     return !token || this.known.has(token);
   }
 
-  /** Gets all tokens that are missing or due, or all. Returns the error of one that could not be had, or null. */
+  /** Fetches the tokens that are missing or due, or `all` of them. Returns the error if one failed, or null. */
   async renew(all = false) {
     const before = this.known, wanted = [...new Set(this.wanted())].filter(Boolean);
     let failure = null;
@@ -71,14 +71,14 @@ export class Credentials {
     return failure;
   }
 
-  /** The headers of a request for a document: of a list, the last text is its own. */
+  /** Returns the headers for a request about a document. In a list, the last token is the document's own. */
   async headers(token) {
     if (!this.has(token) || this.is_due(token)) await this.renew();
     const text = [this.known.get(token)?.text].flat().at(-1);
     return text ? { Authorization: `Bearer ${text}` } : {};
   }
 
-  /** A node did not accept them. */
+  /** Discards the tokens, after a node has rejected them. */
   forget() {
     this.known.clear();
   }

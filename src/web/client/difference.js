@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Replacing one text by another, as a change that splits no surrogate pair.
+// Computes the change that turns one text into another, without splitting a surrogate pair.
 
 const splits_pair = (text, index) =>
   (text.charCodeAt(index - 1) & 0xfc00) === 0xd800 && (text.charCodeAt(index) & 0xfc00) === 0xdc00;
 
 /**
- * What lies between the common beginning and the common end of two texts, as changes: one, or none. Among equal
- * characters the texts do not tell where the change was made; then it is the place that is nearest to `near`.
+ * Returns the part between the common prefix and the common suffix of two texts, as a list of one change or none.
+ * Within a run of equal characters the position is ambiguous; the one closest to `near` is chosen.
  */
 export function difference(before, after, near = Infinity) {
   const shorter = Math.min(before.length, after.length);

@@ -12,7 +12,7 @@ import { Text } from "./text.js";
 import { UndoManager } from "./undo.js";
 import { DURABLE, RECEIVED, RIGHTS, WRITE } from "./wire.js";
 
-/** An error of one document: `reason` is the name of a code of docs/wire-protocol.md, or of what failed here. */
+/** An error in one document. `reason` names a code from docs/wire-protocol.md, or a failure in the client. */
 export class WeftError extends Error {
   constructor({ code = 0, reason, detail = "", permanent = false, retryAfterMs = null }) {
     super(`weft: ${reason}${detail ? `: ${detail}` : ""}`);
@@ -58,8 +58,8 @@ export class WeftDocument extends Emitter {
     this.history = new History(this, options.load_full_core);
     this.#loaded = this.#replication.load();
     /**
-     * Resolves when the text can be read and edited, even offline. If the document is destroyed before, it never does:
-     * what a component wanted to do then would only fail.
+     * Resolves when the text can be read and edited, even offline. It never resolves if the document is destroyed
+     * first, because whatever the caller wanted to do next would fail.
      */
     this.ready = new Promise((resolve, reject) => this.#loaded.then(() => this.destroyed || resolve(), reject));
     this.ready.catch(() => {}); // the error event reports it, too
@@ -71,7 +71,7 @@ export class WeftDocument extends Emitter {
     return this.#away || this.destroyed ? "disconnected" : this.#session.status;
   }
 
-  /** What the user may do: "none", "view", "read", "write" or "manage", as a node said last. */
+  /** What the user may do, as last reported by a node: "none", "view", "read", "write" or "manage". */
   get access() {
     return RIGHTS[this.#replication.right];
   }
@@ -112,8 +112,8 @@ export class WeftDocument extends Emitter {
   }
 
   /**
-   * A stable cursor: it stays with the character "before" or "after" an index, whatever is edited around it. As JSON it
-   * is a text, which position() takes as well.
+   * Returns a stable cursor, which sticks to the character "before" or "after" an index, whatever is edited around it.
+   * Its JSON form is a string, which position() also accepts.
    */
   cursor(index, side = "after") {
     const cursor = this.#life.doc.cursorAt(index, side);
@@ -142,13 +142,13 @@ export class WeftDocument extends Emitter {
     this.refused = (await this.copies()).filter(({ reason }) => reason === "refused");
   }
 
-  // For someone who may no longer read the document. What they wrote themselves stays.
+  // For a user who may no longer read the document. Copies of their own refused edits are kept.
   async forget_copies() {
     for (const { key, reason } of await this.copies().catch(() => []))
       if (reason !== "refused") await this.forgetCopy(key).catch(() => {});
   }
 
-  /** Asks the HTTP API of the current or last node about this document, or a path of it, as its user. */
+  /** Sends an HTTP request as this user to the current or last node. `what`: a path below the document, or absolute. */
   async http(what = "", options = {}) {
     const path = what.startsWith("/") ? what : `/v1/docs/${encodeURIComponent(this.name)}${what && `/${what}`}`;
     const url = new URL(path, this.#session.urls[this.#session.url].replace("ws", "http")); // wss: https
@@ -174,8 +174,8 @@ export class WeftDocument extends Emitter {
   }
 
   /**
-   * Applies an edit that was made in another copy of the document: make(agent) returns its delta, or null. before: the
-   * text that listeners know, if that is not the current one.
+   * Applies an edit that was made in another copy of the document. make(agent) returns its delta, or null. before: the
+   * text that listeners last saw, if it is not the current one.
    */
   edit_elsewhere(make, before = null) {
     this.#writable;
@@ -269,7 +269,7 @@ export class WeftDocument extends Emitter {
     return this.#replication.life;
   }
 
-  // Likewise, to edit it.
+  // Like #life, but also throws if the document is read-only.
   get #writable() {
     const life = this.#life;
     if (this.#replication.right < WRITE)
@@ -289,7 +289,7 @@ export class WeftDocument extends Emitter {
     });
   }
 
-  // Tells what the transaction has changed so far, as one event and one undo step.
+  // Reports the transaction's changes so far, as one event and one undo step.
   #end_step() {
     const { changes, source } = this.#transaction;
     this.#transaction.changes = [];
@@ -328,7 +328,7 @@ export class WeftDocument extends Emitter {
     if (changes.length > 0) this.emit("change", { changes, origin, source });
   }
 
-  // Resolves the flush() calls whose edits are far enough. again: a new life began; wait for its edits instead.
+  // Resolves the flush() calls whose edits have reached their level. again: a new life began; wait for its edits.
   #wake(again = false) {
     const { ledger } = this.#replication.life;
     this.#waiters = this.#waiters.filter((waiter) => {
@@ -339,7 +339,7 @@ export class WeftDocument extends Emitter {
     });
   }
 
-  // Rejects the flush() calls: their edits will not get there.
+  // Rejects the flush() calls, because their edits will never reach the level.
   #refuse_waiters(error) {
     for (const { reject } of this.#waiters.splice(0)) reject(new WeftError(error));
   }

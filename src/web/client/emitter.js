@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Events by name. A listener may do anything to a document, even cause more events. So listeners are called when the
-// call that caused an event has finished, and all of them get events in the order in which they happened. If a listener
-// throws, that is reported as an uncaught error and stops nothing else.
+// Named events. A listener may do anything to a document, even cause more events. So listeners run only after the call
+// that caused an event has finished, and they all get events in the order in which they happened. If a listener throws,
+// the error is reported as uncaught, and the other listeners still run.
 
-let depth = 0; // of hold() in hold()
-const waiting = new Set(); // emitters that have events to tell
+let depth = 0; // of nested hold() calls
+const waiting = new Set(); // emitters with undelivered events
 
-/** Calls `call` and returns what it returns. Listeners hear of what it did when it is done. */
+/** Calls `call` and returns its result. Events that it emits are delivered after it has finished. */
 export function hold(call) {
   depth++;
   try {
@@ -16,7 +16,7 @@ export function hold(call) {
   }
 }
 
-/** Does so after some time. Returns a function that cancels it. */
+/** Like hold(), but after a delay. Returns a function that cancels the call. */
 export function hold_later(ms, call) {
   const timer = setTimeout(() => hold(call), ms);
   return () => clearTimeout(timer);
@@ -24,10 +24,10 @@ export function hold_later(ms, call) {
 
 export class Emitter {
   #listeners = new Map();
-  #events = []; // { event, value, listeners }; listeners: of a change, those who listened when it happened
+  #events = []; // { event, value, listeners }; listeners: for a change, those registered when it happened
   #telling = false;
 
-  /** Calls `listener` with each event of a name. Returns what ends that. */
+  /** Calls `listener` for each event of this name. Returns a function that removes the listener. */
   on(event, listener) {
     if (!this.#listeners.has(event)) this.#listeners.set(event, new Set());
     this.#listeners.get(event).add(listener);
@@ -38,21 +38,21 @@ export class Emitter {
     this.#listeners.get(event)?.delete(listener);
   }
 
-  // Who begins to listen in a listener has the text of now, with all changes that others are still to hear of.
+  // A listener added by another listener starts from the current text, so it must not get changes that are queued.
   emit(event, value) {
     this.#events.push({ event, value, listeners: event === "change" ? this.#of(event) : null });
     waiting.add(this);
     hold(() => {});
   }
 
-  /** Whether an event may still be told. */
+  /** Whether an event may still be delivered. */
   tells() {
     return true;
   }
 
   tell() {
     waiting.delete(this);
-    if (this.#telling) return; // by a listener: its event comes in its turn
+    if (this.#telling) return; // called from a listener: the running loop delivers its event
     this.#telling = true;
     for (let next; (next = this.#events.shift()) !== undefined;) this.#tell(next);
     this.#telling = false;

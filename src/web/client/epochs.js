@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Epochs of a document: 24 bytes each; the greater one is the later. null means that no node has named the epoch yet,
-// so what was written then belongs to whichever epoch the document has.
+// A document's epochs. Each is 24 bytes, and a later epoch is greater. null means that no node has reported the epoch
+// yet; edits made in that state belong to whichever epoch the document turns out to have.
 
 export const FIRST_EPOCH = new Uint8Array(24);
 
@@ -9,7 +9,7 @@ export function compare_epochs(a, b) {
   return 0;
 }
 
-/** The greatest epoch of rows; null where none of them names one. */
+/** The greatest epoch among the rows; null if none has one. */
 export function latest_epoch(rows) {
   return rows.map(({ epoch }) => epoch).filter((epoch) => epoch !== null).sort(compare_epochs).at(-1) ?? null;
 }
@@ -19,8 +19,8 @@ export function same_epoch(a, b) {
 }
 
 /**
- * Selects the rows, or messages of tabs, that belong to a life of a document (life.js). Those without a cluster belong
- * to it if they have one of its URLs. A life without a cluster takes the last one that was at its URLs.
+ * Selects the rows, or messages from tabs, that belong to a life of a document (life.js). Rows without a cluster match
+ * by URL. A life without a cluster adopts the one that was last seen at its URLs.
  */
 export function rows_of(rows, life, urls) {
   const is_here = ({ at }) => at === undefined || urls.includes(at);

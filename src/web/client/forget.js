@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
-// Signing out: what a browser has saved for a user goes, after nodes have their edits.
+// Signing out: sends a user's edits to a node, then deletes what the browser has saved for that user.
 import { in_time } from "./keeper.js";
 import { count_unsent, IndexedDBStore } from "./store_indexeddb.js";
 
-const TABS_MS = 500; // for other tabs to let go
+const TABS_MS = 500; // time for other tabs to close their documents
 
 /**
  * Resolves to the number of edits that no node has. If there are any, nothing is deleted, unless `anyway`.
@@ -12,7 +12,7 @@ const TABS_MS = 500; // for other tabs to let go
  * @param {() => object[]} options.open the user's open documents
  * @param {((name: string) => object) | null} options.connect opens another one; null if no node is known
  * @param {string} options.database
- * @param {() => void} options.tell other tabs let go of the user's documents
+ * @param {() => void} options.tell tells other tabs to close the user's documents
  */
 export async function forget_user({ open, connect, database, tell, anyway }) {
   const store = new IndexedDBStore({ database }), opened = [];
@@ -22,7 +22,7 @@ export async function forget_user({ open, connect, database, tell, anyway }) {
     if (unsent > 0 && connect !== null) opened.push(connect(name));
     else left += unsent;
   }
-  await in_time(Promise.all(open().map((document) => document.flush()))).catch(() => {}); // and what is left is counted
+  await in_time(Promise.all(open().map((document) => document.flush()))).catch(() => {}); // the rest is counted below
   left += open().reduce((sum, { pending }) => sum + pending.count, 0);
   if (left > 0 && !anyway) {
     store.close();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The history of a document. What it can do is in past.js, which is loaded on first use, as the complete core is.
+// A document's history. The methods are in past.js, which is loaded on first use, like the complete core.
 const CALLS = ["open", "textAt", "blame", "authors", "diff", "restore", "moments", "versions", "label", "unlabel",
   "times"];
 
@@ -7,7 +7,7 @@ export class History {
   #document;
   #past = null; // a promise of a Past
 
-  // document: the WeftDocument. load_core(): a promise of a Core of the complete module.
+  // document: the WeftDocument. load_core() resolves to a Core for the complete module.
   constructor(document, load_core) {
     this.#document = document;
     const load = () => import("./past.js").then(({ Past }) => new Past(document, load_core));
@@ -20,7 +20,7 @@ export class History {
     }
   }
 
-  /** The version of now. */
+  /** The current version. */
   get now() {
     return this.#document.version();
   }

@@ -7,25 +7,25 @@ export type Access = "none" | "view" | "read" | "write" | "manage";
 
 export interface Options {
   /**
-   * Proves who the user is. A function is called for a new one on each connect, and before the last one expires. Of a
-   * list, the first says who the user is, and the last is used for requests about this document.
+   * Proves who the user is. A function is called for a new token on each connect, and before the current one expires.
+   * In a list, the first token identifies the user, and the last is used for requests about this document.
    */
   token?: string | string[] | (() => string | string[] | Promise<string | string[]>);
-  /** Your id of the person who is signed in. What this device saves for them is kept apart from what others have. */
+  /** Your own id for the signed-in user. This device saves each user's data separately. */
   user?: string;
-  /** How many disks should have each edit. From 2 on, "replicated" tells when they do. */
+  /** How many disks should have each edit. With 2 or more, the "replicated" level tells you when they do. */
   replicas?: number;
-  /** Name of the person who edits. It goes into the document's history with the first edit. */
+  /** The name of the person editing. Their first edit records it in the document's history. */
   author?: string;
-  /** A storage of your own; false saves nothing. Default: IndexedDB if there is one. */
+  /** A custom storage, or false to save nothing. Default: IndexedDB, if available. */
   storage?: Storage | false;
   /** Name of the IndexedDB database. Default "weft". */
   database?: string;
-  /** Whether tabs of this browser send each other their edits. Default: if IndexedDB is used. */
+  /** Whether tabs of this browser send each other their edits. Default: true if IndexedDB is used. */
   tabs?: boolean;
   /** Whether to ask the browser not to evict saved documents. Default true. */
   persist?: boolean;
-  /** The WebSocket class, if there is no global one: npm's ws. */
+  /** The WebSocket class to use if there is no global one, for example from the npm package ws. */
   WebSocket?: unknown;
   /** URL of a folder with weft_core.wasm and weft_core_full.wasm. Default: the ones in the package. */
   modules?: string | URL;
@@ -35,7 +35,7 @@ export interface Options {
 
 export interface Change { index: number; deleted: number; text: string }
 export interface ChangeEvent {
-  /** In order; each applies to the text that the one before left. */
+  /** In order. Each change applies to the result of the previous one. */
   changes: Change[];
   origin: "local" | "remote" | "undo";
   /** The source that was passed to transact(). */
@@ -43,7 +43,7 @@ export interface ChangeEvent {
 }
 
 export interface Pending {
-  /** Edits of this device that are on no node's disk yet. */
+  /** The number of edits from this device that no node has on disk yet. */
   count: number;
   /** When the oldest of them was made, in ms since 1970; 0 if there are none. */
   oldestMs: number;
@@ -58,7 +58,7 @@ export interface Pending {
 }
 
 export class WeftError extends Error {
-  /** As in docs/wire-protocol.md; 0 for an error of the client itself. */
+  /** A code from docs/wire-protocol.md, or 0 if the error arose in the client. */
   code: number;
   reason: string;
   detail: string;
@@ -88,10 +88,11 @@ export interface Events {
   presence: Other[];
   undo: undefined;
   /**
-   * The text on this device could not be merged, and the node's took its place. reason: "epoch" (the document was
-   * deleted or renewed), "cluster" (the address leads to another cluster), "refused" (the user may not write any more),
-   * "fork" or "agent_conflict". deleted: whether the document was deleted. recovery: a copy of the text here,
-   * or only of the user's own edits if these were refused.
+   * The text on this device could not be merged, and was replaced by the node's text.
+   * reason: "epoch" (the document was deleted or renewed), "cluster" (the address leads to another cluster), "refused"
+   * (the user may no longer write), "fork" or "agent_conflict".
+   * deleted: whether the document was deleted.
+   * recovery: a copy of the local text, or only of the user's own edits if they were refused.
    */
   epoch: { reason: string; deleted: boolean; recovery: Copy | null };
 }
@@ -105,22 +106,22 @@ export interface Text {
   on(event: "change", listener: (event: ChangeEvent) => void): () => void;
 }
 
-/** As `doc.version()` gives it, or as text, as `doc.history.versions()` and the nodes' HTTP API do. */
+/** Bytes, as `doc.version()` returns, or a string, as `doc.history.versions()` and the HTTP API return. */
 export type Version = Uint8Array | string;
 
-/** What doc.history takes for a version: also a time, or a label. */
+/** How to name a version in doc.history: a Version, a time or a label. */
 export type At = Version | Date;
 
-/** A moment in which a document was written. */
+/** One step in a document's history: a stretch of writing. */
 export interface Moment {
   /** When its last edit reached a node; null if that is not known. */
   time: Date | null;
   /** Names, one for each person. */
   people: string[];
-  /** Words. What was written and deleted within the moment is neither. */
+  /** Counted in words. Words that were both written and deleted within the moment are not counted. */
   added: number;
   removed: number;
-  /** Whether it was sent later than it was written. */
+  /** Whether it was written offline and sent later. */
   offline: boolean;
   label: string | null;
   readonly version: Uint8Array;
@@ -133,9 +134,9 @@ export interface WeftDocument {
   readonly status: Status;
   /** What the user may do. "manage" until a node says something else. */
   readonly access: Access;
-  /** Edits of the user that no node accepts, because they may not write any more. */
+  /** The user's edits that nodes refuse because the user may no longer write. */
   readonly refused: Copy[];
-  /** Like the option. */
+  /** Same as the option. */
   token: Options["token"] | null;
   readonly synced: boolean;
   readonly pending: Pending;
@@ -147,7 +148,7 @@ export interface WeftDocument {
   readonly agent: string;
   readonly epoch: Uint8Array;
   readonly text: Text;
-  /** Like the option. A new name counts from the next edit on. */
+  /** Same as the option. A new name applies from the next edit. */
   author: string | null;
   readonly undo: {
     undo(): boolean;
@@ -164,7 +165,7 @@ export interface WeftDocument {
   readonly history: {
     readonly now: Uint8Array;
     open(): Promise<void>;
-    /** Newest last. pauseMs: combines moments while the same people went on after shorter pauses. */
+    /** Newest last. pauseMs: combines moments by the same people that are at most this far apart. */
     moments(options?: { pauseMs?: number }): Promise<Moment[]>;
     textAt(at: At): Promise<string>;
     blame(at?: At): Promise<{ agent: bigint; index: number; length: number }[]>;
@@ -200,7 +201,7 @@ export interface Row {
   delta: Uint8Array;
   own: { agent: bigint; end: bigint; at: number; edits: number }[];
   by: bigint;
-  /** The id of the cluster whose document it is; absent: no node named one yet. */
+  /** The id of the document's cluster; absent until a node has reported it. */
   cluster?: string;
   /** The first URL of the page that wrote it. */
   at?: string;
@@ -209,20 +210,20 @@ export interface Meta {
   cluster?: string;
   token: Uint8Array | null;
   version: Uint8Array | null;
-  /** Where agents' edits end that a node has as well, though the version lacks them. */
+  /** For each agent, how far a node has acked its edits beyond `version`. */
   acked?: Uint8Array;
   seen: number | null;
   used: number;
-  /** How many are known to have the version. */
+  /** How many disks are known to have the version. */
   disks?: number;
   /** What the user may do, from 0 (none) to 4 (manage). */
   right?: number;
-  /** The id of the person whose document it is, as nodes know them. */
+  /** The id that nodes use for the person this copy belongs to. */
   person?: string | null;
 }
 export interface Kept { meta: Meta | null; rows: Row[] }
 
-/** What keeps documents: store_memory.js says what each method promises. */
+/** Stores documents. store_memory.js describes what each method must guarantee. */
 export interface Storage {
   readonly persistent: boolean;
   load(name: string): Promise<Kept>;
@@ -242,11 +243,11 @@ export class IndexedDBStore {
   static open(options?: { factory?: IDBFactory; database?: string }): Promise<IndexedDBStore>;
 }
 
-/** Opens a document of a node, or of several that are tried in turn. */
+/** Opens a document on a node. Several URLs are tried in turn. */
 export function connect(url: string | string[], name: string, options?: Options): WeftDocument;
 
 /**
- * Signs a user out of this browser: sends their edits, then deletes what is saved for them, also in other tabs.
- * Resolves to the number of edits that no node has. If that is not 0, nothing is deleted, unless `anyway` is true.
+ * Signs a user out of this browser: sends their edits, then deletes their saved data, in other tabs too. Resolves to
+ * the number of edits that no node has. If that is not 0, nothing is deleted, unless `anyway` is true.
  */
 export function forget(user: string, options?: { database?: string; anyway?: boolean }): Promise<number>;

@@ -21,22 +21,23 @@ export { MemoryStore } from "./store_memory.js";
 
 let random = globalThis.crypto; // node 18 has it elsewhere
 const cores = new Map(); // name or URL of a module -> promise of its one Core
-const connections = new Set(); // { key, session, documents, open(name), which opens another document likewise }
-let tabs_of_all = null; // a channel that tells which user signed out
+const connections = new Set(); // { key, session, documents, open(name) }; open() uses the same options
+let tabs_of_all = null; // a channel that announces which user signed out
 
-// A positive number below 2^63 that nobody else draws.
+// Returns a random positive number below 2^63, unique in practice.
 function draw_agent() {
   const [drawn] = random.getRandomValues(new BigUint64Array(1));
   return drawn >> 1n || 1n;
 }
 
-// What is saved is one person's.
+// Each user has a separate database.
 const database_of = ({ database = "weft", user }) => (user ? `${database} ${user}` : database);
 
-// What node has and browsers lack. Bundlers for browsers are not to look for it: they see no name here.
+// Imports a module that only Node.js has. The name is a variable, so that bundlers for browsers don't try to resolve
+// it.
 const of_node = (name) => import(/* webpackIgnore: true */ /* @vite-ignore */ name);
 
-// What Core.load() takes, from a URL or from bytes.
+// Turns a URL or bytes into what Core.load() accepts.
 async function load_module(source) {
   const found = await source;
   if (!(found instanceof URL)) return found;
@@ -50,12 +51,12 @@ async function load_core(name, own, base) {
   if (!cores.has(key)) {
     const loading = Core.load(load_module(url ?? own()));
     cores.set(key, loading);
-    loading.catch(() => cores.delete(key)); // the next one tries again
+    loading.catch(() => cores.delete(key)); // the next call retries
   }
   return cores.get(key);
 }
 
-// Whether this is a browser, which keeps documents. One that refuses to may refuse the question as well.
+// Whether this is a browser, which can store documents. A browser that blocks storage may throw on the check itself.
 function has_indexeddb() {
   try {
     return globalThis.indexedDB !== undefined;
@@ -64,8 +65,8 @@ function has_indexeddb() {
   }
 }
 
-// One socket for all documents that a user has at the same nodes, each with a token of its own; one document twice has
-// two.
+// All documents that a user opens at the same nodes share one socket, each with its own token. Opening the same
+// document twice takes two sockets.
 function session_for(name, wanted, open) {
   const fits = ({ key, documents }) => Object.entries(wanted).every(([option, value]) => key[option] === value) &&
     ![...documents].some((document) => document.name === name);
@@ -81,7 +82,7 @@ function session_for(name, wanted, open) {
   return connection;
 }
 
-// A document was let go of, or goes offline: the last one ends the connection.
+// Called when a document is destroyed or goes offline. The last one closes the connection.
 function leave(connection, document) {
   const { session, documents } = connection;
   if (document.destroyed) documents.delete(document);
@@ -92,7 +93,7 @@ function leave(connection, document) {
 const documents_of = (user) =>
   [...connections].flatMap(({ key, documents }) => (key.user === user ? [...documents] : []));
 
-// Another tab says that a user signed out.
+// Listens for other tabs announcing that a user has signed out.
 function hear_of_sign_out() {
   if (tabs_of_all !== null || !globalThis.BroadcastChannel) return;
   tabs_of_all = new BroadcastChannel("weft");
@@ -113,7 +114,7 @@ globalThis.document?.addEventListener("visibilitychange", () =>
   (globalThis.document.visibilityState === "hidden" ? hurry_documents() : hurry_sessions()));
 
 /**
- * Opens a document. It can be edited as soon as `ready` settles, whether a node can be reached or not.
+ * Opens a document. It can be edited as soon as `ready` settles, even if no node can be reached.
  *
  * @param {string | string[]} url of a node, or of several, which are tried in turn: http, https, ws or wss
  * @param {string} name of the document
@@ -152,8 +153,8 @@ export function connect(url, name, options = {}) {
 }
 
 /**
- * Signs a user out of this browser: sends their edits, then deletes all that is saved for them, in other tabs, too.
- * Resolves to the number of edits that no node has. If that is not 0, nothing is deleted, unless `anyway` is true.
+ * Signs a user out of this browser: sends their edits, then deletes their saved data, in other tabs too. Resolves to
+ * the number of edits that no node has. If that is not 0, nothing is deleted, unless `anyway` is true.
  *
  * @param {string} user as in the options of connect()
  * @param {{ database?: string, anyway?: boolean }} [options]

@@ -1,23 +1,22 @@
 // SPDX-License-Identifier: MIT
-// Saves one document on this device: rows in the order in which they came, one transaction after the other. While one
-// is written, the next rows gather. A transaction costs the page as much as a key press does, and the device a sync. So
-// while somebody types there is one now and then, between keys, not one for each key. What others wrote is saved
-// elsewhere too, and can wait longer. All that has gathered is saved as one row, because handling a row costs more than
-// its contents.
+// Saves one document on this device. Rows are written in order, one transaction at a time, and new rows queue up
+// meanwhile. A transaction costs the page as much as a key press, and costs the device a disk sync. So during typing,
+// the keeper writes only now and then, between keys. Other people's edits are also saved elsewhere, so they can wait
+// longer. The queued rows are merged into one, because the overhead of a row outweighs its contents.
 //
 //     add(row) -> rows ---append---> storage          now and then, and after a failure: one row instead of all
 //                  '---- stay until they are saved; the keeper retries by itself
 //
-// The host (replication.js) has:
-//     ours(rows, life)     those rows that belong to its cluster's document, or to that of a life { clusters }
+// The host (replication.js) provides:
+//     ours(rows, life)     the rows that belong to the document in its cluster, or in that of a life { clusters }
 //     epoch(rows)          the epoch of the replica; if it has none, it takes the one of these rows
 //     row(since)           a row with everything here that a version lacks
 //     version()            the current version
 //     take(rows)           applies rows that another tab may have saved
 //     waiting(rows)        own edits, also those in rows, that no node is known to have: [{ agent, end, at, edits }]
 //     meta()               as described in store_memory.js
-//     copy(rows, lost, copies)  a recovery copy of rows of one epoch and what was lost with them; copies: all so far
-//     changed()            something was saved, or could not be
+//     copy(rows, lost, copies)  a recovery copy of one epoch's rows and the lost text; copies: the existing ones
+//     changed()            a write succeeded or failed
 //     failed(error)        the storage refused, or does not answer
 //     gone(life)           everything saved of a life, by other tabs too, is now a recovery copy
 //
@@ -25,23 +24,23 @@
 import { hold } from "./emitter.js";
 import { same_epoch } from "./epochs.js";
 
-const ROWS_MAX = 400; // kept rows, past which they become one
-const SINCE_BYTES_MAX = 4096; // of a version past which rows are kept as they came: what it lacks is long to find
-const TAIL_BYTES_MAX = 65536; // likewise their bytes, behind the first; or half of the first, if that is more
-const OWN_MS = 250; // from one transaction with own edits to the next
-const BEHIND_EDIT_MS = 40; // nothing is written for so long
-const OWN_MAX_MS = 500; // that own edits wait, however quickly they follow each other
+const ROWS_MAX = 400; // above this many stored rows, they are merged into one
+const SINCE_BYTES_MAX = 4096; // above this version size, rows are stored unmerged: the delta is slow to compute
+const TAIL_BYTES_MAX = 65536; // also merge when the rows after the first exceed this, and half the size of the first
+const OWN_MS = 250; // between transactions with own edits
+const BEHIND_EDIT_MS = 40; // nothing is written for this long after an edit
+const OWN_MAX_MS = 500; // the longest that own edits wait, however fast the user types
 const OTHERS_MS = 500;
-const META_MS = { meta: 2000, acked: 500 }; // until a crash, what was acked later waits at the next visit
-const USED_MS = 86400000; // from one note that the document is in use to the next
-const ANSWER_MS = 10000; // after which a storage that says nothing has failed
+const META_MS = { meta: 2000, acked: 500 }; // acks that a crash loses show as unsent on the next visit
+const USED_MS = 86400000; // how often to record that the document is in use
+const ANSWER_MS = 10000; // a storage that doesn't answer within this time has failed
 const RETRY_MS = 1000; // after a failure; doubles
 const RETRY_MAX_MS = 60000; // up to this
 
 const is_of = ({ epoch, cluster }, life) =>
   same_epoch(epoch, life.epoch) && (!cluster || life.clusters.includes(cluster));
 
-/** What a storage answers. Fails when it does not within so long: that of a damaged profile may never do. */
+/** Waits for a storage's answer, with a timeout: in a damaged browser profile, the answer may never come. */
 export function in_time(answer, ms = ANSWER_MS) {
   let timer;
   const late = new Promise((_, fail) => (timer = setTimeout(fail, ms, new Error("the storage does not answer"))));
@@ -53,25 +52,25 @@ export class Keeper {
   #store;
   #name;
   #document;
-  #rows = []; // to be kept
-  #since = null; // a version that the storage has, or null: it may lack some of what was here
-  #lost = []; // lives to be set aside: { epoch, clusters, copy, kept }
+  #rows = []; // waiting to be saved
+  #since = null; // a version that the storage has; null if the storage may be missing something
+  #lost = []; // lives to turn into recovery copies: { epoch, clusters, copy, kept }
   #writing = null; // a promise
-  #hurried = null; // a promise of what is written beside that
-  #broken = false; // the last try failed: what is kept may be less than was written
-  #told = false; // that it failed
-  #doubted = false; // another tab took away what the rows to come stand on
-  #due = false; // something is to be written now
-  #written = -OWN_MS; // when own edits were written last
-  #edited = 0; // when the last one came
-  #waits = 0; // and the first one that is to be written
+  #hurried = null; // a promise for the extra write that hurry() started
+  #broken = false; // the last write failed, so the storage may be incomplete
+  #told = false; // the failure has been reported
+  #doubted = false; // another tab removed rows that future rows depend on
+  #due = false; // a write is due now
+  #written = -OWN_MS; // when own edits were last written
+  #edited = 0; // when the latest own edit was made
+  #waits = 0; // when the oldest unsaved one was made
   #meta_due = false;
   #timers = {};
   #retry_ms = RETRY_MS;
-  #made_room = false; // since the last time that all went well
+  #made_room = false; // since the last successful write
   #count = 0; // rows in the storage
-  #first = null; // of them: { by, bytes, version }: what it is known by, and what it has
-  #tail_bytes = 0; // of the others
+  #first = null; // the first stored row: { by, bytes, version }; by and bytes identify it
+  #tail_bytes = 0; // size of the other rows
   #closed = false;
 
   constructor(store, name, document) {
@@ -80,18 +79,18 @@ export class Keeper {
     this.#document = document;
   }
 
-  /** Whether all own edits are kept. */
+  /** Whether all own edits are saved. */
   get idle() {
     return !this.#broken && this.#writing === null && this.#hurried === null &&
       this.#rows.every(({ own }) => own.length === 0);
   }
 
-  /** Whether the last try failed. */
+  /** Whether the last write failed. */
   get broken() {
     return this.#broken;
   }
 
-  /** Rows were loaded, the first of which made a version. */
+  /** Records the rows that were loaded. version: the document's version after the first of them. */
   note(rows, version) {
     for (const row of rows) this.#counted(row);
     this.#since = this.#document.version();
@@ -111,34 +110,34 @@ export class Keeper {
     this.#soon("own", this.#own_ms);
   }
 
-  /** What was added stands on what is not here: no version has it. */
+  /** The added row depends on edits that have not arrived, so no version covers it. Store it unmerged. */
   keep_apart() {
     this.#since = null;
   }
 
-  /** The meta is another one, and written soon. what: "acked" if it says of edits that a node has them. */
+  /** The meta has changed; schedules a write. what: "acked" if the change is that a node acked edits. */
   touch(what = "meta") {
     this.#soon(what, META_MS[what]);
   }
 
-  /** Another tab took away what was kept: with the next row, or now, all of it is kept anew. */
+  /** Another tab removed the saved rows. Saves the whole document again, either now or with the next row. */
   doubt(now) {
     this.#doubted = true;
     if (now && !this.#broken) this.#start();
   }
 
-  /** What is kept of a life, or was to be, is over: it becomes a recovery copy. copy: of what was here. */
+  /** A life has ended: turns its saved and unsaved rows into a recovery copy. copy: the content in memory. */
   set_aside({ epoch, clusters }, copy) {
-    const lost = { epoch, clusters, copy, kept: this.idle && this.#rows.length === 0 }; // kept: another tab may have
-    this.#rows = this.#rows.filter((row) => !is_of(row, lost)); //                         set it aside already, then
+    const lost = { epoch, clusters, copy, kept: this.idle && this.#rows.length === 0 }; // kept: if so, another tab may
+    this.#rows = this.#rows.filter((row) => !is_of(row, lost)); //                         have made the copy already
     this.#since = null;
     this.#lost.push(lost);
     this.#start();
   }
 
-  /** The page may be gone the next moment: nothing waits for what is under way. */
+  /** The page may close at any moment, so write now, without waiting for a write in progress. */
   hurry() {
-    const goes = (row) => this.#lost.some((lost) => is_of(row, lost)); // if it was kept, too
+    const goes = (row) => this.#lost.some((lost) => is_of(row, lost)); // even if it was saved
     this.#hurry_meta();
     if ((this.#rows.length === 0 && !this.#meta_due) || this.#broken || this.#rows.some(goes)) return;
     const append = this.#append().catch((error) => this.refused(error));
@@ -150,13 +149,13 @@ export class Keeper {
     this.#hurried = hurried;
   }
 
-  /** Settles when all was kept, or could not be. */
+  /** Settles when everything is saved, or saving has failed. */
   async settled() {
     if (this.#broken || this.#rows.length > 0 || this.#meta_due) this.#start();
     while (this.#writing ?? this.#hurried) await (this.#writing ?? this.#hurried);
   }
 
-  /** The last try, and no more after it. */
+  /** Makes one last attempt to save, then stops. */
   async close() {
     this.#hurry_meta();
     await this.settled();
@@ -166,7 +165,7 @@ export class Keeper {
 
   // --------------------------------------------------------------------------------------------------------- inside
 
-  // Or what a node has would wait for one, at the next visit.
+  // Otherwise, edits that a node already has would show as unsent on the next visit.
   #hurry_meta() {
     this.#meta_due ||= Boolean(this.#timers.meta || this.#timers.acked);
   }
@@ -179,30 +178,30 @@ export class Keeper {
     this.#first = { by, bytes: delta.length, version };
   }
 
-  // What gathered, as one row if that is quick.
+  // Takes the queued rows, merged into one if that is cheap.
   #take() {
     const rows = this.#rows;
     this.#rows = [];
     if (!(this.#since?.length <= SINCE_BYTES_MAX)) return rows;
     const row = this.#document.row(this.#since);
-    if (row.delta.length === 0) return rows; // it went with the last one
+    if (row.delta.length === 0) return rows; // the previous write included them
     this.#since = this.#document.version();
     return [{ ...row, own: rows.flatMap(({ own }) => own) }];
   }
 
-  // Until own edits are written.
+  // Time until own edits should be written.
   get #own_ms() {
     const wished = Math.max(this.#edited + BEHIND_EDIT_MS, this.#written + OWN_MS);
     return Math.min(wished, this.#waits + OWN_MAX_MS) - performance.now();
   }
 
-  // Once in so many ms.
+  // Starts the named timer, unless it is already running.
   #soon(name, ms) {
     this.#timers[name] ??= setTimeout(() => {
       this.#timers[name] = null;
       this.#meta_due ||= name !== "own" && name !== "others";
       if (name === "own" && this.#own_ms > 1) this.#soon(name, this.#own_ms);
-      else if (!this.#timers.own && !this.#broken) this.#start(); // or all is written with one's own edits
+      else if (!this.#timers.own && !this.#broken) this.#start(); // else it is written with the next own edits
     }, ms);
   }
 
@@ -227,7 +226,7 @@ export class Keeper {
       this.#retry_ms = RETRY_MS;
       this.#made_room = this.#told = false;
     } catch (error) {
-      // Browsers may free it only after a while: more goes when it was waited for.
+      // Browsers may take a while to free space, so evict more only after the longest retry delay.
       if (/^Quota/.test(error) && (!this.#made_room || this.#retry_ms === RETRY_MAX_MS)) {
         this.#made_room = this.#broken = this.#due = true;
         this.#retry_ms = RETRY_MS;
@@ -238,7 +237,7 @@ export class Keeper {
     }
   }
 
-  /** The storage failed: all stays in memory and is tried again. Listeners hear of it once, until it works again. */
+  /** The storage failed. Keeps everything in memory and retries. Reports the error once, until the storage recovers. */
   refused(error) {
     this.#broken = true;
     clearTimeout(this.#timers.retry);
@@ -255,7 +254,7 @@ export class Keeper {
     return this.#tail_bytes > Math.max(TAIL_BYTES_MAX, (this.#first?.bytes ?? 0) / 2);
   }
 
-  // The rows that gathered and the meta, if it is due, in one transaction. Where that fails, the whole is written next.
+  // Writes the queued rows, and the meta if due, in one transaction. After a failure, the next write saves everything.
   async #append() {
     const rows = this.#take();
     this.#meta_due ||= rows.length > 0 && Boolean(this.#timers.acked);
@@ -263,11 +262,11 @@ export class Keeper {
     if (rows.some(({ own }) => own.length > 0)) this.#written = performance.now();
     if (meta !== null) this.#noted();
     const goes_on = await in_time(this.#store.append(this.#name, rows, meta));
-    if (goes_on === false && this.#count > 0) this.doubt(true); // it went for lack of room
+    if (goes_on === false && this.#count > 0) this.doubt(true); // the document was evicted to make room
     for (const row of rows) this.#counted(row);
   }
 
-  // The meta is written.
+  // Called when the meta is being written.
   #noted() {
     this.#meta_due = false;
     for (const name of Object.keys(META_MS)) {
@@ -278,8 +277,8 @@ export class Keeper {
     this.#timers.used.unref?.();
   }
 
-  // One row instead of many, or one behind the first while that has most. What another tab kept and this one has not
-  // heard is applied before.
+  // Replaces the stored rows with one row, or with two if the first still holds most of the data. Rows that another tab
+  // saved and this tab has not seen are applied first.
   async #write_anew() {
     let made;
     await in_time(this.#store.replace(this.#name, ({ rows }) => hold(() => {
@@ -292,7 +291,7 @@ export class Keeper {
       if (made.length > 0) made.at(-1).own = own;
       this.#since = this.#document.version();
       if (first === null) this.#starts_with(row, this.#since);
-      this.#rows = []; // the row has them
+      this.#rows = []; // the new row includes them
       this.#meta_due = false;
       return { meta: this.#document.meta(), rows: [...made, ...rows.filter((each) => !mine.includes(each))] };
     })));
@@ -313,8 +312,8 @@ export class Keeper {
     const copies = await in_time(this.#store.copies(this.#name));
     await in_time(this.#store.replace(this.#name, ({ meta, rows }) => {
       const over = this.#document.ours(rows, lost).filter((row) => same_epoch(row.epoch, epoch));
-      const known = over.length === 0 && kept; // another tab made it
-      const none = known || (over.length === 0 && copy.delta === undefined); // nothing was here either
+      const known = over.length === 0 && kept; // another tab made the copy
+      const none = known || (over.length === 0 && copy.delta === undefined); // nothing in memory either
       return { meta: known ? meta : null, rows: rows.filter((row) => !over.includes(row)),
         copy: none ? null : this.#document.copy(over, copy, copies) };
     }));

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
-// The labels in a log, for where no node can be asked: docs/delta-format.md, Labels.
+// Reads the labels from a log, for use when no node can be reached. See docs/delta-format.md, Labels.
 import { runs_of } from "./phrases.js";
 
-const LABEL = 5; // the kind of runs
+const LABEL = 5; // a kind of run
 const decoder = new TextDecoder();
 
 /**
  * @param {Uint8Array} log of the complete core: doc_runs
- * @returns {{ label: string, version: Uint8Array }[]} those that hold, in the order in which they were set
+ * @returns {{ label: string, version: Uint8Array }[]} the current labels, in the order in which they were set
  */
 export function labels_of(log) {
   const set = [];

@@ -2,20 +2,20 @@
 // Tracks how far this device's edits got, from when they are made until they are on as many disks as wanted.
 import { DURABLE, RECEIVED } from "./wire.js";
 
-const APART_MAX = 256; // edits that are told apart; what comes beyond is one entry
+const APART_MAX = 256; // entries that are tracked separately; further edits share one entry
 const NOWHERE = -1;
 
 export class Ledger {
-  // level: where each edit is wanted, 1 durable, n >= 2 on n disks.
+  // level: the goal for each edit; 1 is durable, n >= 2 is on n disks.
   constructor(level) {
     this.level = level;
     this.entries = []; // { id, agent, end, at, edits, level }, oldest first; id and at are of its first edit
     this.ids = 0;
-    this.reached = 0; // the level that all edits got to so far
-    this.acked = new Map(); // agent -> where its edits end that a node has on its disk
+    this.reached = 0; // the level that all edits have reached
+    this.acked = new Map(); // agent -> the seq up to which a node has its edits on disk
   }
 
-  /** Notes `edits` edits at a time, the last of which ends below the seq `end` of an agent. */
+  /** Records a batch of `edits` edits by an agent, which end just before the seq `end`. */
   add({ agent, end, at, edits }) {
     if (this.entries.length >= APART_MAX) this.join();
     const last = this.entries.at(-1);
@@ -26,7 +26,7 @@ export class Ledger {
     } else this.entries.push({ id: ++this.ids, agent, end, at, edits, level: NOWHERE });
   }
 
-  // Neighbours that got as far become one: where a node is away for days, all edits wait for its disk.
+  // Merges adjacent entries at the same level. If a node is down for days, every edit waits for its disk.
   join() {
     const joined = [];
     for (const entry of this.entries) {
@@ -39,7 +39,7 @@ export class Ledger {
     this.entries = joined;
   }
 
-  /** An agent's atoms below a seq got to a level. Returns whether more are on a node's disk than before. */
+  /** Records that an agent's atoms below `seq` reached a level. Returns whether more of them are now durable. */
   reach(level, agent, seq) {
     const news = level >= DURABLE && seq > (this.acked.get(agent) ?? 0n);
     if (news) this.acked.set(agent, seq);
@@ -49,7 +49,7 @@ export class Ledger {
     return news;
   }
 
-  /** A node has all of a version on its disk; `disks`: so many are known to. */
+  /** Records that a node has all of a version on disk. disks: how many disks are known to have it. */
   settle(version, disks = 0) {
     for (const entry of this.entries)
       if ((version.get(entry.agent) ?? 0n) >= entry.end) entry.level = Math.max(entry.level, DURABLE, disks);
@@ -57,12 +57,12 @@ export class Ledger {
     this.drop();
   }
 
-  /** Agents of earlier pages with edits that are not as far as is wanted: a Map to where those end. */
+  /** Finds agents of earlier pages whose edits have not reached the goal. Returns a Map of agent to end seq. */
   earlier(own) {
     return new Map(this.entries.filter(({ agent }) => agent !== own).map(({ agent, end }) => [agent, end]));
   }
 
-  /** Returns the part of `acked` that a version, a Map as well, does not cover. */
+  /** Returns the part of `acked` that a version (also a Map) does not cover. */
   beyond(version) {
     return new Map([...this.acked].filter(([agent, end]) => (version.get(agent) ?? 0n) < end));
   }
@@ -73,21 +73,21 @@ export class Ledger {
     if (before > 0 && this.entries.length === 0) this.reached = this.level;
   }
 
-  /** Whether all edits up to one, by its id, got to a level. */
+  /** Whether all edits up to the one with this id have reached a level. */
   has_reached(level, id) {
     return this.entries.every((entry) => entry.id > id || entry.level >= level);
   }
 
-  /** The entries that are not on a node's disk, for keeping: they are to be told of after a restart. */
+  /** The entries that no node has on disk. They are saved, so that they still count as pending after a restart. */
   waiting() {
     return this.entries.filter((entry) => entry.level < DURABLE)
       .map(({ agent, end, at, edits }) => ({ agent, end, at, edits }));
   }
 
   /**
-   * { count, oldestMs, received, durable, replicated }: edits that are not on a node's disk, since when, how many of
-   * them a node has in its memory; edits that are on its disk, but not on as many as is wanted; the number of disks
-   * that all edits are known to be on, 0 when nothing is known.
+   * Returns { count, oldestMs, received, durable, replicated }, as described for Pending in index.d.ts: edits that no
+   * node has on disk; when the oldest was made; how many of them a node has in memory; edits that are on disk, but on
+   * too few disks; and the number of disks known to have all edits (0 if unknown).
    */
   summary() {
     const summary = { count: 0, oldestMs: 0, received: 0, durable: 0,

@@ -7,15 +7,15 @@
 //     filling (hidden) ------------------> current ---------------------> ended -------------------> recovery copy
 //                                          shown and edited               still shown and edited
 //
-// The first life is current from the start: it holds what this device kept. Each life draws a new agent, which no other
-// life uses (docs/decisions/0012-each-page-is-an-agent.md).
+// The first life is current from the start: it holds what this device saved. Each life picks a new agent, which no
+// other life uses (docs/decisions/0012-each-page-is-an-agent.md).
 import { author_delta } from "./author.js";
 import { Ledger } from "./ledger.js";
 
 const NOTHING_BYTES = 1; // of a version vector without agents
 
 export class Life {
-  // epoch: null until a node names it. clusters: ids of the document's cluster, its own first; empty until then, too.
+  // epoch: null until a node reports it. clusters: ids of the document's cluster, its own first; empty until then.
   constructor(core, epoch, clusters, { name, draw_agent, level }) {
     Object.assign(this, { name, epoch, clusters, draw_agent });
     this.signed = null; // the name that the agent gave as its author
@@ -36,9 +36,9 @@ export class Life {
     return this.doc.version().length <= NOTHING_BYTES;
   }
 
-  /** Applies kept rows, see store_memory.js. Returns the version after the first one; null if there are none. */
+  /** Applies saved rows, see store_memory.js. Returns the version after the first one; null if there are none. */
   load(rows) {
-    const seen = new Map(); // where each agent's edits end: two tabs may have kept the same ones
+    const seen = new Map(); // where each agent's edits end: two tabs may have saved the same ones
     let first = null;
     for (const { delta, own } of rows) {
       this.doc.apply(delta, { patches: false });
@@ -97,7 +97,7 @@ export class Life {
     return patches ?? [{ index: 0, deleted: length, text: this.doc.text() }];
   }
 
-  /** Lists the edits of this page, of other tabs and of kept rows that no node has. version: what a node has. */
+  /** Lists the edits that no node has, from this page, other tabs and saved rows. version: what a node has. */
   waiting(rows, version) {
     const there = new Map([...version, ...this.ledger.beyond(version)]);
     const waiting = this.ledger.waiting();

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MIT
-// Where in a text others wrote while this device was away. The ranges move along with every change around them.
+// Tracks where others wrote while this device was away. The ranges are adjusted for every later change.
 
-const RANGES_MAX = 1000; // beyond, neighbours become one
+const RANGES_MAX = 1000; // above this, neighbouring ranges are merged
 
 export class Merged {
   // since: ms since 1970.
   constructor(since) {
     this.since = since;
     this.ranges = []; // [from, to), in order; they may touch
-    this.deleted = 0; // units of text that others took out
+    this.deleted = 0; // UTF-16 units that others deleted
   }
 
-  /** `changes` happened to the text; theirs: by others. */
+  /** Records changes to the text. theirs: whether others made them. */
   note(changes, theirs) {
     for (const { index, deleted, text } of changes) {
       if (theirs) this.deleted += deleted;
@@ -31,7 +31,7 @@ export class Merged {
     return ranges.length > 0 || deleted > 0 ? { since, ranges, deleted } : null;
   }
 
-  // The first range that ends behind a place.
+  // Finds the first range that ends after an index.
   #find(index) {
     let low = 0, high = this.ranges.length;
     while (low < high) {
@@ -42,7 +42,7 @@ export class Merged {
     return low;
   }
 
-  // What was in [from, to) goes, and what is behind it moves by `shift`.
+  // Removes [from, to) from the ranges, and moves everything after it by `shift`.
   #cut(from, to, shift) {
     const first = this.#find(from), kept = [];
     let behind = first;

@@ -1,31 +1,31 @@
 // SPDX-License-Identifier: MIT
-// The past as a row of moments that mean something: some dozens to a few hundred, however long was written. One ends
-// where writing paused, or else with a sentence, a line or a word, when enough was written since the last: the longer
-// ago, the more. What arrived together, as a paste or what was written offline, counts as a few keys: it hides nothing
-// of what was typed before, and is told in parts of its own.
+// Divides a document's history into meaningful moments: a few dozen to a few hundred, however long the history is. A
+// moment ends at a pause in the writing. Otherwise it ends with a sentence, line or word, once it has enough text;
+// older moments need more. Text that arrived all at once (a paste, or offline work) counts as only a few keys, so it
+// does not crowd out what was typed before it. Such text is split into moments of its own.
 import { CUT, LATER, MUCH, pause_of, phrases_of, WORD } from "./phrases.js";
 import { WordLives } from "./word_lives.js";
 
-const MOMENTS = 200; // that many at most, but for pauses and great deletions
-const LATEST = 20; // of what was written since, a moment is such a part at most
-const PHRASES = 64; // of a moment, about: enough to choose from
-const PAUSES = 100; // that many of the longest are moments, however little was written
-const PAUSE_S = 5; // if they are as long
-const LEAST_ATOMS = 5; // of a moment that is no pause
-const WORDS_ATOMS = 100; // likewise, if it ends with a word only
-const ARRIVED_ATOMS = 200; // likewise, if it ends within what arrived together
-const TYPED_ATOMS = 40; // more in one second were not typed in it: they arrived together
+const MOMENTS = 200; // the maximum, not counting pauses and large deletions
+const LATEST = 20; // a moment is at most 1/LATEST of what was written since
+const PHRASES = 64; // roughly per moment: enough places to split at
+const PAUSES = 100; // this many of the longest pauses end a moment, however little was written
+const PAUSE_S = 5; // if they last at least this long
+const LEAST_ATOMS = 5; // minimum size of a moment that does not end at a pause
+const WORDS_ATOMS = 100; // the same, if it ends at a mere word boundary
+const ARRIVED_ATOMS = 200; // the same, if it ends inside text that arrived at once
+const TYPED_ATOMS = 40; // more than this in one second is not typing: it arrived at once
 const AWAY_S = 10; // someone who has not received others' edits for so long was not connected
-const SLIPS = 4; // nobody makes as many in a second
-const STEPS = 4096; // with more, nodes join those of the past (docs/storage-format.md, Times)
+const SLIPS = 4; // nobody corrects this many typos in one second
+const STEPS = 4096; // above this, nodes merge old time steps (docs/storage-format.md, Times)
 
-// How long a pause is that is a moment.
+// Returns how long a pause must be to end a moment.
 function long_pause(pauses) {
   const longest = pauses.filter((seconds) => seconds >= PAUSE_S).sort((a, b) => b - a);
   return longest.length > PAUSES ? longest[PAUSES] + 1 : PAUSE_S;
 }
 
-// What each agent did in each second: a function of a phrase. `weight`: of each atom.
+// Sums up what each agent did in each second. Returns a function that finds a phrase's sum. `weight` is per atom.
 function arrivals_of(phrases) {
   const arrivals = new Map(), key_of = ({ agent, second }) => `${agent} ${second}`;
   for (const phrase of phrases) {
@@ -38,15 +38,15 @@ function arrivals_of(phrases) {
   return (phrase) => arrivals.get(key_of(phrase));
 }
 
-// Whether steps of time are seconds still.
+// Whether the time steps still have a resolution of one second.
 function are_seconds(marks, atoms) {
   const sizes = [...marks.values()].flatMap((steps) =>
     steps.map(([next], index) => next - (steps[index - 1]?.[0] ?? 0)));
   return atoms <= STEPS || sizes.sort((a, b) => a - b)[sizes.length >> 1] <= TYPED_ATOMS;
 }
 
-// Marks what was sent later than it was written: its author had not seen what others wrote long before it arrived, or
-// it was typed, with slips, and arrived at once. phrases: in order of time.
+// Marks phrases that were sent later than they were written. Either the author had not seen much older edits by others,
+// or the text has corrected typos but arrived all at once. phrases: in time order.
 function mark_late(phrases, arrival_of) {
   const told = phrases.filter(({ second }) => second !== 0 && second !== LATER);
   let seen = 0, at = 0;
@@ -58,8 +58,9 @@ function mark_late(phrases, arrival_of) {
   for (const phrase of phrases) phrase.late = arrival_of(phrase).late === true;
 }
 
-// Whether a moment ends between two phrases. since: the last one, which was in `second`; so much was `written` since,
-// so much of that `deleted`, and it has a `weight`. share: of the weight, what each would have; part: of all atoms.
+// Whether a moment ends between two phrases. `since` describes the writing since the last moment: that moment's
+// `second`, the atoms `written` and `deleted`, and their `weight`. share: the target weight of a moment. part: the
+// target number of atoms.
 function ends_between(phrase, next, since, { share, part }, arrival_of) {
   if (phrase.end === CUT) return false;
   const is_word = phrase.end === WORD, least = is_word ? WORDS_ATOMS : LEAST_ATOMS, times = is_word ? 4 : 1;
@@ -73,8 +74,8 @@ function ends_between(phrase, next, since, { share, part }, arrival_of) {
   return since.weight >= Math.max(times * share, least);
 }
 
-// Splits phrases, in order of time, where moments end. part: of all atoms, what each would have. ends: the phrases with
-// which one ends in any case.
+// Splits phrases, in time order, into moments. part: the target number of atoms per moment. ends: phrases that always
+// end a moment.
 function split(phrases, part, ends, arrival_of) {
   const pauses = phrases.slice(1).map(({ second, atoms }, index) => pause_of(second - phrases[index].second, atoms));
   const long = long_pause(pauses), moments = [];
@@ -100,10 +101,10 @@ function split(phrases, part, ends, arrival_of) {
 
 export class Moments {
   /**
-   * @param {Uint8Array} log of the complete core: doc_runs
-   * @param {Record<string, [next: number, second: number][]>} times of all agents, as a node tells them
-   * @param {Map<bigint, bigint>} now what the log holds: from agent to the seq that it uses next
-   * @param {Map<bigint, bigint>[]} named versions of which each is a moment
+   * @param {Uint8Array} log from doc_runs in the complete core
+   * @param {Record<string, [next: number, second: number][]>} times for all agents, as a node reports them
+   * @param {Map<bigint, bigint>} now the log's version: maps each agent to its next seq
+   * @param {Map<bigint, bigint>[]} named versions that must each be a moment
    */
   constructor(log, times, now, named = []) {
     const marks = new Map(Object.entries(times).map(([agent, of_agent]) => [BigInt(`0x${agent}`), of_agent]));
@@ -119,20 +120,20 @@ export class Moments {
       phrases.filter(({ agent, next }) => next <= (version.get(agent) ?? 0n)).at(-1)));
     const moments = split(phrases, share, ends, arrival_of);
     this.now = now;
-    /** Oldest first, the last being now: when it was, whether it was sent later, and who did how much. */
+    /** Oldest first, ending with the present. Each has its time, whether it was sent late, and who wrote how much. */
     this.all = moments.map((of) => ({ second: of.at(-1).second, late: of[0].late === true,
       news: new Map(of.map(({ agent, next }) => [agent, BigInt(next)])) }));
-    /** How many words came and went. */
+    /** How many words were added and removed. */
     this.words = new WordLives(log, authors, moments);
   }
 
-  /** What the document held at a moment, which can be shown: nothing is in it without what it stands on. */
+  /** The document's version at a moment. It can be shown, since it includes everything that its edits depend on. */
   version_at(index) {
     if (index === this.all.length - 1) return this.now;
     return new Map(this.all.slice(0, index + 1).flatMap(({ news }) => [...news]));
   }
 
-  /** The first moment that has all of a version, but for what changes no text, as labels. */
+  /** Finds the first moment that includes a version, ignoring operations that change no text, such as labels. */
   near(version) {
     const last = new Map(this.all.flatMap(({ news }) => [...news]));
     const left = new Map([...version].filter(([agent]) => last.has(agent)));

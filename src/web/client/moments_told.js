@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Moments as doc.history.moments() tells them: with people, words and labels, and combined where people went on.
+// Builds the result of doc.history.moments(): adds people, word counts and labels, and combines continuous writing.
 import { read_version, write_version } from "./versions.js";
 
 const MUCH_WORDS = 10;
 
-// The group of each moment: one goes on while its people do, without a longer pause, on one day, and up to where much
-// was deleted: what was there before is one to go back to.
+// Assigns each moment to a group. A group continues while the same people keep writing on the same day without a long
+// pause. It ends before a large deletion, because people may want to restore the text from just before that.
 function groups_of(rows, pause_ms) {
   const ms_of = ({ time }) => time?.getTime() ?? 0, day_of = ({ time }) => time?.toDateString();
   const near = (a, b) => ms_of(b) - ms_of(a) <= pause_ms && day_of(a) === day_of(b);
@@ -13,7 +13,7 @@ function groups_of(rows, pause_ms) {
   let people = new Set();
   for (const [index, row] of rows.entries()) {
     const last = rows[index - 1], isTheirs = ({ people: of }) => of.some((person) => people.has(person));
-    // Somebody new wrote together with them if they go on.
+    // A newcomer belongs to the group if its people keep writing afterwards.
     const goes_on = () => {
       for (let at = index; at < rows.length && near(row, rows[at]); at++) if (isTheirs(rows[at])) return true;
       return false;
@@ -29,8 +29,8 @@ function groups_of(rows, pause_ms) {
 
 /**
  * @param {import("./moments.js").Moments} moments
- * @param {object} told who: the names of agents; labels: [{ label, version }]; time_of(moment): a Date or null;
- *   pauseMs: see index.d.ts
+ * @param {object} told who: the agents' names; labels: [{ label, version }]; time_of(moment): a Date or null; pauseMs:
+ *   see index.d.ts
  */
 export function moments_told(moments, { who, labels, time_of, pauseMs }) {
   const { all, words } = moments;
@@ -41,7 +41,7 @@ export function moments_told(moments, { who, labels, time_of, pauseMs }) {
   const rows = all.map((moment, index) => ({
     time: time_of(moment), people: people_of(moment),
     ...counts[index], offline: moment.late, label: named.get(index)?.label ?? null,
-    get version() { // of many agents it is long
+    get version() { // computed on demand: it is large if there are many agents
       return named.get(index)?.version ?? write_version(moments.version_at(index));
     },
   }));

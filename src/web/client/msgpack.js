@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The part of msgpack (github.com/msgpack/msgpack/blob/master/spec.md) that the wire needs: nil, booleans, unsigned
-// integers, strings, bytes, arrays, maps with string keys. Reading is total: any bytes give values or a MalformedError,
-// and nothing is allocated by a declared size.
+// The subset of msgpack (github.com/msgpack/msgpack/blob/master/spec.md) that the wire protocol needs: nil, booleans,
+// unsigned integers, strings, bytes, arrays, and maps with string keys. Any input yields either a value or a
+// MalformedError, and no allocation is based on a size that the input declares.
 //
 //   JavaScript                     msgpack
 //   null, true, false              nil, bool
@@ -17,13 +17,13 @@ export class MalformedError extends Error {
   }
 }
 
-const DEPTH_MAX = 8; // of arrays and maps within each other
+const DEPTH_MAX = 8; // of nested arrays and maps
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 // ------------------------------------------------------------------------------------------------------------ writing
 
-// The tag of the least width that has room for a number, the first one being `tag`, and the number, big-endian.
+// Encodes a number in the smallest width that fits: a tag (`tag` is that of width `least`), then the big-endian number.
 function sized(tag, value, least = 0) {
   let width = least;
   while (value >= 2 ** (8 << width)) width++;
@@ -32,7 +32,7 @@ function sized(tag, value, least = 0) {
   return bytes;
 }
 
-// A value as rows of bytes.
+// Encodes a value as a list of byte arrays.
 function rows_of(value) {
   if (value === null) return [[0xc0]];
   if (typeof value === "boolean") return [[value ? 0xc3 : 0xc2]];
@@ -49,7 +49,7 @@ function rows_of(value) {
   return [value.length < 16 ? [0x90 | value.length] : sized(0xdc, value.length, 1), ...value.flatMap(rows_of)];
 }
 
-/** The bytes of a value. */
+/** Encodes a value. */
 export function encode(value) {
   const rows = rows_of(value), bytes = new Uint8Array(rows.reduce((size, { length }) => size + length, 0));
   let at = 0;
@@ -69,7 +69,7 @@ class Reader {
     this.at = 0;
   }
 
-  // Where the next `count` bytes begin.
+  // Consumes `count` bytes and returns their offset.
   take(count) {
     if (count > this.bytes.length - this.at) throw new MalformedError("it ends too early");
     this.at += count;
@@ -98,7 +98,7 @@ class Reader {
     return this.bytes.subarray(at, at + size);
   }
 
-  // Each value has a byte at least, so that a declared count is no more than what is there.
+  // Every value takes at least one byte, so a declared count cannot exceed the bytes that are left.
   counted(count, bytes_each) {
     if (count * bytes_each > this.bytes.length - this.at) throw new MalformedError("it ends too early");
     return count;
@@ -140,7 +140,7 @@ class Reader {
   }
 }
 
-/** The value that bytes begin with; what stands behind it is passed over. Throws a MalformedError. */
+/** Decodes the first value and ignores any bytes after it. Throws a MalformedError. */
 export function decode(bytes) {
   return new Reader(bytes).value(0);
 }

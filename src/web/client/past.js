@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// What doc.history does, by the complete core. A version is an encoded version vector (docs/crdt.md), as bytes or as
-// the string that nodes use; a time or a label will do, too. Finding the text of a version replays nothing.
+// Implements doc.history with the complete core. A version is an encoded version vector (docs/crdt.md), as bytes or as
+// the string that nodes use; a time or a label also works. Getting the text of a version needs no replay.
 import { author_name } from "./author.js";
 import { bytes_of_hex } from "./bytes.js";
 import { labels_of } from "./labels.js";
@@ -11,7 +11,7 @@ import { read_version, write_version } from "./versions.js";
 import { who_wrote } from "./who.js";
 import { hex } from "./wire.js";
 
-// A version of a string that nodes use; null if it is none, and may be a label.
+// Parses a node's version string. Returns null if it is not one, in which case it may be a label.
 function parse_version(text) {
   const bytes = bytes_of_hex(text.split("@")[0]);
   try {
@@ -21,7 +21,7 @@ function parse_version(text) {
   }
 }
 
-// What had arrived by a second. Clocks of nodes differ: what stands on something later is left out, too.
+// The version that had arrived by a given second. Nodes' clocks differ, so edits that depend on later ones are omitted.
 function version_at(second, log, times) {
   const came = new Map(Object.entries(times).map(([agent, steps]) => {
     const later = steps.findIndex((step) => step[1] > second);
@@ -43,15 +43,15 @@ function version_at(second, log, times) {
 }
 
 export class Past {
-  // document: the WeftDocument. load_core(): a promise of a Core of the complete module.
+  // document: the WeftDocument. load_core() resolves to a Core for the complete module.
   constructor(document, load_core) {
     Object.assign(this, { document, load_core });
     this.core = null;
     this.copy = null; // the document in the complete core
-    this.log = this.who = null; // of the copy, when they were asked for
+    this.log = this.who = null; // cached for the copy on first use
   }
 
-  /** Loads what the other calls need, which they do themselves, too. */
+  /** Preloads what the other methods need. Calling it is optional. */
   async open() {
     this.core ??= await this.load_core();
     this.#follow();
@@ -81,7 +81,7 @@ export class Past {
     return this.copy.diff(...versions);
   }
 
-  /** Makes the text that of a version, as one's own edit, which can be undone. */
+  /** Restores the text of a version. This counts as the user's own edit, and can be undone. */
   async restore(at) {
     const version = await this.#find(at);
     this.document.edit_elsewhere((agent) => {
@@ -94,26 +94,26 @@ export class Past {
     });
   }
 
-  /** In which moments the text was written, newest last: see index.d.ts. */
+  /** The moments in which the text was written, newest last. See index.d.ts. */
   async moments({ pauseMs = 0 } = {}) {
     const [times, labels] = await Promise.all([this.times().then((answer) => answer.times, () => null),
       this.#labels(), this.open()]);
     this.#follow();
     const now = read_version(this.copy.version());
     const moments = new Moments(this.#runs(), times ?? {}, now, labels.map(({ version }) => read_version(version)));
-    // What no node has told of is this device's, or has just come.
+    // Edits without a time from a node are from this device, or have only just arrived.
     const sent = this.document.pending.oldestMs || Date.now();
     const time_of = ({ second }) => (times === null || second === 0 ? null
       : new Date(second === LATER ? sent : second * 1000));
     return moments_told(moments, { who: this.#authors(), labels, time_of, pauseMs });
   }
 
-  /** The labelled versions: [{ label, version (text), ... }], as the node's HTTP API has them. */
+  /** The labelled versions, as the node's HTTP API returns them: [{ label, version (text), ... }]. */
   versions() {
     return this.#ask("versions");
   }
 
-  /** Names a version, as the document's author. A name that is taken moves. */
+  /** Labels a version, in the name of the current author. If the label exists, it moves to this version. */
   async label(name, at = this.document.version()) {
     await this.document.flush({ level: "durable" });
     const version = typeof at === "string" && parse_version(at) !== null ? at
@@ -121,12 +121,12 @@ export class Past {
     await this.#name(name, "POST", version);
   }
 
-  /** Takes a name away. */
+  /** Removes a label. */
   unlabel(name) {
     return this.#name(name, "DELETE");
   }
 
-  /** When edits arrived, as the node's HTTP API tells it. */
+  /** When edits arrived, as the node's HTTP API reports it. */
   times() {
     return this.#ask("times");
   }
@@ -156,7 +156,7 @@ export class Past {
     return answer.json();
   }
 
-  // The bytes of a version, which may be given as a time or a label. The core is open then.
+  // Resolves a version, time or label to the bytes of a version. Also loads the core.
   async #find(at) {
     await this.open();
     if (at instanceof Date) {
@@ -173,7 +173,7 @@ export class Past {
     return found.version;
   }
 
-  // A node knows those that were set just now, too. Without one, the document has the others.
+  // A node also knows labels that were set just now. Offline, read the labels from the document.
   async #labels() {
     try {
       const { versions } = await this.versions();
@@ -184,7 +184,7 @@ export class Past {
     }
   }
 
-  // The copy holds all that the document holds.
+  // Brings the copy up to date with the document.
   #follow() {
     const { epoch } = this.document;
     if (this.copy !== null && String(epoch) !== String(this.epoch)) this.close();

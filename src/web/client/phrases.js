@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: MIT
-// The log of a document as phrases: what somebody wrote and deleted in one go, up to the end of a word. They come in an
-// order in which none stands on a later one: what was there after any of them is a version, and it shows whole words.
-// Where each word begins is noted on the way, for words.js.
+// Splits a document's log into phrases: what one person wrote and deleted in one go, up to the end of a word. No phrase
+// depends on a later one, so the state after any phrase is a valid version that shows whole words. This also records
+// where each word starts, for word_lives.js.
 //
 //     log       "The tide" by Ada   " is out." by Ada   3 deleted by Ben   "far" by Ben
 //     phrases    The| tide|          is| out.|          ooofar|
 
-/** How a phrase ends: anywhere, with a word, or with a sentence, a line, or somebody's going elsewhere. */
+/** Where a phrase ends: anywhere, after a word, or after a sentence (also a line, or a jump to another place). */
 export const CUT = 0, WORD = 1, SENTENCE = 2;
-/** The second of what no node told. */
+/** The time of edits for which no node has reported one. */
 export const LATER = 2 ** 50;
 
-const PAUSE_S = 60; // ends a phrase in a word, too
-const TYPED_S = 5; // characters a second, about
-const LONG = 1000; // characters without the end of a word
-const WORDS = 4; // a phrase that ends with a word only is so much longer
-/** So many characters are not taken out without a look at what was there before. */
+const PAUSE_S = 60; // a pause this long ends a phrase, even inside a word
+const TYPED_S = 5; // typical typing speed, in characters per second
+const LONG = 1000; // a phrase ends after this many characters without a word boundary
+const WORDS = 4; // a phrase that ends at a mere word boundary must be this many times longer
+/** Before a deletion of more characters than this, a phrase ends, so that the earlier text can be seen. */
 export const MUCH = 12;
 const ROOT = 0n;
 
@@ -23,8 +23,9 @@ const ROOT = 0n;
 export const INSERT = 0, DELETE = 1, UNDELETE = 2;
 
 /**
- * The runs of a log, each as { agent, seq, other, from, to, kind, backward, atoms, lamport, at, size }: it names the
- * atoms `from` to `to` of another agent, and its text is `size` bytes at `at`. All are one object, which changes.
+ * Yields the runs of a log as { agent, seq, other, from, to, kind, backward, atoms, lamport, at, size }. A run refers
+ * to the atoms `from` to `to` of the agent `other`, and its text is `size` bytes at `at`. The same object is reused for
+ * every run.
  * @param {Uint8Array} log of the complete core: doc_runs
  */
 export function* runs_of(log) {
@@ -49,10 +50,10 @@ export function* runs_of(log) {
   }
 }
 
-/** For how many seconds nobody wrote, when `atoms` arrived so many after what was before: they took some, too. */
+/** The length of a pause: the `seconds` between two arrivals, minus the time that it took to type `atoms`. */
 export const pause_of = (seconds, atoms) => seconds - atoms / TYPED_S;
 
-// Kinds of characters. The last is not parted by spaces.
+// Kinds of characters. ALONE is for scripts that put no spaces between words.
 const LETTER = 0, SIGN = 1, STOP = 2, FULL_STOP = 3, SPACE = 4, LINE = 5, ALONE = 6;
 const KINDS = [[LINE, /[\n\r\u2028\u2029]/], [SPACE, /\s/], [STOP, /[.!?…]/], [FULL_STOP, /[。！？｡]/],
   [LETTER, /\p{M}/u], [ALONE, /[\p{sc=Han}\p{sc=Hira}\p{sc=Kana}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmr}\p{sc=Mymr}]/u],
@@ -66,7 +67,7 @@ function kind_of(point) {
   return others.get(point);
 }
 
-// How well a phrase ends between two characters that were typed in a row.
+// Rates the gap between two consecutively typed characters as a place to end a phrase.
 function end_between(last, next) {
   if (next === LINE) return last === LINE ? CUT : SENTENCE;
   if (next === SPACE) return last === STOP ? SENTENCE : last === SPACE || last === LINE ? CUT : WORD;
@@ -74,29 +75,29 @@ function end_between(last, next) {
   return next === ALONE ? WORD : CUT;
 }
 
-// An agent, of whom phrases are made one after the other.
+// One agent, and the state of the phrase that is being built for it.
 class Author {
-  // cuts: where a phrase ends in any case.
+  // cuts: seqs at which a phrase must end.
   constructor(id, marks, cuts) {
     this.id = id;
-    this.marks = marks; // [next, second] of what arrived, as a node tells it
+    this.marks = marks; // [next, second] for each arrival, as a node reports them
     this.mark = 0;
     const pauses = marks.filter(([next, second], index) => index + 1 < marks.length &&
       pause_of(marks[index + 1][1] - second, marks[index + 1][0] - next) > PAUSE_S).map(([next]) => next);
     this.cuts = [...pauses, ...cuts].sort((a, b) => a - b);
     this.cut = 0;
     this.phrases = [];
-    this.second = 0; // of the last one: the next is no earlier
-    this.next = this.begin = 0; // of the one that is being made
-    this.deleted = 0; // by it
-    this.silent = 0; // atoms of it that change no text
-    this.run = { seq: 0, lamport: 0, silent: false }; // that is being read
-    this.began = { second: 0, lamport: 0 }; // with the first atom of the phrase that changes the text
-    this.slips = { second: 0, count: 0, most: 0 }; // of what was typed and taken out at once: the most in a second
-    this.words = []; // seqs with which words begin
+    this.second = 0; // of the last phrase; the next cannot be earlier
+    this.next = this.begin = 0; // seqs of the current phrase
+    this.deleted = 0; // atoms that it deleted
+    this.silent = 0; // its atoms that change no text
+    this.run = { seq: 0, lamport: 0, silent: false }; // the run being read
+    this.began = { second: 0, lamport: 0 }; // of the phrase's first atom that changes the text
+    this.slips = { second: 0, count: 0, most: 0 }; // typos that were deleted right away; most: in any one second
+    this.words = []; // seqs at which words start
     this.in_word = false;
     this.last = LINE; // the kind of character that was written last
-    this.place = { agent: ROOT, from: 0, to: 0 }; // what was written or named last
+    this.place = { agent: ROOT, from: 0, to: 0 }; // the atoms last written or referred to
   }
 
   second_of(seq) {
@@ -104,7 +105,7 @@ class Author {
     return this.marks[this.mark]?.[1] ?? LATER;
   }
 
-  // Whether an operation that names these atoms goes on where the last one was.
+  // Whether an operation on these atoms continues at the place of the previous one.
   stays(agent, from, to) {
     const { place } = this;
     return agent === place.agent && from <= place.to + 1 && to >= place.from - 1;
@@ -122,7 +123,7 @@ class Phrases {
     return this.authors.get(id);
   }
 
-  // What an author did up to a seq is of the phrase, but for cuts.
+  // Extends an author's phrase up to a seq, and ends it at any cuts on the way.
   reach(author, next) {
     for (; author.cuts[author.cut] < next; author.cut++) {
       this.extend(author, author.cuts[author.cut]);
@@ -139,7 +140,7 @@ class Phrases {
     author.next = next;
   }
 
-  // Where one ended already, as somebody else stood on it, it is now known how well.
+  // If the phrase has already ended because another author's edit depends on it, this only updates how it ends.
   end(author, end) {
     const { next, begin, deleted, silent, began, slips } = author;
     if (next === begin) {
@@ -155,13 +156,13 @@ class Phrases {
     author.deleted = author.silent = slips.most = 0;
   }
 
-  // Whether there is enough in a phrase, were it to end before a seq.
+  // Whether the phrase would be long enough if it ended before `seq`.
   is_enough(author, seq, end) {
     const atoms = seq - author.begin;
     return atoms === 0 || atoms >= LONG + this.least || end !== CUT && atoms >= (end === WORD ? WORDS : 1) * this.least;
   }
 
-  // The next operation of an author names these atoms.
+  // Records that an author's next operation refers to these atoms.
   name(author, agent, from, to) {
     const stays = author.stays(agent, from, to), ended = author.next === author.begin;
     if (ended && from !== author.place.to || !stays && this.is_enough(author, author.next, SENTENCE))
@@ -174,7 +175,7 @@ class Phrases {
     if (agent !== ROOT && agent !== author.id) this.stand_on(author, this.author(agent), to);
   }
 
-  // What stands on an atom of another author is no earlier than that.
+  // An edit that depends on another author's atom cannot be earlier than that atom.
   stand_on(author, other, seq) {
     if (seq >= other.begin) this.end(other, CUT);
     if (other.second <= author.second) return;
@@ -215,7 +216,7 @@ class Phrases {
     author.last = last;
   }
 
-  // Before much goes there is always an end.
+  // A phrase always ends before a large deletion.
   delete(author, { other, from, atoms }) {
     if (atoms > MUCH) this.end(author, SENTENCE);
     author.deleted += atoms;
@@ -227,7 +228,7 @@ class Phrases {
  * @param {Uint8Array} log of the complete core: doc_runs
  * @param {Map<bigint, [next: number, second: number][]>} times when operations arrived
  * @param {Map<bigint, number[]>} cuts seqs of agents before which a phrase ends
- * @param {number} least atoms of a phrase, where it may be longer
+ * @param {number} least the preferred minimum number of atoms in a phrase
  * @returns {{ all: { agent: bigint, next: number, second: number, atoms: number, deleted: number, end: number,
  *   began: { second: number, lamport: number }, slips: number }[], authors: Map<bigint, { words: number[] }> }}
  */

@@ -5,7 +5,7 @@
 //     state      { name, color, cursor: { anchor, head }, ... any other fields }             positions are UTF-16
 //     in bytes   {"name":..,"color":..,"cursor":{"anchor":"AGENT.SEQ.SIDE","head":..},...}   AGENT in hex, SIDE b or a
 
-const TELL_MS = 80; // states in a row are told as one
+const TELL_MS = 80; // updates within this time are sent as one
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -18,7 +18,7 @@ export function format_cursor({ agent, seq, side }) {
 
 const is_text = (value) => typeof value === "string";
 
-/** The cursor that a text names, or null when it is none. */
+/** Parses a cursor; null if the string is not one. */
 export function parse_cursor(text) {
   const found = is_text(text) && /^([0-9a-f]{1,16})\.(\d{0,15})\.([ab])$/.exec(text);
   if (!found) return null;
@@ -28,16 +28,16 @@ export function parse_cursor(text) {
 }
 
 export class Presence {
-  // document: has cursor(index, side), position(cursor) and on(). send(bytes or null): tells the node. changed(others).
+  // document: has cursor(index, side), position(cursor) and on(). send(bytes or null): to the node. changed(others).
   constructor({ document, send, changed }) {
     Object.assign(this, { document, send, changed });
-    this.state = null; // one's own, with cursors as text
-    this.there = new Map(); // number -> state of the others, cursors as stable ones
-    this.before = new Map(); // number -> the last cursor whose place was here
+    this.state = null; // our own, with cursors as strings
+    this.there = new Map(); // number -> another person's state, with stable cursors
+    this.before = new Map(); // number -> the last cursor that could be resolved here
     this.timer = null;
   }
 
-  /** Changes the parts that are given of one's own state; null: is not here any more. */
+  /** Updates the given fields of our own state. null removes us from the list. */
   set(state) {
     const before = JSON.stringify(this.state);
     if (state === null) this.state = null;
@@ -50,18 +50,18 @@ export class Presence {
     if (JSON.stringify(this.state) !== before) this.timer ??= setTimeout(() => this.tell(), TELL_MS);
   }
 
-  /** The others: [{ id, name, color, cursor: { anchor, head } or null, ... }], in the order in which they came. */
+  /** The other people, in order of arrival: [{ id, name, color, cursor: { anchor, head } or null, ... }]. */
   get others() {
     return [...this.there].map(([id, state]) => ({ ...state, id, cursor: this.#place(id, state.cursor) }));
   }
 
-  /** Listens to "change": the others, whenever one comes, goes or says something. */
+  /** Listens to "change", which fires with the list of others whenever someone joins, leaves or updates. */
   on(event, listener) {
     if (event !== "change") throw new RangeError(`weft: presence has the event "change", not ${event}`);
     return this.document.on("presence", listener);
   }
 
-  // In a room that was just joined nobody is known to be here, and nobody knows of this one.
+  // After joining a room, we know nobody in it, and nobody knows us.
   begin() {
     this.clear();
     if (this.state !== null) this.tell();
@@ -73,7 +73,7 @@ export class Presence {
     this.send(this.state === null ? null : encoder.encode(JSON.stringify(this.state)));
   }
 
-  // What a node said: entries { who, state }; all: nobody else is here.
+  // Applies entries { who, state } from a node. all: the list is complete.
   hear(entries, own, all) {
     let changed = all && this.there.size > 0;
     if (all) this.#forget();
@@ -92,7 +92,7 @@ export class Presence {
     if (changed) this.changed();
   }
 
-  // There is no connection: nobody is known to be here.
+  // Without a connection, we don't know who is here.
   clear() {
     if (this.there.size === 0) return;
     this.#forget();
@@ -109,16 +109,16 @@ export class Presence {
     this.before.clear();
   }
 
-  // Where somebody is. Who types is said to be behind characters that come a moment later, for those go to a disk
-  // first: until then they are where they were.
+  // Resolves someone's cursor. While they type, it refers to characters that arrive a moment later, because edits go to
+  // disk first. Until then, use their previous position.
   #place(id, cursor) {
     const now = this.#positions(cursor);
     if (now !== null) this.before.set(id, cursor);
     return now ?? (cursor ? this.#positions(this.before.get(id)) : null);
   }
 
-  // A caret stands before what is behind it: it moves along with what is typed there, and need not be told again. The
-  // ends of a selection stand at what is selected.
+  // A caret sticks to the character after it, so it moves along with typing and need not be sent again. The ends of a
+  // selection stick to the selected text.
   #stable({ anchor, head = anchor }) {
     const stable = (index, other) => format_cursor(this.document.cursor(index, index > other ? "after" : "before"));
     return { anchor: stable(anchor, head), head: stable(head, anchor) };
@@ -134,8 +134,8 @@ export class Presence {
 
 const COLOR = /^(#[\da-f]{3,8}|[a-z]+|(rgba?|hsla?|hwb|(ok)?l(ab|ch))\([^()]*\))$/i;
 
-// What pages rely on, as it is read; undefined: it is not as it should be. No colour with a variable: what stands in
-// for one may be any address, which a page would ask.
+// Validates the fields that pages rely on; undefined means invalid. A colour must not use a CSS variable, because its
+// fallback could be any URL, which the page would then fetch.
 const FIELDS = {
   name: (value) => (is_text(value) ? value : undefined),
   color: (value) => (is_text(value) && COLOR.test(value) ? value : undefined),
@@ -146,7 +146,7 @@ const FIELDS = {
   },
 };
 
-// Others may say anything: what is no object is nobody, and a field that is not as it should be was not said.
+// Other clients can send anything. Ignore a state that is not an object, and drop invalid fields.
 function parse_state(bytes) {
   let state;
   try {

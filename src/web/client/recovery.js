@@ -7,8 +7,9 @@ import { write_version } from "./versions.js";
 export const REFUSED = "refused"; // the reason of a copy with edits that the user may not make
 
 /**
- * Returns a recovery copy of a life that ends, or null if it has nothing to keep. For refused edits, the copy has only
- * those, because the rest belongs to people who may read it. given: why the life ends.
+ * Returns a recovery copy of a life that ends, or null if it has nothing to keep. After a refusal, the copy has only
+ * the refused edits, because the user may no longer be allowed to read the rest. The second argument says why the life
+ * ends.
  */
 export function copy_of_life(life, { reason, version }) {
   const { doc, ledger } = life, epoch = life.epoch ?? FIRST_EPOCH, at = Date.now();
@@ -21,8 +22,8 @@ export function copy_of_life(life, { reason, version }) {
 }
 
 /**
- * Returns a recovery copy of kept rows of one epoch and of what a life held of it. If they refer to text that is
- * missing, another tab has moved that text to an earlier copy. doc: an empty one. read(doc, delta): applies a delta.
+ * Returns a recovery copy of one epoch's saved rows, plus what a life held of that epoch. If they refer to missing
+ * text, another tab has moved that text to an earlier copy. doc: an empty one. read(doc, delta): applies a delta.
  */
 export function copy_of_rows(doc, read, rows, { epoch, delta = null, at = Date.now(), reason }, copies) {
   const lacks = (each) => read(doc, each.delta).parked > 0;
@@ -31,8 +32,8 @@ export function copy_of_rows(doc, read, rows, { epoch, delta = null, at = Date.n
   return { epoch: epoch ?? FIRST_EPOCH, text: doc.text(), delta: doc.deltaSince(), at, reason };
 }
 
-// Returns what some edits wrote that a version lacks: parts of the text, one on each line, or the whole text if that
-// cannot be found out. Edits the document, which must not be used afterwards. edits: [{ agent, ... }].
+// Returns the text that some edits wrote after a version, one piece per line, or the whole text if that cannot be
+// determined. Modifies the document, which must not be used afterwards. edits: [{ agent, ... }].
 function text_of(doc, edits, version) {
   const whole = doc.text(), wrote = new Merged(0);
   try {

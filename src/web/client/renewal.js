@@ -1,23 +1,24 @@
 // SPDX-License-Identifier: MIT
-// A renewed document begins with the text that it had (docs/http-api.md). If somebody was typing at that moment, their
-// first edits are in that text and the later ones are not. No message says which: the later ones are those that must be
-// taken back for the two texts to be equal.
+// A renewed document starts with its previous text (docs/http-api.md). If someone was typing at that moment, their
+// earlier edits are in that text and the later ones are not. No message says which are missing, so we find out by
+// undoing edits until the two texts are equal.
 import { read_version, write_version } from "./versions.js";
 
-const RESERVED = 1n << 63n; // agents from here on do nothing but begin documents
-const ATOMS_MAX = 16384n; // that may be under way
+const RESERVED = 1n << 63n; // agents from this id up only write the initial text of documents
+const ATOMS_MAX = 16384n; // the most that can be in flight
 
-/** Applies to `begun`, an empty document, what the document was begun with. */
+/** Applies the initial text of `doc` to the empty document `begun`. */
 export function apply_beginning(begun, doc) {
   const version = read_version(doc.version());
   for (const agent of version.keys()) if (agent >= RESERVED) version.delete(agent);
-  const delta = doc.deltaSince(write_version(version)); // which is in order, however long the text is
+  const delta = doc.deltaSince(write_version(version)); // in the right order, however long the text is
   if (delta.length > 0) begun.apply(delta, { patches: false });
 }
 
 /**
- * What an agent did last in a document, behind a version, as changes upon a text that lacks just that; null when it is
- * another text. left: where that text ends of those who did more; each of them makes their own again elsewhere.
+ * Returns an agent's last edits after a version, as changes to `text`, which must lack only those edits. Returns null
+ * if `text` differs in other ways. left: for other authors with missing edits, the seq up to which `text` has them;
+ * those authors reapply their own edits.
  */
 export function changes_upon(text, doc, agent, { version, left }) {
   const changes = [], undone = [];
@@ -35,13 +36,13 @@ export function changes_upon(text, doc, agent, { version, left }) {
     for (let step; (step = own.redo()) !== null;) changes.push(...step.patches);
     return changes;
   } catch {
-    return null; // text that would come back was collected
+    return null; // the text to restore has been garbage-collected
   } finally {
     for (const steps of undone) steps.destroy();
   }
 }
 
-/** Makes changes upon what a document was begun with, as one of its agents. Returns the delta. */
+/** Applies changes to a document's initial text, as one of its agents. Returns the delta. */
 export function make_changes(changes, begun, doc, agent) {
   const said = doc.deltaOwn(agent, 0n);
   if (said.length > 0) begun.apply(said, { patches: false });

@@ -40,17 +40,17 @@ export class Replication {
   stuck = null; // the error that keeps edits from reaching the node
   #tabs = null;
   scheduled = false; // flush() runs at the end of this turn
-  #strays = []; // kept rows of other clusters' documents, until a node says which cluster this is
+  #strays = []; // saved rows of other clusters' documents, until a node says which cluster this is
 
   #came = null; // changes by others that listeners do not know yet; null if nothing came
   #filling = false; // the node sends the whole text to an empty document
   #opened = Date.now();
   #seen = null; // when a node was last connected, in ms; null if never
-  #person = null; // whose document this device has saved, as nodes know them; null if none said
+  #person = null; // whose copy this device has saved, by the nodes' id; null if unknown
   #merged = null; // what others wrote during an absence, from JOINED to the first equal POINT
 
-  // on: the document's callbacks. changed(changes): others edited. failed(error). For calls of flush(): reached(again),
-  // edits got further, or again: a new life began; refuse(error), edits will not get there.
+  // on: the document's callbacks. changed(changes): others edited. failed(error). For flush(): reached(again), edits
+  // made progress (again: a new life began); refuse(error), edits will never reach their level.
   constructor(document, session, options, on) {
     this.on = on;
     this.#document = document;
@@ -150,7 +150,7 @@ export class Replication {
     this.#document.undo.clear();
   }
 
-  // Creates the next life, or a new one in its place. clusters: given if the cluster is another one.
+  // Creates the next life, or replaces it. clusters: given only if the cluster has changed.
   #prepare(epoch, given, clusters) {
     const before = this.#next;
     this.#set_synced(false);
@@ -159,8 +159,8 @@ export class Replication {
     before?.free();
   }
 
-  // Swaps the lives and keeps a recovery copy of the old one. A renewed document starts with the old text: edits that
-  // came too late for that are made again in the new life.
+  // Swaps the lives and keeps a recovery copy of the old one. A renewed document starts with the old text; edits that
+  // came too late to be included are reapplied in the new life.
   #take_next() {
     this.hurry(); // the page may close before the copy is stored
     const { life } = this, { doc, epoch, agent } = life, next = this.#next, { reason } = next.given;
@@ -274,7 +274,7 @@ export class Replication {
 
   // ----------------------------------------------------------------------------------------------- for the keeper
 
-  // Identifies the document and the sender in kept rows and in messages to tabs.
+  // Identifies the document and the sender in saved rows and in messages to tabs.
   get #home() {
     const { clusters: [cluster], epoch, agent: by } = this.life;
     return { cluster, at: this.#session.urls[0], epoch, by };
@@ -379,8 +379,8 @@ export class Replication {
     else this.#begin(this.#create(epoch));
   }
 
-  // The epoch is known at last, and what was written until now belongs to it. The rows are written again to say so, or
-  // they would count as part of whichever epoch comes next.
+  // The epoch is now known, and everything written so far belongs to it. Rewrite the rows to record that, or they would
+  // count as part of whichever epoch comes next.
   adopt(epoch) {
     if (compare_epochs(epoch, FIRST_EPOCH) !== 0) this.life.move(this.#core, epoch);
     this.life.epoch = epoch;
@@ -407,9 +407,9 @@ export class Replication {
     this.on.reached();
   }
 
-  // A node said hello. If the text here belongs to another cluster, the node must not get it: the text stays visible
-  // until the node's own is here, then becomes a recovery copy. Returns whether that is so; null if it is another
-  // person's, unless the program says whose it is.
+  // A node sent HELLO. If the local text belongs to another cluster, the node must not get it: it stays visible until
+  // the node's text has arrived, then becomes a recovery copy. Returns whether that is the case. Returns null if the
+  // text belongs to another person, unless the program has set the `user` option.
   meet(clusters, person) {
     if (this.#options.user === undefined && person && this.#person && person !== this.#person && !this.life.empty)
       return null;
@@ -420,7 +420,7 @@ export class Replication {
     for (const { epoch, cluster, at } of strays) // rows with another URL belong to another document
       if (this.#session.urls.includes(at) && !clusters.includes(cluster))
         this.keeper.set_aside({ epoch, clusters: [cluster] }, { reason: "cluster" });
-    if (this.#next?.given.reason === "cluster" && is_its(this.life)) { // the node is of the earlier cluster again
+    if (this.#next?.given.reason === "cluster" && is_its(this.life)) { // back at a node of the earlier cluster
       this.#next.free();
       this.#next = null;
       return true;
@@ -479,7 +479,7 @@ export class Replication {
     this.#prepare(epoch ?? FIRST_EPOCH, { reason, version: read_version(version), left });
   }
 
-  // Who may not read any more has only their own edits that no node has.
+  // A user who may no longer read keeps only their own edits that no node has.
   allowed(right) {
     if (right === NONE && !this.life.empty) {
       this.#next?.free();

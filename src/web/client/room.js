@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// One document, on one connection after the other: the client's half of docs/wire-protocol.md, without I/O or clock.
+// Syncs one document across connections: the client's half of docs/wire-protocol.md, without I/O or a clock.
 //
 //     out --open()--> joining --JOINED--> in: what the node lacks -> DELTA 1, 2, 3 ... (a bounded window)
 //      ^                 |                    what is missing here <- DELTA, POINT, ACK
@@ -7,25 +7,25 @@
 //
 // On every connect the room sends everything that the node lacks, this device's edits and others', acked or not.
 //
-// The host (replication.js) has:
+// The host (replication.js) provides:
 //     replica()               { doc, agent, epoch, empty }; epoch: null until a node has named it
 //     renew(epoch)            makes an empty replica in an epoch
 //     adopt(epoch)            sets the replica's epoch, which was null
 //     remote(deltas)          applies a node's deltas
-//     acked(level, seq, of)   own atoms below seq got there: 0 received, 1 durable, n on n disks; or those of an agent
+//     acked(level, seq, of)   own atoms (or agent `of`'s) below seq reached a level: 0 received, 1 durable, n disks
 //     earlier()               agents of earlier pages whose edits did not get far enough yet, and where those end
 //     holds(version)          a node has all of a version (a Map) on its disk
-//     meet(clusters, person)  ids of the node's cluster, its own first; none: an older node. And of the user, as the
-//                             node knows them, or null. Returns whether the text here belongs to another cluster, then
-//                             the room sends the node none of it; null: to another person
-//     joined(empty, fresh), closed()   fresh: nothing that a node has of the document was ever here
+//     meet(clusters, person)  clusters: the node's cluster ids, its own first; empty from older nodes. person: the
+//                             node's id for the user, or null. Returns true if the local text belongs to another
+//                             cluster, so the room must not send it; null if it belongs to another person
+//     joined(empty, fresh), closed()   fresh: this device has never had any of the node's content
 //     synced(equal)           whether the node held exactly what is here, at a POINT
 //     keep()                  token and token_version of the room changed: save them for the next JOIN
 //     give_up(reason, epoch, version, left)  the replica's epoch or branch has ended, or it has edits that the user may
 //                             not make ("refused"): keep a copy and start over, empty, in this epoch (null: not known
-//                             yet). version: what a node had of the replica at the last POINT. left: for authors who
-//                             wrote more than the new epoch began with, where that ends
-//     allowed(right)          what the user may do from now on; NONE: not even read, so nothing is to stay here
+//                             yet). version: what a node had of the replica at the last POINT. left: for authors with
+//                             edits that the new epoch's initial text lacks, the seq up to which it has them
+//     allowed(right)          what the user may do from now on; NONE: not even read, so nothing may stay here
 //     refused()               whether there are own edits that no node has, now that the user may not write
 //     presence(entries, own, all)  who is there; own: the number of this client; all: the list is complete
 //     error(error, stuck)     { code, reason, detail, permanent }; stuck: nothing more gets through because of it
@@ -37,41 +37,41 @@ import { DURABLE, MANAGE, NONE, WRITE } from "./wire.js";
 import { MalformedError } from "./msgpack.js";
 import { covers, overlap_version, read_version, write_version } from "./versions.js";
 
-const PIECE_BYTES = 32768; // of a delta, the least that the core can cut to
+const PIECE_BYTES = 32768; // the smallest size that the core can split a delta into
 const ENVELOPE_BYTES = 64; // of a message around its delta, at most
 const AGENT_BYTES = 12; // in a version, at most
 const WINDOW_BYTES = 128 * 1024; // of deltas that are not durable yet
-const RETRY_MS = 500; // before joining or asking again after an error that passes; doubles
+const RETRY_MS = 500; // before retrying after a temporary error; doubles
 const RETRY_MAX_MS = 8000; // up to this
-const SENT_MAX = 1024; // deltas whose acks are told apart
-const ANEW_MAX = 3; // times in a row that a replica begins anew without ever being equal to the node's
-const SOON_MS = 1000; // before asking whether the node has what came by way of another tab
+const SENT_MAX = 1024; // deltas whose acks are tracked separately
+const ANEW_MAX = 3; // how often in a row a replica may start over without ever matching the node's
+const SOON_MS = 1000; // before asking whether the node has the edits that came from another tab
 
 const EMPTY = new Uint8Array();
 
 export class Room {
-  // host: see above. level: what is wanted of each edit, 1 durable, n >= 2 on n disks. kept: { token, version, right }
-  // of the last time, or null.
+  // host: see above. level: the goal for each edit; 1 is durable, n >= 2 is on n disks. kept: the saved { token,
+  // version, right }, or null.
   constructor(name, host, { level = DURABLE, kept = null } = {}) {
     Object.assign(this, { name, host, level });
     this.token = kept?.token ?? null;
     this.token_version = kept?.version ?? EMPTY;
-    this.right = kept?.right ?? MANAGE; // of the user; a node without access control names none
-    this.reached = 0n; // own atoms below this seq got as far as is wanted, on whatever connection
+    this.right = kept?.right ?? MANAGE; // the user's; a node without access control reports none
+    this.reached = 0n; // own atoms below this seq have reached the goal, on any connection
     this.cancel = new Map(); // timers by name
     this.reset("out");
     this.link = null; // of the connection; see open()
-    this.presence = null; // the number that the others know this one by
+    this.presence = null; // the number by which others know this client
     this.retry_ms = RETRY_MS;
-    this.anew = 0; // times in a row
+    this.anew = 0; // times in a row that the replica has started over
   }
 
-  /** For the next time, also after a restart. */
+  /** The state to save for the next JOIN, even after a restart. */
   get kept() {
     return { token: this.token, version: this.token_version, right: this.right };
   }
 
-  // As before the first message of a connection.
+  // Resets to the state before the first message of a connection.
   reset(state) {
     this.state = state;
     this.number = null; // of the room
@@ -82,14 +82,14 @@ export class Room {
     this.backlog?.return();
     this.backlog = null; // generator of what the node lacks; null: only own edits are left
     this.sent_seq = 0n; // own atoms below this were sent
-    this.earlier = new Map(); // agents of earlier pages of which an ack is to tell
-    this.earlier_level = -1; // that they got to
-    this.whole = Infinity; // number of the DELTA with which the backlog was sent
+    this.earlier = new Map(); // agents of earlier pages whose edits still need an ack
+    this.earlier_level = -1; // the level that they have reached
+    this.whole = Infinity; // number of the DELTA that completed the backlog
     this.asked = false; // SYNC was sent: its POINT says what the node lacks
-    this.astray = 0; // POINTs in a row that named what is not here
+    this.astray = 0; // POINTs in a row that named edits which are missing here
     this.refused = false; // nothing is sent before a POINT says what the node lacks
-    this.missed = false; // the last refusal was of a delta whose causes the node lacks; until one is taken
-    this.full = false; // nothing is sent on this connection any more: it would be too large
+    this.missed = false; // the last delta was refused for missing dependencies; until one is accepted
+    this.full = false; // nothing more is sent on this connection: the document would be too large
     for (const name of [...this.cancel.keys()]) this.stop(name);
   }
 
@@ -109,8 +109,8 @@ export class Room {
 
   // --------------------------------------------------------------------------------------------------- connections
 
-  // A node said hello. link: { send(message), ref(), clusters, person, frame_bytes, gather_bytes, expired() }, the last
-  // of which says whether the document's token has expired; then the room is opened again when there is another one.
+  // A node sent HELLO. link: { send(message), ref(), clusters, person, frame_bytes, gather_bytes, expired() }.
+  // expired() says whether the document's token has expired; if so, the room is reopened once there is a new one.
   open(link) {
     if (this.state === "ended") return;
     this.link = link;
@@ -123,7 +123,7 @@ export class Room {
     this.join();
   }
 
-  // What is here from now on was told to no node.
+  // From now on, assume that no node has any of the local content.
   forget() {
     this.token = null;
     this.token_version = EMPTY;
@@ -137,19 +137,19 @@ export class Room {
     this.host.closed();
   }
 
-  // By one's own wish: open() goes on.
+  // Leaves on request; open() resumes.
   leave() {
     this.unsubscribe();
     if (this.state === "ended") this.reset("out");
     this.closed();
   }
 
-  // Before the next JOIN: a node counts the deltas of a subscription on.
+  // Needed before the next JOIN, or the node would continue the subscription's delta numbers.
   unsubscribe() {
     if (this.state === "in") this.link.send({ type: "LEAVE", room: this.number });
   }
 
-  // What is here, as far as a frame can name it: of the other authors all comes again.
+  // The local version, cut to fit in a frame. The node resends everything by the agents that are left out.
   held() {
     const version = [...read_version(this.host.replica().doc.version())];
     return write_version(new Map(version.slice(-(this.link.frame_bytes / AGENT_BYTES - 99))));
@@ -170,7 +170,7 @@ export class Room {
     this.retry_ms = Math.min(2 * this.retry_ms, RETRY_MAX_MS);
   }
 
-  /** Hears nothing until resume(), which hears all of it anew: what was heard could not be read. */
+  /** Stops receiving because a delta could not be read. resume() fetches everything again. */
   hold() {
     this.unsubscribe();
     this.reset("out");
@@ -195,7 +195,7 @@ export class Room {
     if (this.state === "in") this.pump();
   }
 
-  // The replica's agent is another one from now on.
+  // The replica has switched to a new agent.
   begin_agent() {
     this.reached = 0n;
     for (const sent of this.sent) sent.own_end = 0n;
@@ -207,7 +207,7 @@ export class Room {
     if (this.state === "in") this.start("widened", SOON_MS, () => this.ask());
   }
 
-  // All that a version lacks is to be sent, and own atoms that have not got as far as is wanted.
+  // Sends everything that a version lacks, plus own atoms that have not reached the goal.
   push(version) {
     const { doc, agent } = this.host.replica();
     const known = overlap_version(version, (of) => doc.nextSeq(of), agent);
@@ -215,7 +215,7 @@ export class Room {
     this.earlier = this.host.earlier();
     this.earlier_level = -1;
     this.whole = Infinity;
-    // An ack of something that the node had is one of all that it had: the last atom does.
+    // Resending the last atom is enough: an ack for something that the node already had covers all that it had.
     for (const [of, end] of this.earlier) if ((known.get(of) ?? 0n) >= end) known.set(of, end - 1n);
     this.read_from(known);
     this.pump();
@@ -226,14 +226,14 @@ export class Room {
     this.backlog = with_last(this.host.replica().doc.deltas(write_version(version), PIECE_BYTES));
   }
 
-  // The next delta to be sent, or null. Behind it own atoms below `sent_seq` are sent.
+  // Returns the next delta to send, or null. Once it is sent, so are all own atoms below `sent_seq`.
   piece() {
     const { doc, agent } = this.host.replica();
     if (this.backlog !== null) {
       const { value, done } = this.backlog.next();
       if (done || value[1]) {
         this.backlog = null;
-        this.sent_seq = doc.nextSeq(agent); // the reader was at the end of all that there is now
+        this.sent_seq = doc.nextSeq(agent); // the reader has reached the current end
       }
       if (!done) return value[0];
     }
@@ -262,26 +262,26 @@ export class Room {
     }
   }
 
-  // Tells the others of the room who is here: bytes, or null for nobody.
+  // Sends our presence state to the others in the room: bytes, or null to leave the list.
   tell_presence(state) {
     if (this.state === "in" && this.presence !== null) this.link.send({ type: "PRESENCE", room: this.number, state });
   }
 
-  // Asks what the node has, and for what is lacking here.
+  // Asks what the node has, and requests what is missing here.
   ask() {
     if (this.state !== "in" || this.asked) return;
     this.asked = true;
     this.link.send({ type: "SYNC", room: this.number, version: this.held() });
   }
 
-  // --------------------------------------------------------------------------------------------------- being told
+  // ----------------------------------------------------------------------------------------------------- receiving
 
   receive(message) {
     try {
       this.handle(message);
     } catch (error) {
       if (error instanceof MalformedError) throw error;
-      this.backlog = null; // nothing of the replica can be relied on, and nobody else is to suffer
+      this.backlog = null; // the replica can't be trusted now; don't let that affect others
       this.end({ code: 0, reason: "broken", detail: String(error) });
     }
   }
@@ -358,7 +358,7 @@ export class Room {
     this.asked = false;
     const equal = equal_bytes(doc.digest(), digest);
     if (equal && version.length === 0) {
-      this.token_version = doc.version(); // it did not fit a frame, or is that of the token
+      this.token_version = doc.version(); // it did not fit in a frame, or is the token's version
       this.node_version = read_version(this.token_version);
     }
     if (equal) this.note(DURABLE, doc.nextSeq(agent));
@@ -382,7 +382,7 @@ export class Room {
     }
   }
 
-  // A POINT named what is not here, though all of it must have come before: asks once, then holds another branch.
+  // A POINT named edits that should have arrived by now. Ask once more; after that, assume that this is a fork.
   on_astray() {
     if (this.astray++ > 0) this.give_up_branch("fork");
     else this.ask();
@@ -410,7 +410,7 @@ export class Room {
     this.host.allowed(right);
   }
 
-  // Whether edits that are under way were still admitted, the next JOINED tells.
+  // The next JOINED shows whether edits in flight were still accepted.
   on_rights({ right }) {
     const could_write = this.right >= WRITE;
     if (right === NONE) return this.shut({ code: CODE.FORBIDDEN, reason: "forbidden", detail: "" });
@@ -420,7 +420,7 @@ export class Room {
     return undefined;
   }
 
-  // The node tells nothing more. The next connection, or the next token, may have more rights.
+  // The node sends nothing more. The next connection or token may have more rights.
   shut(error) {
     if (this.link.expired()) return this.closed();
     this.allow(NONE);
@@ -431,14 +431,14 @@ export class Room {
 
   // ------------------------------------------------------------------------------------------------ epochs and forks
 
-  // What is here is another branch than the node's, which may lack any of it.
+  // The local content is a different branch from the node's, so the node may lack any part of it.
   give_up_branch(reason) {
     if (++this.anew <= ANEW_MAX) return this.lose(reason, new Map(), this.host.replica().epoch);
     this.unsubscribe();
     return this.end({ code: 0, reason: "broken", detail: `never equal to the node's document: ${reason}` });
   }
 
-  // Hands in what the node may lack, and begins anew with nothing, in the epoch `next`.
+  // Hands in whatever the node may lack, and starts over with an empty replica in the epoch `next`.
   lose(reason, version, next, left = new Map()) {
     const { doc, epoch, empty } = this.host.replica(), last = this.token_version;
     if (!empty && this.right >= WRITE)
@@ -457,8 +457,8 @@ export class Room {
   on_error({ ref, number, code, reason, detail }) {
     const of_join = ref !== null && ref === this.ref && this.state === "joining";
     const error = { code, reason, detail };
-    if (!of_join && (ref !== null || this.state !== "in")) return undefined; // of what was given up, or of ORPHANS
-    if (code === CODE.PRESENCE_REFUSED) return this.host.error({ ...error, permanent: true }); // and that is all
+    if (!of_join && (ref !== null || this.state !== "in")) return undefined; // about an abandoned request, or ORPHANS
+    if (code === CODE.PRESENCE_REFUSED) return this.host.error({ ...error, permanent: true }); // nothing else to do
     if (code === CODE.EPOCH_MISMATCH) return this.on_mismatch(detail, of_join);
     if (code === CODE.AGENT_CONFLICT || code === CODE.INVALID_EDIT) return this.give_up_branch(reason);
     if (code === CODE.FORBIDDEN) return of_join ? this.shut(error) : this.join_later();
@@ -478,19 +478,19 @@ export class Room {
       named.length === FIRST_EPOCH.length ? named : null);
   }
 
-  // A DELTA was not taken. What is too large for the document stays here: sending it again would be refused again.
+  // The node refused a DELTA. Edits that would make the document too large stay here, since a retry would fail too.
   on_refused(number, code) {
     const at = this.sent.findIndex((sent) => sent.number === number);
     if (at >= 0) {
       if (this.sent[at].flying) this.flying_bytes -= this.sent[at].bytes;
       this.sent.splice(at, 1);
     }
-    this.earlier.clear(); // what was refused may be of them
+    this.earlier.clear(); // the refused delta may have had their edits
     this.full ||= CODE.is_permanent(code);
     this.host.synced(false);
     if (!this.refused && !this.full)
       this.start("ask", code === CODE.MISSING && !this.missed ? 0 : RETRY_MS, () => this.ask());
     this.refused = true;
-    this.missed = code === CODE.MISSING; // what came by way of another tab, and is sent when the node says so
+    this.missed = code === CODE.MISSING; // edits from another tab; they are sent when the node asks
   }
 }

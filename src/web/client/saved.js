@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Whether edits are saved, in one word that a person understands. The editor page and weft-client/react show it.
 const LEAST_MS = 1500;
-const TIMES = 2; // a save that takes as long as usual is nothing to speak of
+const TIMES = 2; // a save that takes about the usual time is not worth mentioning
 const OUTAGE_MS = 10000; // an outage says nothing about what is usual
-const FORGETS = 0.9; // what is left of it with the next edit
+const FORGETS = 0.9; // factor by which the usual time decays with each edit
 
-/** For how long "saving" is shown once typing pauses: the word must not change with each key. */
+/** How long "saving" stays after typing pauses, so that the word doesn't flicker with each key. */
 export const STEADY_MS = 700;
 
 /**
- * How long an edit may be on its way before people are told that it waits. A lost connection says nothing, and the
- * client is sure of it only after seconds. What is long depends on the connection and on the nodes' disks.
+ * How long an edit may be in flight before the page shows it as waiting. A lost connection is silent, and the client
+ * needs seconds to be sure of it. What counts as long depends on the connection and on the nodes' disks.
  */
 export class Patience {
   constructor() {
@@ -18,7 +18,7 @@ export class Patience {
     this.since = 0;
   }
 
-  /** oldestMs: since when the oldest edit is on its way; 0 if none is. Call this whenever it may have changed. */
+  /** oldestMs: when the oldest edit in flight was made; 0 if there is none. Call whenever it may have changed. */
   note(oldestMs, now = Date.now()) {
     const took = now - this.since;
     if (this.since > 0 && oldestMs !== this.since && took < OUTAGE_MS)
@@ -35,8 +35,8 @@ export class Patience {
 export const isCutOff = () => !navigator.onLine && !/^(localhost|127\..*|\[::1\])$/.test(location.hostname);
 
 /**
- * "saved": a node has everything on its disk. "saving": edits are on their way. "connecting". "offline": edits stay on
- * this device until a node can be reached. "unsaved": they are lost when the page closes.
+ * "saved": a node has everything on disk. "saving": edits are on their way. "connecting". "offline": edits stay on this
+ * device until a node can be reached. "unsaved": edits will be lost when the page closes.
  *
  * @param {object} state status, pending and persisted of a document; cutOff: isCutOff(); patienceMs: Patience.ms
  */

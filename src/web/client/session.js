@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
-// A connection to one node after the other, from a list. Many documents share its socket.
+// A connection to one node from a list, with failover to the others. Many documents share its socket.
 //
 //   idle -> connecting -> greeting (HELLO is sent) -> ready -> waiting (back-off) -> connecting to the next node ...
 //     ^                                                 |
-//     '--- stop() --------------------------------------'--> ended: the node said that trying again is of no use
+//     '--- stop() --------------------------------------'--> ended: the node said that retrying is pointless
 import * as CODE from "./codes.js";
 import { Credentials } from "./credentials.js";
 import { hold } from "./emitter.js";
@@ -13,20 +13,20 @@ import { MalformedError } from "./msgpack.js";
 const PROGRAM = "weft-client/0.1";
 const BACKOFF_MS = 200; // before the next try; doubles, and is jittered by half
 const BACKOFF_MAX_MS = 10000; // up to this
-const TOKEN_MS = 60000; // for tokens to come
+const TOKEN_MS = 60000; // timeout for fetching tokens
 const CONNECT_MS = 10000; // for a socket to open and the node to say hello
-const EDIT_MS = 5000; // nothing heard for so long after an edit: asks; without one, after a heartbeat
-const ANSWER_MS = 7000; // nothing heard for so long after that: the node is gone
-const STEADY_MS = 5000; // a connection that lasted so long was a good one
-const RENEW_MS = 5000; // before tokens are asked for again, if that failed
+const EDIT_MS = 5000; // send a PING after this much silence following an edit; otherwise after a heartbeat
+const ANSWER_MS = 7000; // if the PING gets no answer in this time, the node is gone
+const STEADY_MS = 5000; // a connection that lasts this long counts as good
+const RENEW_MS = 5000; // before retrying a failed token request
 const TIMER_MS_MAX = 2 ** 31 - 1;
-const REFUSED_MAX = 5; // times in a row, without ever having been connected: it is told
-const TOO_BIG = 1009; // a socket closed by who takes no messages of that size
-const FRAME_BYTES_MIN = 32768 + 64; // that a node must take for a delta to fit
+const REFUSED_MAX = 5; // report an error after this many failures, if we have never been connected
+const TOO_BIG = 1009; // WebSocket close code: the message was too large
+const FRAME_BYTES_MIN = 32768 + 64; // the frame size that a node must accept for a delta to fit
 
-/** http and ws URLs alike, as those of sockets. Throws a TypeError where one cannot be one. */
+/** Turns an http or ws URL into a WebSocket URL. Throws a TypeError if that is not possible. */
 export function socket_url(url, base) {
-  const bare = /^[^/]*:\d/.test(url); // HOST:PORT, which would be a path of this page's host
+  const bare = /^[^/]*:\d/.test(url); // HOST:PORT, which would be read as a path on this page's host
   const parsed = new URL(bare ? "none:" : url, base);
   const scheme = { "http:": "ws:", "https:": "wss:", "ws:": "ws:", "wss:": "wss:" }[parsed.protocol];
   if (scheme === undefined) throw new TypeError(`weft: ${url} is no URL of a node, as http://HOST:PORT is`);
@@ -35,8 +35,8 @@ export function socket_url(url, base) {
   return parsed.href;
 }
 
-// The order in which nodes are tried, as indices: first the one that served the page, then the others at random. So a
-// list spreads people over its nodes, and those of a node that is lost over all that are left.
+// Returns the order in which to try nodes, as indices: first the one that served the page, then the others at random.
+// This spreads people over the nodes, and spreads the clients of a failed node over all remaining ones.
 function order_of(urls) {
   const page = globalThis.location?.host;
   const drawn = urls.map((url, index) => [new URL(url).host === page ? -1 : Math.random(), index]);
@@ -44,35 +44,35 @@ function order_of(urls) {
 }
 
 export class Session {
-  // urls: of sockets. WebSocket: the class. tokens(): the `token` of each document. replicas: n >= 2 asks for
-  // replicated:n. changed(status): connecting, connected, reconnecting, disconnected. failed(error): ended for good, if
-  // it is permanent.
+  // urls: WebSocket URLs. WebSocket: the class. tokens(): the `token` of each document. replicas: n >= 2 asks for
+  // replicated:n. changed(status): connecting, connected, reconnecting, disconnected. failed(error): if the error is
+  // permanent, the session has ended.
   constructor({ urls, WebSocket, tokens = () => [], replicas = 0, changed, failed }) {
     Object.assign(this, { urls, WebSocket, replicas, changed, failed });
     this.credentials = new Credentials(tokens);
     this.fresh = false; // the node has refused the last tokens, and these are new
     this.rooms = new Map(); // each with the `token` of its document
-    this.numbers = new Map(); // of rooms of the connection
+    this.numbers = new Map(); // the rooms on this connection, by number
     this.status = "disconnected";
     this.ended = null; // the error that it ended with
     this.order = order_of(urls);
     this.url = this.order[0];
     this.tries = 0; // since the last good connection
-    this.left = new Map(); // ref of a JOIN that is not answered yet -> name of the document that was left meanwhile
+    this.left = new Map(); // ref of an unanswered JOIN -> name of the document that was closed meanwhile
     this.refs = 0;
     this.socket = null;
     this.ready = false;
     this.timers = {};
     this.asked = 0; // when a PING was sent
-    this.heard = 0; // when anything came, though not before the last PING
+    this.heard = 0; // when something last arrived, but no earlier than the last PING
     this.edited = 0; // when the first edit since then was sent
     this.connections = 0;
     // Others see one person for all connections with the same secret. Node 18 has no crypto: a new person each time.
     this.secret = globalThis.crypto?.getRandomValues(new Uint8Array(16)) ?? null;
-    this.greetings = 0; // HELLOs that were sent: of several connections the last one speaks
+    this.greetings = 0; // HELLOs sent so far; of several connections, the latest counts
   }
 
-  /** Adds a room and opens it as soon as a node is there, and what `token` stands for. */
+  /** Adds a room, and opens it as soon as a node is connected and `token` has been resolved. */
   add(room, token) {
     this.rooms.set(room, token);
     if (!this.ready) return;
@@ -103,7 +103,7 @@ export class Session {
 
   /** The device says that the network is back. */
   hurry() {
-    if (this.ready) this.ask(); // what there is may be of the network before
+    if (this.ready) this.ask(); // the socket may belong to the previous network
     if (this.status === "disconnected" || this.socket !== null) return;
     this.tries = 0;
     this.clear("retry");
@@ -129,9 +129,9 @@ export class Session {
   }
 
   async connect() {
-    const socket_wanted = (this.attempt = {}); // another try, or stop(), makes it out of date
+    const socket_wanted = (this.attempt = {}); // another attempt, or stop(), supersedes this one
     this.set("connect", TOKEN_MS, () => this.lose());
-    await null; // for documents that are opened in this turn, too
+    await null; // wait for other documents opened in this turn
     const failure = await this.credentials.renew(true), { texts } = this.credentials;
     if (this.attempt !== socket_wanted) return; // stopped meanwhile
     if (failure !== null) this.without_token(failure, texts.length === 0);
@@ -235,7 +235,7 @@ export class Session {
     });
   }
 
-  // Those rooms that are not open and for which there is a token.
+  // Opens the rooms that are not open yet and have a token.
   open_all(wait_ms = 0) {
     let { due } = this.credentials;
     for (const [room, token] of this.rooms) {
@@ -264,8 +264,8 @@ export class Session {
     });
   }
 
-  // Whether the node is still there, which browsers do not tell for minutes. Timers may be late by a minute where a
-  // page is hidden, and a device may have slept: only a question without an answer counts.
+  // Checks whether the node is still there, which browsers take minutes to notice. Timers in a hidden page can be a
+  // minute late, and the device may have slept, so only an unanswered PING counts.
   listen() {
     const now = Date.now();
     if (now < Math.max(this.asked, this.heard)) { // the clock was set back
@@ -292,7 +292,7 @@ export class Session {
     this.url = this.order[(this.order.indexOf(this.url) + 1) % this.order.length];
   }
 
-  // The node goes away, or cannot serve what is wanted. Where none can, they are not asked in circles.
+  // The node is shutting down or cannot serve the request: try the next one. Back off once all have been tried.
   move(retry_after_ms) {
     const others = this.urls.length > 1 && this.tries < this.urls.length - 1;
     const backoff = this.backoff();
@@ -303,7 +303,7 @@ export class Session {
   on_close(code, reason) {
     if (code === TOO_BIG) return this.end({ code: CODE.TOO_LARGE, reason: "too_large", detail: "a message" });
     if (code === CODE.UNAUTHORIZED && this.credentials.renewable && !(this.fresh && reason !== "expired")) {
-      this.credentials.forget(); // and asks for others: once, or until they have not expired
+      this.credentials.forget(); // get new ones: once, or for as long as they are expired
       this.wait(this.fresh ? this.backoff() : 0);
       this.fresh = true;
     } else if (CODE.is_permanent(code) && code !== CODE.HELLO_TIMEOUT) this.end({ code, reason, detail: "" });
@@ -312,12 +312,12 @@ export class Session {
     return undefined;
   }
 
-  // Of the connection, as when all tokens have expired.
+  // An error about the connection itself, for example because all tokens have expired.
   on_error({ code, detail }) {
     if (code === CODE.UNAUTHORIZED) this.on_close(code, detail);
   }
 
-  // The connection is of no use: the next node, after a while.
+  // The connection is dead: try the next node after a delay.
   lose() {
     const url = this.urls[this.url];
     this.next();
@@ -325,7 +325,7 @@ export class Session {
     if (this.connections === 0 && this.tries === REFUSED_MAX) this.refused(url);
   }
 
-  // Browsers do not say why.
+  // Browsers don't say why a connection failed.
   refused(url) {
     const page = globalThis.location?.origin;
     const refuses = /^http/.test(page) ? `pages of ${page} (its --allow-origin)` :
@@ -345,7 +345,7 @@ export class Session {
     this.set("retry", ms, () => this.connect());
   }
 
-  // Lets go of the socket.
+  // Closes the socket.
   drop() {
     const { socket } = this;
     this.attempt = null;

@@ -6,14 +6,14 @@
 //                        rows        number, with an index by name: { name, ...row }
 //                        copies      number, with an index by name: recovery copies
 //
-// Tabs share the database. Each appends what it did and received, in its own order, so that every row comes after those
-// that it builds on.
+// Tabs share the database. Each appends its own edits and those it received, in its own order, so every row comes after
+// the rows that it depends on.
 import { read_version } from "./versions.js";
 
 const VERSION = 1;
-const COPIES_MAX = 32; // of a document; the oldest go
+const COPIES_MAX = 32; // per document; the oldest are deleted
 const NOTHING = new Uint8Array();
-const UNUSED_MS = 7 * 86400000; // after which a document may go where room is short
+const UNUSED_MS = 7 * 86400000; // a document unused for this long may be evicted when space is short
 
 // The result of a request.
 function done(request) {
@@ -53,7 +53,7 @@ const keys_of = (store, name) => done(store.index("name").getAllKeys(name));
 
 const row_of = ({ name: _, ...row }) => row;
 
-/** How many edits in what is saved of a document no node is known to have. */
+/** Counts the edits in a saved document that no node is known to have. */
 export function count_unsent({ meta, rows }) {
   const there = new Map([meta?.version, meta?.acked].flatMap((version) => [...read_version(version ?? NOTHING)]));
   return rows.flatMap(({ own }) => own).reduce((sum, { agent, end, edits }) =>
@@ -61,14 +61,14 @@ export function count_unsent({ meta, rows }) {
 }
 
 export class IndexedDBStore {
-  /** Fails where the browser keeps nothing for this page. */
+  /** Fails if the browser allows this page no storage. */
   static async open(options) {
     const store = new IndexedDBStore(options);
     await store.#open();
     return store;
   }
 
-  // The database is opened when something is wanted of it, and again if that fails.
+  // The database is opened on first use, and reopened after a failure.
   constructor(options = {}) {
     Object.assign(this, { options, persistent: true, opened: null, closed: false });
   }
@@ -82,8 +82,8 @@ export class IndexedDBStore {
     return this.opened;
   }
 
-  // Where the browser has closed the database, as when its user clears what pages keep, this fails, for all is to be
-  // kept anew. The next one opens it.
+  // Fails if the browser has closed the database, for example when the user clears site data, because everything must
+  // then be saved again. The next call reopens it.
   async begin(mode, ...stores) {
     try {
       return (await this.#open()).transaction(stores, mode, { durability: "strict" });
@@ -109,7 +109,7 @@ export class IndexedDBStore {
     return first.result !== undefined;
   }
 
-  // One transaction: what another tab adds comes before it, and is seen, or after it.
+  // One transaction, so another tab's rows either come before it and are seen, or come after it.
   async replace(name, make) {
     const transaction = await this.begin("readwrite", "documents", "rows", "copies"), settled = kept(transaction);
     const [documents, rows, copies] = ["documents", "rows", "copies"].map((store) => transaction.objectStore(store));
@@ -129,7 +129,7 @@ export class IndexedDBStore {
       try {
         transaction.abort();
       } catch {
-        // it is aborted already, and says why
+        // already aborted, with its own error
       }
       settled.catch(() => {});
       throw error;
@@ -183,7 +183,7 @@ export class IndexedDBStore {
           return { meta: null, rows: [] };
         });
       } catch {
-        // it stays
+        // the document stays
       }
     }
   }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Storage that ends with its process, for tests and for pages that may save nothing. Every storage has these methods;
-// tests/client/parts.mjs shows what they promise.
+// In-memory storage, for tests and for pages that may not save anything. Every storage has these methods;
+// tests/client/parts.mjs checks what they guarantee.
 //
 //     load(name)            { meta, rows } as saved; for an unknown name meta is null and rows is empty
 //     append(name, rows, meta = null)
@@ -28,7 +28,7 @@
 // disks is how many are known to have the version. Storages keep rows and metas as they get them: do not change them
 // afterwards.
 
-const COPIES_MAX = 32; // of a document; the oldest go
+const COPIES_MAX = 32; // per document; the oldest are deleted
 
 export class MemoryStore {
   constructor() {

@@ -12,7 +12,7 @@
 // cluster its document belongs.
 
 export class Tabs {
-  // heard(message): of another tab. self: an id of this one. of(): { cluster, at, epoch } of the document.
+  // heard(message): gets other tabs' messages. self: this tab's id. of(): the document's { cluster, at, epoch }.
   constructor(scope, name, self, of, heard, Channel = globalThis.BroadcastChannel) {
     this.self = String(self);
     this.of = of;

@@ -2,7 +2,7 @@
 // The text of a document. Positions and lengths count UTF-16 units, as in every JavaScript string. A position inside a
 // surrogate pair, or a text with half a pair, throws a RangeError and changes nothing.
 
-const LONE_SURROGATE = /[\ud800-\udfff]/u; // pairs are one character to it
+const LONE_SURROGATE = /[\ud800-\udfff]/u; // with the u flag, a whole pair does not match
 
 function check_text(text) {
   if (typeof text !== "string") throw new TypeError(`weft: a text is a string, not ${typeof text}`);
@@ -21,8 +21,8 @@ function in_range(call, index, count) {
 }
 
 export class Text {
-  // doc(): the core's document, or throws. edit(call): call(doc) changes it and returns { index, deleted, text }.
-  // on(listener): of changes.
+  // doc(): returns the core's document, or throws. edit(call): call(doc) changes it and returns { index, deleted, text
+  // }. on(listener): listens for changes.
   constructor({ doc, edit, on }) {
     Object.assign(this, { doc_of: doc, edit, listen: on });
     this.cached = null;
@@ -45,7 +45,7 @@ export class Text {
     this.replace(index, length, "");
   }
 
-  /** `deleted` units from `index` on go, and `text` comes there. */
+  /** Replaces `deleted` units at `index` with `text`. */
   replace(index, deleted, text) {
     check_text(text);
     this.edit((doc) => {
@@ -55,13 +55,13 @@ export class Text {
     });
   }
 
-  /** Listens to "change": { changes: [{ index, deleted, text }], origin, source }, each upon what the last one left. */
+  /** Listens to "change": { changes: [{ index, deleted, text }], origin, source }. Apply the changes in order. */
   on(event, listener) {
     if (event !== "change") throw new RangeError(`weft: a text has the event "change", not ${event}`);
     return this.listen(listener);
   }
 
-  // It was changed.
+  // Drops the cached text after a change.
   forget() {
     this.cached = null;
   }

@@ -4,25 +4,25 @@
 
 import { hold } from "./emitter.js";
 
-const APART_MS = 3600000; // how far the clock is put on to begin a step: further than any pause that is waited for
+const APART_MS = 3600000; // added to the clock to force a new step; longer than any pause that groups edits
 
 export class UndoManager {
   #step;
   #tell;
   #ahead = 0;
 
-  // step("undo" or "redo"): does it; false: there is nothing to do. changed(): canUndo or canRedo may be others.
+  // step("undo" or "redo"): does it, or returns false if it can't. changed(): canUndo or canRedo may have changed.
   constructor({ step, changed }) {
     this.#step = step;
     this.#tell = changed;
     this.clear();
   }
 
-  /** Whether there may be something: false is sure, true is known by trying. */
+  /** false is certain. true only means that there may be something to undo; trying will tell. */
   canUndo = false;
   canRedo = false;
 
-  /** Whether something was undone. */
+  /** Returns whether anything was undone. */
   undo() {
     return this.#do("undo", "canUndo", "canRedo");
   }
@@ -31,7 +31,7 @@ export class UndoManager {
     return this.#do("redo", "canRedo", "canUndo");
   }
 
-  /** The next edit begins a step, however soon it comes. */
+  /** Makes the next edit start a new step, however soon it comes. */
   stop() {
     this.#ahead += APART_MS;
   }
@@ -41,12 +41,12 @@ export class UndoManager {
     return Math.floor(performance.now()) + this.#ahead;
   }
 
-  // The replica's agent did something.
+  // Called after a local edit.
   noted() {
     this.#set(true, false);
   }
 
-  // The replica is another one.
+  // Called when the replica is replaced.
   clear() {
     this.#set(false, false);
   }

@@ -2,9 +2,9 @@
 // Version vectors (docs/delta-format.md) as maps from agent to its next seq, both BigInt.
 import { MalformedError } from "./msgpack.js";
 
-const OVERLAP_ATOMS = 16n; // how much of an agent's known edits goes along, so that a fork is seen
+const OVERLAP_ATOMS = 16n; // atoms that the node already has but gets again, so that it can detect a fork
 
-/** Reads the bytes of a vector; none at all are the empty one. Throws a MalformedError. */
+/** Decodes a version vector; zero bytes are the empty vector. Throws a MalformedError. */
 export function read_version(bytes) {
   const version = new Map();
   const data = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -27,7 +27,7 @@ export function read_version(bytes) {
   return version;
 }
 
-/** Whether a version holds all that another one does. */
+/** Whether a version includes another one. */
 export function covers(version, other) {
   return [...other].every(([agent, next]) => (version.get(agent) ?? 0n) >= next);
 }
@@ -39,7 +39,7 @@ export function agent_bytes(agent) {
   return bytes;
 }
 
-/** The bytes of a vector. */
+/** Encodes a version vector. */
 export function write_version(version) {
   const bytes = [];
   const varint = (value) => {
@@ -56,9 +56,9 @@ export function write_version(version) {
 }
 
 /**
- * What a node is told that holds `version`, of a document whose agents' next seqs `next_seq` gives: from a little
- * before what it lacks, and the last of one's own in any case, so that it sees whether that goes on with what it has
- * (docs/wire-protocol.md, Forks).
+ * Returns the version from which to send edits to a node that has `version`. It starts a little before what the node
+ * lacks, and always includes the last of our own edits, so that the node can check that they continue its history
+ * (docs/wire-protocol.md, Forks). next_seq(agent): the agent's next seq in our document.
  */
 export function overlap_version(version, next_seq, own) {
   const overlapped = new Map();

@@ -4,12 +4,12 @@
 import { runs_of, UNDELETE } from "./phrases.js";
 
 const GUEST = /^Guest( \d+)?$/; // as the editor page calls them
-const NOBODY = 1n << 63n; // agents from here on are of a text that was there from the start, as after a renewal
+const NOBODY = 1n << 63n; // agents from this id up wrote the initial text, for example after a renewal
 
 /**
  * @param {Uint8Array} log of the complete core: doc_runs
- * @param {Map<bigint, string>} said names of those who said theirs
- * @returns {Map<bigint, string>} in the order in which they came, which is the same for everybody; without nobody
+ * @param {Map<bigint, string>} said the names of agents that gave one
+ * @returns {Map<bigint, string>} in order of first edit, the same on all devices; omits the initial text's agents
  */
 export function who_wrote(log, said) {
   const came = new Map(), guests = new Map();

@@ -7,9 +7,9 @@ export const PROTOCOL = "weft.v1";
 export const EPOCH_SIZE = 24;
 export const DIGEST_SIZE = 16;
 const ID_SIZE = 16; // of a cluster or person
-export const RECEIVED = 0; // levels that edits get to
+export const RECEIVED = 0; // levels that an edit can reach
 export const DURABLE = 1; // and n: on n disks
-export const RIGHTS = ["none", "view", "read", "write", "manage"]; // what one may do with a document
+export const RIGHTS = ["none", "view", "read", "write", "manage"]; // what a user may do with a document
 export const NONE = 0;
 export const WRITE = 3;
 export const MANAGE = 4;
@@ -17,7 +17,7 @@ export const MANAGE = 4;
 /** Bytes as text. */
 export const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 
-// What a field must be when it comes: [name, reader]. Readers throw a MalformedError.
+// Checks for incoming fields: [name, reader]. Readers throw a MalformedError.
 const checked = (fits) => (value) => {
   if (fits(value)) return value;
   throw new MalformedError("a field");
@@ -69,13 +69,13 @@ const INCOMING = {
   76: ["RIGHTS", ["room", u32], ["right", u32]],
 };
 
-/** The bytes of a message to a node. The last fields may be missing. */
+/** Encodes a message to a node. Trailing fields may be omitted. */
 export function encode_message(message) {
   const [number, ...fields] = OUTGOING[message.type];
   return encode([number, ...fields.map((field) => message[field]).filter((value) => value !== undefined)]);
 }
 
-/** A node's message; null when its type is not known. Throws a MalformedError. */
+/** Decodes a message from a node; null if its type is unknown. Throws a MalformedError. */
 export function decode_message(bytes) {
   const [number, ...values] = list(decode(bytes));
   const known = INCOMING[u32(number)];

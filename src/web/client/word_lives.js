@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// In which moment each word of a document was written, and in which it was deleted, if it was. So the words that any
-// stretch of time added and removed can be counted at once: what came and went within it is neither.
+// Records the moment in which each word was written and, if it was, deleted. This makes it quick to count the words
+// that any period added and removed. Words that were both written and deleted within the period are not counted.
 import { DELETE, runs_of, UNDELETE } from "./phrases.js";
 
 const NEVER = 0x7fffffff;
@@ -18,9 +18,9 @@ function first_from(list, value, get = (each) => each) {
 
 class Author {
   constructor(words) {
-    this.words = words; // seqs with which they begin
-    this.nexts = []; // where each moment ends in which the author did something,
-    this.moments = []; // and which one that is
+    this.words = words; // the seqs at which they start
+    this.nexts = []; // the author's next seq after each moment in which they edited,
+    this.moments = []; // and the index of that moment
     this.deletes = []; // { seq, atoms, author, from, to, backward }
   }
 
@@ -36,10 +36,10 @@ class Author {
 }
 
 export class WordLives {
-  // authors: of phrases_of(). moments: a list of phrases each.
+  // authors: from phrases_of(). moments: each is a list of phrases.
   constructor(log, authors, moments) {
     this.size = moments.length;
-    this.lives = new Map(); // from birth and death, as one number, to how many words had these
+    this.lives = new Map(); // (birth, death), packed into one number -> how many words
     this.authors = new Map([...authors].map(([agent, { words }]) => [agent, new Author(words)]));
     for (const [index, phrases] of moments.entries()) {
       for (const { agent, next } of phrases) {
@@ -60,7 +60,7 @@ export class WordLives {
       for (let index = 0; index < born.length; index++) this.#lived(born[index], gone[index]);
   }
 
-  /** How many words each group of moments added and removed. group_of: of each moment, ascending from 0. */
+  /** Counts the words that each group of moments added and removed. group_of: each moment's group, ascending from 0. */
   count(group_of) {
     const counts = Array.from({ length: group_of.at(-1) + 1 }, () => ({ added: 0, removed: 0 }));
     for (const [life, words] of this.lives) {
@@ -78,7 +78,7 @@ export class WordLives {
     this.lives.set(life, (this.lives.get(life) ?? 0) + 1);
   }
 
-  // Calls with each word that begins within [from, to] of an author.
+  // Calls `call` for each word of an author that starts within [from, to].
   #each(author, from, to, call) {
     const { words } = author;
     for (let index = first_from(words, from); index < words.length && words[index] <= to; index++)
@@ -95,7 +95,7 @@ export class WordLives {
     });
   }
 
-  // It names atoms of deletes.
+  // An undelete refers to the atoms of deletes.
   #undelete({ agent, seq, other, from, to, backward }) {
     const by = this.authors.get(agent), { deletes } = this.authors.get(other);
     let at = Math.max(first_from(deletes, from + 1, (each) => each.seq) - 1, 0);
