@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Documents in the page's address: `/?doc=NAME`, whatever the name; `/` is the list. The node reads it too, and puts
-// the beginning of the text into the page.
+// The page's address: `/?doc=NAME` is a document, whatever its name, and `/` is the list. The node reads the address
+// too, and puts the beginning of the text into the page.
 
 export const addressOf = (name) => (name === "" ? "/" : `/?doc=${encodeURIComponent(name)}`);
 
@@ -20,7 +20,7 @@ export function go(name) {
   dispatchEvent(new PopStateEvent("popstate"));
 }
 
-/** Has links to documents open them in this page, unless another window or tab is wanted. */
+/** Opens links to documents in this page, unless the user asks for a new window or tab. */
 export function followLinks() {
   addEventListener("click", (event) => {
     const link = event.target.closest("a"), { button, altKey, ctrlKey, metaKey, shiftKey } = event;

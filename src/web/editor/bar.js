@@ -4,7 +4,7 @@ import { hide, show } from "./dialogs.js";
 import { $ } from "./dom.js";
 import { named, showKeys } from "./keys_help.js";
 
-// What is below the menu's rows: the menu closes, and something happens. Some of it takes the focus.
+// The menu's actions. Each closes the menu first, and some take the focus.
 function beginMenu(sheet) {
   const rows = {
     menu_read: { act: () => sheet().mode.read(), elsewhere: true },
@@ -24,7 +24,7 @@ function beginMenu(sheet) {
 
 /** sheet(): the open document, or null. */
 export function beginBar(sheet) {
-  // The text keeps the focus, and a phone its keyboard.
+  // Keep the focus in the text, so that a phone keeps its keyboard open.
   document.querySelector(".bar").addEventListener("mousedown", (event) => event.preventDefault());
   $("paper").addEventListener("scroll", ({ target }) => $("sheet").classList.toggle("scrolled", target.scrollTop > 0),
     { capture: true, passive: true });

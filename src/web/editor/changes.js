@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MIT
-// What differs between two versions, as one text: with what was deleted, in front of what took its place.
+// Shows the difference between two versions as one text, with deleted text in front of its replacement.
 
 const SLIDE_MAX = 80; // characters
 
-// How well a change begins and ends: with whole lines, or else with whole words.
+// Scores a change's boundaries: whole lines are best, then whole words.
 function fit(before, text) {
   if (text.endsWith("\n") && (before === "" || before.endsWith("\n"))) return 3;
   if (text.startsWith("\n")) return 2;
   return text.startsWith(" ") || text.endsWith(" ") ? 1 : 0;
 }
 
-// Where the same characters stand before and behind a change, it may as well have been made a little elsewhere. Returns
-// the three texts such that the change is one that a person would make.
+// If the same characters come before and after a change, its position is ambiguous. Shifts it to where a person would
+// have made it, and returns the three texts.
 function slide(before, text, behind) {
   let best = [before, text, behind], score = fit(before, text);
   const consider = (...texts) => {

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: MIT
-// How many words a text has, and the selection in it. They are counted once nobody has typed for a moment, and those of
-// a long text a piece at a time, so that no key waits for it.
+// Counts the words in the text and in the selection. Counting starts after a short pause in typing, and a long text is
+// counted in pieces, so that it never delays a key.
 import { ViewPlugin } from "@codemirror/view";
 import { $, element } from "./dom.js";
 
 const REST_MS = 300;
 const PIECE = 16384; // characters: a millisecond of work
 
-// Between Chinese and Japanese words are no spaces, so each character counts.
+// Chinese and Japanese have no spaces between words, so each character counts as one.
 const WORD = /[\u3040-\u30ff\u3400-\u9fff]|[\p{L}\p{N}](?:(?![\u3040-\u30ff\u3400-\u9fff])[\p{L}\p{N}\p{M}'’.,-])*/gu;
 
-// Counts the words of a range of a CodeMirror text; gives way after each piece.
+// Counts the words in a range of a CodeMirror text, and yields after each piece.
 function* countWords(text, from = 0, to = text.length) {
   let words = 0;
   while (from < to) {
@@ -35,7 +35,7 @@ class Count {
     if (docChanged || selectionSet) this.begin();
   }
 
-  // Again from the start: what was being counted has changed.
+  // Starts over, because the text or the selection has changed.
   begin() {
     const work = this.count();
     const go = () => {

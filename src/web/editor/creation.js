@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The dialog that asks for a new document's name, and offers to open the one that has it.
+// The dialog that asks for a new document's name. If the name is taken, it offers to open that document.
 import { go } from "./address.js";
 import { hide, show } from "./dialogs.js";
 import { $ } from "./dom.js";
 import { isThere } from "./documents.js";
 import { wrongWithName } from "./words.js";
 
-const PATIENCE_MS = 1000; // with a node that does not say whether the name is taken: then it is opened
+const PATIENCE_MS = 1000; // to learn whether the name is taken; after that, just open it
 
 function say(wrong, taken = false) {
   $("creation_wrong").textContent = wrong;
@@ -16,7 +16,7 @@ function say(wrong, taken = false) {
 async function submit(event) {
   event.preventDefault();
   const name = $("creation_name").value.trim(), wrong = wrongWithName(name);
-  const isKnown = $("creation_do").textContent !== "Create"; // it was said, and is opened now
+  const isKnown = $("creation_do").textContent !== "Create"; // the user has seen that it exists
   say(wrong, isKnown);
   if (wrong !== "") return;
   const patience = new Promise((done) => setTimeout(done, PATIENCE_MS, false));

@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: MIT
-// Deletes a document for everybody, after it was said what that means.
+// Deletes a document for everyone, after explaining what that means.
 import { go } from "./address.js";
 import { hide, show } from "./dialogs.js";
 import { $ } from "./dom.js";
 import { notice, unnotice } from "./notices.js";
 
 const NO_NODE = "You need to be online to delete a document.";
-const TELL_MS = 200; // for who is here to hear who does that
-const OVER_MS = 2000; // for the end of the document to come here, so that its text is a recovery copy of this device
+const TELL_MS = 200; // time for the others to learn who is deleting it
+const OVER_MS = 2000; // time for the deletion to reach this device, which then saves a recovery copy
 
 const isOver = (doc) => new Promise((done) => {
   doc.on("epoch", done);
   setTimeout(done, OVER_MS);
 });
 
-// Returns why it could not be done, or "".
+// Returns the reason for a failure, or "".
 async function remove(doc) {
   if (doc.status !== "connected") return NO_NODE;
   const over = isOver(doc);
   try {
     doc.presence.set({ deletes: true });
     await new Promise((done) => setTimeout(done, TELL_MS));
-    await doc.flush(); // or what is under way would begin it anew
+    await doc.flush(); // or edits in flight would create the document again
     const { ok, status } = await doc.http("", { method: "DELETE" });
     if (!ok) doc.presence.set({ deletes: undefined });
     if (status === 507) return "The server is full, so nothing was deleted.";
@@ -40,7 +40,7 @@ function offerReturn(name) {
   addEventListener("popstate", () => unnotice("deleted"), { once: true });
 }
 
-/** current(): the client's document that is open. */
+/** current() returns the open document. */
 export function offerDeletion(current) {
   let stop = () => {};
   $("delete").addEventListener("click", () => {
@@ -58,7 +58,7 @@ export function offerDeletion(current) {
   $("deletion").addEventListener("close", () => stop());
   $("deletion_do").addEventListener("click", async () => {
     const doc = current();
-    stop(); // from now on it is said what came of it
+    stop(); // from here on, the dialog shows the result
     $("deletion_do").disabled = true;
     const wrong = await remove(doc);
     $("deletion_do").disabled = false;

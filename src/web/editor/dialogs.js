@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The page's dialogs, all of one kind: below the button that opens them, in the middle when they ask something (class
-// "asks"), and from the bottom on phones. A click beside one closes it, and the text has its caret where it was.
+// All of the page's dialogs work alike. They open below their button, in the middle if they ask a question (class
+// "asks"), and from the bottom on phones. A click outside closes a dialog, and the caret returns to where it was.
 import { EditorView } from "@codemirror/view";
 import { refocus } from "./view.js";
 
@@ -16,7 +16,7 @@ function focused() {
   return view?.hasFocus ? view : null;
 }
 
-// A browser would put the caret at the text's begin when it gives the focus back.
+// When a browser restores the focus itself, it moves the caret to the start of the text.
 function leaveText() {
   const view = focused();
   if (view === null) return;
@@ -26,7 +26,7 @@ function leaveText() {
 
 // Called when dialogs were opened or closed. The "close" event comes too late: a key typed before it would be lost.
 const changed = new MutationObserver(([{ target }]) => {
-  if (target.open || document.querySelector("dialog[open]:not(.beside)") !== null) return; // one led to the next
+  if (target.open || document.querySelector("dialog[open]:not(.beside)") !== null) return; // one opened the next
   if (writing?.dom.isConnected && target.returnValue !== "elsewhere") refocus(writing);
   writing = null;
 });
@@ -36,7 +36,7 @@ const isBeside = (dialog, { clientX: x, clientY: y }) => {
   return x < left || x > right || y < top || y > bottom;
 };
 
-/** Puts an open dialog below a button, so that they have their outer edge in common. */
+/** Positions an open dialog below a button, and aligns their outer edges. */
 function place(dialog, button) {
   const { left, right, bottom } = button.getBoundingClientRect(), isLeft = left + right < innerWidth;
   const beside = isLeft ? innerWidth - left - dialog.offsetWidth : innerWidth - right;
@@ -48,7 +48,7 @@ function listenTo(dialog) {
   if (known.has(dialog)) return;
   known.add(dialog);
   changed.observe(dialog, { attributeFilter: ["open"] });
-  let isOutside = false; // where the mouse went down: one may begin to select a name there
+  let isOutside = false; // where the mouse went down: a drag that selects a name may end outside
   dialog.addEventListener("pointerdown", (event) => (isOutside = isBeside(dialog, event)));
   dialog.addEventListener("click", ({ target }) => isOutside && target === dialog && dialog.close());
 }
@@ -56,7 +56,7 @@ function listenTo(dialog) {
 /** Opens a dialog, which is below `button` if there is one. */
 export function show(dialog, button = null) {
   listenTo(dialog);
-  if (dialog.open) dialog.close(); // it was there beside the text
+  if (dialog.open) dialog.close(); // it was open beside the text
   leaveText();
   dialog.returnValue = "";
   dialog.showModal();
@@ -72,7 +72,7 @@ export function showBeside(dialog, button) {
   place(dialog, button);
 }
 
-/** Closes a dialog. elsewhere: something else than the text gets the focus. */
+/** Closes a dialog. elsewhere: the focus goes to something other than the text. */
 export const hide = (dialog, { elsewhere = false } = {}) => dialog.close(elsewhere ? "elsewhere" : "");
 
 export function closeDialogs() {

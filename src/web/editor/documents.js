@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MIT
-// Documents, the latest changed first: as a node lists them, or those of this device while none answers.
+// Lists documents, most recently changed first. The list comes from a node, or from this device if no node answers.
 import { IndexedDBStore } from "../client/index.js";
 import { in_time } from "../client/keeper.js";
 import { remember, remembered } from "./dom.js";
 import { askAny } from "./nodes.js";
 import { credentialsFor, database, entered } from "./passes.js";
 
-const PAGES_MAX = 50; // looked through for a text
+const PAGES_MAX = 50; // the most pages to search
 const REMEMBERED = 50;
 const SYSTEM = ".weft/"; // documents of the nodes themselves, such as the access list
 
 /**
- * @typedef {object} Row of a document, as GET /v1/docs has it
+ * @typedef {object} Row a document, as GET /v1/docs returns it
  * @property {string} name
  * @property {number} [changed_ms]
  * @property {string} [changed_by]
@@ -20,11 +20,11 @@ const SYSTEM = ".weft/"; // documents of the nodes themselves, such as the acces
  * @property {boolean} [damaged]
  */
 
-// URLSearchParams would write a space as a plus sign, which is one in a name.
+// URLSearchParams would encode a space as a plus sign, which the node reads as a literal plus.
 const query = (parameters) => Object.entries(parameters).map(([key, value]) =>
   `${key}=${encodeURIComponent(value)}`).join("&");
 
-// What a page of the node brings may be empty though there is more.
+// A page of results may be empty even though more follow.
 async function ask(search, count) {
   const rows = [];
   let after = "";
@@ -37,7 +37,7 @@ async function ask(search, count) {
   return rows;
 }
 
-// What is known of them is what a node said last.
+// Lists the documents on this device, with the details that a node last reported.
 async function lookHere(search) {
   const known = remembered("listed", []), part = search.toLowerCase();
   let names = [];
@@ -54,8 +54,8 @@ async function lookHere(search) {
 }
 
 /**
- * The first documents with a text in their name or first line.
- * @returns {Promise<{ rows: Row[], more: boolean, offline: boolean }>} `offline`: they are those of this device
+ * Finds the first documents whose name or first line contains `search`.
+ * @returns {Promise<{ rows: Row[], more: boolean, offline: boolean }>} `offline`: the rows come from this device
  */
 export async function findDocuments(search, count) {
   let rows = null;
@@ -66,7 +66,7 @@ export async function findDocuments(search, count) {
   return { rows: rows.slice(0, count), more: rows.length > count, offline };
 }
 
-/** Whether there is a document of that name, as far as can be known now. */
+/** Whether a document with this name exists, as far as we can tell right now. */
 export async function isThere(name) {
   const answer = askAny(`/v1/docs?${query({ prefix: name, limit: 1 })}`);
   const { documents } = await answer.catch(async () => ({ documents: (await lookHere("")).filter((row) =>
@@ -74,13 +74,13 @@ export async function isThere(name) {
   return documents[0]?.name === name;
 }
 
-/** Whether one may open nothing here without a link. */
+/** Whether the user needs a link to open anything here. */
 export async function isStranger() {
   const { right } = await askAny("/v1/access/*").catch(() => ({}));
   return right === "none" && remembered("passes", []).length === 0;
 }
 
-/** Calls changed() whenever documents change, until the function that it returns is called. */
+/** Calls changed() whenever documents change. Returns a function that stops this. */
 export function followDocuments(changed) {
   let source = null, over = false;
   entered.then(async () => {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
-// Elements of the page, found by id and made by hand.
+// Helpers to find and create elements.
 
 export const $ = (id) => document.getElementById(id);
 
-/** An element with properties (`data-` and `aria-` ones as attributes) and children, which may be texts. */
+/** Creates an element with properties (`data-` and `aria-` ones as attributes) and children, which may be strings. */
 export function element(name, properties = {}, ...children) {
   const made = document.createElement(name);
   for (const [key, value] of Object.entries(properties)) {
@@ -19,7 +19,7 @@ export function speak(text) {
   $("spoken").textContent = text;
 }
 
-/** A value that this browser remembers for this page; what cannot be read is the default. */
+/** Reads a value from localStorage; returns the default if it cannot be read. */
 export function remembered(key, otherwise) {
   try {
     return JSON.parse(localStorage.getItem(`weft.${key}`)) ?? otherwise;
@@ -32,6 +32,6 @@ export function remember(key, value) {
   try {
     localStorage.setItem(`weft.${key}`, JSON.stringify(value));
   } catch {
-    // it is asked for anew next time
+    // the page will ask again next time
   }
 }

@@ -4,7 +4,7 @@ import { element } from "./dom.js";
 
 const fileName = (name) => `${name.replace(/[\\/:*?"<>|]+/g, "-").replace(/^\.+$/, "document")}.md`;
 
-/** name: of the document, which may have characters that no file's name has. */
+/** name: the document's name, which may contain characters that a file name cannot. */
 export function download(name, text) {
   const url = URL.createObjectURL(new Blob([text], { type: "text/plain" }));
   element("a", { href: url, download: fileName(name) }).click();

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MIT
-// What stands in a text for Markdown: boxes to tick, arrows that open links, pictures. The first frame, the editor and
-// the reading view all take them from here, so that nothing moves when one of them replaces another.
+// Elements that replace Markdown in the text: checkboxes, arrows that open links, and pictures. The first frame, the
+// editor and the reading view all use these, so nothing moves when one view replaces another.
 import { nameOf } from "./address.js";
 import { element, remember, remembered } from "./dom.js";
 
-// Brackets belong to an address in pairs, and what ends a sentence does not.
+// A URL includes brackets only in pairs, and never the punctuation that ends a sentence.
 export const ADDRESS =
   /https?:\/\/(?:[^\s<>"”()]|\([^\s<>"”()]*\))*(?:[^\s<>"”().,:;!?\]'*~`|]|\([^\s<>"”()]*\))/y;
 
 const PICTURES_MAX = 200; // that this browser remembers
-const CELL_MAX = 32; // characters: a longer one, with an address perhaps, makes its column no wider
+const CELL_MAX = 32; // characters; a longer cell, such as a URL, does not widen its column further
 
-/** Where a link leads, or null if it is nothing to open. */
+/** A link's URL, or null if it should not be opened. */
 export function urlOf(text) {
   try {
     const url = new URL(text, location.href);
@@ -21,19 +21,19 @@ export function urlOf(text) {
   }
 }
 
-/** The small arrow behind a link. */
+/** The small arrow after a link. */
 export const opener = ({ href }) => element("a", { className: "md-open", href, target: "_blank", tabIndex: -1,
   rel: "noopener noreferrer", title: href, "aria-label": `Open ${href}` }, "↗");
 
 export const checkbox = (done, label) =>
   element("input", { type: "checkbox", checked: done, tabIndex: -1, "aria-label": label.trim() || "Task" });
 
-// Those that somebody chose to see: [document, address, width, height] each, so that their place is kept free.
+// The pictures that the user chose to see, each as [document, address, width, height], so that space can be reserved.
 const seen = () => remembered("pictures", []);
 
 /**
- * A picture. One from another server is shown when the reader asks for it, since that server learns of the reader; the
- * other pictures of that server in this document are shown as well when they are drawn again.
+ * Creates a picture. One from another server loads only when the reader asks for it, because that server learns about
+ * the reader. From then on, this document's other pictures from that server load too when they are redrawn.
  */
 export function picture(address, label) {
   const made = element("span", { className: "md-picture" }), url = urlOf(address), name = nameOf(location);
@@ -54,7 +54,7 @@ export function picture(address, label) {
     made.append(label);
     return made;
   }
-  url.protocol = "https:"; // the page takes no other pictures
+  url.protocol = "https:"; // the page allows no other pictures
   const known = seen().filter(([by, of]) => by === name && urlOf(of)?.host === url.host);
   if (known.length > 0) {
     const [, , width, height] = known.find(([, of]) => of === address) ?? [];
@@ -67,7 +67,7 @@ export function picture(address, label) {
   return made;
 }
 
-/** The cells of a table's row in its text, each [from, to] between two bars. */
+/** Finds the cells in a table row, each as [from, to] between two bars. */
 export function cellsOf(text) {
   const cells = [];
   let from = /^\s*\|?/.exec(text)[0].length;
@@ -81,13 +81,13 @@ export function cellsOf(text) {
   return cells;
 }
 
-/** Where the text of each column stands, by the row of dashes below the head. */
+/** Each column's alignment, from the row of dashes below the header. */
 export const sidesOf = (rule) => cellsOf(rule).map(([from, to]) => rule.slice(from, to).trim())
   .map((cell) => (!cell.endsWith(":") ? "" : cell.startsWith(":") ? "center" : "right"));
 
 /**
- * How the cells of a table in the text are drawn, by all of its lines: a style for each column. So wide that the rows
- * line up, however they were typed.
+ * Returns a style for each column of a table, given all of its lines. Columns are wide enough for the rows to line up,
+ * however they were typed.
  */
 export function columnsOf(lines) {
   const widths = [];

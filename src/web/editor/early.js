@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: MIT
-// What the page runs first: shows the beginning of the document's text, which the node put into the page, to be read
-// until the editor takes its place. All else begins when the text is on the screen, for to start it takes longer; what
-// the browser is asked before that, the text waits for.
+// The page's first script. It shows the beginning of the document, which the node put into the page, so that people can
+// read until the editor takes over. Everything else starts only once that text is on screen, because it is slow to
+// start, and any earlier request to the browser would delay the text.
 import { nameOf } from "./address.js";
 import { $, element } from "./dom.js";
 import { drawLines } from "./early_lines.js";
 import { takeKey } from "./keys.js";
 
-const EDITOR = "/editor.js"; // by a name that the bundler does not follow
-const FOLLOWS = ["/v1/cluster/members", "/weft_core.wasm"]; // what it asks for as soon as a document is opened
-const COLUMN_PX = 704, LETTER_PX = 6; // of a text at most, and of letters at least
-const TOP_PX = 76, ROW_PX = 27, SMALL_ROW_PX = 22; // above a text; and of its rows at least, and of tables and code
-const WAIT_MS = 400; // before the editor starts anyway: a page in the background has no screen
+const EDITOR = "/editor.js"; // in a constant, so that the bundler does not follow it
+const FOLLOWS = ["/v1/cluster/members", "/weft_core.wasm"]; // the editor fetches these when it opens a document
+const COLUMN_PX = 704, LETTER_PX = 6; // maximum width of the text; minimum width of a letter
+const TOP_PX = 76, ROW_PX = 27, SMALL_ROW_PX = 22; // top margin; minimum row height; the same in tables and code
+const WAIT_MS = 400; // then the editor starts anyway: a background tab never paints
 
-// Settles when the first frame is made, or when there is none.
+// Resolves after the first frame, or after a timeout if there is none.
 const framed = () => new Promise((done) => {
   requestAnimationFrame(() => setTimeout(done));
   setTimeout(done, WAIT_MS);
@@ -24,12 +24,12 @@ const painted = () => new Promise((done) => {
   setTimeout(done, WAIT_MS);
 });
 
-// Before the first frame, as many lines as a screen has; the returned function adds the others.
+// Draws one screenful of lines before the first frame. Returns a function that adds the rest.
 function draw() {
   const content = $("early").firstChild, lines = drawLines(content.textContent.replace(/\r\n?/g, "\n"));
   const rowLength = Math.min(screen.width, COLUMN_PX) / LETTER_PX, first = [];
   if (content.textContent === "") return () => {};
-  for (let top = TOP_PX; top < screen.height;) { // to ask for the window's size would lay out the page
+  for (let top = TOP_PX; top < screen.height;) { // reading the window's size would force a layout
     const { value, done } = lines.next();
     if (done) break;
     first.push(value);
@@ -43,8 +43,8 @@ function draw() {
 async function begin() {
   takeKey();
   const drawRest = draw();
-  // Who goes back gets the page as it came then, with or without its node: what was written since would be missing. And
-  // what is asked for before the page is loaded comes from there as well.
+  // After Back, the browser shows its cached copy of the page, even if the node is up, so newer edits would be missing.
+  // Requests made before the page has loaded are served from that cache too.
   const isOld = /back|restore/.test(performance.getEntriesByType("navigation")[0]?.type);
   if (!isOld) await framed();
   const early = $("early"), name = nameOf(location);

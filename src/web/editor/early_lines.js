@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: MIT
-// Draws the beginning of a text as markdown.js will, so that no line moves when the editor takes its place. It looks at
-// one line at a time, which is quick and right for what people usually write; the editor knows the rest.
+// Draws the beginning of a text the way markdown.js will, so that no line moves when the editor takes over. It looks at
+// one line at a time, which is fast and correct for ordinary writing; the editor handles the rest.
 import { ADDRESS, cellsOf, checkbox, columnsOf, opener, picture, urlOf } from "./drawn.js";
 import { element } from "./dom.js";
 
 const FENCE = /^\s*(?:(?:[-*+]|\d+[.)])\s+)?(`{3,}|~{3,})([^`]*)$/;
 const RULE = /^\s{0,3}([-*_])(?:\s*\1){2,}\s*$/;
-const DASHES = /^\s*\|?(?:\s*:?-+:?\s*\|)+(?:\s*:?-+:?\s*)?$/; // below the head of a table
+const DASHES = /^\s*\|?(?:\s*:?-+:?\s*\|)+(?:\s*:?-+:?\s*)?$/; // below a table's header
 const BREAKS = /^\s{0,3}(?:>|#{1,6}\s|[-*+]\s+\S|1[.)]\s+\S|`{3}|~{3}|([-*_])(?:\s*\1){2,}\s*$)/; // ends a table
 const ITEM = /^(\s*)([-*+]|\d+[.)])( \[[ xX]\])?\s/;
 
-// What may begin a phrase, and first the words and signs that would only seem to.
+// Matches inline markup. The first patterns consume text that only looks like markup.
 const PHRASE = new RegExp([
   /\\[!-/:-@[-`{-~]/, /[A-Za-z\d\u00c0-\uffff]+(?:_+[A-Za-z\d\u00c0-\uffff]+)+/, new RegExp(ADDRESS.source),
   /(?<ticks>`+)(?<code>.*?[^`])\k<ticks>(?!`)/, /(?<image>!?)\[(?<label>[^\]]*)\]\((?<url>[^\s)]*)(?:\s+"[^"]*")?\)/,
@@ -21,7 +21,7 @@ const PHRASE = new RegExp([
 const MARKED = /[\\*_`~[]|https?:/;
 
 const span = (className, ...children) => element("span", { className }, ...children);
-const fold = () => element("wbr"); // where the editor hides marks, a line can end
+const fold = () => element("wbr"); // a line can wrap where the editor hides marks
 const folded = (className, ...children) => [fold(), span(className, ...children), fold()];
 
 function phrase(found) {
@@ -39,7 +39,7 @@ function phrase(found) {
 }
 
 function phrases(text) {
-  if (!MARKED.test(text)) return text === "" ? [] : [text]; // most lines, and the pattern above takes its time
+  if (!MARKED.test(text)) return text === "" ? [] : [text]; // most lines; the pattern above is slow
   const made = [];
   let at = 0;
   for (const found of text.matchAll(PHRASE)) {
@@ -50,7 +50,7 @@ function phrases(text) {
   return made.filter((each) => each !== "");
 }
 
-// Reads a text from its beginning, as a fence or a list says what the next lines are.
+// Reads a text from the start, because a fence or a list affects the lines after it.
 class Lines {
   constructor(text) {
     Object.assign(this, { lines: text.split("\n"), fence: null, indents: [], open: false, table: null });
@@ -73,7 +73,7 @@ class Lines {
   made(className, ...children) {
     const line = element("div", { className: `cm-line ${className}`.trim() },
       ...(children.join("") === "" ? [element("br")] : children));
-    line.normalize(); // the width of a text depends a little on its pieces
+    line.normalize(); // a text's width depends slightly on how it is split into nodes
     return line;
   }
 
@@ -129,7 +129,7 @@ class Lines {
     return made;
   }
 
-  // Of an item: it is inside one before it if it begins where the text of that does. 0: it belongs to the line above.
+  // An item is nested in an earlier one if it is indented as far as that one's text. 0: it continues the line above.
   depthOf(indent, sign) {
     const width = indent.replaceAll("\t", "    ").length, around = this.indents.filter((each) => each <= width);
     const isText = width >= (around.at(-1) ?? 0) + 4 || this.indents.length === 0 && /^(?!1\D)\d/.test(sign);
@@ -139,7 +139,7 @@ class Lines {
   }
 }
 
-/** The lines of a text as elements, each made when it is asked for. */
+/** Yields an element for each line of a text, on demand. */
 export function* drawLines(text) {
   const lines = new Lines(text);
   for (const [index, line] of lines.lines.entries()) yield lines.draw(line, index);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The text that the node put into the page, while the document's replica is on its way.
+// The text that the node put into the page. It is shown while the document's replica loads.
 import { $ } from "./dom.js";
 import { placeIn } from "./place.js";
 
-const KEPT_MS = 1000; // for the node, when this device has a text
-const EMPTY_MS = 10000; // when it has none
+const KEPT_MS = 1000; // how long to wait for the node if this device has a copy
+const EMPTY_MS = 10000; // and if it has none
 
-/** Settles when the replica has what is shown, or does not get it soon. */
+/** Resolves when the replica has caught up with the text on screen, or is unlikely to soon. */
 export function caughtUp(doc) {
   if ($("early") === null || doc.synced || doc.offline) return null;
   return new Promise((done) => {
@@ -17,12 +17,12 @@ export function caughtUp(doc) {
   });
 }
 
-/** Takes the text away unless it is of the document that is opened. */
+/** Removes the text, unless it belongs to the document being opened. */
 export function keepEarly(name) {
   if ($("early")?.dataset.name !== name) endEarly();
 }
 
-/** Takes the text away. Returns the place where one was in it; null: at its beginning. */
+/** Removes the text. Returns the reader's place in it, or null if they were at the top. */
 export function endEarly() {
   const early = $("early"), place = early?.scrollTop > 0 ? placeIn(early, [...early.firstChild.children]) : null;
   early?.remove();

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Commands that write Markdown for what is selected, and remove it when it is there already. Each is a command of
-// CodeMirror: it takes a view and returns whether it did something.
+// Commands that add Markdown to the selection, or remove it if it is already there. Each is a CodeMirror command: it
+// takes a view and returns whether it did anything.
 import { syntaxTree } from "@codemirror/language";
 import { keymap } from "@codemirror/view";
 
-/** How a line begins: quoted and indented, then the mark of a heading or an item. */
+/** The start of a line: quote marks and indentation, then the mark of a heading or list item. */
 export const LINE = /^((?:\s*>)*\s*)((?:#{1,6}|(?:[-*+]|\d+[.)])(?: \[[ xX]\])?)(?: +|$))?/;
 const TASK = /^(?:\s*>)*\s*(?:[-*+]|\d+[.)]) \[([ xX])\]/;
 const ADDRESS = /^(https?:\/\/|mailto:)\S+$/;
@@ -27,7 +27,7 @@ const linesOf = ({ doc, selection: { main } }) => {
 
 // ------------------------------------------------------------------------------------------------------ inside lines
 
-// Markup of a kind that touches [from, to], outermost first: { from, to } with its marks.
+// Finds markup of a kind that touches [from, to], outermost first: { from, to }, including its marks.
 function found(state, kind, from, to) {
   const nodes = [];
   syntaxTree(state).iterate({ from, to, enter: ({ name, node }) => {
@@ -38,7 +38,7 @@ function found(state, kind, from, to) {
   return nodes;
 }
 
-// What of a line can be marked: no mark at its beginning, and no spaces at the ends, behind which ** means nothing.
+// The part of a line that can be formatted: without its leading mark, and without outer spaces, which would break **.
 function partOf(line, { from, to }) {
   const [{ length }] = LINE.exec(line.text);
   const start = Math.max(from, line.from + length), text = line.text.slice(start - line.from, to - line.from);
@@ -55,8 +55,8 @@ function isBetween({ doc }, at, mark) {
     run?.[1] === mark[0] && (run[0].length & mark.length) !== 0);
 }
 
-// Marks what is selected, a line at a time, or removes the marks if all of it has them. Without a selection it is the
-// word around the caret; where there is none, the caret goes between new marks.
+// Formats the selection line by line, or removes the marks if all of it has them. Without a selection, it formats the
+// word at the caret. If there is no word, it puts the caret between new marks.
 const inline = (kind, mark) => (view) => {
   const { state } = view, { selection: { main } } = state;
   const word = main.empty ? state.wordAt(main.head) : null;
@@ -81,7 +81,7 @@ export const bold = inline("StrongEmphasis", "**");
 export const italic = inline("Emphasis", "*");
 export const code = inline("InlineCode", "`");
 
-/** Makes a link of what is selected and selects its address, to be typed over. In a link: selects its address. */
+/** Turns the selection into a link and selects the URL for typing over. Inside a link, it just selects the URL. */
 export function link(view) {
   const { state } = view, { from, to } = state.selection.main, [there] = found(state, "Link", from, to);
   const url = there?.open.parent.getChild("URL");
@@ -98,7 +98,7 @@ export function link(view) {
 
 // --------------------------------------------------------------------------------------------------------- whole lines
 
-// Begins the selected lines with a mark, in place of another one, or removes it if all have it.
+// Starts the selected lines with a mark, replacing any other, or removes the mark if they all have it.
 const begin = (mark, has) => (view) => {
   const all = linesOf(view.state), filled = all.filter(({ text }) => text.trim() !== "");
   const lines = (filled.length > 0 ? filled : all.slice(0, 1)).map((line) => {
@@ -117,7 +117,7 @@ export const heading = (level) => begin(`${"#".repeat(level)} `, (mark) => mark.
 export const list = begin("- ", (mark) => /^([-*+]|\d)/.test(mark) && !isTask(mark));
 export const task = begin("- [ ] ", isTask);
 
-/** Ticks the task in the line of a position, or takes the tick away. */
+/** Ticks or unticks the task on the line at a position. */
 export function toggleTask(view, at = view.state.selection.main.head) {
   const line = view.state.doc.lineAt(at), found = TASK.exec(line.text);
   if (found === null || view.state.readOnly) return false;

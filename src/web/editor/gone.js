@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// What stands in the place of the paper when a document was deleted while it was open here. Who types on would begin it
-// anew without meaning to: so there is nothing to type in until they chose.
+// The message that replaces the text when an open document is deleted. Typing on would recreate the document by
+// accident, so there is nothing to type into until the user has chosen what to do.
 import { $, speak } from "./dom.js";
 
 function change(gone) {
@@ -8,19 +8,19 @@ function change(gone) {
   $("paper").hidden = $("history").disabled = gone;
 }
 
-/** Whose deletion it was, as far as that is known; "": nobody's. */
+/** Shows who deleted the document; "" if that is unknown. */
 export function tellWhoDeleted(who) {
   $("gone_title").textContent = who === "" ? "This document was deleted" : `${who} deleted this document`;
 }
 
-/** What it means to put it back: without a node it is less. */
+/** Explains what restoring brings back. Offline, that is only the text. */
 export function tellWhatComesBack(connected) {
   $("gone_way").textContent = connected ? "Restoring it brings it back for everyone, with its history."
     : "You're offline. You can restore the text now, or wait until you're online to restore it with its history and " +
       "authors.";
 }
 
-/** Shows the choice. putBack(), which is waited for, and beginAnew(): what was chosen. */
+/** Shows the choice. Calls putBack() for "Restore" and awaits it, or beginAnew() for "Start over". */
 export function showGone(who, { putBack, beginAnew }) {
   const writing = document.querySelector("dialog[open]:not(.beside)") === null;
   tellWhoDeleted(who);
@@ -33,9 +33,9 @@ export function showGone(who, { putBack, beginAnew }) {
   };
   $("gone_anew").onclick = beginAnew;
   change(true);
-  if (writing) $("gone_title").focus(); // and no button: the next key is one of what is being typed
+  if (writing) $("gone_title").focus(); // not a button: the user may still be typing
   else speak($("gone_title").textContent);
 }
 
-/** There is something to write in again. */
+/** Shows the text again. */
 export const hideGone = () => change(false);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The Markdown that the page understands: GitHub's, without what surprises people who write notes. Dashes below a
-// paragraph are a line and no heading, indented text stays text, and HTML is shown as it was typed.
+// The page's Markdown dialect: GitHub's, minus the parts that surprise people who write notes. Dashes below a paragraph
+// make a rule, not a heading. Indented text stays text, and HTML is shown as typed.
 import { markdownLanguage } from "@codemirror/lang-markdown";
 import { Language } from "@codemirror/language";
 import { TreeFragment } from "@lezer/common";
@@ -8,14 +8,14 @@ import { ADDRESS } from "./drawn.js";
 
 const LEFT_OUT = ["SetextHeading", "IndentedCode", "HTMLBlock", "HTMLTag", "Subscript", "Superscript", "Emoji",
   "Autolink"];
-const PARAGRAPH = 2000; // characters; twice as many at most
-const LINES = 4000; // characters in which three lines should end
+const PARAGRAPH = 2000; // characters; a paragraph is at most twice this long
+const LINES = 4000; // characters to search for three line ends
 const LINE_MAX = 10000; // characters
-const DEPTH_MAX = 50; // of quotes and lists in each other
-const FAR = 2 ** 31 - 1; // from the beginning
+const DEPTH_MAX = 50; // of nested quotes and lists
+const FAR = 2 ** 31 - 1; // a position far from the start
 const H = "h".charCodeAt(0);
 
-// Of the node that the library knows for addresses, but found as the first frame finds them.
+// Produces the library's URL node, but detects URLs the same way as the first frame.
 const address = { name: "Address", parse(context, next, at) {
   ADDRESS.lastIndex = at - context.offset;
   if (next !== H || /\w/.test(context.text[ADDRESS.lastIndex - 1] ?? "")) return -1;
@@ -23,8 +23,8 @@ const address = { name: "Address", parse(context, next, at) {
   return found === null ? -1 : context.addElement(context.elt("URL", at, at + found[0].length));
 } };
 
-// A line that is this long is data, and one that is nested this deep is a mistake: they are shown as they were typed.
-// Browsers would need minutes for some of them.
+// A line this long is data, and a line nested this deep is a mistake, so both are shown as typed. Browsers would take
+// minutes to render some of them.
 const data = { name: "Data", before: "Blockquote", parse(context, line) {
   if (line.text.length < LINE_MAX && context.depth < DEPTH_MAX) return false;
   const from = context.lineStart + line.pos;
@@ -33,13 +33,13 @@ const data = { name: "Data", before: "Blockquote", parse(context, line) {
   return true;
 }, endLeaf: (context, line) => line.text.length >= LINE_MAX };
 
-// In the editor a paragraph is read again as a whole with each key in it, so a long one is taken for several. They end
-// at places that others keep when one grows. `rows` is what the library's parser of tables has in one.
+// The editor reparses a whole paragraph on each key, so a long one is split into several. The splits are at fixed
+// offsets, so the others stay in place when one part grows. `rows` is set by the library's table parser.
 const short = { name: "Short", endLeaf: ({ lineStart }, line, { start, parsers }) =>
   lineStart > PARAGRAPH * (Math.trunc(start / PARAGRAPH) + 2) && !parsers.some(({ rows }) => rows) };
 
-// The library begins at the last empty line before a change, which is far away in a long list. Blocks that end two
-// whole lines before the change stay as they are, since none looks further ahead.
+// The library reparses from the last empty line before a change, which is far away in a long list. Blocks that end two
+// whole lines before the change can be reused, since no block looks further ahead.
 function nearer(fragment, input) {
   const { from, to, tree, offset, openStart, openEnd } = fragment;
   const before = input.read(Math.max(from, to - LINES), to);
@@ -49,8 +49,8 @@ function nearer(fragment, input) {
     : new TreeFragment(from, to - before.length + end, tree, offset, openStart, false);
 }
 
-// Makes a parser reuse the blocks that a change leaves alone in whole groups. By itself it visits nearly every block of
-// a long text again with each key.
+// Makes a parser reuse unchanged blocks in whole groups. Otherwise it visits nearly every block of a long text on each
+// key.
 const quick = (slow) => Object.assign(Object.create(slow), { createParse(input, fragments, ranges) {
   const parse = slow.createParse(input, fragments.map((each) => nearer(each, input)), ranges);
   const { fragments: kept } = parse, take = kept?.takeNodes;

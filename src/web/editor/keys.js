@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
-// The key of a link, in the page's address: `/?doc=NAME#k=KEY`. Whoever sees it could open the document.
+// A link's key in the page's address: `/?doc=NAME#k=KEY`. Anyone who sees it could open the document.
 import { remember, remembered } from "./dom.js";
 
-/** Takes the key out of the address, at once, and keeps it for passes.js. Returns whether there was one. */
+/** Removes the key from the address right away, and saves it for passes.js. Returns whether there was one. */
 export function takeKey() {
   const [, pass] = /^#k=([\w-]+)/.exec(location.hash) ?? [];
   if (pass === undefined) return false;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Keys, and the Markdown that one types: how they are called here, and a table of them.
+// Help on keyboard shortcuts and Markdown: the names of keys on this platform, and the table that lists them.
 import { show } from "./dialogs.js";
 import { $, element } from "./dom.js";
 
 const isMac = /Mac|iP(hone|ad|od)/.test(navigator.platform);
 
-/** What a key of CodeMirror's is called on this machine: Ctrl+Alt+1, or ⌘⌥1. */
+/** Turns a CodeMirror key into its name on this platform: Ctrl+Alt+1, or ⌘⌥1. */
 export const named = (key) => (isMac
   ? key.replace("Mod-", "⌘").replace("Alt-", "⌥").replace("Shift-", "⇧").replace("Enter", "↩")
   : key.replace("Mod", "Ctrl").replaceAll("-", "+")).replace(/\b[a-z]$/, (letter) => letter.toUpperCase());
@@ -53,7 +53,7 @@ export function showKeys() {
 export function offerKeys() {
   addEventListener("keydown", (event) => {
     if (event.key !== "/" || !(event.ctrlKey || event.metaKey)) return;
-    event.preventDefault(); // before the text hears of it, where it would make a comment
+    event.preventDefault(); // or the editor would insert a comment
     if ($("keys") === null) showKeys();
   }, { capture: true });
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The list of documents: the latest changed first, found by any part of their names and first lines.
+// The list of documents, most recently changed first. Search matches any part of a name or first line.
 import { addressOf, go } from "./address.js";
 import { askForName, offerCreation } from "./creation.js";
 import { findDocuments, followDocuments, isStranger } from "./documents.js";
@@ -9,14 +9,14 @@ import { ago, wrongWithName } from "./words.js";
 
 const SHOWN = 50; // rows at first, and with each "Show more"
 const DISCS = 3;
-const RENEW_MS = 5000; // who is there changes without the documents
-const PATIENCE_MS = 300; // before it is said that something is loading
+const RENEW_MS = 5000; // people come and go even when no document changes
+const PATIENCE_MS = 300; // before the loading state is shown
 const UNSENT = "Not sent yet";
 
 let limit = SHOWN;
 let found = null; // what is shown: { search, rows, more, offline }; null: nothing was loaded yet
-let asked = 0; // who types on, or waits long, gets the last answer
-let loading = Promise.resolve(); // what was asked for last
+let asked = 0; // counts requests, so that only the latest answer is shown
+let loading = Promise.resolve(); // the latest request
 let underWay = 0;
 let unfollow = null;
 
@@ -25,13 +25,13 @@ let unfollow = null;
 function putHere(here) {
   const all = here.map(personOf);
   const people = all.filter((one, at) => all.findIndex(({ name, color }) =>
-    name === one.name && color === one.color) === at); // and not one for each tab
+    name === one.name && color === one.color) === at); // once per person, not per tab
   if (people.length === 0) return [];
   return [...people.slice(0, DISCS).map((one) => disc(one, people)),
     element("span", { className: "spoken" }, people.map(({ name }) => name).join(", ")), "here now"];
 }
 
-// Programs that give no name are called after their node, which says nothing here; guests have numbers.
+// Programs that give no name are named after their node, which is no help here. Neither are guests' numbers.
 function whenOf({ name, damaged, changed_ms: changed = 0, changed_by: by = "" }) {
   if (remembered("unsent", []).includes(name)) return UNSENT;
   if (damaged) return "Can't be opened here";
@@ -41,11 +41,11 @@ function whenOf({ name, damaged, changed_ms: changed = 0, changed_by: by = "" })
   return `${by.replace(/^Guest \d+$/, "Guest")}, ${time}`;
 }
 
-// Markdown's marks say nothing here.
+// Strips Markdown marks, which are only noise here.
 const plain = (line) => line.replace(/^(#{1,6}|>|[-*+]( \[[ xX]\])?|\d+[.)]) +/, "")
   .replace(/(\*\*|~~|`)(.+?)\1/g, "$2");
 
-// Changes only what is new: what is marked or read aloud stays so.
+// Updates only what has changed, so that selections and screen readers are not disturbed.
 function fill(item, { name, here = [], first_line: line = "", ...row }) {
   const faces = JSON.stringify(here), when = whenOf({ name, ...row });
   if (item.firstChild === null)
@@ -59,7 +59,7 @@ function fill(item, { name, here = [], first_line: line = "", ...row }) {
   time.className = when === UNSENT ? "when unsent" : "when";
 }
 
-// Keeps the elements of documents that stay, so that focus and marks do.
+// Reuses the elements of documents that stay in the list, which preserves focus and selection.
 function putRows(rows) {
   const before = new Map([...$("documents").children].map((item) => [item.dataset.name, item]));
   const items = rows.map((row) => {
@@ -74,7 +74,7 @@ function putRows(rows) {
   });
 }
 
-// Nothing moves under who points at it: rows say what is new and keep their places.
+// Updates rows without reordering them, so that nothing moves under the pointer.
 function renewRows(rows) {
   const fresh = new Map(rows.map((row) => [row.name, row]));
   for (const item of $("documents").children)
@@ -106,7 +106,7 @@ function sayNone(search, offline) {
   $("none_text").textContent = "You need a link to open a document. Ask someone to send you one.";
 }
 
-// What no node has yet was written here last, and stands first.
+// Documents with unsent edits were edited here most recently, so they come first.
 function withUnsent({ search, rows }) {
   const part = search.toLowerCase(), unsent = remembered("unsent", []);
   const first = unsent.map((name) => rows.find((row) => row.name === name) ?? { name })
@@ -124,7 +124,7 @@ function show(still) {
   $("documents").removeAttribute("aria-busy");
   $("none").hidden = isShown;
   $("more").hidden = !more;
-  // There is one button for the first document, and nothing to search.
+  // An empty list has its own button for the first document, and nothing to search.
   $("create").hidden = $("find").hidden = isEmpty && search === "";
   sayNote(offline, isEmpty);
   if (isEmpty) sayNone(search, offline);
@@ -138,7 +138,7 @@ function sayLoading() {
 
 const isPointedAt = () => $("documents").matches(":hover, :focus-within");
 
-/** `asks`: somebody wants other rows than those that are shown. */
+/** `asks`: the user asked for different rows, as opposed to a background refresh. */
 async function load(asks) {
   const mine = ++asked, search = $("wanted").value.trim();
   const patience = found === null ? setTimeout(sayLoading, PATIENCE_MS) : 0;
@@ -156,7 +156,7 @@ function renew() {
   if (!$("list").hidden && !document.hidden && underWay === 0) load(false);
 }
 
-// A node tells of changes only while somebody looks at the list: a browser has few connections to one host.
+// Follow changes only while the list is visible, because a browser allows few connections to one host.
 function follow() {
   const isSeen = !$("list").hidden && !document.hidden;
   if (isSeen === (unfollow !== null)) return;
@@ -165,7 +165,7 @@ function follow() {
   if (isSeen) renew();
 }
 
-// Enter opens the first document that was found, or creates the one that was not.
+// Enter opens the first match, or creates the document if there is none.
 async function open(event) {
   event.preventDefault();
   await loading;
@@ -183,7 +183,7 @@ function create(name) {
   go(name);
 }
 
-/** `wrong`: why the document that was asked for cannot be, or "". */
+/** `wrong`: why the requested document cannot be opened, or "". */
 export function showList(wrong) {
   found = null;
   limit = SHOWN;

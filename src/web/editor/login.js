@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: MIT
-// Signing in with a company's account, where the node has a login: OpenID Connect, a code with PKCE (RFC 7636).
+// Signs in with a company account, if the node has a login provider: OpenID Connect, code flow with PKCE (RFC 7636).
 //
 //   the node answers 401 -> signIn() -> pages of the login -> /?code=... -> `returned` -> idToken(), renewed while used
 //
-// Nodes check the ID token itself, so there is no secret and nothing to remember for them.
+// Nodes verify the ID token directly, so they need no secret and keep no session.
 import { remember, remembered } from "./dom.js";
 import { notice } from "./notices.js";
 
 const ASK_MS = 10000;
-const LEFT_MS = 30000; // of a token's life, when it is time for the next one
+const LEFT_MS = 30000; // renew a token when it has this much time left
 
 const encode = (bytes) => btoa(String.fromCharCode(...new Uint8Array(bytes)))
   .replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 const draw = () => encode(crypto.getRandomValues(new Uint8Array(32)));
 const home = `${location.origin}/`;
 
-let refused = false; // by the login, or what it gave by the node: to go there again would lead here again
+let refused = false; // by the provider, or its token by the node: signing in again would loop
 
 async function ask(url, body) {
   const answer = await fetch(url, { method: body ? "POST" : "GET", body, signal: AbortSignal.timeout?.(ASK_MS) });
@@ -27,7 +27,7 @@ async function ask(url, body) {
 const session = () => remembered("login", null);
 const fresh = () => (session()?.until > Date.now() + LEFT_MS ? session().id : null);
 
-// Gets an ID token, and the cookie with which the page's first answer has the text.
+// Gets an ID token, and the cookie that lets the node include the text in its first response.
 async function take({ endpoint, client, end }, fields) {
   const { id_token: id, refresh_token: refresh = fields.refresh_token } =
     await ask(endpoint, new URLSearchParams({ client_id: client, ...fields }));
@@ -48,16 +48,16 @@ async function renew() {
   return null;
 }
 
-/** The token of who is signed in with the login, or null. Tabs share it, and fetch the next one once. */
+/** The signed-in user's token, or null. Tabs share it, and only one of them renews it. */
 export async function idToken() {
   if (session() === null) return null;
   return fresh() ?? navigator.locks.request("weft login", () => fresh() ?? (session() && renew()));
 }
 
-/** Who is signed in with the login: { person, name }, or null. */
+/** The user who is signed in through the provider: { person, name }, or null. */
 export const whoIsIn = session;
 
-/** Leaves the page for the login, if the node has one. */
+/** Redirects to the login provider, if the node has one. */
 export async function signIn() {
   if (refused || fresh()) return;
   const { issuer, client } = await ask("/v1/login");
@@ -73,7 +73,7 @@ export async function signIn() {
   location.assign(url);
 }
 
-/** Leaves the page, for where the login ends its own session if it has one. */
+/** Signs out, and redirects to the provider's own sign-out page if it has one. */
 export function signOut() {
   const { id, client, end } = session() ?? {};
   remember("login", null);
@@ -97,5 +97,5 @@ async function comeBack() {
   }
 }
 
-/** Settles when the page is not, or no longer, one to which the login sent somebody back. */
+/** Resolves once a redirect back from the provider has been handled, or at once if there was none. */
 export const returned = comeBack();

@@ -21,12 +21,12 @@ import { PAST, Sheet } from "./sheet.js";
 import { isLeftUnsafe, noteOffline, sendUnsent, switchLeft } from "./unsent.js";
 import { wrongWithName } from "./words.js";
 
-const UNSENT_MS = 2000; // after which what is shown is there
-const WORKER_MS = 1000; // what it loads is for the next time, and is not to be in the way now
+const UNSENT_MS = 2000; // wait until the page has loaded its own content
+const WORKER_MS = 1000; // the service worker caches for the next visit, and must not slow down this one
 
 let sheet = null;
-let offline = remembered("offline", false); // by the switch, which is that of all documents and tabs of this browser
-let turn = 0; // addresses may follow each other more quickly than documents open
+let offline = remembered("offline", false); // the switch applies to all documents and tabs of this browser
+let turn = 0; // the address can change faster than documents open
 
 async function route() {
   const mine = ++turn, name = nameOf(location), wrong = name === "" ? "" : wrongWithName(name);
@@ -49,7 +49,7 @@ async function route() {
   sheet = new Sheet(name, { ...known, offline });
 }
 
-// Back from the past leads to the document, and only then away from it.
+// From the history view, Back returns to the document first, and only then leaves it.
 function travel() {
   if (sheet?.name === nameOf(location)) sheet.showPast(history.state === PAST);
   else route();
@@ -61,7 +61,7 @@ function setOffline(way) {
   switchLeft(way);
 }
 
-// All tabs do: another one would pass on what this one holds back.
+// All tabs follow the switch, or another tab would send the edits that this one holds back.
 const followSwitch = () => setOffline(remembered("offline", offline));
 
 function beginTools() {
@@ -74,13 +74,13 @@ function beginTools() {
   addEventListener("afterprint", () => $("printed")?.remove());
 }
 
-// So that the page opens without a node. What it serves is never older than what a node that answers has. There is
-// none over http from elsewhere than localhost, and some browsers refuse the question.
+// The service worker lets the page open without a node. It never serves older files than a reachable node has. It is
+// unavailable over plain http except on localhost, and some browsers throw on the check itself.
 async function beginWorker() {
   try {
     await navigator.serviceWorker?.register("/sw.js");
   } catch {
-    // the page needs its node, then
+    // then the page needs its node
   }
 }
 
@@ -89,7 +89,7 @@ addEventListener("hashchange", () => takeKey() && location.reload()); // a link 
 addEventListener("storage", followSwitch);
 addEventListener("pageshow", followSwitch); // it may have been frozen
 addEventListener("beforeunload", (event) => (sheet?.unsafe || isLeftUnsafe()) && event.preventDefault());
-for (const leaving of ["visibilitychange", "beforeunload"]) // the second comes before the next page is asked for
+for (const leaving of ["visibilitychange", "beforeunload"]) // the second fires before the next page is requested
   addEventListener(leaving, () => sheet?.saving.noteUnsent());
 addEventListener("unhandledrejection", ({ reason }) => {
   const isSaved = !sheet?.unsafe, detail = reason?.message ?? reason;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Markdown that looks like a document while it is written. The text itself never changes: marks are drawn as what they
-// mean, and as they were typed only around the caret. early_lines.js draws the same lines without the editor.
+// Makes Markdown look like a document while it is being written. The text itself never changes: marks are rendered as
+// formatting, and shown as typed only around the caret. early_lines.js draws the same lines without the editor.
 import { insertNewlineContinueMarkupCommand } from "@codemirror/lang-markdown";
 import { ensureSyntaxTree, syntaxTree } from "@codemirror/language";
 import { searchPanelOpen } from "@codemirror/search";
@@ -10,14 +10,14 @@ import { cellsOf, checkbox, columnsOf, opener, picture, urlOf } from "./drawn.js
 import { LINE, formatKeys, toggleTask } from "./format.js";
 import { language } from "./grammar.js";
 
-const FIRST_PARSE_MS = 500; // or the first lines would move when more is known
-const PARSE_MS = 50; // for what is on the screen; the rest is drawn when it is known
-const TABLE_MAX = 20000; // characters of a table that say how wide its columns are
-const COMPOSED_MS = 60; // after which CodeMirror is done with a composition
+const FIRST_PARSE_MS = 500; // long, or the first lines would move as parsing goes on
+const PARSE_MS = 50; // for what is on screen; the rest is drawn once it is parsed
+const TABLE_MAX = 20000; // characters of a table that determine its column widths
+const COMPOSED_MS = 60; // by then, CodeMirror has finished with a composition
 const PHRASES = { StrongEmphasis: "md-strong", Emphasis: "md-em", Strikethrough: "md-strike", InlineCode: "md-code" };
 const FOLDED = Decoration.replace({});
 
-// One class for all that is drawn: CodeMirror compares by it, and would draw everything again with each key.
+// One class for all widgets: CodeMirror compares them by class, and would otherwise redraw everything on each key.
 class Drawn extends WidgetType {
   constructor(key, draw) {
     super();
@@ -38,9 +38,9 @@ function drawBox(done, label) {
     const box = document.createElement("span");
     box.className = "md-box";
     box.append(checkbox(done, label));
-    box.addEventListener("mousedown", (event) => event.preventDefault()); // the caret stays, and a keyboard closed
+    box.addEventListener("mousedown", (event) => event.preventDefault()); // don't move the caret or open a keyboard
     box.addEventListener("click", (event) => {
-      event.preventDefault(); // it is ticked when the text says so
+      event.preventDefault(); // the tick follows the text
       toggleTask(view, view.posAtDOM(box));
     });
     return box;
@@ -79,12 +79,12 @@ class Drawing {
     if (from < to) this.ranges.push(decoration.range(from, to));
   }
 
-  /** Marks as typed, in grey, or something in their place. Nothing can stand for a line break. */
+  /** Shows marks as typed, in grey, or replaces them. A line break cannot be replaced. */
   sign(from, to, open, instead = FOLDED) {
     this.add(open || this.doc.lineAt(from).to < to ? SIGN : instead, from, to);
   }
 
-  /** Marks that begin a line: seen while the caret is in it. See text.css. */
+  /** Marks at the start of a line. They are visible while the caret is in that line. See text.css. */
   hang(line, from, to) {
     if (this.isOpen(line.from, line.to)) this.line(line, "md-on");
     this.add(HANG, from, to);
@@ -135,20 +135,20 @@ class Drawing {
 
   heading({ name, from, firstChild: { to } }) {
     const line = this.doc.lineAt(from);
-    if (!/\s/.test(line.text[to - line.from] ?? "")) return true; // a #tag is begun, perhaps
+    if (!/\s/.test(line.text[to - line.from] ?? "")) return true; // may be the start of a #tag
     this.line(line, `md-h md-h${name.at(-1)}`);
     if (line.text.slice(0, from - line.from).trim() === "") this.hang(line, from, to + 1);
     else this.sign(from, to + 1, this.isOpen(line.from, line.to));
     return true;
   }
 
-  // The mark of an item with the spaces before it, as a bullet, a number or a box.
+  // Draws a list item's mark and its indentation as a bullet, a number or a checkbox.
   item(node) {
     const line = this.doc.lineAt(node.from), next = node.nextSibling;
     const task = next?.name === "Task" ? next.firstChild : null;
     const quoted = /^(\s*>)*/.exec(line.text)[0].length, begin = Math.min(line.from + quoted, node.from);
     const end = (task ?? node).to + 1;
-    if (end > line.to) return true; // nothing is behind it yet
+    if (end > line.to) return true; // nothing follows it yet
     let depth = 0;
     for (let up = node.parent; up !== null; up = up.parent) if (up.name.endsWith("List")) depth++;
     this.line(line, "md-item", `--depth:${depth};`);
@@ -165,7 +165,7 @@ class Drawing {
 
   link(node) {
     const { name, from, to } = node, [open, close] = node.getChildren("LinkMark"), url = node.getChild("URL");
-    if (!close || !url) return true; // brackets, and nothing else
+    if (!close || !url) return true; // just brackets
     const address = this.doc.sliceString(url.from, url.to), target = urlOf(address), isOpen = this.isOpen(from, to);
     if (name === "Image") {
       const widget = drawPicture(address, this.doc.sliceString(open.to, close.from));
@@ -229,8 +229,8 @@ class Drawing {
 
 // ---------------------------------------------------------------------------------------------------------- the plugin
 
-// Says where marks are shown as typed: where the caret is. Not before somebody went somewhere, and not while a pointer
-// is down, as the text would move under it and a click become a selection.
+// Decides where marks are shown as typed: at the caret. This starts only once the user has placed the caret. It pauses
+// while a pointer is down, because the text would move under it and turn a click into a selection.
 class Styled {
   constructor(view) {
     Object.assign(this, { view, went: false, down: false, stale: false, open: [] });
@@ -264,7 +264,7 @@ class Styled {
     if (view.compositionStarted) this.keepLine(before.map(changes), state.doc.lineAt(state.selection.main.head));
   }
 
-  // An input method composes in the page's own text: it stays as it is, with its marks.
+  // An input method composes directly in the DOM, so its line must stay as it is, including the marks.
   keepLine(before, { from, to }) {
     const kept = [];
     before.between(from, to, (start, end, value) => void kept.push(value.range(start, end)));
@@ -278,12 +278,12 @@ const styled = ViewPlugin.fromClass(Styled, {
   eventObservers: {
     mousedown({ button }) {
       this.went = true;
-      if (button !== 0) return; // a menu may take the event that ends it
+      if (button !== 0) return; // a context menu may swallow the mouseup
       this.down = true;
       const up = () => {
         this.down = false;
         for (const end of ["mouseup", "dragend"]) removeEventListener(end, up, true);
-        setTimeout(() => this.refresh()); // when the click has put the caret somewhere
+        setTimeout(() => this.refresh()); // after the click has placed the caret
       };
       for (const end of ["mouseup", "dragend"]) addEventListener(end, up, true);
     },
@@ -297,13 +297,13 @@ const styled = ViewPlugin.fromClass(Styled, {
 
 const isCode = (state, at) => syntaxTree(state).resolveInner(at, -1).name === "CodeText";
 
-// Where the text of a line begins, behind the mark of a heading or an item.
+// Where a line's text starts, after the mark of a heading or list item.
 function textBegin({ state }, line) {
   const [{ length }, , sign] = LINE.exec(line.text);
   return sign === undefined || isCode(state, line.from + length) ? line.from : line.from + length;
 }
 
-// Goes there first, and then to the beginning of the line.
+// Home goes to the start of the text first, and then to the start of the line.
 const goToBegin = (select) => (view) => {
   const { main } = view.state.selection, line = view.state.doc.lineAt(main.head), begin = textBegin(view, line);
   const visual = view.moveToLineBoundary(main, false);
@@ -351,6 +351,6 @@ const following = EditorView.domEventHandlers({
   },
 });
 
-/** For a text that is only read. */
+/** Extensions for a read-only text. */
 export const markdownShown = [language, styled, following];
 export const markdownWritten = [markdownShown, quickTask, keys, formatKeys];

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
-// Who one is to the others: a name and a colour, remembered by this browser, and a word by which its tabs are known to
-// be one person. With another name it is another word, so that nobody can tell that they are of one browser.
+// How the user appears to others: a name and a colour, which this browser remembers, and a random id that shows that
+// its tabs are one person. The id changes with the name, so that nobody can link two names to one browser.
 //
-// Nobody gets a name that they did not choose: without one they are a guest. The history knows people by what they
-// write as, so each guest has a number there. (client/who.js makes them Guest 1, Guest 2.)
+// Nobody gets a name that they did not choose: without one, they are a guest. The history identifies people by author
+// name, so each guest has a number there. (client/who.js turns these into Guest 1, Guest 2.)
 import { colorOf, COLORS } from "./colors.js";
 import { hide, show, showBeside } from "./dialogs.js";
 import { $, element, remember, remembered } from "./dom.js";
@@ -12,15 +12,15 @@ import { peopleOf } from "./people.js";
 
 const GUESTS = 90000; // so among 20 guests two share a number once in 500 documents
 
-// Not Math.random(), which may give two people the same.
+// Not Math.random(), which may give two people the same number.
 const random = (below) => crypto.getRandomValues(new Uint32Array(1))[0] % below;
 const newGuest = () => `Guest ${10000 + random(GUESTS)}`;
 const isGuest = (author) => /^Guest \d{5}$/.test(author);
 const newWord = () => [0, 0].map(() => random(2 ** 32).toString(36)).join("");
 
-let chosen = remembered("colored", false); // the colour, by hand
+let chosen = remembered("colored", false); // whether the user picked the colour
 
-/** { name, color, device } as others are told, and author, as the history is. */
+/** name, color and device are sent to others; author goes into the history. */
 export const me = { name: "", color: "", device: remembered("device", newWord()), author: "" };
 
 function become({ name, color }) {
@@ -40,10 +40,10 @@ export function takeOwnName() {
   if (name !== null && !isNamed()) become({ name });
 }
 
-// One's own other tabs have the same colour.
+// The user's other tabs share the colour, so they don't count.
 const takenBy = (others) => new Set(peopleOf(me, others).flat().map(({ color }) => color));
 
-/** Takes a colour that nobody else has, unless one was chosen. Returns whether it is another one now. */
+/** Switches to a colour that nobody else has, unless the user picked one. Returns whether the colour changed. */
 export function takeFreeColor(others) {
   const taken = takenBy(others);
   const free = COLORS.map(([, color]) => color).filter((color) => !taken.has(color));
@@ -52,7 +52,7 @@ export function takeFreeColor(others) {
   return true;
 }
 
-// The button that leads to one's name: phones have another one.
+// The button that opens the name dialog; phones have a different one.
 const button = () => [$("people").querySelector(".you"), $("crowd")].find(({ offsetWidth }) => offsetWidth > 0);
 
 function fill(isFirst) {
@@ -71,7 +71,7 @@ export function askName() {
   showBeside($("me_card"), button());
 }
 
-/** Takes the question away from something else that needs its place. It comes again with the next click or key. */
+/** Hides the question to make room for something else. It returns with the next click or key. */
 export function postponeQuestion() {
   if ($("me_card").matches(".beside")) hide($("me_card"), { elsewhere: true });
 }
@@ -89,7 +89,7 @@ function save(others) {
   become({ name: isOther ? name : me.author, color: chosen || !isOther ? color : colorOf(name, takenBy(others)) });
 }
 
-/** Fills the dialog; others() are those who are here, changed() when one is somebody else from now on. */
+/** Sets up the dialog. others() returns who is here; changed() is called when the name or colour changes. */
 export function offerMe(others, changed) {
   const card = $("me_card");
   addEventListener("storage", ({ key }) => { // another tab of this browser changed it

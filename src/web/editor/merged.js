@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// What others wrote while one was away: marked in the text, and told of.
+// Marks what others wrote while the user was away, and shows a notice about it.
 import { catchUp, shownAt } from "../bindings/codemirror.js";
 import { notice } from "./notices.js";
 import { markRanges, markedRanges } from "./view.js";
 import { mergedWords } from "./words.js";
 
-/** merged: as the client's event says it. select(position): brings one there. */
+/** merged: the client's event. select(position): moves the caret there. */
 export function tellMerged(view, merged, select) {
   catchUp(view);
   const ranges = merged.ranges.map(({ index, length }) => {

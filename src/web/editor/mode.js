@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Write | Read: the text in the editor, or as a page to be read. One stays at the same place in it.
+// The Write | Read switch: shows the text in the editor or as a page to read, and keeps the scroll position.
 import { catchUp } from "../bindings/codemirror.js";
 import { shown } from "../bindings/line_ends.js";
 import { mayWrite } from "./access.js";
@@ -9,7 +9,7 @@ import { goToPlace, placeOf } from "./place.js";
 import { Reading } from "./reading.js";
 
 export class Mode {
-  // view(): of the document, or null while there is none.
+  // view() returns the document's editor, or null while there is none.
   constructor(doc, view) {
     Object.assign(this, { doc, view, reading: null, frame: 0, stop: new AbortController() });
     $("mode").addEventListener("click", ({ target: { value } }) => value && this.read(value === "read"),
@@ -26,7 +26,7 @@ export class Mode {
     $("menu_read").lastElementChild.textContent = this.reading === null ? "Read" : "Write";
   }
 
-  /** Shows the text to be read, or in the editor; without an argument the other one. */
+  /** Switches to reading (true) or writing (false). Without an argument, it toggles. */
   read(wanted = this.reading === null) {
     const view = this.view();
     if (view === null || view.dom.hidden === wanted || wanted === (this.reading !== null)) return;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The name of a version: given, or changed.
+// The dialog that names or renames a version.
 import { show } from "./dialogs.js";
 import { $, speak } from "./dom.js";
 import { wrongWithName } from "./words.js";
 
 const LABEL_BYTES_MAX = 64;
 
-// Returns why it cannot be called so, or "".
+// Returns the reason for a failure, or "".
 async function rename(doc, version, name) {
   const wrong = wrongWithName(name, LABEL_BYTES_MAX);
   if (wrong !== "") return wrong;
@@ -22,7 +22,7 @@ async function rename(doc, version, name) {
   }
 }
 
-/** Asks for the name of a version. named(name): it has one; a promise of showing it. */
+/** Asks for a version's name. named(name) is called once it is saved, and resolves when the name is shown. */
 export function askName(doc, version, named) {
   const dialog = $("naming"), field = $("naming_name"), note = $("naming_note");
   const tell = (text, wrong) => {

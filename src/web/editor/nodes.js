@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The nodes of the cluster: this page's own first. They are remembered, so that a page that comes from the cache knows
-// where to go when its own node is away.
+// The cluster's nodes, starting with the one that served this page. They are remembered, so that a cached page knows
+// where to connect when its own node is down.
 import { remember, remembered } from "./dom.js";
 import { signIn } from "./login.js";
 import { credentialsFor, entered } from "./passes.js";
 
 const ASK_MS = 5000;
-const PATIENCE_MS = 300; // when something is remembered
+const PATIENCE_MS = 300; // if nodes are remembered
 
 let known = remembered("nodes", null); // { urls of others, count of all }
 
@@ -21,9 +21,9 @@ async function ask() {
   remember("nodes", known);
 }
 
-const asked = ask().catch(() => {}); // as the page begins; its node may be away
+const asked = ask().catch(() => {}); // on page load; the node may be down
 
-/** What this page's node answers to a GET, or the first of the others when it does not. Fails when none does. */
+/** GETs a path from this page's node or, if that fails, from whichever other node answers first. Fails if none does. */
 export async function askAny(path) {
   await entered;
   const [pass] = await credentialsFor("").token(), headers = pass ? { Authorization: `Bearer ${pass}` } : {};
@@ -35,7 +35,7 @@ export async function askAny(path) {
   return get(location.origin).catch(async () => Promise.any((await nodes()).urls.slice(1).map(get)));
 }
 
-/** { urls to connect to, count of nodes }. Hardly waits for a node that does not answer, when some are remembered. */
+/** Returns { urls, count } of the nodes. If some are remembered, it waits only briefly for an answer. */
 export async function nodes() {
   const patience = new Promise((done) => setTimeout(done, PATIENCE_MS));
   await (known === null ? asked : Promise.race([asked, patience]));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// What a person should know and may act on: cards at the bottom of the page, one of each kind. The last two are seen;
-// others wait below them. What nobody has to act on goes by itself.
+// Notices: cards at the bottom of the page, at most one of each kind. The latest two are visible, and the others wait
+// behind them. A notice that needs no action disappears after a while.
 import { $, element } from "./dom.js";
 
 const SHOWN_MS = 8000;
@@ -12,7 +12,7 @@ export function unnotice(kind) {
   shown.delete(kind);
 }
 
-// Closes a card after a while in which nobody points at it or has the focus in it.
+// Closes a card after a while, unless it is hovered or has the focus.
 function expire(card, close) {
   setTimeout(() => {
     if (card.matches(":hover, :focus-within")) expire(card, close);
@@ -21,12 +21,12 @@ function expire(card, close) {
 }
 
 /**
- * Shows a notice in place of the last one of its kind.
+ * Shows a notice, replacing any earlier one of the same kind.
  *
  * @param {string} kind
  * @param {string} text
- * @param {object} [options] tone: "bad" if something may be lost; it is read out at once. actions: name -> function.
- *   done(): it was dismissed.
+ * @param {object} [options] tone: "bad" if something may be lost; screen readers then announce it at once. actions:
+ *   label -> function. done(): called when the notice is dismissed.
  */
 export function notice(kind, text, { tone = "", actions = {}, done = () => {} } = {}) {
   const close = () => {

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: MIT
-// What this browser may open: a pass for each link, for which its key was exchanged. They are renewed while they are
-// used. The first says who one is.
+// What this browser may open. Each link's key is exchanged for a pass, which is renewed as long as it is in use. The
+// first pass identifies the user.
 import { remember, remembered } from "./dom.js";
 import { idToken, returned, whoIsIn } from "./login.js";
 
 const ASK_MS = 5000;
-const RENEW_MS = 86400000; // a pass is renewed when it is older
-const MANY = 16; // that a node takes at once
+const RENEW_MS = 86400000; // a pass older than this is renewed
+const MANY = 16; // the most that a node accepts at once
 const RIGHTS = ["view", "read", "write", "manage"];
 
-// [{ pass, at, expires, name, person, can }]: a link's key has nothing but `pass`, as it is yet to be exchanged.
+// [{ pass, at, expires, name, person, can }]. A link's key that has not been exchanged yet has only `pass`.
 const known = () => remembered("passes", []).filter(({ expires }) => !(expires * 1000 < Date.now()));
 
-// Another tab may have changed the others meanwhile. What a person is called stands before what guests are.
+// Another tab may have changed the other passes meanwhile. Passes with a name come before those of guests.
 function replace(old, now) {
   const all = known().flatMap((each) => (each.pass === old.pass ? now : each));
   remember("passes", [...all.filter(({ name }) => name), ...all.filter(({ name }) => !name)].slice(0, MANY));
@@ -23,24 +23,24 @@ async function exchange(entry) {
     signal: AbortSignal.timeout?.(ASK_MS) });
   if (answer.ok) {
     const { pass, ...rest } = await answer.json();
-    replace(entry, pass ? [{ pass, at: Date.now(), ...rest }] : []); // nobody needs one where everybody may do all
+    replace(entry, pass ? [{ pass, at: Date.now(), ...rest }] : []); // no pass is needed on an open server
   } else if (answer.status < 500) replace(entry, []);
 }
 
 const renewAll = (which) => Promise.all(known().filter(which).map((entry) => exchange(entry).catch(() => {})));
 
-/** Settles when the keys of links are exchanged, or cannot be now. */
+/** Resolves when the keys of links have been exchanged, or that has failed for now. */
 export const entered = returned.then(() => renewAll(({ at }) => !at));
 entered.then(() => renewAll(({ at }) => at < Date.now() - RENEW_MS));
 
 const rightIn = ({ can = {} }, name) => Math.max(-1, ...Object.entries(can).map(([pattern, right]) =>
   (pattern === name || (pattern.endsWith("*") && name.startsWith(pattern.slice(0, -1))) ? RIGHTS.indexOf(right) : -1)));
 
-/** The options of connect() that say who one is. Call this when `entered` has settled. */
+/** The options for connect() that identify the user. Call this when `entered` has settled. */
 export function credentialsFor(name) {
   const [first] = [whoIsIn(), ...known()].filter(Boolean), best = (a, b) => rightIn(a, name) - rightIn(b, name);
   return {
-    user: first?.name ? first.person : "", // guests have what was saved before anybody was asked who they are
+    user: first?.name ? first.person : "", // guests use what was saved before anyone signed in
     token: async () => {
       const id = await idToken(), all = known();
       const sorted = [...all.slice(0, 1), ...all.slice(1).sort(best), ...all.sort(best).slice(-1)];
@@ -49,7 +49,7 @@ export function credentialsFor(name) {
   };
 }
 
-/** The name of who is signed in; null for guests. */
+/** The signed-in user's name; null for guests. */
 export const myName = () => [whoIsIn(), ...known()].find((each) => each?.name)?.name ?? null;
 
 /** The name of the database in which this browser saves documents. */

@@ -12,28 +12,28 @@ import { PastList } from "./past_list.js";
 import { markRanges, readerView } from "./view.js";
 import { clock, day, moment } from "./words.js";
 
-const PAUSE_MS = 30 * 60 * 1000; // while the same people write on with shorter ones, it is one version
+const PAUSE_MS = 30 * 60 * 1000; // edits by the same people with shorter pauses form one version
 const AUTHORS_SHOWN = 8;
-const LOADING_MS = 300; // until then nothing is said of it
+const LOADING_MS = 300; // before "Loading" is shown
 const NOTHING = Uint8Array.of(0); // the version before the first
 
-// An Escape that is of no use to a search or a dialog within.
+// Whether this is an Escape that no search panel or dialog has used.
 const leaves = ({ key, target, defaultPrevented }) =>
   key === "Escape" && !defaultPrevented && !target.closest?.("dialog");
 
 const whenOf = ({ time, label }) => (time === null ? label ?? "earlier" : moment(time));
 
 export class Past {
-  // doc: of the client. here: those who are here, { name, color }. restored(when, changed): the text is that of a
-  // version; whether it was another one.
+  // doc: the client's document. here: the people present, { name, color }. restored(when, changed): called after a
+  // version was restored; changed says whether the text is different now.
   constructor(doc, { here, restored, closed }) {
     Object.assign(this, { doc, here, closed, restored, shown: null, pieces: [], wanted: 0, view: null });
-    this.before = new Map(); // of each version, the one before it
-    this.place = new Map(); // of each part, which one it is
+    this.before = new Map(); // version -> the one before it
+    this.place = new Map(); // part -> its position within its version
     this.latest = null;
     this.stop = new AbortController();
     const { signal } = this.stop;
-    // Wherever the focus is: nothing of the past has it before there is something to choose from.
+    // Listen on the window, since the history has no focus until its list has loaded.
     addEventListener("keydown", (event) => this.onKey(event), { signal });
     const listen = (id, call) => $(id).addEventListener("click", call, { signal });
     listen("past_close", () => this.close());
@@ -45,7 +45,7 @@ export class Past {
   onKey(event) {
     if (leaves(event)) this.close();
     if (event.key !== "f" || !(event.ctrlKey || event.metaKey) || event.defaultPrevented) return;
-    event.preventDefault(); // the browser would look through the lines near the screen alone
+    event.preventDefault(); // the browser would search only the lines near the screen
     openSearchPanel(this.view);
   }
 
@@ -61,13 +61,13 @@ export class Past {
       await this.load();
     } catch (error) {
       if (doc.status === "connected") throw error;
-      this.say("Couldn't load the history. Try again when you're online."); // this browser keeps no pages
+      this.say("Couldn't load the history. Try again when you're online."); // its code is not cached
     } finally {
       clearTimeout(loading);
     }
   }
 
-  // name: of the version to show; else it is the latest.
+  // name: the label of the version to show. Default: the latest version.
   async load(name = null) {
     const { history } = this.doc, versions = await history.moments({ pauseMs: PAUSE_MS });
     this.who = await history.authors();
@@ -85,7 +85,7 @@ export class Past {
       }
     }
     this.latest = last;
-    if (versions.length === 1) this.list.opened.add(versions[0]); // there is nothing else to go back to
+    if (versions.length === 1) this.list.opened.add(versions[0]); // there is no other version to choose
     this.list.show(versions);
     if (versions.length === 0) return;
     const chosen = versions.find(({ label }) => name !== null && label === name) ?? versions.at(-1);
@@ -116,7 +116,7 @@ export class Past {
     return version === this.latest || version.parts?.at(-1) === this.latest;
   }
 
-  // In the bar.
+  // Shows a version's details in the bar.
   tell(version) {
     const isLatest = version === null || this.isLatest(version), { time = null, label = null } = version ?? {};
     $("past_when").textContent = label ?? (version === null ? "History" : time === null ? "Date unknown"
@@ -128,7 +128,7 @@ export class Past {
     $("past_label").lastElementChild.textContent = label === null ? "Name this version" : "Rename";
   }
 
-  // Pointing at somebody shows what is theirs.
+  // Hovering over an author highlights their text.
   tellAuthors(names) {
     const more = names.length - AUTHORS_SHOWN;
     $("past_authors").replaceChildren(...names.slice(0, AUTHORS_SHOWN).map((name) => element("li", {
@@ -136,7 +136,7 @@ export class Past {
       onpointerleave: () => this.mark() }, name)), ...(more > 0 ? [element("li", {}, `and ${more} more`)] : []));
   }
 
-  // Who wrote the text that is shown, from the most on.
+  // The authors of the text on screen, sorted by how much they wrote.
   get authors() {
     const wrote = new Map();
     for (const { kind, agent, length } of this.pieces) {
@@ -146,11 +146,11 @@ export class Past {
     return [...wrote].sort((a, b) => b[1] - a[1]).map(([name]) => name);
   }
 
-  // The last one that is asked for is shown, however quickly they follow each other.
+  // Shows a version. If calls come in quick succession, the last one wins.
   async show(version) {
     const mine = ++this.wanted, { history } = this.doc;
     this.tell(version);
-    await new Promise((done) => setTimeout(done)); // a key that is held down is quicker than a long text
+    await new Promise((done) => setTimeout(done)); // a held key repeats faster than a long text is drawn
     if (mine !== this.wanted) return;
     const spans = await history.diff(this.before.get(version)?.version ?? NOTHING, version.version);
     if (mine !== this.wanted || this.view === null) return;
@@ -167,12 +167,12 @@ export class Past {
     if (first !== undefined) this.view.dispatch({ effects: EditorView.scrollIntoView(first.index, { yMargin }) });
   }
 
-  // What was written and deleted, and all that is one person's.
+  // Marks inserted and deleted text, and everything by the named author.
   mark(name = null) {
     const color = this.colors.get(name), isFirst = this.pieces.every(({ kind }) => kind === "inserted");
     this.view.dispatch({ effects: markRanges(this.pieces.map(({ index, length, kind, agent }) => {
       const isTheirs = kind !== "deleted" && name !== null && this.who.get(agent) === name;
-      const changed = isFirst || kind === "kept" ? "" : kind; // in the first version all would be marked
+      const changed = isFirst || kind === "kept" ? "" : kind; // the first version would be all marked
       const className = isTheirs ? `${changed} written` : changed;
       return { index, length, className, ...(isTheirs ? { color, name } : {}) };
     }).filter(({ className }) => className !== "")) });

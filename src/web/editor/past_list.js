@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The versions of a document as a list by days, latest first. One of them is chosen. One that was written over a while
-// opens and closes when it is chosen again; then it shows its parts.
+// A document's versions, listed by day, latest first. One is selected. Clicking it again expands or collapses its
+// parts, if it was written over some time.
 import { $, element } from "./dom.js";
 import { clock, day, plural } from "./words.js";
 
@@ -18,7 +18,7 @@ function countOf({ added, removed, offline }) {
 const ruleOf = (open) => (open === null ? {} : { "aria-expanded": String(open) });
 
 export class PastList {
-  // choose(version): it is to be shown.
+  // choose(version) is called to show a version.
   constructor(choose, signal) {
     Object.assign(this, { choose, versions: [], chosen: null, opened: new Set(), rows: new Map(), named: false });
     $("past_list").addEventListener("keydown", (event) => this.onKey(event), { signal });
@@ -78,7 +78,7 @@ export class PastList {
     this.choose(version);
   }
 
-  // One row is reached by Tab, all others by arrows.
+  // Tab reaches one row; the arrow keys reach the others.
   mark() {
     const reached = this.rows.get(this.chosen) ?? this.rows.values().next().value;
     for (const [version, row] of this.rows) {

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
-// Who is here: a disc with a letter for each, which leads to where they are. Tabs of one browser are one person as long
-// as they have one name; two people who happen to have one name are two. Narrow pages have one button for all.
+// Who is here: a disc with an initial for each person, which jumps to their cursor. Tabs of one browser count as one
+// person as long as they use the same name; two people who share a name count as two. Narrow pages have one button for
+// everyone.
 import { hide, show } from "./dialogs.js";
 import { $, element } from "./dom.js";
 
 const SHOWN = 4; // in the bar
 const SHOWN_TOGETHER = 2; // on the button of phones
 
-/** What others say of themselves may be anything: a name and a colour of it. */
+/** Other clients can send anything, so this returns a safe name and colour. */
 export const personOf = ({ name, color }) => ({
   name: typeof name === "string" && name.trim() !== "" ? name.trim().slice(0, 40) : "Guest",
   color: typeof color === "string" && CSS.supports("color", color) ? color : "gray",
@@ -15,7 +16,7 @@ export const personOf = ({ name, color }) => ({
 
 const keyOf = ({ id, device, name }) => (typeof device === "string" ? JSON.stringify([device, name]) : id);
 
-/** The others who are somebody else than oneself, each as a list: one for each tab. */
+/** Groups the others by person, leaving out the user. Each person is a list with one entry per tab. */
 export function peopleOf(me, others) {
   const people = new Map();
   for (const other of others) {
@@ -33,10 +34,10 @@ const lettersOf = (name, count = 1) => {
   return letters.charAt(0).toUpperCase() + letters.slice(1);
 };
 
-// What only eyes read: it is no text that a button's label would have to repeat.
+// Purely visual letters. They are not text content, so a button's label need not repeat them.
 const shown = (letters, properties = {}) => element("span", { "data-shown": letters, ...properties });
 
-/** A disc with a person's letter: with two, where one would be that of somebody else as well. */
+/** A disc with a person's initial, or with two letters if someone else has the same initial. */
 export function disc({ name, color }, all) {
   const isShared = all.some((other) => other.name !== name && lettersOf(other.name) === lettersOf(name));
   return shown(lettersOf(name, isShared ? 2 : 1), { className: "disc", style: `--color: ${color}` });
@@ -44,7 +45,7 @@ export function disc({ name, color }, all) {
 
 const button = (properties, ...inside) => element("button", { type: "button", ...properties }, ...inside);
 
-/** Shows oneself and the others; go(ids, name) brings one to a place of somebody who is there as these. */
+/** Shows the user and the others. go(ids, name) jumps to the cursor of the person with these presence ids. */
 export function showPeople(me, others, go) {
   const people = peopleOf(me, others).map((tabs) =>
     ({ ...personOf(tabs[0]), go: (name) => go(tabs.map(({ id }) => id), name) }));

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Where one is in a text. The first frame, the editor and the reading view tell it alike, so that one stays there when
-// one of them takes the place of another: { line, below }, the first line that is seen, counted from 0, and how far it
-// begins below the upper edge, in pixels; less than 0 if it begins above.
+// The scroll position in a text. The first frame, the editor and the reading view share this format, so the position
+// survives a switch between them: { line, below }. `line` is the first visible line, counted from 0. `below` is the
+// distance of its top from the upper edge, in pixels; negative if it starts above the edge.
 import { EditorView } from "@codemirror/view";
 
-/** The place in something that scrolls. elements: of lines, in order. lineOf(element, index): number of its line. */
+/** Finds the place in a scrolling element. elements: its lines, in order. lineOf(element, index): the line number. */
 export function placeIn(scroller, elements, lineOf = (element, index) => index) {
   const edge = scroller.getBoundingClientRect().top;
   for (const [index, element] of elements.entries()) {
@@ -19,11 +19,11 @@ export function placeOf(view) {
   return { line: view.state.doc.lineAt(block.from).number - 1, below: block.top + view.documentTop - edge };
 }
 
-/** Scrolls an editor to a place. Its lines have their heights only when they are on the screen. */
+/** Scrolls an editor to a place. Line heights are exact only once the lines are on screen. */
 export function goToPlace(view, { line, below }) {
   const { doc } = view.state, { from } = doc.line(Math.min(line + 1, doc.lines));
   view.dispatch({ effects: EditorView.scrollIntoView(from, { y: "start" }) });
-  view.coordsAtPos(from); // has the view measure what it scrolled to
+  view.coordsAtPos(from); // makes the view measure the lines that it scrolled to
   const now = view.lineBlockAt(from).top + view.documentTop - view.scrollDOM.getBoundingClientRect().top;
   view.scrollDOM.scrollTop += now - below;
 }

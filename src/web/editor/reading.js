@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A text to be read and printed: real headings, lists and tables, and boxes that still work. It is made of elements, by
-// the grammar that the editor has as well; nothing in a text can become HTML.
+// Renders a text for reading and printing: real headings, lists and tables, and checkboxes that still work. It builds
+// elements with the editor's grammar, so nothing in a text can become HTML.
 import { Tree, TreeFragment } from "@lezer/common";
 import { difference } from "../client/difference.js";
 import { cellsOf, checkbox, picture, sidesOf, urlOf } from "./drawn.js";
@@ -11,7 +11,7 @@ import { placeIn } from "./place.js";
 const BLOCKS = { Blockquote: "blockquote", BulletList: "ul", OrderedList: "ol", ListItem: "li", HorizontalRule: "hr" };
 const PHRASES = { StrongEmphasis: "strong", Emphasis: "em", Strikethrough: "s" };
 
-const BEGINS = /^(Quote|Header|Task)Mark/; // behind which are spaces that mean nothing
+const BEGINS = /^(Quote|Header|Task)Mark/; // spaces after these marks are dropped
 
 const childrenOf = (node) => {
   const children = [];
@@ -20,20 +20,20 @@ const childrenOf = (node) => {
 };
 
 class Page {
-  // tick(element): somebody clicked the box in it; null: boxes cannot be ticked.
+  // tick(element): called when the checkbox in it is clicked; null disables checkboxes.
   constructor(text, tick) {
     Object.assign(this, { text, tick, from: 0 });
   }
 
   textOf = ({ from, to }) => this.text.slice(from, to);
 
-  /** A block of the text's highest level. Its `source` is what it was made of; lines within count from its own. */
+  /** Renders a top-level block. Its `source` is its Markdown; line numbers inside it are relative to its first line. */
   top(node) {
     this.from = node.from;
     return Object.assign(this.block(node), { source: this.textOf(node) });
   }
 
-  /** Has an element know in which of the block's lines it begins, and how many it has. */
+  /** Records an element's first line within the block, and its number of lines. */
   lined(made, { from, to }) {
     const count = (begin, end) => this.text.slice(begin, end).split("\n").length - 1;
     return Object.assign(made, { line: count(this.from, from), lines: count(from, to) + 1 });
@@ -59,7 +59,7 @@ class Page {
     const box = checkbox(done, this.text.slice(mark.to, node.to));
     Object.assign(box, { tabIndex: 0, disabled: this.tick === null });
     box.addEventListener("click", (event) => {
-      event.preventDefault(); // it is ticked when the text says so
+      event.preventDefault(); // the tick follows the text
       this.tick?.(box.parentNode);
     });
     return this.lined(element("p", { className: done ? "done" : "" }, box, ...this.inside(node, mark.to)), node);
@@ -83,7 +83,7 @@ class Page {
 
   // ------------------------------------------------------------------------------------------------------- in a block
 
-  /** What is in a node, or in a part of it. Lines stay lines, but for the spaces before them. */
+  /** Renders the content of a node, or part of it. Line breaks are kept, but indentation is dropped. */
   inside(node, from = node.from, to = node.to, begins = true) {
     const made = [];
     let at = from;
@@ -126,7 +126,7 @@ class Page {
   }
 }
 
-/** A text as an element, once: for a printer. */
+/** Renders a text once, for printing. */
 export function readable(text) {
   const page = new Page(text, null);
   return element("article", {}, ...childrenOf(parser.parse(text).topNode).map((node) => page.top(node)));
@@ -140,14 +140,14 @@ const lineOf = (made) => {
 };
 
 export class Reading {
-  // tick(line): the box in a line was clicked; null: boxes cannot be ticked.
+  // tick(line): called when the checkbox on a line is clicked; null disables checkboxes.
   constructor(parent, label, tick = null) {
     Object.assign(this, { text: "", tree: Tree.empty, tick: tick && ((made) => tick(lineOf(made))) });
     this.article = element("article", { tabIndex: 0, "aria-label": label });
     this.element = parent.appendChild(element("div", { className: "reading" }, this.article));
   }
 
-  // The blocks of a text's highest level: { node, source, begin }. They begin in that line.
+  // Returns a text's top-level blocks as { node, source, begin }; begin is the first line's number.
   blocksOf(text) {
     const changes = difference(this.text, text).map(({ index, deleted, text: { length } }) =>
       ({ fromA: index, toA: index + deleted, fromB: index, toB: index + length }));
@@ -161,7 +161,7 @@ export class Reading {
     });
   }
 
-  /** Shows a text. What did not change stays as it is, with what is selected in it. */
+  /** Shows a text. Unchanged blocks stay in place, along with any selection in them. */
   show(text) {
     const { children } = this.article, next = this.blocksOf(text), page = new Page(text, this.tick);
     const isSame = (one, other) => one.source === other.source;
@@ -176,12 +176,12 @@ export class Reading {
     for (const [index, { begin }] of next.entries()) children[index].begin = begin;
   }
 
-  // Those that have lines, in their order.
+  // The elements that have line numbers, in order.
   get #lined() {
     return [...this.article.querySelectorAll("*")].filter(({ line }) => line !== undefined);
   }
 
-  /** See place.js. In a block of several lines they are taken for equally high. */
+  /** See place.js. Assumes that all lines of a block have the same height. */
   get place() {
     const lined = this.#lined, found = placeIn(this.element, lined);
     if (found === null) return null;

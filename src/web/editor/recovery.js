@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// What becomes of a text whose document was deleted, replaced or may not be written in any more. This device has a copy
-// of it, which can be restored or downloaded.
+// Handles a document that was deleted or replaced, or that the user may no longer edit. This device has a copy of the
+// text, which the user can restore or download.
 import { read_version } from "../client/versions.js";
 import { hide } from "./dialogs.js";
 import { $, element } from "./dom.js";
@@ -10,11 +10,11 @@ import { notice, unnotice } from "./notices.js";
 import { personOf } from "./people.js";
 import { moment, plural } from "./words.js";
 
-const TOLD_MS = 10000; // that others who are here can hear of something
+const TOLD_MS = 10000; // how long someone's announcement that they are deleting stays valid
 
 export class Recovery {
-  // doc: of the client. begin() and end() the text's editor. restore(copy, caret): puts a copy back. replaced(): the
-  // document is another one from now on.
+  // doc: the client's document. begin() and end() create and remove the editor. restore(copy, caret): restores a copy.
+  // replaced(): called when the document has been replaced.
   constructor(doc, { begin, end, restore, replaced }) {
     Object.assign(this, { doc, begin, end, restore, replaced, gone: null, asked: false, endOffer: () => {},
       deleter: { name: "", at: -Infinity } });
@@ -32,7 +32,7 @@ export class Recovery {
     hideGone();
   }
 
-  // A document that was renewed has its text still: who put it back would have it twice.
+  // A renewed document still has its text, so restoring the copy would duplicate it.
   onEpoch(recovery) {
     this.replaced();
     this.tellCopies();
@@ -64,13 +64,13 @@ export class Recovery {
     if (text.length === 0 && recovery.text !== "" && !presence.state?.deletes) this.goAway(recovery);
   }
 
-  // One wrote offline, and may not write any more.
+  // The user wrote offline, and has since lost the right to write.
   tellRefused({ text }) {
     notice("refused", "You can't edit this document any more. What you wrote offline is saved on this device.",
       { tone: "bad", actions: { Download: () => download(this.doc.name, text) } });
   }
 
-  /** It was deleted while it was not open here, and nobody wrote in it since: that is to be asked about as well. */
+  /** Also offers to restore a document that was deleted while it was closed here, if nobody has written in it since. */
   async lookBack() {
     const { doc } = this;
     const isNew = () => !doc.destroyed && doc.synced && !this.asked && read_version(doc.version()).size === 0;
@@ -80,7 +80,7 @@ export class Recovery {
     if (copy?.text && isNew()) this.onEpoch(copy);
   }
 
-  // It was deleted, and nobody wrote in it since.
+  // The document was deleted, and nobody has written in it since.
   goAway(recovery) {
     const caret = this.end();
     this.gone = recovery;
@@ -93,12 +93,12 @@ export class Recovery {
       },
       beginAnew: () => {
         this.endOffer();
-        this.comeBack().focus(); // a phone, too, shows its keyboard to who chose to write
+        this.comeBack().focus(); // the user chose to write, so open a phone's keyboard too
       },
     });
   }
 
-  // One chose to write, or somebody put it back or wrote in it.
+  // The user chose to start over, or someone restored the document or wrote in it.
   comeBack() {
     if (this.gone === null || this.doc.destroyed) return null;
     this.gone = null;
@@ -113,7 +113,7 @@ export class Recovery {
     if (this.gone !== null) tellWhoDeleted(this.deleter.name);
   }
 
-  // From another cluster, it may be of another project that had this address, or of a server that lost its data.
+  // A copy from another cluster may be from another project at this address, or from a server that lost its data.
   offer(recovery, done) {
     const { name, text } = this.doc;
     const what = recovery.reason !== "cluster" ? "This document was deleted or replaced."

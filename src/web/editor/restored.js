@@ -4,15 +4,15 @@
 import { notice, unnotice } from "./notices.js";
 import { personOf } from "./people.js";
 
-const TOLD_MS = 10000; // how long others are told; people who open the document later never saw the newer text
+const TOLD_MS = 10000; // how long it is announced; people who open the document later never saw the newer text
 
 export class Restored {
-  // doc: of the client. openHistory(): shows what is gone.
+  // doc: the client's document. openHistory(): shows the history, which has the removed text.
   constructor(doc, openHistory) {
     Object.assign(this, { doc, openHistory, timer: 0, known: new Set() });
     this.listening = [
       doc.on("presence", (others) => this.tellOfOthers(others)),
-      // Undo takes back the last thing that was done here, which is no longer what that notice speaks of.
+      // After another local edit, the notice's Undo would undo that edit instead of the restore.
       doc.on("change", ({ origin }) => origin !== "remote" && unnotice("restored")),
     ];
   }
@@ -36,7 +36,7 @@ export class Restored {
     });
   }
 
-  /** One did it oneself. when: of the text, in words. changed: whether it was another one than that of now. */
+  /** The user restored a version. when: its time, in words. changed: whether it differed from the current text. */
   tell(when, changed) {
     const undo = (close) => {
       this.doc.undo.undo();

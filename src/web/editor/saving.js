@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: MIT
-// Whether the edits of the open document are saved: a word in the bar, and a card behind it that explains it.
+// Shows whether the open document's edits are saved: a word in the bar, which opens a card that explains it.
 import { isCutOff, Patience, STEADY_MS } from "../client/saved.js";
 import { read_version } from "../client/versions.js";
 import { $, speak } from "./dom.js";
 import { noteUnsent } from "./unsent.js";
 import { whereEdits } from "./words.js";
 
-const LOOK_MS = 5000; // times in words grow old
-const TELL_MS = 200; // an edit passes some stations within a few ms: they are told of as one
+const LOOK_MS = 5000; // times in words go stale
+const TELL_MS = 200; // an edit passes several stages within a few ms; report them as one
 
 const alarming = ({ tone }) => tone === "away" || tone === "bad";
 const isNew = (doc) => doc.text.length === 0 && read_version(doc.version()).size === 0;
 
 export class Saving {
-  // doc: of the client. count: how many nodes there are.
+  // doc: the client's document. count: the number of nodes.
   constructor(doc, count) {
     Object.assign(this, { doc, count, full: false, said: {}, heard: "good", timer: 0, telling: null, waits: null,
       changedMs: 0, loaded: false });
@@ -41,7 +41,7 @@ export class Saving {
     for (const stop of this.listening) stop();
   }
 
-  // Good news wait until typing pauses, so that the line does not flicker; all else is said at once.
+  // Good news waits until typing pauses, so that the status doesn't flicker. Everything else is shown at once.
   tell(settled = false) {
     const { doc, count: nodes, full, said } = this;
     const { status, offline, synced, pending, persisted } = doc;
@@ -56,7 +56,7 @@ export class Saving {
     const waits = pending.count > 0 && (alarming(now) || this.waits);
     if (persisted !== null && waits !== this.waits) noteUnsent(doc.name, this.waits = waits);
     if (["text", "detail", "isHidden"].every((part) => now[part] === said[part])) return;
-    // While a document is opened, there is mostly nothing to say.
+    // While a document is opening, there is usually nothing to report.
     const waitsFor = now.tone === "good" ? said.tone === "busy" : now.tone === "busy" && said.tone === undefined;
     if (waitsFor && !settled) {
       this.timer = setTimeout(() => this.tell(true), STEADY_MS);
@@ -75,24 +75,24 @@ export class Saving {
     $("saved_title").textContent = title;
     for (const each of ["download", "connect"]) $(`saved_${each}`).hidden = each !== action;
     const heard = tone === "busy" ? this.heard : alarming(this.said) ? "bad" : "good";
-    if (heard !== this.heard) speak(`${title}. ${detail}`); // only what changes how one should behave is read out
+    if (heard !== this.heard) speak(`${title}. ${detail}`); // announce only changes that the user should act on
     this.heard = heard;
   }
 
-  /** Reads it out, to those who save by habit. */
+  /** Announces the status, for people who press Ctrl+S out of habit. */
   speak() {
     speak("");
     setTimeout(() => speak(`${this.said.title}. ${this.said.detail}`));
     return true;
   }
 
-  /** The browser said of an edit that it cannot be saved on this device. */
+  /** The browser could not save an edit on this device. */
   refused({ detail }) {
     this.full = /quota/i.test(detail);
     this.tell();
   }
 
-  /** Remembers what no node has: the page may not come back. */
+  /** Records whether there are unsent edits, since the page may be about to close. */
   noteUnsent() {
     noteUnsent(this.doc.name, this.waits = this.doc.pending.count > 0);
   }

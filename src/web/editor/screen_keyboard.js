@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
-// The keyboard of a touch screen makes the page smaller. In Safari it covers the page, which Safari moves up to show
-// the caret. There, an element that fills the page becomes as large as what can be seen, and moves along.
+// An on-screen keyboard normally shrinks the page. In Safari it covers the page, and Safari shifts the page up to show
+// the caret. There, we resize a full-page element to the visible area and move it along.
 
-const KEYBOARD_PX = 120; // a browser's own bars, which come and go, take less
+const KEYBOARD_PX = 120; // the browser's own bars, which come and go, are smaller
 
-/** Keeps all of an element in sight. Nothing is done to a page that somebody has enlarged. */
+/** Keeps all of an element visible. Does nothing while the user has zoomed in. */
 export function keepInSight({ style }) {
   const { visualViewport: seen } = globalThis;
   const fit = () => {

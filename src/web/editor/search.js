@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
-// CodeMirror's search, which by itself says nothing of what is not there.
+// CodeMirror's search, plus a "No results" message, which it lacks.
 import { getSearchQuery, search, searchPanelOpen, setSearchQuery } from "@codemirror/search";
 import { ViewPlugin } from "@codemirror/view";
 import { element } from "./dom.js";
 
-const PAUSE_MS = 200; // of typing: to look through a long text takes a moment
+const PAUSE_MS = 200; // wait for a pause in typing: searching a long text takes a moment
 
 function tell(view) {
   const panel = view.dom.querySelector(".cm-search"), query = getSearchQuery(view.state);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Links for others: one for those who may edit, one for those who may view the latest text; and the end of all of them.
+// The Share dialog: one link for editing, one for viewing the latest text, and a way to revoke all links.
 import { addressOf } from "./address.js";
 import { hide, show } from "./dialogs.js";
 import { $ } from "./dom.js";
@@ -12,7 +12,7 @@ const RIGHTS = ["write", "view"];
 const post = (doc, path, fields) =>
   doc.http(path, { method: "POST", body: JSON.stringify(fields), headers: { "Content-Type": "application/json" } });
 
-// 400: on this node everybody may do everything, so the address is enough.
+// 400 means that this node has no access control, so the plain address is enough.
 async function linkTo(doc, right) {
   const answer = await post(doc, "/v1/links", { document: doc.name, right, for: LINK_S });
   if (answer.status === 400) return null;
@@ -25,7 +25,7 @@ async function copy(link, button) {
     await navigator.clipboard.writeText(link);
     button.textContent = "Copied";
     setTimeout(() => (button.textContent = "Copy link"), COPIED_MS);
-  } catch { // only pages over https may
+  } catch { // only https pages may use the clipboard
     prompt("Copy this link:", link);
   }
 }
@@ -45,7 +45,7 @@ function offerEnd(current) {
   });
 }
 
-/** current(): the client's document that is open. */
+/** current() returns the open document. */
 export function offerShare(current) {
   const links = {};
   const canSend = matchMedia("(pointer: coarse)").matches && navigator.share !== undefined;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// One document open in the page: its text, who is here, and what belongs to it while it is open.
+// The document that is open in the page: its text, who is here, and everything else that lives as long as it is open.
 import { openSearchPanel } from "@codemirror/search";
 import { EditorView, keymap } from "@codemirror/view";
 import { catchUp, shownAt, weft } from "../bindings/codemirror.js";
@@ -29,13 +29,13 @@ import { editorView } from "./view.js";
 import { Viewer } from "./viewer.js";
 import { adviceOn, isDangerous, remedyFor } from "./words.js";
 
-const ARRIVAL_MS = 3000; // after all of the text came: who is there by then was there before, and keeps their colour
+const ARRIVAL_MS = 3000; // after syncing; people who appear within this time were here first, and keep their colour
 
-/** What the browser's history says of an entry in which the past is shown. */
+/** The state of a browser history entry that shows the document's history. */
 export const PAST = "past";
 
 export class Sheet {
-  // urls: of nodes. count: how many there are. offline: begins without them.
+  // urls: the nodes' URLs. count: the number of nodes. offline: start without connecting.
   constructor(name, { urls, count, offline }) {
     const doc = connect(urls, name,
       { replicas: count, author: me.author, connect: !offline, ...credentialsFor(name) });
@@ -49,12 +49,12 @@ export class Sheet {
       end: () => this.end(),
       restore: (copy, caret) => this.putBack(copy, caret),
       replaced: () => {
-        for (const kind of ["restored", "gone_back", "merged", "there"]) unnotice(kind); // they speak of another text
-        this.showPast(false); // its moments are of a document that is over
+        for (const kind of ["restored", "gone_back", "merged", "there"]) unnotice(kind); // they refer to the old text
+        this.showPast(false); // it shows the old document's history
       },
     });
     this.listening = [
-      doc.on("change", () => { // the view is told after this: it still has the caret where one was before a deletion
+      doc.on("change", () => { // runs before the view updates, so the caret is still where it was before a deletion
         if (doc.text.length === 0 && this.view !== null) this.caret = this.view.state.selection.main.head;
       }),
       doc.on("change", ({ origin }) => origin === "local" && this.askName()),
@@ -90,10 +90,10 @@ export class Sheet {
     this.tellAccess();
     this.recovery.tellCopies();
     this.tellKnown();
-    this.showPast(history.state === PAST); // the page was loaded again
+    this.showPast(history.state === PAST); // after a reload
   }
 
-  // From now on there is something to write in.
+  // Creates the editor.
   begin(place = null) {
     const { doc, name } = this;
     this.view = editorView($("paper"), doc.text.toString(), `Text of ${name}`, [
@@ -106,12 +106,12 @@ export class Sheet {
     return this.view;
   }
 
-  // Returns where the caret was.
+  // Removes the editor. Returns where the caret was.
   end() {
     const { view, caret } = this;
     this.mode.read(false);
     this.view = null;
-    queueMicrotask(() => view?.destroy()); // others still tell it of what happened
+    queueMicrotask(() => view?.destroy()); // other listeners still update it
     return caret;
   }
 
@@ -121,14 +121,14 @@ export class Sheet {
     endEarly();
     this.viewer?.close();
     const { past } = this;
-    this.past = null; // who closed it is not the person, whose entry stays
+    this.past = null; // the user did not close it, so keep its browser history entry
     past?.close();
     this.view?.destroy();
     clearNotices();
     await letGo(this.doc);
   }
 
-  /** Whether closing the page now would lose something. What is still to be kept is written as it closes. */
+  /** Whether closing the page now would lose something. Queued edits are written to the device as it closes. */
   get unsafe() {
     return isUnsafe(this.doc);
   }
@@ -142,12 +142,12 @@ export class Sheet {
     this.tellPeople();
   }
 
-  // Those who only read are never asked. While the past is shown, there is no place for a question.
+  // Readers are never asked. While the history is shown, there is no room for the question.
   askName() {
     if (mayWrite(this.doc.access) && this.past === null) askName();
   }
 
-  // Cursors move many times a second, people come and go.
+  // Cursors move many times a second, so redraw only when the people change.
   tellPeople(others = this.doc.presence.others) {
     const who = JSON.stringify([me, others.map(({ id, name, color, device }) => [id, name, color, device])]);
     if (who === this.who) return;
@@ -159,7 +159,7 @@ export class Sheet {
     });
   }
 
-  // Without a pass, or when it has ended, one can still work on what this device has saved.
+  // Without a valid pass, the user can still work on what this device has saved.
   tellAccess() {
     const { doc, view, stranger, views } = this, { access } = doc;
     const shut = access === "none" || (stranger && (view === null || doc.text.length === 0));
@@ -176,7 +176,7 @@ export class Sheet {
     this.saving.tell();
   }
 
-  // Who may not open the document may still view its text.
+  // Someone who may not open the document may still be allowed to view its text.
   look(way) {
     this.viewer?.close();
     this.views = null; // not known yet
@@ -186,10 +186,10 @@ export class Sheet {
     }) : null;
   }
 
-  // Without a node an empty text may be one in which others wrote.
+  // Without a node, a text that is empty here may have content that others wrote.
   tellKnown() {
     const { doc, looked, view } = this, { status } = doc;
-    $("paper").classList.toggle("known", status !== "connecting"); // whether an empty text may be called empty
+    $("paper").classList.toggle("known", status !== "connecting"); // whether an empty text is known to be empty
     if (status === "connected") unnotice("unseen");
     if (status === "connecting" || looked || view === null || this.shut) return;
     this.looked = true;
@@ -219,27 +219,27 @@ export class Sheet {
 
   // ------------------------------------------------------------------------------------------------------------ doing
 
-  /** Brings one to a position of the document. */
+  /** Moves the caret to a position in the document. */
   goTo(position) {
     if (this.view === null) return;
     catchUp(this.view);
     this.select(shownAt(this.view, position));
   }
 
-  // Likewise, to one of the view.
+  // The same, for a position in the view.
   select(anchor) {
     this.mode.read(false);
     this.view.dispatch({ selection: { anchor }, scrollIntoView: true });
     this.view.focus();
   }
 
-  // caret: where one was when that text was shown; else one goes on at its end.
+  // caret: its position when that text was last shown. Default: the end of the text.
   async putBack(copy, caret = Infinity) {
     const place = Math.min(new LineEnds(copy.text).toDocument(caret), copy.text.length);
     this.goTo(await putBack(this.doc, copy) + place);
   }
 
-  /** What one sees: the text of a moment, while the past is shown. */
+  /** The text on screen. In the history, that is the selected version. */
   get text() {
     return this.past?.shown?.text ?? this.recovery.gone?.text ?? this.viewer?.text ?? this.doc.text.toString();
   }
@@ -255,7 +255,7 @@ export class Sheet {
     if (view !== null) openSearchPanel(view);
   }
 
-  /** Puts all of the text that is shown into the page, for a printer: an editor has only the lines near the screen. */
+  /** Renders the whole text for printing, because the editor has only the lines near the screen. */
   layOut() {
     document.body.append(element("div", { id: "printed" }, readable(shown(this.text))));
   }
@@ -293,6 +293,6 @@ export class Sheet {
       restored: (when, changed) => this.restored.tell(when, changed),
     });
     this.past.open();
-    for (const kind of ["restored", "gone_back"]) unnotice(kind); // which offer what is open now
+    for (const kind of ["restored", "gone_back"]) unnotice(kind); // they offer the history, which is open now
   }
 }

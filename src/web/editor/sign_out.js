@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Signing out: this browser forgets who somebody is, and what it has saved for them.
+// Signing out: this browser forgets the user and everything that it saved for them.
 import { forget } from "../client/index.js";
 import { $, remember } from "./dom.js";
 import { signOut } from "./login.js";
@@ -13,7 +13,7 @@ async function leave() {
     if (!confirm(`Sign out and lose ${plural(unsent, "unsent change")}?`)) return;
     await forget(user, { anyway: true });
   }
-  await fetch("/v1/pass", { method: "DELETE" }).catch(() => {}); // its cookie ends by itself, too
+  await fetch("/v1/pass", { method: "DELETE" }).catch(() => {}); // if this fails, the cookie expires anyway
   for (const key of ["passes", "listed"]) remember(key, []);
   signOut();
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The pages' service worker: keeps them and their files, for when their node does not answer.
+// The service worker. It caches the pages and their files for when the node doesn't answer.
 //
-// A node that answers is always asked, so that the page is as new as the node; most answers are "not modified". A page
-// that came from the cache gets its files from there too, for they are of one build. FILES and BUILD are put in by
-// bundle.mjs: with any other file this is another worker, which fills a cache of its own.
+// It always asks the node first, so that the page is as new as the node; most answers are "not modified". A page from
+// the cache also gets its files from the cache, so that they are from the same build. bundle.mjs fills in FILES and
+// BUILD, so a change to any file makes a new worker with its own cache.
 const CACHE = `weft ${BUILD}`;
-const ANSWER_MS = 3000; // a network that is there and says nothing
-const KEPT_MS = 1000; // likewise the browser's storage
+const ANSWER_MS = 3000; // timeout for a network that is up but silent
+const KEPT_MS = 1000; // timeout for the browser's storage
 
 const kept = new Set(); // ids of pages that came from the cache
 
@@ -21,18 +21,18 @@ async function activate() {
   await self.clients.claim();
 }
 
-// The end of the policy names the nodes of now: the page in the cache takes it over. The rest names the page's own
-// scripts, which may be others there.
+// The end of the policy lists the current nodes, so copy it to the cached page. The rest lists the page's own scripts,
+// which may differ in the cached page.
 async function renew(path, answer) {
   const cache = await caches.open(CACHE), before = await cache.match(path, { ignoreVary: true });
-  if (before === undefined || !answer.headers.has("Content-Security-Policy")) return; // or it is no page
+  if (before === undefined || !answer.headers.has("Content-Security-Policy")) return; // not a page
   const [own, now] = [before, answer].map(({ headers }) => headers.get("Content-Security-Policy").split("connect-src"));
   const headers = { "Content-Type": before.headers.get("Content-Type"),
     "Content-Security-Policy": `${own[0]}connect-src${now[1]}` };
   await cache.put(path, new Response(await before.blob(), { headers }));
 }
 
-// The file in the cache; undefined where there is none, or where the storage fails or hangs: a page opens without it.
+// Returns the cached file; undefined if there is none, or if the storage fails or hangs. The page opens either way.
 function keptFile(path) {
   const found = caches.open(CACHE).then((cache) => cache.match(path, { ignoreVary: true }));
   return Promise.race([found, new Promise((done) => setTimeout(done, KEPT_MS))]).catch(() => {});

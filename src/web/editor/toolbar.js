@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Buttons for Markdown: beside what is selected, or on a touch screen above its keyboard while one types, where undo
-// and redo are among them. They are a part of the view, which keeps the focus, and so a phone its keyboard.
+// Formatting buttons. They appear next to the selection or, on a touch screen, above the keyboard, where they include
+// undo and redo. They are part of the view, so it keeps the focus and a phone keeps its keyboard open.
 import { Prec } from "@codemirror/state";
 import { EditorView, ViewPlugin, keymap } from "@codemirror/view";
 import { element } from "./dom.js";
@@ -12,7 +12,7 @@ const BELOW_CARET_PX = 40;
 
 const touch = matchMedia("(pointer: coarse)");
 
-// The first line is mostly the title.
+// The first line is usually the title.
 const title = (view) => heading(view.state.selection.main.from <= view.state.doc.line(1).to ? 1 : 2)(view);
 
 const SVG = "http://www.w3.org/2000/svg";
@@ -59,7 +59,7 @@ class Toolbar {
     const { signal } = this.listening, look = () => this.ended || this.look();
     addEventListener("mouseup", () => {
       this.down = false;
-      setTimeout(look); // when the view knows what is selected
+      setTimeout(look); // once the view knows the selection
     }, { signal });
     view.scrollDOM.addEventListener("scroll", () => this.element.hidden || look(), { signal, passive: true });
     this.element.addEventListener("focusout", () => setTimeout(look), { signal });
@@ -91,7 +91,7 @@ class Toolbar {
     if (wanted && !touch.matches) view.requestMeasure(this.placing);
   }
 
-  // A keyboard and these buttons take room: the caret stays in sight.
+  // The keyboard and these buttons take up room, so keep the caret visible.
   fit(height) {
     const { view } = this, smaller = height < this.height && touch.matches && view.hasFocus;
     this.height = height;
@@ -99,7 +99,7 @@ class Toolbar {
       EditorView.scrollIntoView(view.state.selection.main.head, { yMargin: BELOW_CARET_PX }) }));
   }
 
-  // Above the first line that is selected, or below the last one, in px of the text. Nothing: there is no room.
+  // Finds a spot above the selection or else below it, in px relative to the text. Undefined if there is no room.
   read() {
     const { view } = this, { from, to } = view.state.selection.main, { scrollTop, clientWidth } = view.scrollDOM;
     const { offsetWidth, offsetHeight } = this.element, screen = view.scrollDOM.getBoundingClientRect();

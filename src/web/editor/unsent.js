@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Documents that were left before a node had all that was written in them: they go on in the background until one has,
-// also when the page was closed meanwhile. Else what was written on a journey would stay on this device until somebody
-// opens that very document here again.
+// If the user leaves a document before a node has all of its edits, it keeps syncing in the background, even if the
+// page was closed in between. Otherwise, text written on a trip would stay on this device until someone opened that
+// very document here again.
 import { connect } from "../client/index.js";
 import { remember, remembered } from "./dom.js";
 import { credentialsFor } from "./passes.js";
@@ -10,14 +10,14 @@ const KEPT_S = 400 * 24 * 3600; // the longest that browsers keep a cookie
 
 const left = new Set(); // documents
 
-// A cookie tells the nodes that this browser shows another text than theirs: they put none into the page then. All
-// ports of a host share their cookies: each has its own one.
+// A cookie tells the nodes that this browser's text differs from theirs, so they put no text into the page. All ports
+// of a host share cookies, so the name includes the port.
 function tellNodes() {
   const differs = remembered("offline", false) || remembered("unsent", []).length > 0;
   try {
     document.cookie = `weft_unsent${location.port}=1; path=/; samesite=lax; max-age=${differs ? KEPT_S : 0}`;
   } catch {
-    // a page in a sandbox has none
+    // a sandboxed page has no cookies
   }
 }
 
@@ -29,13 +29,13 @@ export function noteUnsent(name, waits) {
   tellNodes();
 }
 
-/** Remembers whether one works offline by choice. */
+/** Remembers whether the user has chosen to work offline. */
 export function noteOffline(offline) {
   remember("offline", offline);
   tellNodes();
 }
 
-/** Lets go of a document as soon as a node has what was written in it. */
+/** Closes a document as soon as a node has all of its edits. */
 export async function letGo(doc) {
   doc.presence.set(null);
   noteUnsent(doc.name, doc.pending.count > 0);
@@ -48,7 +48,7 @@ export async function letGo(doc) {
   await doc.destroy();
 }
 
-/** Sends what was written before this page was opened, one document after the other. `open`: the one that does so. */
+/** Sends edits left from earlier visits, one document at a time. Skips `open`, which sends its own. */
 export async function sendUnsent(urls, open) {
   for (const name of remembered("unsent", []).filter((each) => each !== open)) {
     const doc = connect(urls, name, { connect: !remembered("offline", false), ...credentialsFor(name) });
@@ -57,11 +57,11 @@ export async function sendUnsent(urls, open) {
   }
 }
 
-/** The switch for working offline is that of all documents. */
+/** The offline switch applies to background documents too. */
 export function switchLeft(offline) {
   for (const doc of left) doc[offline ? "goOffline" : "goOnline"]();
 }
 
-/** Whether closing the page now would lose something of a document. What is not kept yet is written as it closes. */
+/** Whether closing the page now would lose edits to a document. Queued edits are written to the device as it closes. */
 export const isUnsafe = ({ pending, persisted }) => pending.count > 0 && persisted !== true;
 export const isLeftUnsafe = () => [...left].some(isUnsafe);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// CodeMirror as the page uses it: plain text with long lines, right-to-left ones as they are, search, and marked
-// ranges that move along with the text.
+// CodeMirror as the page uses it: plain text with line wrapping, right-to-left lines, search, and marked ranges that
+// move with the text.
 import { defaultKeymap, indentLess, indentMore, insertTab } from "@codemirror/commands";
 import { indentUnit } from "@codemirror/language";
 import { searchKeymap } from "@codemirror/search";
@@ -50,8 +50,7 @@ const theme = EditorView.theme({
   ".cm-searchMatch.cm-searchMatch-selected": { outline: "2px solid var(--accent)", backgroundColor: "var(--mark)" },
 });
 
-// An item of a list becomes one of the item above it. Escape before it leads to the next control, which CodeMirror does
-// by itself.
+// Tab nests a list item under the one above. Escape, then Tab moves to the next control; CodeMirror does that itself.
 const ITEM = /^[\s>]*([-*+]|\d+[.)]) /;
 const isItem = ({ doc, selection: { main } }) => ITEM.test(doc.lineAt(main.head).text);
 const tab = { key: "Tab", run: (view) => (isItem(view.state) ? indentMore : insertTab)(view), shift: indentLess };
@@ -65,7 +64,7 @@ const common = [
   searching, EditorState.lineSeparator.of("\n"),
 ];
 
-/** An editor in `parent`. place: where one is in the text (place.js). */
+/** Creates an editor in `parent`. place: the scroll position (place.js). */
 export function editorView(parent, text, label, extensions, place = null) {
   const view = new EditorView({ parent, doc: shown(text), extensions: [
     extensions, markdownWritten, common, dropCursor(), placeholder(EMPTY), indentUnit.of("\t"),
@@ -85,7 +84,7 @@ export function readerView(parent, label) {
   ] });
 }
 
-/** An effect that marks ranges [{ index, length, className, color, name }], in order, in place of those before. */
+/** An effect that replaces the marked ranges. ranges: [{ index, length, className, color, name }], in order. */
 export function markRanges(ranges) {
   const made = ranges.filter(({ length }) => length > 0).map(({ index, length, className, color, name }) =>
     Decoration.mark({ class: className, attributes: color ? { title: name, style: `--color: ${color}` } : {} })
@@ -93,7 +92,7 @@ export function markRanges(ranges) {
   return setMarks.of(Decoration.set(made));
 }
 
-/** An effect that scrolls as little as brings the end of a range to the screen, with some lines around it. */
+/** An effect that scrolls just enough to show the end of a range, with a few lines around it. */
 export const reveal = ({ index, length }) => EditorView.scrollIntoView(index + length, { yMargin: AROUND_PX });
 
 /** Where the marks are now, [from, to] each. */
@@ -104,8 +103,8 @@ export function markedRanges(view) {
 }
 
 /**
- * Gives a view the focus, with the selection that it had. A browser begins at the text's begin, and the view follows it
- * there when it was not told yet that the selection had gone elsewhere.
+ * Focuses a view and restores its selection. Otherwise the browser puts the caret at the start of the text, and the
+ * view follows it if it has not yet noticed that the selection had left.
  */
 export function refocus(view) {
   const { anchor, head } = view.state.selection.main;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
-// For people who may view a document, but not read its past: the latest text, as the node's HTTP API has it. A replica
-// would have everything that was ever deleted.
+// For people who may view a document but not read its history: shows the latest text from the node's HTTP API. A
+// replica would contain everything that was ever deleted.
 import { shown } from "../bindings/line_ends.js";
 import { $ } from "./dom.js";
 import { endEarly } from "./early_text.js";
 import { Reading } from "./reading.js";
 
-const LOOK_MS = 2000; // the node answers "not modified" in between
+const LOOK_MS = 2000; // poll interval; without changes, the node answers "not modified"
 
 export class Viewer {
-  // doc: of the client. seen(may): whether one may view it, as soon as that is known and when it changes.
+  // doc: the client's document. seen(may): reports whether the user may view it, once known and on each change.
   constructor(doc, seen) {
     Object.assign(this, { doc, seen, reading: null, text: null, tag: null, timer: 0, ended: false });
     this.look();

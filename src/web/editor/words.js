@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What the page says of where edits are, of times and of errors, in plain words. Pure, so that each can be tested.
+// The page's wording for save status, times and errors. These are pure functions, so each can be tested.
 import { savedWord } from "../client/saved.js";
 
 const MINUTE_MS = 60000;
@@ -12,7 +12,7 @@ const clocks = new Intl.DateTimeFormat([], { hour: "2-digit", minute: "2-digit",
 /** The time of day: 09:14. */
 export const clock = (ms) => clocks.format(ms);
 
-/** A moment as one says it at `now`: 09:14, yesterday 09:14, 3 May 09:14. */
+/** Formats a time relative to `now`: 09:14, yesterday 09:14, 3 May 09:14. */
 export function moment(ms, now = Date.now()) {
   const time = clock(ms);
   const midnight = new Date(now).setHours(0, 0, 0, 0);
@@ -22,7 +22,7 @@ export function moment(ms, now = Date.now()) {
   return `${new Date(ms).toLocaleDateString([], { day: "numeric", month: "short", ...year })} ${time}`;
 }
 
-/** A day as one says it at `now`: Today, Yesterday, 12 December. */
+/** Formats a day relative to `now`: Today, Yesterday, 12 December. */
 export function day(ms, now = Date.now()) {
   const midnight = new Date(now).setHours(0, 0, 0, 0);
   if (ms >= midnight) return "Today";
@@ -45,7 +45,7 @@ export function ago(ms, now = Date.now()) {
 const LOST = "Keep this page open until you're back online, or download the text.";
 const SAVED = "Everything is saved", OFFLINE = "You're offline";
 
-// Without a server, this device alone can save edits.
+// Without a server, only this device can save edits.
 function whereOfflineEdits({ status, offline, persisted, full, cutOff, pending: { count, oldestMs, kept } }, now) {
   const changes = plural(count, "change"), since = `${changes} since ${moment(oldestMs, now)}`;
   const are = `${count === 1 ? "is" : "are"} ${kept ? "" : "being "}saved on this device`;
@@ -75,12 +75,12 @@ function whereOfflineEdits({ status, offline, persisted, full, cutOff, pending: 
 }
 
 /**
- * Where the edits of this device are: { text, tone, title, detail, action }. `text` is a word or two; title and detail
- * explain it. tone: good, busy, away or bad. action: "download", "connect" or none.
+ * Describes the save status as { text, tone, title, detail, action }. `text` is a word or two; title and detail explain
+ * it. tone: good, busy, away or bad. action: "download", "connect" or none.
  *
- * @param {object} state status, offline, synced, pending and persisted of the client's document; `nodes`, how many
- *   there are; `full`, whether the browser said that its storage is full; `cutOff`, that there is no network;
- *   `patienceMs`, for how long an edit is under way and does not wait; `changedMs`, when the last edit was made here
+ * @param {object} state the document's status, offline, synced, pending and persisted; `nodes`: the number of nodes;
+ *   `full`: the browser's storage is full; `cutOff`: there is no network; `patienceMs`: how long an edit may be in
+ *   flight before it counts as waiting; `changedMs`: when the last edit was made here
  */
 export function whereEdits(state, now = Date.now()) {
   const { synced, persisted, pending: { replicated }, nodes, changedMs = 0 } = state, word = savedWord(state, now);
@@ -103,7 +103,7 @@ const ADVICE = {
   bad_request: "Something went wrong. Reload the page to continue.",
   upgrade_required: "A new version is available. Reload the page.",
   unauthorized: "You don't have access to this document. Ask for a new link, or sign in again.",
-  forbidden: null, // the page says it in the place of the text
+  forbidden: null, // the page shows this in place of the text
   too_large: "This document has reached its size limit. Delete some text, or continue in a new document.",
   storage_full: "The server is full. Your changes are saved on this device and will be sent when there's room.",
   not_kept: "This browser can't save your changes on this device. Stay online until they are saved, or download the " +
@@ -115,7 +115,7 @@ const ADVICE = {
   name: "Choose a shorter name without line breaks.",
 };
 
-/** An error of the client as a sentence that says what to do; null for what passes by itself and needs no word. */
+/** Turns a client error into advice for the user; null if it is temporary and not worth mentioning. */
 export function adviceOn({ reason, detail, permanent }) {
   if (ADVICE[reason] !== undefined) return ADVICE[reason];
   return permanent
@@ -125,14 +125,14 @@ export function adviceOn({ reason, detail, permanent }) {
 const RELOADS = new Set(["bad_request", "upgrade_required", "unauthorized", "not_loaded", "not_applied"]);
 const PASSES = new Set(["quarantined", "too_many", "name"]);
 
-/** What a notice of such an error offers: "Reload", "Download", or "" for one that nobody has to act on. */
+/** The button on this error's notice: "Reload", "Download", or "" if no action is needed. */
 export const remedyFor = ({ reason }) => (RELOADS.has(reason) ? "Reload" : PASSES.has(reason) ? "" : "Download");
 
 /** Whether something may be lost. */
 export const isDangerous = ({ reason, permanent }) =>
   reason === "not_kept" || reason === "not_loaded" || (permanent && ADVICE[reason] === undefined);
 
-/** Why a document, or what else has a name of at most so many bytes, cannot be called this; or "". */
+/** Returns why a name is invalid, or "". Works for documents, and for anything else with a limit in bytes. */
 export function wrongWithName(name, bytesMax = 256) {
   if (name === "") return "Enter a name.";
   // eslint-disable-next-line no-control-regex
