@@ -4,7 +4,10 @@
 /** Whether a document's user may write in it. */
 export const may_write = ({ access }) => !["none", "view", "read"].includes(access);
 
-/** Calls lock(), which returns what ends that, whenever the user may not write (any more). Returns what ends all. */
+/**
+ * Calls lock() whenever the user may not write; lock() returns a function that unlocks. Returns a function that stops
+ * watching.
+ */
 export function lock_while_forbidden(doc, lock) {
   let unlock = null;
   const look = () => {

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: MIT
-// Two copies of a text that are edited apart for a while: "here", where somebody composes a word, and "there", where
-// others write on. An alignment knows which characters both copies still have, as runs in order:
+// Tracks two copies of a text that diverge for a while: "here", where someone is composing a word, and "there", where
+// others keep writing. An alignment lists the characters that both copies still share, as runs in order:
 //
 //     here    a b c d e f      { here: 0, there: 0, length: 2 }          "ab"
-//     there   a b X e f        { here: 4, there: 3, length: Infinity }   "ef", and whatever comes behind it
+//     there   a b X e f        { here: 4, there: 3, length: Infinity }   "ef", and whatever follows
 //
-// So it can repeat there what is edited here. Positions are UTF-16 units.
+// This lets it translate edits here into edits there. Positions are UTF-16 units.
 
 export class Alignment {
   #runs = [{ here: 0, there: 0, length: Infinity }];
 
-  /** Where the character in front of a position here ends there, or the text that replaced it. */
+  /** Maps a position here to the end, there, of the character before it, or of the text that replaced it. */
   after(position) {
     const run = this.#runs.filter(({ here }) => here < position).at(-1) ?? { here: 0, there: 0, length: 0 };
     const behind = position > run.here + run.length && this.#runs.find(({ here }) => here === position);
     return behind ? behind.there : run.there + Math.min(position - run.here, run.length);
   }
 
-  /** Where the character behind a position here begins there. */
+  /** Maps a position here to the start, there, of the character after it. */
   before(position) {
     const run = this.#runs.find(({ here, length }) => here + length > position);
     return run.there + Math.max(position - run.here, 0);
@@ -28,10 +28,10 @@ export class Alignment {
     this.#cut("there", index, deleted, text.length);
   }
 
-  /** The text here was edited. Returns the edits that do the same there, each upon what the one before left. */
+  /** The text here was edited. Returns the equivalent edits there, to be applied in order. */
   edited_here({ index, deleted, text }) {
     const edits = [];
-    for (const { here, there, length } of this.#runs) { // the last comes first, so that positions hold
+    for (const { here, there, length } of this.#runs) { // last first, so that positions stay valid
       const from = Math.max(index, here), to = Math.min(index + deleted, here + length);
       if (from < to) edits.unshift({ index: there + from - here, deleted: to - from, text: "" });
     }

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MIT
-// Changes of a text, each { index, deleted, text }, in two forms. A document tells them in order, each based on the
-// result of the one before. Editors take and tell many at once, as a batch: all in positions of the text before them,
-// ascending, and none touching another.
+// Changes to a text, each { index, deleted, text }, in two forms. A document reports them in order, each based on the
+// result of the one before. Editors accept and report many at once, as a batch: positions refer to the original text,
+// in ascending order, and no two changes touch.
 //
 //     in order    { index: 6, deleted: 0, text: "new " }, { index: 0, deleted: 5, text: "Hi" }
 //     a batch     { index: 0, deleted: 5, text: "Hi" },   { index: 6, deleted: 0, text: "new " }
 
 const growth = ({ deleted, text }) => text.length - deleted;
 
-/** Changes in order, as a batch. Takes one pass where they go through the text in one direction. */
+/** Converts changes in order to a batch. Needs only one pass if they move through the text in one direction. */
 export function batch_of(changes) {
   const before = [], behind = []; // the changes on both sides of the last one, the nearest one last
-  let shift = 0; // how far the changes in `before` have moved what is behind them
+  let shift = 0; // how far the changes in `before` have moved the text after them
   const step = () => {
     const change = behind.pop();
     before.push(change);
@@ -24,7 +24,7 @@ export function batch_of(changes) {
       shift -= growth(behind.at(-1));
     }
     while (behind.length > 0 && behind.at(-1).index + shift + behind.at(-1).text.length < index) step();
-    // Those that it touches become one with it.
+    // Merge it with the changes that it touches.
     let from = index - shift, to = null, all = text, grown = 0;
     while (behind.length > 0 && behind.at(-1).index + shift + grown <= end) {
       const other = behind.pop(), start = other.index + shift + grown;
@@ -50,7 +50,7 @@ export function apply_batch(text, batch) {
   return pieces.join("") + text.slice(end);
 }
 
-/** Where a position is after a batch. It stays in front of what is inserted there; behind: it goes behind that. */
+/** Maps a position through a batch. It stays before text inserted at that position, or after it if `behind`. */
 export function position_after(batch, position, behind = false) {
   let shift = 0;
   for (const change of batch) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The caret of another person: a thin bar with a name, which an editor places. A name covers the text above it, so it
-// is shown for a moment when somebody comes, moves or begins to write again, and while the mouse is at the caret. It
-// takes no clicks from the text.
+// Another person's caret: a thin bar with a name, positioned by an editor. The name covers the text above it, so it is
+// shown only briefly when the person joins, moves or resumes typing, and while the mouse is over the caret. Clicks go
+// through to the text.
 //
 //     .weft-selection          what somebody selected, or a part of it
 //     .weft-caret > span       a caret > its name
@@ -9,13 +9,13 @@
 //     .weft-caret.weft-named   shows its name; a page may show it at other times, too
 
 const NAMED_MS = 2000;
-const REST_MS = 5000; // after so long without writing, what is written is a new beginning
+const REST_MS = 5000; // typing after a pause this long shows the name again
 
-/** Others may say anything as their color. */
+/** Other clients can send anything as their color. */
 export const paint = ({ style }, color) =>
   style.setProperty("--weft-color", CSS.supports("color", color) ? color : "gray");
 
-/** The looks, as rules of style-mod, which CodeMirror takes. */
+/** The styles, as style-mod rules for CodeMirror. */
 export const styles = {
   ".weft-caret": {
     position: "absolute", width: "2px", marginLeft: "-1px", backgroundColor: "var(--weft-color)", pointerEvents: "none",
@@ -46,7 +46,7 @@ export class Caret {
     this.head = head;
   }
 
-  /** Where its person is now. Edits move a caret along; anywhere else, the person went there. */
+  /** Shows the person's current position. If edits don't account for it, the person moved the caret. */
   show({ name, color, head }) {
     const now = performance.now(), went = head !== this.head;
     if (went || this.wrote && now - this.active > REST_MS) this.introduce();
@@ -66,7 +66,7 @@ export class Caret {
     this.tell();
   }
 
-  /** Whether the mouse is at it. */
+  /** Sets whether the mouse is over the caret. */
   point(pointed) {
     this.pointed = pointed;
     this.tell();

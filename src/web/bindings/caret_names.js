@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Names of others in the margin beside a text, each level with its caret, so that no name covers text. People whose
-// carets are in one line stand beside each other. Where there is room for nothing else, it is a disc: with the first
-// letter of a name, or with the number of people in the line.
+// Shows other people's names in the margin, each level with its caret, so that no name covers text. People on the same
+// line appear side by side. A narrow margin shows only a disc, with an initial or the number of people on the line.
 //
 //     .weft-names                 the margin; its width is --weft-margin
 //     .weft-names > div > span    a line > a name
@@ -9,9 +8,9 @@
 import { paint } from "./caret.js";
 
 const DISC_BELOW_PX = 80;
-const SHOWN = 4; // in one line; of more, the last says how many
+const SHOWN = 4; // per line; if there are more, the last label shows how many
 
-/** The looks, as rules of style-mod, which CodeMirror takes. */
+/** The styles, as style-mod rules for CodeMirror. */
 export const name_styles = {
   ".weft-names": { width: "var(--weft-margin, 1.25rem)", pointerEvents: "none" },
   ".weft-names > div": {
@@ -29,7 +28,7 @@ export const name_styles = {
   },
 };
 
-// Those in one line: { middle, people }. Letters of two sizes in it have their carets at slightly different heights.
+// Groups carets by line: { middle, people }. With mixed font sizes, carets on one line differ slightly in height.
 function lines_of(carets) {
   const lines = [];
   for (const { who, caret: { top, height } } of [...carets].sort((a, b) => a.caret.top - b.caret.top)) {
@@ -40,7 +39,7 @@ function lines_of(carets) {
   return lines;
 }
 
-// What a line has in its margin: [text, color] each. Two tabs of a person are one.
+// The labels for a line's margin, each [text, color]. A person with two tabs appears once.
 function labels_of(people, narrow) {
   const all = [...new Map(people.map(({ name, color }) => [`${name} ${color}`, [name, color]])).values()].sort();
   if (narrow) return all.length > 1 ? [[String(all.length)]] : all.map(([name, color]) => [[...name][0] ?? "?", color]);
@@ -52,7 +51,7 @@ export class Names {
     Object.assign(this, { element, shown: "[]" });
   }
 
-  /** To be read before anything is drawn. */
+  /** Read this before drawing anything. */
   get room() {
     return this.element.clientWidth;
   }

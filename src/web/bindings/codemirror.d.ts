@@ -7,26 +7,27 @@ export interface WeftOptions {
   /** Whether others see your cursor and you see theirs. Default true. */
   cursors?: boolean;
   /**
-   * Where names of others are. "above" their cursors, for a moment when they come, move or begin to write: the default.
-   * "beside" the text, level with their cursors, always: in a margin as wide as the CSS variable `--weft-margin` says.
+   * Where other people's names appear. "above" (the default): above their cursors, briefly, when they join, move or
+   * start typing. "beside": always visible in the margin, level with their cursors. The CSS variable `--weft-margin`
+   * sets the width of the margin.
    */
   names?: "above" | "beside";
-  /** Whether the keys for undo take back your own edits only. Default true. */
+  /** Whether the undo keys undo only your own edits. Default true. */
   undo?: boolean;
-  /** Hears of an edit that the document refused and that was taken back. */
+  /** Called when the document rejected an edit, which has then been reverted. */
   failed?: (error: unknown) => void;
-  /** How many ms others' edits wait after a key and after each other. Default 40. */
+  /** How many ms to delay other people's edits after a key press, and between batches. Default 40. */
   apart?: number;
 }
 
-/** Keeps the text of a view and of a document the same. Begin the view with `doc.text.toString()`. */
+/** Keeps a view in sync with a document. Create the view with `doc.text.toString()` as its text. */
 export function weft(doc: WeftDocument, options?: WeftOptions): Extension;
 
-/** On transactions that come from the document: others' edits, undo, and what was edited elsewhere in the page. */
+/** Marks transactions that come from the document: other people's edits, undo, and edits made elsewhere on the page. */
 export const fromDocument: AnnotationType<boolean>;
 
-/** Shows others' edits that wait behind a key, unless somebody is composing a word. */
+/** Shows remote edits that were delayed by a key press, unless an IME composition is in progress. */
 export function catchUp(view: EditorView): void;
 
-/** Where a position of the document is in the view. */
+/** Converts a position in the document to a position in the view. */
 export function shownAt(view: EditorView, position: number): number;

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: MIT
-// A weft document in CodeMirror 6: text both ways, undo of one's own edits only, the others' cursors.
+// Binds a weft document to CodeMirror 6: two-way text sync, undo of the user's own edits only, other people's cursors.
 //
 //     const doc = connect(url, "notes");  await doc.ready;
 //     new EditorView({ doc: doc.text.toString(), extensions: [weft(doc)], parent })
 //
-// The view and the document hold the same text at all times, except for others' edits that are held back:
-//   - for a moment after a key and after each other: the key is on the screen first, and all that came meanwhile is
-//     shown at once, together with the others' cursors;
-//   - in the line where an input method composes something, until it is done: changing the DOM there would end it.
-// What is typed meanwhile is mapped over what is held, so that it lands where it was meant.
+// The view and the document always hold the same text, except for remote edits that are held back:
+//   - briefly after a key or an earlier remote edit, so that the key appears first. Everything that arrived meanwhile
+//     is then shown at once, together with other people's cursors;
+//   - on a line where an input method is composing, until it is done, since changing the DOM there would end it.
+// Text typed meanwhile is mapped over the held edits, so that it lands in the right place.
 //
 //     view  -- held: edits not shown yet -->  the document as editors show it  -- ends: "\r\n" -->  the document
 //
-// Positions are UTF-16 units on both sides. An app's filters are for typing: what comes from the document passes them.
+// Positions are UTF-16 units on both sides. An app's filters apply to typing only; the document's changes bypass them.
 import {
   Annotation, ChangeSet, Compartment, EditorSelection, EditorState, Prec, Transaction,
 } from "@codemirror/state";
@@ -22,23 +22,23 @@ import { batch_of } from "./batch.js";
 import { Carets, theme } from "./codemirror_carets.js";
 import { LineEnds, shown } from "./line_ends.js";
 
-const APART_MS = 40; // from a change of the view to others' edits
-const HELD_MS = 100; // that they wait at most, however many keys there are
-const COMPOSED_MS = 80; // CodeMirror reads the last of a composition up to 50 ms after its end
-const ANDROID_IDLE_MS = 1000; // keyboards there compose as long as they are open: held no longer than typing pauses
-const PATCHES_MAX = 4096; // more at once are found anew as one difference
+const APART_MS = 40; // delay between a change to the view and remote edits
+const HELD_MS = 100; // the longest that they wait, however fast the user types
+const COMPOSED_MS = 80; // CodeMirror reads a composition up to 50 ms after it ends
+const ANDROID_IDLE_MS = 1000; // Android keyboards compose whenever they are open, so hold only until typing pauses
+const PATCHES_MAX = 4096; // above this, compare the texts instead
 const NAME_MAX = 40; // characters of a name that are shown
 const READ_ONLY = [ // still within reach of keys and screen readers
   EditorState.readOnly.of(true), EditorView.editable.of(false), EditorView.contentAttributes.of({ tabindex: "0" }),
 ];
-const LONE_SURROGATE = /[\ud800-\udfff]/gu; // pairs are one character to it
+const LONE_SURROGATE = /[\ud800-\udfff]/gu; // with the u flag, a whole pair does not match
 
-// On transactions that come from the document: others' edits, undo, and what was edited elsewhere in this page.
+// Marks transactions that come from the document: other people's edits, undo, and edits made elsewhere on the page.
 export const fromDocument = Annotation.define();
 
 const bindings = new WeakMap(); // of views
 
-/** Shows what is held back, unless something is being composed there. */
+/** Shows the edits that are held back, unless an input method is composing on their line. */
 export function catchUp(view) {
   const binding = bindings.get(view);
   if (binding && binding.held !== null && !binding.mustHold()) binding.release(false);
@@ -50,7 +50,7 @@ export const shownAt = (view, position) => bindings.get(view)?.places()(position
 const lines = EditorState.create({ extensions: EditorState.lineSeparator.of("\n") });
 const toText = (text) => lines.toText(text);
 
-// The least change that makes one text of another; their common ends stay.
+// The smallest change that turns one text into another, keeping their common prefix and suffix.
 function difference(before, after) {
   let from = 0, to = 0;
   const shorter = Math.min(before.length, after.length);
@@ -63,10 +63,10 @@ function difference(before, after) {
 class Binding {
   constructor(view, doc, options) {
     Object.assign(this, { view, doc, options, held: null, timer: null, kind: "", told: false, refused: false });
-    this.seen = view.state.doc; // what the view showed when it last told us
+    this.seen = view.state.doc; // the view's text at its last update
     this.ends = new LineEnds("");
-    this.changed = this.composed = -Infinity; // when the view last was, and when the last composition ended
-    this.since = 0; // when the first came of what is held
+    this.changed = this.composed = -Infinity; // when the view last changed, and when the last composition ended
+    this.since = 0; // when the oldest held edit arrived
     bindings.set(view, this);
     const follow_access = () => view.dispatch({ effects: options.access.reconfigure(may_write(doc) ? [] : READ_ONLY) });
     this.listening = [doc.on("change", (event) => this.receive(event)), doc.on("access", follow_access)];
@@ -74,11 +74,11 @@ class Binding {
     if (options.cursors) {
       const look = () => this.held === null && this.receive({ changes: [] });
       this.listening.push(doc.on("presence", look), doc.on("epoch", () => {
-        this.tellCursor(); // the text may be as before, but its places are others
+        this.tellCursor(); // the text may be the same, but its ids are new
         look();
       }));
     }
-    this.deaf = true; // events tell nothing new: all of the text is about to be compared
+    this.deaf = true; // ignore events: the whole text is about to be compared
     Promise.resolve(doc.ready).then(() => { // the view may have been given another text
       this.resync();
       if (this.view !== null && view.state.readOnly === may_write(doc)) follow_access();
@@ -102,7 +102,7 @@ class Binding {
     }
     if (update.docChanged) this.carets?.follow(update.changes);
     if (update.docChanged || update.geometryChanged) this.carets?.touch();
-    // What others write elsewhere moves the cursor's position and not its place, which is what they were told.
+    // Remote edits elsewhere change the cursor's index, but not the stable position that others were sent.
     const { from, to } = update.startState.selection.main;
     if (this.options.cursors && (update.selectionSet || update.focusChanged || update.changes.touchesRange(from, to)))
       this.tellCursor();
@@ -117,7 +117,7 @@ class Binding {
       this.lookAhead(transaction.startState.doc);
       if (this.held !== null) {
         const held = this.held;
-        this.held = held.map(changes); // what one types stays together, and others' edits at the cursor come behind it
+        this.held = held.map(changes); // typed text stays together, and remote edits at the cursor go after it
         changes = changes.map(held, true);
       }
       const edits = this.editsOf(changes);
@@ -129,24 +129,24 @@ class Binding {
     }
   }
 
-  // What changes of the shown text do to the document. The last comes first, so that none moves another.
+  // Converts changes to the shown text into edits of the document. The last comes first, so that none moves another.
   editsOf(changes) {
     const batch = [];
     changes.iterChanges((from, to, fromB, toB, inserted) => {
       const typed = inserted.toString(), text = shown(typed);
-      if (typed !== text) this.compare(); // the app splits lines in a way of its own
+      if (typed !== text) this.compare(); // the app splits lines its own way
       batch.push({ index: from, deleted: to - from, text });
     });
     return (this.ends.text === null ? batch : this.ends.typed_batch(batch)).reverse();
   }
 
-  // Whether the document is as long as it is known to be.
+  // Whether the document has the length that we expect.
   fits(seen) {
     return this.ends.toDocument(this.held?.newLength ?? seen.length) === this.doc.text.length;
   }
 
-  // Whoever listens to the document may write in the view before we hear of the change. What the document has by then
-  // is found by comparing.
+  // Another listener to the document may edit the view before we get the change. Compare the texts to find what we have
+  // missed.
   lookAhead(seen) {
     if (this.fits(seen)) return;
     const { text } = this.doc, before = (this.held?.apply(seen) ?? seen).toString(), after = text.toString();
@@ -156,14 +156,14 @@ class Binding {
     this.compare();
   }
 
-  // All of the text, when everybody has heard of everything.
+  // Compares the whole text, once all listeners have had their events.
   compare() {
     if (this.deaf) return;
     this.deaf = true;
     queueMicrotask(() => this.resync());
   }
 
-  // Undo takes back typing and deleting, and what lies before and after a move of the cursor, in steps of their own.
+  // Starts a new undo step when the user switches between typing and deleting, or moves the cursor.
   newGroup(kind) {
     if (this.kind !== kind) this.doc.undo.stop();
     this.kind = kind;
@@ -172,35 +172,36 @@ class Binding {
   tellCursor() {
     const { anchor, head } = this.view.state.selection.main;
     const there = (position) => this.ends.toDocument(this.held === null ? position : this.held.mapPos(position));
-    this.told ||= this.view.hasFocus; // before, nobody is anywhere
+    this.told ||= this.view.hasFocus; // no cursor until the first focus
     if (!this.told) return;
     try {
       this.options.tell(this.doc, { anchor: there(anchor), head: there(head) });
     } catch {
-      // It is behind text that the document refused. What throws here is let go of by the view, and edits with it.
+      // The cursor is after text that the document refused. If this threw, the view would drop the plugin and its
+      // edits.
     }
   }
 
   // ----------------------------------------------------------------------------------------------- from the document
 
-  // No changes: others' cursors moved.
+  // An empty list of changes means that other people's cursors moved.
   receive({ changes: patches, origin, source }) {
     if (source === this || this.view === null || this.deaf) return;
     const changes = this.changesOf(patches);
     if (changes === null) {
       this.resync();
-      this.compare(); // what is told next may be in it already
+      this.compare(); // the text may already include the next event
       return;
     }
     queueMicrotask(() => this.view !== null && (this.doc.destroyed || this.fits(this.seen) || this.resync()));
-    if (this.held?.empty !== false) this.since = performance.now(); // cursors that wait hurry no edit
+    if (this.held?.empty !== false) this.since = performance.now(); // waiting cursors must not hurry an edit
     this.held = this.held === null ? changes : this.held.compose(changes);
     if (origin === "undo") this.release(this.view.hasFocus);
     else this.releaseInTime();
   }
 
-  // Patches of the document as changes of what is shown. null: there are too many, or they are known already, as edits
-  // of the view are that were made inside of doc.transact().
+  // Converts the document's patches into changes to the shown text. Returns null if there are too many, or if the view
+  // has them already, as with its own edits inside doc.transact().
   changesOf(patches) {
     if (patches === null || patches.length > PATCHES_MAX) return null;
     const { ends, held, seen } = this;
@@ -215,7 +216,8 @@ class Binding {
     }
   }
 
-  // Shows what is held, or looks again: when it is due, and now and then, for a composition may end at any time.
+  // Shows the held edits if they are due. Otherwise checks again, at least every HELD_MS: a composition may end any
+  // time.
   releaseInTime() {
     const wait = this.due - performance.now();
     if (wait <= 0) this.release(false);
@@ -225,9 +227,9 @@ class Binding {
     }, Math.min(wait, HELD_MS));
   }
 
-  // When what is held may be shown.
+  // When the held edits may be shown.
   get due() {
-    if (this.held.empty) return this.since + HELD_MS; // cursors alone: an edit that comes takes them along
+    if (this.held.empty) return this.since + HELD_MS; // only cursors: they can ride along with the next edit
     if (this.mustHold()) return this.options.android ? this.changed + ANDROID_IDLE_MS : Infinity;
     return Math.max(this.composed + COMPOSED_MS, Math.min(this.changed + this.options.apart, this.since + HELD_MS));
   }
@@ -239,8 +241,8 @@ class Binding {
     return this.held.touchesRange(line.from, line.to) !== false;
   }
 
-  // A view takes nothing while it updates itself, which is when listeners hear of a key, who may edit or undo: then it
-  // is done once more right after that.
+  // A view rejects changes while it is updating. That is when listeners get a key, and they may edit or undo. In that
+  // case, retry right afterwards.
   release(follow, again = false) {
     if (this.refused) return;
     const changes = this.held, { state } = this.view, { seen } = this;
@@ -276,7 +278,7 @@ class Binding {
     this.view.dispatch(transaction);
   }
 
-  // Makes the view's text that of the document.
+  // Sets the view's text to the document's.
   resync() {
     this.deaf = false;
     if (this.view === null || this.doc.destroyed) return;
@@ -294,7 +296,7 @@ class Binding {
     this.carets?.touch();
   }
 
-  // Gives positions of the view for those of the document.
+  // Returns a function that maps positions in the document to positions in the view.
   places() {
     const { length } = this.view.state.doc, back = this.held?.invertedDesc;
     return (position) => {
@@ -303,7 +305,7 @@ class Binding {
     };
   }
 
-  // Those of others who have a cursor, at positions of the view.
+  // The other people who have a cursor, with positions in the view.
   others() {
     const here = this.places();
     return this.doc.presence.others.filter(({ cursor }) => cursor).map(({ id, name, color, cursor }) => ({
@@ -312,11 +314,10 @@ class Binding {
   }
 }
 
-// @param doc What connect() gave; `ready` should have been awaited.
-// @param options cursors: show those of others and tell one's own (true). names: "above" others' cursors for a moment,
-// or always "beside" the text ("above"). undo: the keys and the browser's own commands (true). failed(error): an edit
-// that the document refused and that was taken back. apart: so many ms others' edits wait behind a key and behind each
-// other (40).
+// @param doc The result of connect(); await its `ready` first.
+// @param options cursors: show other people's and share ours (true). names: briefly "above" their cursors, or always
+// "beside" the text ("above"). undo: handle the undo keys and the browser's own commands (true). failed(error): the
+// document rejected an edit, which was reverted. apart: ms to delay remote edits after a key and between batches (40).
 export function weft(doc, options = {}) {
   const settings = {
     cursors: true, names: "above", undo: true, failed: (error) => console.error(error),
@@ -337,7 +338,7 @@ export function weft(doc, options = {}) {
   };
   const extensions = [
     plugin, Prec.highest(settings.access.of(may_write(doc) ? [] : READ_ONLY)),
-    // What is pasted has the line ends of where it was copied, and perhaps half of a character.
+    // Pasted text has the line ends of its source, and may contain half a surrogate pair.
     EditorView.clipboardInputFilter.of((text) => text.replace(/\r\n?/g, "\n").replace(LONE_SURROGATE, "\ufffd")),
   ];
   if (settings.undo) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Others' selections under the text of a CodeMirror view and their carets over it, each with a name. They are read and
-// placed when the view measures itself, so that they make the page lay out nothing by themselves, and the text's DOM is
-// left alone.
+// Draws other people's selections under the text of a CodeMirror view, and their named carets over it. They are
+// measured and placed when the view measures itself, so they cause no extra layout, and the text's DOM is left alone.
 import { EditorSelection } from "@codemirror/state";
 import { EditorView, RectangleMarker } from "@codemirror/view";
 import { Caret, paint, styles } from "./caret.js";
@@ -59,7 +58,7 @@ class PlacedCaret extends Caret {
     this.element.classList.toggle("weft-top", to.top < to.height);
   }
 
-  // Where a pointer is, as the place is told.
+  // The pointer's position, in the same coordinates as `place`.
   point(x, y) {
     const { left, top, height } = this.place;
     super.point(Math.abs(x - left) <= NEAR && y >= top && y <= top + height);
@@ -67,7 +66,7 @@ class PlacedCaret extends Caret {
 }
 
 export class Carets {
-  // others(): [{ id, name, color, anchor, head }], at positions of the view. beside: where their names are.
+  // others(): [{ id, name, color, anchor, head }], with positions in the view. beside: put names in the margin.
   constructor(view, others, beside) {
     Object.assign(this, { view, others, carets: new Map(), selected: "[]" });
     this.under = layer(view, "weft-selections", -1);
@@ -89,12 +88,12 @@ export class Carets {
     } });
   }
 
-  /** The text changes; touch() is to follow. */
+  /** Maps the carets through a change to the text. Call touch() afterwards. */
   follow(changes) {
     for (const caret of this.carets.values()) caret.follow(changes);
   }
 
-  /** They, or what is under them, may have moved. */
+  /** Schedules a redraw, because the carets or the text under them may have moved. */
   touch() {
     this.view.requestMeasure(this.request);
   }

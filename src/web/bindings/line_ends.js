@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: MIT
-// Windows line ends. Editors show every line end as "\n"; a document keeps the ones that it has. This counts between
-// their positions, which are UTF-16 units:
+// Windows line ends. Editors show every line end as "\n", while a document keeps the ones that it has. This converts
+// between their positions, which are UTF-16 units:
 //
 //     document   o n e \r \n t w o        a change of the document -> received() -> a change of what is shown
 //     shown      o n e \n    t w o        an edit in the editor    -> typed()    -> an edit of the document
 //
-// What is typed gets the line ends that the document has. Where there are none but "\n", positions are equal, and
-// nothing is kept.
+// Typed text gets the document's kind of line end. If the document has only "\n", positions are equal and nothing is
+// stored.
 
 import { apply_batch } from "./batch.js";
 
 /** A text as editors show it. */
 export const shown = (text) => text.replace(/\r\n?/g, "\n");
 
-// How many of the ascending numbers are less than a limit, each raised by its index times `step`.
+// Counts the ascending numbers that are below a limit, after adding to each its index times `step`.
 function count_below(numbers, limit, step = 0) {
   let low = 0, high = numbers.length;
   while (low < high) {
@@ -31,12 +31,12 @@ export class LineEnds {
     this.wide = this.text === null ? [] : this.#find(text); // where "\n" is shown for "\r\n", ascending
   }
 
-  /** The document gets its first "\r" now. text: what it has until then. */
+  /** Call this just before the document gets its first "\r". text: its text up to now. */
   begin(text) {
     this.text = text;
   }
 
-  /** The position in the document of one that is shown; at a line's end it is in front of the whole line end. */
+  /** Converts a shown position to one in the document. At the end of a line, it is before the whole line end. */
   toDocument(position) {
     return position + count_below(this.wide, position);
   }
@@ -45,15 +45,15 @@ export class LineEnds {
     return position - count_below(this.wide, position, 1);
   }
 
-  /** { index, length } of the document as it is shown. */
+  /** Converts a range { index, length } in the document to a shown range. */
   rangeToShown({ index, length }) {
     const from = this.toShown(index);
     return { index: from, length: this.toShown(index + length) - from };
   }
 
   /**
-   * A change { index, deleted, text } that the document went through, as the change of what is shown; null: it brings
-   * the first "\r", so call begin() and ask again, or start over with the document's text.
+   * Converts a change { index, deleted, text } to the document into a change to the shown text. Returns null if it adds
+   * the first "\r"; then call begin() and try again, or start over with the document's text.
    */
   received({ index, deleted, text }) {
     if (this.text === null) return text.includes("\r") ? null : { index, deleted, text };
@@ -65,7 +65,7 @@ export class LineEnds {
     return this.#change_all(batch.map((change) => this.#whole(change)));
   }
 
-  /** What an edit { index, deleted, text } of what is shown does to the document. It counts as done. */
+  /** Converts an edit { index, deleted, text } of the shown text into a change to the document, and records it. */
   typed(edit) {
     if (this.text === null) return { ...edit, text: shown(edit.text) };
     const change = this.#meant(edit);
@@ -82,7 +82,7 @@ export class LineEnds {
 
   // ---------------------------------------------------------------------------------------------------------- inside
 
-  // The first line end says what the others are to be.
+  // The first line end decides which kind new ones are.
   get #usual() {
     const first = this.text.indexOf("\n");
     return first > 0 && this.text[first - 1] === "\r" ? "\r\n" : "\n";
@@ -94,7 +94,7 @@ export class LineEnds {
     return wide;
   }
 
-  // A line end that is cut in two or put together changes as a whole.
+  // Widens a change that splits or joins a "\r\n" to cover the whole line end.
   #whole({ index, deleted, text }) {
     if (this.text[index - 1] === "\r") [index, deleted, text] = [index - 1, deleted + 1, `\r${text}`];
     const end = index + deleted;
@@ -103,19 +103,19 @@ export class LineEnds {
     return { index, deleted, text };
   }
 
-  // The change of the document that an edit of what is shown means.
+  // The change to the document that an edit of the shown text stands for.
   #meant({ index, deleted, text }) {
     const end = this.toDocument(index + deleted);
     index = this.toDocument(index);
     text = shown(text);
     if (text.includes("\n")) text = text.replaceAll("\n", this.#usual);
-    // Behind a "\r" that ends a line by itself, a "\n" would become a part of that line end.
+    // A "\n" after a lone "\r" would merge with it into one line end.
     if (this.text[index - 1] === "\r" && (text === "" ? this.text[end] : text[0]) === "\n")
       [index, text] = [index - 1, `\r\n${text}`];
     return { index, deleted: end - index, text };
   }
 
-  // The text changes, and no line end is cut by it. Returns the change of what is shown.
+  // Applies a change that splits no line end. Returns the change to the shown text.
   #change({ index, deleted, text }) {
     const from = this.toShown(index), to = this.toShown(index + deleted), inserted = shown(text);
     const first = count_below(this.wide, from), last = count_below(this.wide, to), found = this.#find(text);

@@ -3,11 +3,11 @@ import type * as monaco from "monaco-editor";
 import type { Selection, WeftDocument } from "weft-client";
 
 export interface MonacoOptions {
-  /** Gets your cursor when it moves. Default: `doc.presence.set({ cursor })`. */
+  /** Called with your cursor whenever it moves. Default: `doc.presence.set({ cursor })`. */
   tell?: (cursor: Selection) => void;
 }
 
-/** Keeps the text of an editor and of a document the same. Returns what ends that. */
+/** Keeps an editor in sync with a document. Returns a function that unbinds them. */
 export function bindMonaco(
   api: typeof monaco, editor: monaco.editor.ICodeEditor | monaco.editor.IDiffEditor, doc: WeftDocument,
   options?: MonacoOptions,

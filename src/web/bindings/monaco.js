@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A weft document in Monaco (0.34 or newer): const stop = bindMonaco(monaco, editor, doc), after `await doc.ready`.
-// Text both ways, undo of one's own edits only, other people's cursors.
+// Binds a weft document to Monaco (0.34 or newer): const stop = bindMonaco(monaco, editor, doc), after
+// `await doc.ready`. Provides two-way text sync, undo of the user's own edits only, and other people's cursors.
 import { lock_while_forbidden } from "./access.js";
 import { Carets } from "./monaco_carets.js";
 import { ModelText } from "./monaco_text.js";
@@ -26,7 +26,7 @@ class Binding {
         later();
       }),
     ];
-    this.stops = [doc.on("presence", later), doc.on("epoch", later), // its places are others, even if the text is equal
+    this.stops = [doc.on("presence", later), doc.on("epoch", later), // new ids, even if the text is the same
       ...listening.map((listener) => () => listener.dispose()), lock_while_forbidden(doc, () => {
         const readOnly = editor.getOption(monaco.editor.EditorOption.readOnly);
         editor.updateOptions({ readOnly: true });
@@ -77,7 +77,7 @@ class Binding {
 
   // ---------------------------------------------------------------------------------------------------------- cursors
 
-  // When all listeners were told of an edit: before that, positions may be those of another text.
+  // Waits until all listeners have seen an edit. Before that, positions may refer to another text.
   later() {
     if (this.due) return;
     this.due = true;
@@ -91,7 +91,7 @@ class Binding {
 
   tell_cursor() {
     const { editor, text } = this, selection = editor.getSelection();
-    this.told ||= editor.hasTextFocus(); // before, nobody is anywhere
+    this.told ||= editor.hasTextFocus(); // no cursor until the first focus
     if (!this.told || selection === null) return;
     const at = (lineNumber, column) => text.document_place({ lineNumber, column });
     this.tell({
@@ -110,12 +110,12 @@ class Binding {
 }
 
 /**
- * The editor shows the document's text, also when it is given another model. Returns what ends that. An editor has one
- * binding: another one takes its place.
+ * Keeps the editor in sync with the document, even when it gets another model. Returns a function that unbinds them. An
+ * editor has at most one binding; a new one replaces the old.
  *
  * @param {Monaco} monaco
  * @param {Editor} editor
- * @param {object} doc What connect() gave.
+ * @param {object} doc The result of connect().
  */
 export function bindMonaco(monaco, editor, doc, { tell = (cursor) => doc.presence.set({ cursor }) } = {}) {
   if (doc.destroyed) return () => {}; // in React, an effect may have ended before its document was ready

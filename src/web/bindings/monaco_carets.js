@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Others' selections and carets in an editor of Monaco. Carets are widgets, which Monaco places; selections are
-// decorations of the text, whose colors need rules of their own. Rules are made through the DOM, never from text that
-// others wrote, and a strict Content-Security-Policy has nothing against it.
+// Draws other people's selections and carets in a Monaco editor. Carets are widgets, which Monaco positions. Selections
+// are text decorations, whose colors need CSS rules. The rules are built through the DOM, never from other people's
+// text, so a strict Content-Security-Policy allows them.
 import { position_after } from "./batch.js";
 import { Caret, paint, styles } from "./caret.js";
 
@@ -13,7 +13,7 @@ const rules = (of) => Object.entries(of).map(([selector, style]) => (selector.st
   ? `${selector} { ${rules(style).join(" ")} }`
   : `${selector} { ${Object.entries(style).map(([name, value]) => `${dashed(name)}: ${value}`).join("; ")} }`));
 
-// A sheet for the document, or the shadow root, that an element is in.
+// Creates a style sheet for the document or shadow root that contains an element.
 function sheet_for(element) {
   const root = element.getRootNode(), there = root.adoptedStyleSheets ? root : document;
   try {
@@ -26,7 +26,7 @@ function sheet_for(element) {
   }
 }
 
-let count = 0; // of those that there have been in this page
+let count = 0; // numbers the ids in this page
 
 class CaretWidget extends Caret {
   constructor(monaco, editor) {
@@ -83,7 +83,7 @@ export class Carets {
     ];
   }
 
-  /** The text was edited; draw() is to follow. */
+  /** Maps the carets through an edit. Call draw() afterwards. */
   follow(batch) {
     for (const caret of this.carets.values()) {
       const { head } = caret;
@@ -92,7 +92,7 @@ export class Carets {
     }
   }
 
-  /** others: [{ id, name, color, anchor, head }]. position(offset): gives Monaco's. */
+  /** others: [{ id, name, color, anchor, head }]. position(offset): converts to a Monaco position. */
   draw(others, position) {
     const there = new Set(others.map(({ id }) => id));
     for (const [id, caret] of this.carets) {
@@ -113,7 +113,7 @@ export class Carets {
     }));
   }
 
-  // The class of the selection with a number, with a rule that has its color.
+  // Returns the class for a numbered selection, and sets the color in its rule.
   class_of(number, color) {
     const name = `${this.name}-${number}`, { sheet } = this, at = this.fixed + number;
     if (at === sheet.cssRules.length) sheet.insertRule(`.${name} {}`, at);

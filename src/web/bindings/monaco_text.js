@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
-// The text of a document in a model of Monaco, which one editor shows, or several.
+// Syncs a document's text with a Monaco model, which one or more editors show.
 //
 //     somebody types, pastes, formats        -> the model    -> typed()    -> the document -> everybody
 //     somebody else writes, an edit is undone -> the document -> received() -> the model
 //
-// Listeners of an edit may edit, too. Then we may hear of the second edit before the first, or of one while the other
-// side is ahead. What is not simply the next edit waits until all listeners were told, and is found by comparing.
+// Listeners to an edit may edit too. We may then get the second edit before the first, or get one while the other side
+// is ahead. Anything but the plain next edit waits until all listeners have run, and is then found by comparing texts.
 //
-// While somebody composes a word with an input method, the browser must find its line as it left it: what others write
-// there waits until the word is done. Meanwhile an alignment says where in the document an edit of the model belongs.
+// While someone composes a word with an input method, the browser needs that line to stay untouched, so remote edits to
+// it wait until the word is done. Meanwhile, an alignment maps the model's edits to the document.
 //
 // A model has one kind of line end for all lines, which may be changed at any time; the document keeps its own.
 import { difference } from "../client/difference.js";
@@ -28,8 +28,7 @@ function lines_of(text) {
 
 export class ModelText {
   /**
-   * Adds an editor: { editor, composing, follow(batch) }. A model has the text of one document, the last that it was
-   * given.
+   * Adds an editor: { editor, composing, follow(batch) }. A model is bound to one document, the one given last.
    */
   static join(monaco, model, doc, user) {
     if (model[TEXT]?.doc !== doc) {
@@ -45,12 +44,12 @@ export class ModelText {
     this.lines = lines_of(doc.text.toString()); // of the text that the model had at `version`
     const { LF, CRLF } = monaco.editor.EndOfLineSequence, { text } = this.lines;
     model.setEOL(text[text.indexOf("\n") - 1] === "\r" ? CRLF : LF);
-    this.alignment = null; // of `seen`, what the model had, and the document; null: they are equal
+    this.alignment = null; // between `seen`, the model's earlier text, and the document; null: they are equal
     this.seen = "";
-    this.due = false; // whether catch_up() is to come
-    this.lost = false; // whether only the document is known to be right
-    this.sent = false; // whether the document has yet to tell of our own edit
-    this.showing = false; // whether the model has yet to tell of what the document told
+    this.due = false; // catch_up() is scheduled
+    this.lost = false; // only the document is known to be right
+    this.sent = false; // the document has yet to report our own edit
+    this.showing = false; // the model has yet to report the edit that we applied
     this.version = model.getVersionId();
     const listener = model.onDidChangeContent((event) => this.typed(event));
     this.stops = [doc.on("change", (event) => this.received(event)), () => listener.dispose()];
@@ -73,18 +72,18 @@ export class ModelText {
 
   // ------------------------------------------------------------------------------------------------------------- undo
 
-  // All of Monaco's ways to undo end in methods of the model, which would take back what others wrote as well.
+  // Every way to undo in Monaco ends in the model's methods, which would undo other people's edits too.
   take_over_undo() {
     const { model, doc } = this, own = { undo: () => this.undo("undo"), redo: () => this.undo("redo"),
       canUndo: () => doc.undo.canUndo, canRedo: () => doc.undo.canRedo };
     Object.assign(model, own);
     this.stops.push(() => {
       for (const name of Object.keys(own)) delete model[name];
-      if (!model.isDisposed()) model._commandManager?.clear(); // its steps are of a text without others' edits
+      if (!model.isDisposed()) model._commandManager?.clear(); // its steps don't account for remote edits
     });
   }
 
-  /** Typing, deleting, and what is done elsewhere after a move of the cursor are steps of their own for undo. */
+  /** Starts a new undo step when the user switches between typing and deleting, or moves the cursor. */
   new_group(kind) {
     if (this.kind !== kind) this.doc.undo.stop();
     this.kind = kind;
@@ -110,7 +109,7 @@ export class ModelText {
 
   // -------------------------------------------------------------------------------------------------------- positions
 
-  // Places are counted in what is shown of the document, where each line end is one character.
+  // A place is an offset in the shown text, where each line end is one character.
 
   place({ lineNumber, column }) {
     const wide = this.model.getEOL().length - 1;
@@ -152,7 +151,7 @@ export class ModelText {
       return;
     }
     if (!this.may_write()) {
-      this.catch_up_soon(true); // an app may set a text that it read before others went on
+      this.catch_up_soon(true); // an app may set a text that it read before others edited it
       return;
     }
     if (this.doc.text.length !== this.lines.text.length || changes.some(({ text }) => text.search(HALF) >= 0)) {
@@ -179,7 +178,7 @@ export class ModelText {
       difference(text.slice(index, index + deleted), typed).map((edit) => ({ ...edit, index: index + edit.index }))));
   }
 
-  // Edits of the document, in order.
+  // Applies edits to the document, in order.
   send(edits) {
     if (edits.length === 0) return;
     this.sent = true;
@@ -215,7 +214,7 @@ export class ModelText {
     if (origin === "undo" && batch.length > 0) this.reveal(batch);
   }
 
-  // Changes the model. Carets and selections stay between the same characters, and lines where they are on the screen.
+  // Changes the model. Carets and selections stay between the same characters, and lines stay put on screen.
   show(batch) {
     const { model } = this, version = model.getVersionId() + 1;
     const keep = [...this.users].map(({ editor }) => this.keep(editor, batch));
@@ -231,7 +230,7 @@ export class ModelText {
     this.follow(batch);
   }
 
-  // Returns what restores an editor's selections and what it shows, after a batch.
+  // Returns a function that restores an editor's selections and scroll position after a batch.
   keep(editor, batch) {
     const { Selection } = this.monaco;
     const selections = (editor.getSelections() ?? []).map((selection) => {
@@ -259,7 +258,7 @@ export class ModelText {
     return editor.getTopForPosition(lineNumber, column);
   }
 
-  // Undo leads to where it changed something.
+  // Moves the cursor to where an undo changed something.
   reveal(batch) {
     const last = batch.at(-1), end = this.position(position_after(batch, last.index + last.deleted, true));
     for (const { editor } of this.users) {
@@ -283,8 +282,8 @@ export class ModelText {
     queueMicrotask(() => this.due && this.catch_up());
   }
 
-  // Finds what was edited in the model since `seen`, makes the same edits in the document, and shows what the model
-  // lacks of that. lost: what the model has besides is no edit.
+  // Finds the model's edits since `seen`, repeats them in the document, then updates the model with what it lacks.
+  // lost: discard the model's differences instead of treating them as edits.
   catch_up(lost = this.lost) {
     if (this.ended || this.doc.destroyed) return;
     const { model } = this, now = model.getValue(this.monaco.editor.EndOfLinePreference.LF);
@@ -307,12 +306,12 @@ export class ModelText {
     this.send(edits);
   }
 
-  /** A word is done that was composed. */
+  /** Called when a composition ends. */
   composed() {
     if (this.alignment !== null) this.catch_up_soon();
   }
 
-  // Whether edits of the document are in a line where somebody composes.
+  // Whether edits to the document touch a line where someone is composing.
   is_composed(edits) {
     return [...this.users].some(({ composing, editor }) => {
       if (!composing) return false;

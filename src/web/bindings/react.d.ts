@@ -2,20 +2,20 @@
 import type { Access, Options, Other, WeftDocument, WeftError } from "weft-client";
 
 /**
- * "saved": a node has everything on its disk. "saving": edits are on their way. "connecting": the page was just opened.
- * "offline": edits stay on this device until a node can be reached. "unsaved": they are lost when the page closes.
+ * "saved": a node has everything on disk. "saving": edits are on their way. "connecting": the page has just opened.
+ * "offline": edits stay on this device until a node can be reached. "unsaved": edits will be lost when the page closes.
  */
 export type Saved = "saved" | "saving" | "connecting" | "offline" | "unsaved";
 
 export interface WeftOptions extends Options {
-  /** URL of a node, or of several. Default: the server of the page. */
+  /** URL of one node or several. Default: the server that the page came from. */
   url?: string | string[];
-  /** Hears of errors. Default: they are written to the console. */
+  /** Called on errors. By default they are logged to the console. */
   onError?: (error: WeftError) => void;
 }
 
 export interface WeftState {
-  /** null until what this device has saved is loaded. Then it can be edited. */
+  /** null until the copy on this device has loaded. After that, the document can be edited. */
   doc: WeftDocument | null;
   text: string;
   saved: Saved;
@@ -24,7 +24,8 @@ export interface WeftState {
 }
 
 /**
- * Opens a document while the component is there, and renders again when anything of it changes. Another `id`, `url` or
- * `user` opens another document. A new `token` or `author` counts at once; other options count for the next document.
+ * Keeps a document open while the component is mounted, and re-renders whenever its state changes. Changing `id`, `url`
+ * or `user` opens another document. A new `token` or `author` takes effect at once; other options apply only to the
+ * next document.
  */
 export function useWeft(id: string, options?: WeftOptions): WeftState;

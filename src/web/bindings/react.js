@@ -8,7 +8,7 @@ import { isCutOff, Patience, savedWord, STEADY_MS } from "../client/saved.js";
 const EVENTS = ["change", "access", "presence", "status", "pending"];
 const LOADING = { doc: null, text: "", saved: "connecting", others: [], access: "manage" };
 
-/** Calls show(state) now and whenever any of it changes. Returns what ends that. */
+/** Calls show(state) now and whenever the state changes. Returns a function that stops this. */
 function follow(doc, show) {
   const patience = new Patience();
   let saved = "", timer = 0;
@@ -37,7 +37,8 @@ function follow(doc, show) {
 }
 
 /**
- * Opens a document while the component is there. options: those of connect(), `url` and `onError`. See react.d.ts.
+ * Keeps a document open while the component is mounted. options: those of connect(), plus `url` and `onError`. See
+ * react.d.ts.
  */
 export function useWeft(id, { url = globalThis.location?.origin, onError, ...options } = {}) {
   const [state, setState] = useState(LOADING), { user, token = null, author = null } = options;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
 import type { WeftDocument } from "weft-client";
 
-/** Keeps the text of an area and of a document the same. Returns what ends that. */
+/** Keeps a textarea or input in sync with a document. Returns a function that unbinds them. */
 export function bindTextarea(area: HTMLTextAreaElement | HTMLInputElement, doc: WeftDocument): () => void;

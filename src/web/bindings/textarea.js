@@ -5,13 +5,13 @@
 //     a script sets the text, a form is reset   -------------+-> send -> the document -> everybody
 //     somebody else writes -> the document      -> "change" ---> receive -> show -> the area
 //
-// What an input did is the difference between the area's texts before and after it. Where that fits several places, as
-// among equal lines, the caret tells which: it is behind what was typed, or where something was deleted. (The events of
-// an area say what kind of input it was, but not where.) A script says itself which range it sets. Where it sets a
-// shorter text, it most likely deletes at the caret, which the browser then moves to the end.
+// We find an edit by comparing the area's text before and after it. If that is ambiguous, as among identical lines, the
+// caret decides: it is after the typed text, or where something was deleted. (An area's events give the kind of input,
+// but not its position.) A script that sets a range tells us the position. One that sets a shorter text most likely
+// deleted at the caret, which the browser then moves to the end.
 //
-// While somebody composes a word, the browser must find the text as it left it, or the word is torn. Everybody sees the
-// word grow, others' edits are shown when it is done, and an alignment keeps both in their places meanwhile.
+// While someone composes a word, the browser needs the text to stay untouched, or the word breaks apart. Others see the
+// word grow, but their edits are shown only when it is done. Meanwhile, an alignment keeps both in place.
 import { difference } from "../client/difference.js";
 import { lock_while_forbidden } from "./access.js";
 import { Alignment } from "./alignment.js";
@@ -19,7 +19,7 @@ import { batch_of, position_after } from "./batch.js";
 import { LineEnds, shown } from "./line_ends.js";
 
 const BINDING = Symbol.for("weft.textarea"); // on an area: its binding, whichever copy of this module made it
-// So long after the last key a word counts as done. Keyboards of Android compose the last one until another follows.
+// A word counts as done this long after the last key. Android keyboards keep composing a word until the next starts.
 const PAUSE_MS = /Android/.test(globalThis.navigator?.userAgent) ? 1000 : 10000;
 const HALF = /[\ud800-\udfff]/gu; // of a surrogate pair; a document has none
 
@@ -37,15 +37,15 @@ function undo_of_key({ key, code, ctrlKey, metaKey, altKey, shiftKey }) {
 class Binding {
   #area;
   #doc;
-  #lines; // with the document's text, after the changes that it told of
-  #seen; // what the area had when it was last compared
-  #alignment; // of #seen and what is to be shown
+  #lines; // the document's text, as of the changes that it has reported
+  #seen; // the area's text at the last comparison
+  #alignment; // between #seen and the text to show
   #composing = false;
-  #putting = false; // the area is given a text
+  #putting = false; // we are setting the area's text
   #scripted = null; // where a script changed the text since it was last compared
   #pause = null;
   #timer = null;
-  #scroll = null; // how it was before what is shown in this turn
+  #scroll = null; // the scroll state before this turn's changes
   #stopped = false;
   #stops = [];
 
@@ -98,7 +98,7 @@ class Binding {
       this.#pause = setTimeout(settle, PAUSE_MS);
     });
     on(area, "compositionend", settle);
-    on(area, "blur", settle); // all that is heard of a composition when the area leaves the page
+    on(area, "blur", settle); // the only event if the area is removed during a composition
     on(area, "beforeinput", (event) => undo(event, undo_of_input(event)));
     on(area, "keydown", (event) => undo(event, undo_of_key(event)));
     on(area, "input", (event) => undo(event, undo_of_input(event)) || this.#edited());
@@ -107,7 +107,7 @@ class Binding {
     this.#stops.push(this.#doc.on("change", (event) => this.#receive(event)));
   }
 
-  // Scripts set the text without an event. React has a property of its own on each area for the same reason.
+  // Scripts set the text without an event. React overrides the property on each area for the same reason.
   #watch_scripts() {
     const area = this.#area, { setRangeText } = area, { get, set } = property(area, "value");
     const find = () => Object.getOwnPropertyDescriptor(area, "value"), before = find();
@@ -131,7 +131,7 @@ class Binding {
     };
     this.#stops.push(() => {
       delete area.setRangeText;
-      if (find()?.set !== value.set) return; // somebody else watches as well, by means of ours
+      if (find()?.set !== value.set) return; // someone else has wrapped our setter
       delete area.value;
       if (before) Object.defineProperty(area, "value", before);
     });
@@ -141,7 +141,7 @@ class Binding {
     return this.#area.matches(":read-write"); // neither readonly nor disabled, nor in a disabled fieldset
   }
 
-  // The browser's own undo would take back what others wrote.
+  // The browser's own undo would undo other people's edits too.
   #undo(event, name) {
     if (event.defaultPrevented || this.#ended) return false;
     event.preventDefault();
@@ -182,7 +182,7 @@ class Binding {
   #receive({ changes, origin, source }) {
     if (source === this.#area) return; // #send() has done it
     const { text } = this.#lines;
-    const batch = this.#lines.received_batch(batch_of(changes).flatMap((change) => { // less, if much stays as it was
+    const batch = this.#lines.received_batch(batch_of(changes).flatMap((change) => { // trim what is unchanged
       const [part] = difference(text.slice(change.index, change.index + change.deleted), change.text);
       return part === undefined ? [] : [{ ...part, index: change.index + part.index }];
     }));
@@ -192,18 +192,18 @@ class Binding {
     else this.#later();
   }
 
-  // A moment later, as a browser may still be at work on the text when it tells of an input.
+  // Waits a moment, because the browser may still be changing the text when it reports an input.
   #later() {
     this.#timer ??= setTimeout(() => {
       this.#timer = null;
       if (this.#ended) return;
       if (!this.#told) this.#align(); // edits of this area were a part of somebody else's transact()
-      const half = /[\ud800-\udbff]/.test(this.#area.value[this.#area.selectionEnd - 1]); // the other one follows
+      const half = /[\ud800-\udbff]/.test(this.#area.value[this.#area.selectionEnd - 1]); // the other half will follow
       if (!half) this.#synchronize();
     });
   }
 
-  // undone: where an undo ended, and the caret goes; null: it keeps its place.
+  // undone: where an undo ended, which is where the caret goes; null leaves the caret in place.
   #synchronize(undone = null) {
     this.#send();
     if (!this.#composing || undone !== null) this.#show(undone);
@@ -221,19 +221,19 @@ class Binding {
     }
     this.#seen = text;
     this.#alignment = new Alignment();
-    // React and others keep the text as well, and would set their old one.
+    // React and other frameworks keep their own copy of the text, and would restore the old one.
     if (changes && this.#writable) area.dispatchEvent(new InputEvent("input", { bubbles: true, composed: true }));
   }
 
-  // What was selected, without what others wrote at its ends.
+  // The selection, excluding what others wrote at its ends.
   #selection() {
     const { selectionStart, selectionEnd, selectionDirection } = this.#area, end = this.#alignment.after(selectionEnd);
     const start = selectionStart === selectionEnd ? end : Math.min(this.#alignment.before(selectionStart), end);
     return [start, end, selectionDirection];
   }
 
-  // Lines stay where they are on the screen while others write above them, and what was undone comes in sight. This is
-  // done once for all edits that come together, as the browser has to lay out the text for it.
+  // Keeps lines in place on screen while others write above them, and scrolls an undone change into view. This needs a
+  // layout, so it runs once for all edits that arrive together.
   #keep_in_sight(undone) {
     const area = this.#area;
     if (this.#scroll !== null) {
@@ -248,7 +248,7 @@ class Binding {
     });
   }
 
-  // Where the area is to be scrolled to, given how it was before.
+  // Computes the area's new scroll position from its earlier state.
   #scroll_top({ undone, top, height, text }) {
     const { value, selectionEnd, clientHeight } = this.#area;
     if (undone) {
@@ -261,8 +261,8 @@ class Binding {
     return line_top - grown < top ? top + grown : top;
   }
 
-  // Where the last line of a text begins in the area, and about how high a line is. A copy of the area tells; it says
-  // how high a text is only when that is higher than itself, so lines are added.
+  // Measures where a text's last line starts in the area, and roughly how high a line is. This uses a copy of the area,
+  // which reports a text's height only if it overflows, so lines are added.
   #measure(text) {
     const copy = this.#area.cloneNode(), width = `${this.#area.offsetWidth}px`;
     copy.autofocus = false;
@@ -278,17 +278,17 @@ class Binding {
 
   // ---------------------------------------------------------------------------------------------------------- inside
 
-  // Where the document has gone, the area is an ordinary one.
+  // Once the document is destroyed, the area behaves like any other.
   get #ended() {
     return this.#stopped || this.#doc.destroyed;
   }
 
-  // Whether the document has told of all changes: it may be edited while it still tells of an earlier one.
+  // Whether the document has reported all changes. It may be edited while it is still reporting an earlier one.
   get #told() {
     return this.#lines.text.length === this.#doc.text.length;
   }
 
-  // What is to be shown. An <input> has one line.
+  // The text to show. An <input> has only one line.
   get #visible() {
     const text = shown(this.#lines.text);
     return this.#area.type === "textarea" ? text : text.replaceAll("\n", " ");
@@ -313,8 +313,8 @@ class Binding {
 }
 
 /**
- * What the area shows becomes the document's text, and what is edited there goes to everybody. Returns what ends that.
- * An area has one binding: another one takes its place.
+ * Fills the area with the document's text, and sends its edits to everyone. Returns a function that unbinds them. An
+ * area has at most one binding; a new one replaces the old.
  */
 export function bindTextarea(area, doc) {
   if (doc.destroyed) return () => {}; // in React, an effect may have ended before its document was ready

@@ -6,7 +6,7 @@ import type { Doc } from "yjs";
 export interface ProviderOptions {
   /** Default: a new one. */
   awareness?: Awareness;
-  /** From how many characters of updates on they are merged into one line. Default 16384. */
+  /** Updates are merged into one line once they add up to at least this many characters. Default 16384. */
   least?: number;
 }
 
@@ -15,22 +15,22 @@ export interface ProviderEvents {
   sync: boolean;
   synced: boolean;
   status: { status: Status };
-  /** It is time to renew the document. The provider never does that itself: it takes the right "manage". */
+  /** The document is due for renewal. The provider never renews it itself, since that needs the "manage" right. */
   renewal: undefined;
   /**
-   * The weft document was deleted or replaced, and the provider has ended. Open the page again with a new Y.Doc. The
-   * event is that of the document's `epoch`.
+   * The weft document was deleted or replaced, and the provider has stopped. Start over with a new Y.Doc. The payload
+   * is that of the document's `epoch` event.
    */
   replaced: { reason: string; recovery: Copy | null };
 }
 
-/** Keeps a Y.Doc and a weft document the same. The text of the weft document consists of Yjs updates. */
+/** Keeps a Y.Doc in sync with a weft document. The text of the weft document is a log of Yjs updates. */
 export class WeftProvider {
   constructor(ydoc: Doc, doc: WeftDocument, options?: ProviderOptions);
   readonly ydoc: Doc;
   readonly doc: WeftDocument;
   readonly awareness: Awareness;
-  /** Resolves when the Y.Doc has what this device has saved. */
+  /** Resolves when the copy saved on this device has been loaded into the Y.Doc. */
   readonly ready: Promise<void>;
   /** Whether the history has become so long that it is time to renew the document. */
   readonly renewalDue: boolean;
@@ -38,10 +38,10 @@ export class WeftProvider {
   off<E extends keyof ProviderEvents>(event: E, listener: (value: ProviderEvents[E]) => void): void;
   connect(): void;
   disconnect(): void;
-  /** Replaces all updates in the log by one. This happens by itself. */
+  /** Merges all updates in the log into one. The provider also does this automatically. */
   merge(): Promise<void>;
   /** A Y.Doc as it was at a version of the weft document. */
   at(version: Version): Promise<Doc>;
-  /** Ends the provider and its awareness. Destroy the weft document after that. */
+  /** Destroys the provider and its awareness. Destroy the weft document afterwards. */
   destroy(): void;
 }

@@ -3,11 +3,11 @@
 // of Yjs updates, and each page merges them with Yjs.
 //
 //     (BASE64)    an update, as Yjs made it
-//     [BASE64]    everything that its writer had; it replaces older lines
+//     [BASE64]    its writer's whole state; it replaces older lines
 //
-// Nobody changes a line, and new ones go between whole lines. A page deletes a line only if it has applied that line,
-// and if a node has stored a line of this page that contains everything that the page had. So nothing is lost when two
-// pages merge lines at once: each has written by itself all that it deletes.
+// Lines never change, and new ones go between whole lines. A page deletes a line only after it has applied that line,
+// and after a node has stored a line with that page's whole state. So nothing is lost when two pages merge lines at
+// once: each has rewritten everything that it deletes.
 import { Awareness, applyAwarenessUpdate, encodeAwarenessUpdate, removeAwarenessStates } from "y-protocols/awareness";
 import * as Y from "yjs";
 
@@ -16,7 +16,7 @@ import { may_write } from "./access.js";
 
 const LINE = /\([\w+/=]+\)|\[[\w+/=]+\]/g;
 const LEAST_LENGTH = 16384; // of updates that are worth merging
-const HISTORY_BYTES = 1 << 20; // that a new reader may load beyond what is there
+const HISTORY_BYTES = 1 << 20; // of history that a new reader may have to load on top of the text
 
 function encode(bytes) {
   let text = "";
@@ -41,7 +41,7 @@ export class WeftProvider extends Emitter {
   #merged = 0; // length of that line
   #torn = true; // whether the text may end with a part of a line
   #merging = false;
-  #unread = new Set(); // lines that this Yjs cannot read: they stay
+  #unread = new Set(); // lines that this version of Yjs cannot read; they are kept
   #check = null; // a timer
   #made = []; // updates that are not in the log yet
   #people = new Set(); // the others' Awareness.clientID
@@ -73,7 +73,7 @@ export class WeftProvider extends Emitter {
     this.#meet(doc.presence.others);
   }
 
-  // A renewed log may lack the latest updates. In all other cases the text belongs to another Y.Doc from now on.
+  // A renewed log may lack the latest updates. In all other cases, the text now belongs to a different Y.Doc.
   #begin_again(event) {
     if (!event.deleted && !["cluster", "refused"].includes(event.reason)) return this.#write_missing();
     this.#end();
@@ -94,7 +94,7 @@ export class WeftProvider extends Emitter {
     this.doc.disconnect();
   }
 
-  /** Ends the connection between the two documents, which both stay open. */
+  /** Stops syncing the two documents. Both stay open. */
   destroy() {
     if (!this.#ended && !this.doc.destroyed) this.#flush();
     this.#end();
@@ -161,7 +161,7 @@ export class WeftProvider extends Emitter {
     if (this.#made.push(update) === 1) queueMicrotask(() => this.#ended || this.#flush());
   }
 
-  // What a reader's Y.Doc has beyond the log is written when they may write.
+  // A reader's local changes are written to the log once they have the right to write.
   #flush() {
     const made = this.#made.splice(0);
     if (made.length > 0 && may_write(this.doc)) this.#write(`(${encode(Y.mergeUpdates(made))})`);
@@ -190,7 +190,7 @@ export class WeftProvider extends Emitter {
     log.destroy();
   }
 
-  /** Replaces all lines by one. This happens by itself. */
+  /** Merges all lines into one. The provider also does this automatically. */
   async merge() {
     if (this.#merging) return;
     this.#merging = true;
@@ -209,7 +209,7 @@ export class WeftProvider extends Emitter {
     this.#write(whole);
     await doc.flush();
     if (this.#ended || !text.toString().includes(whole)) return;
-    doc.undo.stop(); // if the document is renewed now, the client makes these edits again one by one
+    doc.undo.stop(); // if the document is renewed now, the client reapplies these edits one by one
     const ranges = [];
     for (const { index, 0: line } of text.toString().matchAll(LINE)) {
       if (!covered.has(line)) continue;
@@ -234,11 +234,11 @@ export class WeftProvider extends Emitter {
     const { awareness } = this, here = new Set(others.map(({ client }) => client));
     const gone = [...this.#people].filter((client) => !here.has(client));
     removeAwarenessStates(awareness, gone, this);
-    for (const client of gone) awareness.meta.delete(client); // those who come back say the same again
+    for (const client of gone) awareness.meta.delete(client); // people who return resend the same state
     for (const other of others) {
       try {
         if (other.awareness) applyAwarenessUpdate(awareness, decode(other.awareness), this);
-      } catch {} // anybody may say anything
+      } catch {} // other clients can send anything
     }
     this.#people = here;
   }
