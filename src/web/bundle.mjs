@@ -4,10 +4,10 @@
 //
 //     bundle.mjs OUTPUT.c OUTPUT.bin OUTPUT.d CORE.wasm CORE_FULL.wasm
 //
-// OUTPUT.c has the table of web/web.h, OUTPUT.bin all bytes one after the other, which the C includes as they are:
-// a compiler takes seconds for a megabyte of numbers. Each file is there twice, plain and gzipped. The files
-// themselves are written beside, in assets/, to look at. The npm package is in weft-client/, and packed in
-// weft-client.tgz. Same sources, same bytes.
+// OUTPUT.c has the table for web/web.h. OUTPUT.bin has all the bytes, which the C file includes directly, because a
+// compiler takes seconds to parse a megabyte of numbers. Each file is included twice, plain and gzipped. The files are
+// also written to assets/ for inspection. The npm package is in weft-client/, and packed in weft-client.tgz. The output
+// is reproducible.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -21,20 +21,20 @@ import { minify as minify_again } from "terser";
 const web = dirname(fileURLToPath(import.meta.url));
 const [c_path, bin_path, depfile_path, core_path, core_full_path] = process.argv.slice(2);
 
-// What old browsers lack is not made up for: WebAssembly with bulk memory came later than these.
+// No polyfills: browsers that lack these features also lack WebAssembly with bulk memory.
 const TARGET = ["chrome100", "firefox100", "safari15.4"];
 const TYPES = {
   html: "text/html; charset=utf-8", js: "text/javascript; charset=utf-8", css: "text/css; charset=utf-8",
   wasm: "application/wasm", svg: "image/svg+xml", webmanifest: "application/manifest+json",
 };
-// Scripts are this node's alone, and what a page has in itself goes by its hash. CodeMirror writes its styles into the
-// page. The node adds the other members of the cluster behind its end.
+// Scripts may come only from this node; inline ones are allowed by hash. CodeMirror writes its styles into the page.
+// The node appends the other cluster members to the end of the policy.
 const policy_of = (scripts, images) => `default-src 'none'; script-src 'self' 'wasm-unsafe-eval'${scripts}; ` +
   `style-src 'self' 'unsafe-inline'; img-src 'self' data:${images}; worker-src 'self'; manifest-src 'self'; ` +
   "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'";
 
-// Modules and styles, each bundled with what it imports; bindings leave their editor to whoever loads them. And files
-// that are taken as they are.
+// Modules and styles, each bundled with its imports; bindings leave out their editor, which the page provides. Then
+// files that are served as they are.
 const modules = {
   "/early.js": "editor/early.js",
   "/editor.js": "editor/main.js",
@@ -49,8 +49,8 @@ const modules = {
   "/bindings/monaco.js": "bindings/monaco.js",
   "/bindings/textarea.js": "bindings/textarea.js",
 };
-const TEXT = "<!-- text -->"; // in the editor's page, where the node puts that of the document
-const scripts = new Set(["/early.js"]); // no module: it runs as soon as it is there
+const TEXT = "<!-- text -->"; // where the node inserts the document's text into the editor page
+const scripts = new Set(["/early.js"]); // not a module, so that it runs as soon as it is parsed
 const files = {
   "/": join(web, "editor/index.html"),
   "/cluster": join(web, "cluster/index.html"),
@@ -60,13 +60,13 @@ const files = {
   "/weft_core_full.wasm": resolve(core_full_path),
 };
 
-// CodeMirror makes one for commands that the editor has not, which takes the browser 20 ms whenever the page is opened.
+// CodeMirror creates a segmenter for commands that the editor doesn't use, which costs 20 ms on every page load.
 const defines = { "/editor.js": { "Intl.Segmenter": "undefined" } };
 
-// Programs load these behind their own first script, so they have a limit: 4 % less for a second or two of work each.
+// Other people's pages load these, so they have a size limit. A second or two of work makes each 4 % smaller.
 const SMALLER = new Set(["/client.js", "/weft_core.wasm"]);
 
-// The client loads its history on first use. A page that the history belongs to has it inside.
+// The client loads its history module on first use. The editor page, which always needs it, has it bundled in.
 const beside = { name: "history beside", setup: ({ onResolve }) =>
   onResolve({ filter: /\/past\.js$/, namespace: "file" }, ({ kind }) =>
     (kind === "dynamic-import" ? { path: "./history.js", external: true } : undefined)) };
@@ -88,13 +88,13 @@ async function bundle(path, source, { minify = true, define = {}, plugins = [] }
   return Buffer.from((await minify_again(text, { module: true, ecma: 2021, compress: { passes: 2 } })).code);
 }
 
-// The smallest of what zlib makes with shorter and longer blocks, each of which has codes of its own.
+// Tries zlib with several block sizes, since each block has its own codes, and keeps the smallest result.
 const smallest = (compress, bytes, options = {}) =>
   [7, 8, 9].map((memLevel) => compress(bytes, { ...options, level: 9, memLevel }))
     .reduce((least, each) => (each.length < least.length ? each : least));
 const gzip_of = (bytes) => smallest(gzipSync, bytes);
 
-// The same in two parts, each compressed by itself: between them, where a byte ends, a node puts blocks of its own.
+// The same in two separately compressed parts. The node inserts its own blocks at the byte boundary between them.
 const GZIP_TRAILER_BYTES = 8;
 const gzip_around = (bytes, at) => [
   smallest(gzipSync, bytes.subarray(0, at), { finishFlush: constants.Z_SYNC_FLUSH }),
@@ -111,8 +111,7 @@ for (const [path, source] of Object.entries(files)) {
   assets.set(path, readFileSync(source));
 }
 
-// The editor's page is whole with its first answer: what it begins with is put into it. Each question more would come
-// before the first text on the screen.
+// Inline everything that the editor page needs to start, since each extra request would delay the first text on screen.
 const taken = (path) => {
   const text = assets.get(path).toString().trim();
   assets.delete(path);
@@ -124,10 +123,10 @@ assets.set("/", Buffer.from(assets.get("/").toString()
   .replace(/<link rel="stylesheet" href="(.*)">/g, (_, path) => `<style>${taken(path)}</style>`)));
 const page = assets.get("/"), text_at = page.indexOf(TEXT);
 assets.set("/", Buffer.concat([page.subarray(0, text_at), page.subarray(text_at + TEXT.length)]));
-const policies = { "/cluster": policy_of("", ""), // pictures in a text may be anywhere: see editor/drawn.js
+const policies = { "/cluster": policy_of("", ""), // pictures can come from anywhere: see editor/drawn.js
   "/": policy_of(` 'sha256-${createHash("sha256").update(begin).digest("base64")}'`, " https:") };
 
-// What the pages need without a node. The worker is another one when any of it is.
+// The files that the pages need offline. A change to any of them changes the service worker.
 const offline = ["/", "/editor.js", "/cluster", "/cluster.js", "/cluster.css", "/icon.svg",
   "/weft.webmanifest", "/weft_core.wasm", "/weft_core_full.wasm"];
 const define = {
@@ -136,7 +135,7 @@ const define = {
 };
 assets.set("/sw.js", await bundle("/sw.js", "editor/sw.js", { define }));
 
-// ------------------------------------------------------------------------------------------------------- written
+// -------------------------------------------------------------------------------------------------------- output
 
 const folder = join(dirname(resolve(c_path)), "assets");
 rmSync(folder, { recursive: true, force: true });
@@ -162,7 +161,7 @@ const rows = [...assets].map(([path, bytes]) => {
     `{web_bytes + ${at + bytes.length}, ${gzip.length}}, ${path === "/" ? `${text_at}, ${start.length}` : "0, 0"}},\n`;
 });
 
-// The npm package. Its modules can be read, for where an error is shown. Its client has the core inside.
+// The npm package. Its modules are not minified, so that stack traces are readable. Its client embeds the core.
 const core_inside = { name: "core inside", setup: ({ onResolve }) => {
   onResolve({ filter: /core_files\.js$/ }, () => ({ path: join(web, "client/core_inside.js") }));
   onResolve({ filter: /weft_core/ }, ({ path }) => ({ path, external: true }));

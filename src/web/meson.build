@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # The browser side: the core as WebAssembly, the client, bindings and pages, bundled by esbuild and compiled into the
-# program. What npm brings is in node_modules, which ./dev fills; no build touches the network.
+# program. ./dev installs the npm packages in node_modules; the build itself never uses the network.
 subdir('core')
 
 web_needs = get_option('web')

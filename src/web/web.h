@@ -6,7 +6,7 @@
 
 #include "io/http/assets.h"
 
-/// All of them; none in a build without them (meson option `web`). Static storage.
+/// All the files; none in a build without pages (meson option `web`). Static storage.
 struct http_assets web_assets(void);
 
 #endif

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The cluster page: asks all nodes every other second, and compares documents now and then, while somebody looks.
+// The cluster page. While it is visible, it polls all nodes every two seconds, and compares documents now and then.
 import { $, element } from "../editor/dom.js";
 import { moment, plural } from "../editor/words.js";
 import { Documents } from "./documents.js";
@@ -8,7 +8,7 @@ import { lagOf, Nodes } from "./nodes.js";
 
 const LOOK_MS = 2000;
 const COMPARE_MS = 8000;
-const LAG_MS = 3000; // less is how edits travel
+const LAG_MS = 3000; // less lag than this is normal
 const BUSY = { storage: "Read-only: disk failure", space: "Read-only: disk full", disk_hangs: "Disk not responding",
   draining: "Shutting down",
   catching_up: "Catching up" };
@@ -17,7 +17,7 @@ const nodes = new Nodes(location.origin);
 const documents = new Documents();
 const rows = new Map(); // place of a node -> its elements
 
-// Only what changed is touched, so that neither focus nor a screen reader loses its place.
+// Updates only what has changed, so that neither the focus nor a screen reader loses its place.
 function say(where, text, tone = "") {
   if (where.textContent !== text) where.textContent = text;
   if (where.dataset.tone !== tone) where.dataset.tone = tone;
@@ -29,7 +29,7 @@ const number = (value) => value.toLocaleString([], { maximumFractionDigits: valu
 
 // ------------------------------------------------------------------------------------------------------------- nodes
 
-// How a node is: [words, tone].
+// A node's condition: [words, tone].
 function conditionOf({ state, since, heard_ms, self, said }) {
   if (state === "down") return [Number.isFinite(heard_ms) ? `Down, last seen ${ago(heard_ms)} ago` : "Down", "bad"];
   if (state === "unreachable") return ["Up, but not reachable from this browser", "warn"];
@@ -71,7 +71,7 @@ function showLinks(all) {
   drawLinks($("links").querySelector("svg"), all, (a, b) => nodes.linked(a, b));
   $("links").hidden = all.length < 2;
   say($("links_note"), note);
-  $("links_note").classList.toggle("spoken", cut.length === 0); // then the verdict or the drawing says it
+  $("links_note").classList.toggle("spoken", cut.length === 0); // the summary or the drawing already shows it
   return cut;
 }
 
@@ -108,7 +108,7 @@ function stateOf({ state, nodes: names }, count) {
   return [`${state === "damaged" ? "Damaged" : "Different"} on ${listed(names)}`, "bad"];
 }
 
-// Where pages are served now: this one's node may be gone.
+// The base URL for links to the editor, since this page's own node may be down.
 function home() {
   const { all } = nodes, own = all.find(({ url }) => url === location.origin);
   return own?.state === "up" ? "" : all.find(({ state }) => state === "up")?.url ?? "";

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// A page of documents as all nodes have it, compared by digest.
+// Fetches one page of the document list from every node, and compares the documents by digest.
 import { ask } from "./nodes.js";
 
 const PAGE = 100;
-const AT_ONCE = 4; // questions to a node for digests that its list does not know: it has to load these documents
+const AT_ONCE = 4; // parallel requests per node for digests missing from its list; each loads a document
 
-// Whether a name stands before another one in the nodes' lists: these go by code points.
+// Whether a name sorts before another in the nodes' lists, which are ordered by code point.
 function before(a, b) {
   const [left, right] = [[...a], [...b]];
   let i = 0;
@@ -13,7 +13,7 @@ function before(a, b) {
   return (left[i]?.codePointAt(0) ?? -1) < (right[i]?.codePointAt(0) ?? -1);
 }
 
-// { documents: Map of name -> { digest, length, damaged }, next } of one node.
+// One node's list: { documents: Map of name -> { digest, length, damaged }, next }.
 async function list({ url }, after) {
   const { documents, next } = await ask(url, `/v1/docs?limit=${PAGE}&after=${encodeURIComponent(after)}`);
   const unknown = documents.filter(({ digest, damaged }) => digest === undefined && !damaged);
@@ -22,7 +22,7 @@ async function list({ url }, after) {
       try {
         Object.assign(row, await ask(url, `/v1/docs/${encodeURIComponent(row.name)}/digest`));
       } catch {
-        // it may be deleted meanwhile; else it is asked again
+        // it may have been deleted; otherwise the next round retries
       }
     }
   }));
@@ -30,13 +30,13 @@ async function list({ url }, after) {
 }
 
 /**
- * What is the matter with a document: { state, nodes }. `equal`, on the nodes that could be asked; `differs`, on those
- * that are not as most are; `damaged`, on those that cannot read it; `moving`: digests differ, but were others a
- * moment ago.
+ * Returns a document's state as { state, nodes }. `equal`: nodes are those that answered. `differs`: nodes are those
+ * that disagree with the majority. `damaged`: nodes are those that cannot read it. `moving`: the digests differ, but
+ * are still changing.
  *
- * @param {Map} digests node's name -> its digest, "" where it has no such document, null where it is damaged, undefined
- *   where it is not known
- * @param {Map} earlier the same of the last look, or undefined
+ * @param {Map} digests node's name -> its digest; "" if it has no such document, null if it is damaged, undefined if
+ *   unknown
+ * @param {Map} earlier the same from the previous round, or undefined
  */
 export function compare(digests, earlier) {
   const damaged = [...digests].filter(([, digest]) => digest === null).map(([name]) => name);
@@ -57,7 +57,7 @@ export class Documents {
   next = null;
   rows = [];
 
-  /** Goes to the documents behind a name, "" being the first. */
+  /** Turns to the page of documents after a name; "" is the first page. */
   turn(after) {
     this.after = after;
     this.#seen.clear();
@@ -65,7 +65,7 @@ export class Documents {
 
   async look(nodes) {
     const { after } = this;
-    // Of those behind one address nobody knows which one answers: they count as one.
+    // Nodes behind one address count as one, since we can't tell which of them answers.
     const asked = nodes.filter((node, i) =>
       node.state === "up" && nodes.findIndex(({ url }) => url === node.url) === i);
     const answers = await Promise.all(asked.map(async (node) => {
@@ -77,7 +77,7 @@ export class Documents {
     }));
     const lists = answers.filter(Boolean);
     if (lists.length === 0 || after !== this.after) return;
-    // The shortest list says how far all of them can be compared.
+    // The lists can be compared only up to the earliest end.
     const ends = lists.map(({ next }) => next).filter((next) => next !== null);
     this.next = ends.length === 0 ? null : ends.reduce((least, end) => (before(end, least) ? end : least));
     const names = new Set(lists.flatMap(({ documents }) => [...documents.keys()]));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The drawings: bars of what was, and nodes in a ring with their links.
+// The drawings: bar charts of recent values, and a ring of nodes with their links.
 const NODES_MAX = 16; // with more, a ring of names cannot be read
 const WIDTH = 240, RADIUS = 62, MARGIN = 26;
 
@@ -19,14 +19,14 @@ export function bars() {
   return made;
 }
 
-/** Draws values, the latest at the right; null is a gap. `top`: what is as high as the drawing. */
+/** Draws values with the latest on the right; null is a gap. `top`: the value of a full-height bar. */
 export function drawBars(svg, values, top) {
   const first = SLOTS - values.length;
   svg.firstChild.setAttribute("d", values.map((value, i) => value === null ? "" :
     `M${(first + i) * BAR + BAR / 2} ${TALL}v${-Math.max(1, (value / top) * TALL).toFixed(1)}`).join(""));
 }
 
-/** @param {(a, b) => boolean | null} linked whether two nodes are; null: nobody knows */
+/** @param {(a, b) => boolean | null} linked whether two nodes are connected; null if unknown */
 export function drawLinks(svg, nodes, linked) {
   svg.toggleAttribute("hidden", nodes.length < 2 || nodes.length > NODES_MAX);
   if (svg.hasAttribute("hidden")) return;

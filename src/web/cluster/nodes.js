@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// What the nodes say of themselves and of each other, put together. Each is asked by itself: there is no node that
-// knows all, and this page's own may be the one that is gone.
+// Combines what the nodes report about themselves and each other. Each node is asked directly: none knows everything,
+// and the one that served this page may be down.
 const ANSWER_MS = 3000;
-const PATIENCE_MS = 15000; // for one that others hear: it may be busy, or be reached through a balancer now and then
+const PATIENCE_MS = 15000; // for a node that others can reach: it may be busy, or behind a load balancer
 const KEPT = 60; // samples of each node
 const GAP = { edits: null, commit: null }; // it did not answer
 
-/** A GET of JSON from a node. Throws when there is no answer in time. */
+/** GETs JSON from a node. Throws if there is no answer in time. */
 export async function ask(url, path) {
   const late = new AbortController(), timer = setTimeout(() => late.abort(), ANSWER_MS);
   try {
@@ -18,13 +18,13 @@ export async function ask(url, path) {
   }
 }
 
-// A node's place, which its next life takes too.
+// Identifies a node across restarts.
 const placeOf = ({ gossip, name }) => gossip || name;
 
 // What a node said of another one just now.
 const saidBy = (node, other) => node.answered ? node.said.get(other.place) : undefined;
 
-// What happened between two answers of a node: { edits a second, ms of a commit or null }.
+// The rates between two answers from a node: { edits per second, ms per commit or null }.
 function sampleOf(before, now) {
   const seconds = (now.up_ms - before.up_ms) / 1000, commits = now.commits - before.commits;
   return {
@@ -40,13 +40,13 @@ export class Nodes {
     this.origin = origin; // of this page: the node that served it
   }
 
-  /** Those that belong to the cluster, by name. */
+  /** The cluster's current nodes, sorted by name. */
   get all() {
     return [...this.#known.values()].filter(({ state }) => state !== "gone")
       .sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
   }
 
-  /** Asks all of them, and whoever they name. */
+  /** Polls all known nodes, and learns of any others that they name. */
   async look() {
     if (this.#known.size === 0) this.#hear(await ask(this.origin, "/v1/cluster/status"), this.origin);
     await Promise.all([...this.#known.values()].map(async (node) => {
@@ -55,7 +55,7 @@ export class Nodes {
       try {
         this.#hear(await ask(node.url, "/v1/cluster/status"), node.url);
       } catch {
-        // what the others say of it counts
+        // rely on what the others report about it
       }
     }));
     for (const node of this.#known.values()) this.#judge(node);
@@ -68,7 +68,7 @@ export class Nodes {
       const client = /^https?:\/\//.test(member.client) ? member.client : "";
       const node = known ?? { place, url: client, state: "new", samples: [], answered: false, at: -Infinity };
       if (member === self) {
-        node.url = url; // by which it was reached
+        node.url = url; // the URL that worked
         this.#note(node, self, members);
       }
       node.name = member.name;
@@ -88,7 +88,7 @@ export class Nodes {
     node.said = new Map(members.slice(1).map((member) => [placeOf(member), member]));
   }
 
-  // state: up, unreachable (others hear it, this page does not), down, or gone for good.
+  // state: up, unreachable (other nodes can reach it, this page cannot), down, or gone for good.
   #judge(node) {
     const told = [...this.#known.values()].map((other) => saidBy(other, node)).filter(Boolean);
     const heard = told.map(({ heard_ms }) => heard_ms ?? Infinity);
@@ -102,7 +102,7 @@ export class Nodes {
     else if (node.state !== "gone") node.state = "down";
   }
 
-  /** Whether two nodes are linked, as either of them says; null when neither can be asked. */
+  /** Whether two nodes are connected, according to either of them; null if neither answers. */
   linked(a, b) {
     const told = [saidBy(a, b), saidBy(b, a)].filter(Boolean);
     if (told.length > 0) return told.some(({ state }) => state === "up");

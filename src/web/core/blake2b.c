@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// BLAKE2b without a key, as RFC 7693 has it, in loops: small rather than quick. The names are
-// libsodium's, so that base/hash.c is the same everywhere.
+// Unkeyed BLAKE2b (RFC 7693), written with loops for size rather than speed. It uses libsodium's
+// names, so that base/hash.c is the same everywhere.
 #include <assert.h>
 #include <string.h>
 
@@ -14,7 +14,7 @@ static const uint64_t iv[8] = {
     UINT64_C(0x1f83d9abfb41bd6b), UINT64_C(0x5be0cd19137e2179),
 };
 
-// RFC 7693, 2.7: two indexes a byte, the first in the lower half.
+// RFC 7693, 2.7: two indexes per byte, the first in the lower half.
 static const uint8_t sigma[10][8] = {
     {0x10, 0x32, 0x54, 0x76, 0x98, 0xba, 0xdc, 0xfe},
     {0xae, 0x84, 0xf9, 0x6d, 0xc1, 0x20, 0x7b, 0x35},
@@ -28,7 +28,7 @@ static const uint8_t sigma[10][8] = {
     {0x2a, 0x48, 0x67, 0x51, 0xbf, 0xe9, 0xc3, 0x0d},
 };
 
-// Words in the order of the machine from little-endian ones, and back.
+// Converts words between little-endian and the machine's byte order.
 static void turn_words(uint64_t *words, int count)
 {
 #if __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// All that weft_core_full.wasm does: core.js, with what the client has no use for.
+// The full API of weft_core_full.wasm: core.js, plus the parts that the client doesn't need.
 import { check, Core, Document, position } from "./core.js";
 
 export { CoreError } from "./core.js";
@@ -25,7 +25,7 @@ class CompleteDocument extends Document {
     return this.core.patches();
   }
 
-  // Creates the text such that doing it twice, anywhere, is one edit.
+  // Inserts the initial text. Doing this twice, on any replicas, counts as one edit.
   initial(text) {
     check(this.core.withText(text, (at, size) => this.exports.doc_insert_initial(this.handle, at, size)), "initial");
   }
@@ -52,7 +52,7 @@ class CompleteDocument extends Document {
     return Object.fromEntries(names.map((name, index) => [name, Number(this.core.number(index))]));
   }
 
-  // An agent's hash over all it did, and how far that goes.
+  // A hash of all of an agent's operations, and the seq up to which it goes.
   chain(agent) {
     const chain = this.bytes("doc_chain", agent);
     return { chain, next: this.core.number(0) };
@@ -84,7 +84,7 @@ class CompleteCore extends Core {
     return ORDER[Number(this.number(0))];
   }
 
-  // The least version vector that covers both.
+  // The smallest version vector that covers both.
   merge(a, b) {
     check(this.with([a, b], (at, lengths) => this.exports.version_merge(at[0], lengths[0], lengths[1])), "merge");
     return this.part(0);

@@ -41,7 +41,7 @@ static void drop(struct weft_buffer *buffer)
     weft_buffer_init(buffer, NULL);
 }
 
-/// Gives back what the last answer took, which may be much.
+/// Frees the memory of the last answer, which may be large.
 void CORE_EXPORT(forget)(void);
 void forget(void)
 {
@@ -91,7 +91,7 @@ enum weft_status core_put_u64(struct weft_buffer *out, uint64_t value)
 
 // --------------------------------------------------------------------------------------- patches
 
-// UTF-16 units before a scalar of the text as it is now.
+// The number of UTF-16 units before a scalar in the current text.
 static uint64_t utf16_index(const struct weft_doc *doc, uint64_t index, uint64_t length)
 {
     struct weft_id id;
@@ -135,7 +135,7 @@ static void note_patch(void *context, uint64_t index, uint64_t deleted, const ui
         last.end += inserted;
         return;
     }
-    // Each patch begins at a multiple of 4: what is before it is filled up.
+    // Pad, so that each patch starts at a multiple of 4.
     while (patches.size % 4 != 0)
         if (weft_buffer_append(&patches, "", 1) != WEFT_OK)
             break;

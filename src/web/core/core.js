@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: MIT
-// libweft in JavaScript, as far as the client uses it: instantiates weft_core.wasm, or weft_core_full.wasm, which the
-// past of a document takes; complete.js has the rest of that.
-// Positions and lengths are UTF-16 units, as in every JavaScript string; agents and seqs are BigInt; bytes are
-// Uint8Arrays, copied out of the module's memory. All documents of a Core share that memory: destroy() them.
+// JavaScript wrapper for the parts of libweft that the client uses. It instantiates weft_core.wasm, or
+// weft_core_full.wasm, which is needed for a document's history; complete.js wraps the rest of that module. Positions
+// and lengths are UTF-16 units, as in every JavaScript string; agents and seqs are BigInt; bytes are Uint8Arrays,
+// copied out of the module's memory. All documents of a Core share that memory, so destroy() them.
 //
 //     const core = await Core.load(fetch("weft_core.wasm"))      // or bytes, or a WebAssembly.Module
 //     const doc = core.create()
 //     doc.setAgent(17n); doc.insert(0, "hello")
 //     other.apply(doc.deltaSince(other.version())).patches       // [{ index, deleted, text }], in order
 //
-// What fails throws a CoreError with the name of the status. A WebAssembly.RuntimeError means that an assert of the
-// core failed: no document of that Core can be relied on then.
+// A failed call throws a CoreError with the name of the status. A WebAssembly.RuntimeError means that an assert in the
+// core failed; after that, none of the Core's documents can be trusted.
 
 const STATUS = ["OK", "NO_MEMORY", "MALFORMED", "INVALID", "LIMIT", "RANGE", "UNSUPPORTED", "NOT_FOUND", "CONFLICT",
   "STORAGE", "BEHIND", "COLLECTED"];
 const DIFF_KINDS = ["kept", "inserted", "deleted"];
 const SIDES = ["before", "after"];
 const SCRATCH_SIZE = 4096; // bytes for arguments; longer ones are allocated for the call
-const FORGET_SIZE = 65536; // an answer's memory is kept for the next one up to here
-const LONE_SURROGATE = /[\ud800-\udfff]/u; // pairs are one character to it
+const FORGET_SIZE = 65536; // up to this size, an answer's memory is kept for the next one
+const LONE_SURROGATE = /[\ud800-\udfff]/u; // with the u flag, a whole pair does not match
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
@@ -48,7 +48,7 @@ function side(value) {
 export class Core {
   // From an instance of one of the modules, which import nothing.
   constructor(instance) {
-    this.exports = { ...instance.exports }; // a plain object is the quicker one to look into
+    this.exports = { ...instance.exports }; // lookups in a plain object are faster
     this.answer = this.exports.answer();
     this.scratch = this.allocate(SCRATCH_SIZE);
     this.memory = null;
@@ -63,7 +63,7 @@ export class Core {
     return new this((await loading).instance);
   }
 
-  // name: what the text of initial() is derived from, with the epoch: 24 bytes as on the wire.
+  // The ids of the initial() text derive from name and epoch. epoch: 24 bytes, as on the wire.
   create({ name = "", epoch = null } = {}) {
     const status = this.with([encoder.encode(name), epoch ?? new Uint8Array()], (at, lengths) =>
       this.exports.doc_create(at[0], lengths[0], epoch === null ? 0 : at[1]));
@@ -83,7 +83,7 @@ export class Core {
     return at;
   }
 
-  // The memory, which is another buffer after it has grown.
+  // Views of the memory, whose buffer is replaced whenever it grows.
   view() {
     const buffer = this.exports.memory.buffer;
     if (this.memory?.buffer !== buffer)
@@ -91,7 +91,7 @@ export class Core {
     return this.memory;
   }
 
-  // Where a byte string lies for one call; put down with lay().
+  // Copies bytes into the module's memory for one call. Release them with lay().
   lift(bytes) {
     const at = bytes.length <= SCRATCH_SIZE ? this.scratch : this.allocate(bytes.length);
     this.view().bytes.set(bytes, at);
@@ -102,7 +102,7 @@ export class Core {
     if (at !== this.scratch) this.exports.resize(at, 0);
   }
 
-  // Calls with byte strings, one after the other in memory, as offsets and lengths.
+  // Copies byte strings into memory, one after the other, and calls `call` with their offsets and lengths.
   with(strings, call) {
     const lengths = strings.map((bytes) => bytes.length);
     const size = lengths.reduce((sum, length) => sum + length, 0);
@@ -117,7 +117,7 @@ export class Core {
     }
   }
 
-  // Calls with a string as UTF-8. Half of a pair of surrogates is no character.
+  // Calls `call` with a string as UTF-8. Rejects lone surrogates.
   withText(text, call) {
     if (LONE_SURROGATE.test(text)) check(STATUS.indexOf("MALFORMED"), "text with half of a surrogate pair");
     if (text.length * 3 > SCRATCH_SIZE)
@@ -158,7 +158,7 @@ export class Core {
     return text;
   }
 
-  // What changed in the text, in order; null when there was no memory to tell: read it anew.
+  // The changes to the text, in order; null if there was no memory for them, so reread the text.
   patches() {
     const { data } = this.view(), patches = [];
     if (data.getUint32(this.answer + 32, true) !== 0) return null;
@@ -174,7 +174,7 @@ export class Core {
     return patches;
   }
 
-  // UTF-8 in memory as a string; of a key, without the decoder, which is slow to start.
+  // Decodes UTF-8 in memory. A single key bypasses the decoder, which is slow to start.
   string(at, size) {
     const { bytes } = this.view();
     if (size <= 1) return size === 0 ? "" : String.fromCharCode(bytes[at]);
@@ -190,10 +190,10 @@ export class Document {
   destroy() {
     this.exports.doc_destroy(this.handle);
     this.handle = 0;
-    this.exports = null; // what is called from now on throws
+    this.exports = null; // any further call throws
   }
 
-  // Whom the edits that follow belong to.
+  // Sets the agent for the edits that follow.
   setAgent(agent) {
     check(this.exports.doc_set_agent(this.handle, agent), "set agent");
   }
@@ -221,7 +221,7 @@ export class Document {
     return this.core.text(0);
   }
 
-  // A place that stays where it is: { agent, seq, side }. side: "after" what is in front of it, or "before" the rest.
+  // A stable position: { agent, seq, side }. side: "after" the preceding character, or "before" the following one.
   cursorAt(index, at = "after") {
     check(this.exports.doc_cursor_at(this.handle, position(index), side(at)), "cursor");
     return { agent: this.core.number(0), seq: this.core.number(1), side: at };
@@ -232,8 +232,8 @@ export class Document {
     return Number(this.core.number(0));
   }
 
-  // { atoms, duplicate, parked, missing, invalid, reason, patches }. strict: what lacks its causes is not kept aside.
-  // patches: whether they are wanted; to find them takes as long again.
+  // Returns { atoms, duplicate, parked, missing, invalid, reason, patches }. strict: don't park operations with missing
+  // dependencies. patches: whether to compute them, which doubles the time.
   apply(delta, { strict = false, patches = true } = {}) {
     const { core } = this, at = core.lift(delta);
     const status = this.exports.doc_apply(this.handle, (strict ? 1 : 0) | (patches ? 2 : 0), at, delta.length);
@@ -253,18 +253,18 @@ export class Document {
     return BigInt.asUintN(64, this.exports.doc_next_seq(this.handle, agent));
   }
 
-  // All that a version lacks; empty when that is nothing.
+  // Everything that a version lacks; empty if it lacks nothing.
   deltaSince(version = new Uint8Array()) {
     this.withVersion("doc_delta_since", version);
     return this.core.part(0);
   }
 
-  // The atoms of an agent from a seq on.
+  // An agent's atoms, starting at a seq.
   deltaOwn(agent, from) {
     return this.bytes("doc_delta_own", agent, from);
   }
 
-  // Yields all that a version lacks in deltas of at most so many bytes, 32 KiB at least.
+  // Yields everything that a version lacks, in deltas of at most `size` bytes. `size` must be at least 32 KiB.
   * deltas(version, size) {
     check(this.core.with([version], (at, lengths) =>
       this.exports.reader_create(this.handle, at[0], lengths[0])), "reader");
@@ -285,7 +285,7 @@ export class Document {
     return this.bytes("doc_digest");
   }
 
-  // Undo of what an agent does from now on, and of the steps of another Undo, of whatever core.
+  // Creates an Undo for an agent's future edits. It can take over the steps of another Undo, from any core.
   undo(agent, { pause = 0, steps = { all: new Uint8Array(), done: 0 } } = {}) {
     check(this.core.with([steps.all], (at, lengths) =>
       this.exports.undo_create(this.handle, agent, position(pause), at[0], lengths[0], steps.done)), "undo");
@@ -320,7 +320,7 @@ export class Document {
     return this.authors();
   }
 
-  // Who the agents are said to be.
+  // The names that the agents gave.
   people() {
     check(this.exports.doc_people(this.handle), "people");
     return this.records(12, (data, at, bytes) => {
@@ -330,7 +330,7 @@ export class Document {
     });
   }
 
-  // Makes the text that of a version, as an edit. Returns patches.
+  // Restores the text of a version, as an edit. Returns patches.
   restore(version) {
     this.withVersion("doc_restore", version);
     return this.core.patches();
@@ -384,7 +384,7 @@ export class Undo {
     return { all: core.span(0).slice(), done: core.count(0) };
   }
 
-  // After each edit of the agent; what follows soon enough at the same place is one step. now: of a clock in ms.
+  // Call after each of the agent's edits. Quick edits at the same place form one step. now: a clock time in ms.
   note(now) {
     check(this.document.exports.undo_note(this.handle, this.document.handle, now), "undo");
   }

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: MIT
-// The exports that editing a document with others takes: weft/doc.h, with positions in UTF-16
-// units.
+// The exports needed to edit a document with others: weft/doc.h, with positions in UTF-16 units.
 #include <string.h>
 
 #include "web/core/core.h"
 
 enum {
-    APPLY_STRICT = 1, // what lacks its causes is not kept aside
+    APPLY_STRICT = 1, // don't park operations with missing dependencies
     APPLY_PATCHES = 2,
 };
 
-/// @param epoch CORE_EPOCH_SIZE bytes, as on the wire, or NULL for the first. Answers the handle.
+/// @param epoch CORE_EPOCH_SIZE bytes, as on the wire, or NULL for the first. Answer: the handle.
 enum weft_status CORE_EXPORT(doc_create)(const uint8_t *name, size_t name_size,
                                          const uint8_t *epoch);
 enum weft_status doc_create(const uint8_t *name, size_t name_size, const uint8_t *epoch)
@@ -47,7 +46,7 @@ enum weft_status doc_insert(struct weft_doc *doc, uint32_t index, const uint8_t 
     return weft_doc_insert(doc, WEFT_UTF16, index, text, text_size);
 }
 
-/// One key: a scalar of the basic plane. No bytes need to be handed over for it.
+/// Inserts one key: a scalar of the basic plane. This avoids copying bytes into memory.
 enum weft_status CORE_EXPORT(doc_insert_key)(struct weft_doc *doc, uint32_t index, uint32_t scalar);
 enum weft_status doc_insert_key(struct weft_doc *doc, uint32_t index, uint32_t scalar)
 {
@@ -81,14 +80,14 @@ uint32_t doc_length(const struct weft_doc *doc)
     return (uint32_t)weft_doc_length(doc, WEFT_UTF16);
 }
 
-/// Answers the whole text as UTF-8.
+/// Answer: the whole text as UTF-8.
 enum weft_status CORE_EXPORT(doc_text)(const struct weft_doc *doc);
 enum weft_status doc_text(const struct weft_doc *doc)
 {
     return core_give(weft_doc_text(core_part(0), doc));
 }
 
-/// Answers the numbers agent, seq of a cursor. @param side enum weft_side.
+/// Answer: the cursor's agent and seq, as numbers. @param side enum weft_side.
 enum weft_status CORE_EXPORT(doc_cursor_at)(const struct weft_doc *doc, uint32_t index,
                                             uint32_t side);
 enum weft_status doc_cursor_at(const struct weft_doc *doc, uint32_t index, uint32_t side)
@@ -101,7 +100,7 @@ enum weft_status doc_cursor_at(const struct weft_doc *doc, uint32_t index, uint3
     return status;
 }
 
-/// Answers the number index.
+/// Answer: the index, as a number.
 enum weft_status CORE_EXPORT(doc_cursor_index)(const struct weft_doc *doc, uint64_t agent,
                                                uint64_t seq, uint32_t side);
 enum weft_status doc_cursor_index(const struct weft_doc *doc, uint64_t agent, uint64_t seq,
@@ -113,8 +112,8 @@ enum weft_status doc_cursor_index(const struct weft_doc *doc, uint64_t agent, ui
 
 // ----------------------------------------------------------------------------------- replication
 
-/// Answers patches, if asked for, and the numbers atoms applied, runs duplicate, parked, missing
-/// and invalid, the reason, agent and seq of the first invalid atom. @param mode Of APPLY_*.
+/// Answer: patches, if asked for, and these numbers: atoms applied; runs duplicate, parked, missing
+/// and invalid; reason, agent and seq of the first invalid atom. @param mode APPLY_* flags.
 enum weft_status CORE_EXPORT(doc_apply)(struct weft_doc *doc, uint32_t mode, const uint8_t *delta,
                                         size_t size);
 enum weft_status doc_apply(struct weft_doc *doc, uint32_t mode, const uint8_t *delta, size_t size)
@@ -132,7 +131,7 @@ enum weft_status doc_apply(struct weft_doc *doc, uint32_t mode, const uint8_t *d
     return core_patches_end(doc, status);
 }
 
-/// Answers the version vector.
+/// Answer: the version vector.
 enum weft_status CORE_EXPORT(doc_version)(const struct weft_doc *doc);
 enum weft_status doc_version(const struct weft_doc *doc)
 {
@@ -145,7 +144,7 @@ uint64_t doc_next_seq(const struct weft_doc *doc, uint64_t agent)
     return weft_doc_next_seq(doc, agent);
 }
 
-/// Answers a delta, empty when the version lacks nothing.
+/// Answer: a delta, empty when the version lacks nothing.
 enum weft_status CORE_EXPORT(doc_delta_since)(const struct weft_doc *doc, const uint8_t *version,
                                               size_t size);
 enum weft_status doc_delta_since(const struct weft_doc *doc, const uint8_t *version, size_t size)
@@ -153,7 +152,7 @@ enum weft_status doc_delta_since(const struct weft_doc *doc, const uint8_t *vers
     return core_give(weft_doc_delta_since(core_part(0), doc, version, size));
 }
 
-/// Answers a delta, empty when there is nothing.
+/// Answer: a delta, empty when there is nothing.
 enum weft_status CORE_EXPORT(doc_delta_own)(const struct weft_doc *doc, uint64_t agent,
                                             uint64_t seq_from);
 enum weft_status doc_delta_own(const struct weft_doc *doc, uint64_t agent, uint64_t seq_from)
@@ -161,7 +160,7 @@ enum weft_status doc_delta_own(const struct weft_doc *doc, uint64_t agent, uint6
     return core_give(weft_doc_delta_own(core_part(0), doc, agent, seq_from));
 }
 
-/// Answers the handle. It must be destroyed before the document is.
+/// Answer: the handle. It must be destroyed before the document is.
 enum weft_status CORE_EXPORT(reader_create)(const struct weft_doc *doc, const uint8_t *version,
                                             size_t size);
 enum weft_status reader_create(const struct weft_doc *doc, const uint8_t *version, size_t size)
@@ -170,7 +169,7 @@ enum weft_status reader_create(const struct weft_doc *doc, const uint8_t *versio
     return core_give_handle(weft_delta_reader_create(&reader, doc, version, size), reader);
 }
 
-/// Answers a delta of at most so many bytes, empty at the end.
+/// Answer: a delta of at most `size_max` bytes, empty at the end.
 enum weft_status CORE_EXPORT(reader_next)(struct weft_delta_reader *reader, size_t size_max);
 enum weft_status reader_next(struct weft_delta_reader *reader, size_t size_max)
 {
@@ -183,7 +182,7 @@ void reader_destroy(struct weft_delta_reader *reader)
     weft_delta_reader_destroy(reader);
 }
 
-/// Answers 16 bytes.
+/// Answer: 16 bytes.
 enum weft_status CORE_EXPORT(doc_digest)(struct weft_doc *doc);
 enum weft_status doc_digest(struct weft_doc *doc)
 {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// The exports that keep a document and look at it, of the complete module: the rest of weft/doc.h
-// and weft/version.h.
+// The complete module's exports for storing and inspecting a document: the rest of weft/doc.h, and
+// weft/version.h.
 #include <string.h>
 
 #include "web/core/core.h"
 
-/// @param snapshot Structure, text and tombs, one after the other. Answers the handle.
+/// @param snapshot Structure, text and tombs, one after the other. Answer: the handle.
 enum weft_status CORE_EXPORT(doc_load)(const uint8_t *name, size_t name_size,
                                        const uint8_t *snapshot, size_t structure_size,
                                        size_t text_size, size_t tombs_size);
@@ -25,7 +25,7 @@ enum weft_status doc_load(const uint8_t *name, size_t name_size, const uint8_t *
     return core_give_handle(weft_doc_load(&doc, &parts, &options), doc);
 }
 
-/// Answers three parts: structure, text, tombs.
+/// Answer: three parts: structure, text, tombs.
 enum weft_status CORE_EXPORT(doc_snapshot)(const struct weft_doc *doc);
 enum weft_status doc_snapshot(const struct weft_doc *doc)
 {
@@ -34,7 +34,7 @@ enum weft_status doc_snapshot(const struct weft_doc *doc)
     return core_give(weft_doc_snapshot(structure, text, core_part(2), doc));
 }
 
-/// Answers CORE_EPOCH_SIZE bytes.
+/// Answer: CORE_EPOCH_SIZE bytes.
 enum weft_status CORE_EXPORT(doc_epoch)(const struct weft_doc *doc);
 enum weft_status doc_epoch(const struct weft_doc *doc)
 {
@@ -48,7 +48,7 @@ enum weft_status doc_epoch(const struct weft_doc *doc)
     return core_give(status);
 }
 
-/// Answers patches.
+/// Answer: patches.
 enum weft_status CORE_EXPORT(doc_replace_text)(struct weft_doc *doc, const uint8_t *text,
                                                size_t text_size);
 enum weft_status doc_replace_text(struct weft_doc *doc, const uint8_t *text, size_t text_size)
@@ -69,7 +69,7 @@ static void append_chunk(void *context, const uint8_t *text, size_t size)
     (void)!weft_buffer_append(context, text, size); // room is reserved
 }
 
-/// Answers [index, index + length) as UTF-8.
+/// Answer: [index, index + length) as UTF-8.
 enum weft_status CORE_EXPORT(doc_read)(const struct weft_doc *doc, uint32_t index, uint32_t length);
 enum weft_status doc_read(const struct weft_doc *doc, uint32_t index, uint32_t length)
 {
@@ -82,7 +82,7 @@ enum weft_status doc_read(const struct weft_doc *doc, uint32_t index, uint32_t l
     return core_give(status);
 }
 
-/// Answers the numbers agent, seq.
+/// Answer: agent and seq, as numbers.
 enum weft_status CORE_EXPORT(doc_id_at)(const struct weft_doc *doc, uint32_t index);
 enum weft_status doc_id_at(const struct weft_doc *doc, uint32_t index)
 {
@@ -93,7 +93,7 @@ enum weft_status doc_id_at(const struct weft_doc *doc, uint32_t index)
     return status;
 }
 
-/// Answers the numbers index, whether it is visible.
+/// Answer: the index and whether it is visible, as numbers.
 enum weft_status CORE_EXPORT(doc_index_of)(const struct weft_doc *doc, uint64_t agent,
                                            uint64_t seq);
 enum weft_status doc_index_of(const struct weft_doc *doc, uint64_t agent, uint64_t seq)
@@ -105,7 +105,7 @@ enum weft_status doc_index_of(const struct weft_doc *doc, uint64_t agent, uint64
     return status;
 }
 
-/// Answers the numbers visible elements, tombstones, atoms, runs, spans, agents, parked runs,
+/// Answer, as numbers: visible elements, tombstones, atoms, runs, spans, agents, parked runs,
 /// bytes.
 void CORE_EXPORT(doc_stats)(const struct weft_doc *doc);
 void doc_stats(const struct weft_doc *doc)
@@ -117,7 +117,7 @@ void doc_stats(const struct weft_doc *doc)
     memcpy(core_answer.numbers, numbers, sizeof numbers);
 }
 
-/// Answers 32 bytes, and the number next.
+/// Answer: 32 bytes, and the next seq as a number.
 enum weft_status CORE_EXPORT(doc_chain)(struct weft_doc *doc, uint64_t agent);
 enum weft_status doc_chain(struct weft_doc *doc, uint64_t agent)
 {
@@ -129,7 +129,7 @@ enum weft_status doc_chain(struct weft_doc *doc, uint64_t agent)
     return core_give(status);
 }
 
-/// Compares two version vectors, one after the other. Answers the number enum weft_order.
+/// Compares two version vectors, stored one after the other. Answer: an enum weft_order.
 enum weft_status CORE_EXPORT(version_compare)(const uint8_t *versions, size_t a_size,
                                               size_t b_size);
 enum weft_status version_compare(const uint8_t *versions, size_t a_size, size_t b_size)
@@ -141,14 +141,14 @@ enum weft_status version_compare(const uint8_t *versions, size_t a_size, size_t 
     return status;
 }
 
-/// Answers the least vector that covers two, given one after the other.
+/// Answer: the smallest vector that covers two vectors, stored one after the other.
 enum weft_status CORE_EXPORT(version_merge)(const uint8_t *versions, size_t a_size, size_t b_size);
 enum weft_status version_merge(const uint8_t *versions, size_t a_size, size_t b_size)
 {
     return core_give(weft_version_merge(core_part(0), versions, a_size, versions + a_size, b_size));
 }
 
-/// Answers one English phrase.
+/// Answer: one English phrase.
 void CORE_EXPORT(status_text)(enum weft_status status);
 void status_text(enum weft_status status)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// malloc, realloc and free of the module: wasi-libc's, without which the rest of it does as well,
-// is a fifth of the module.
+// The module's malloc, realloc and free. wasi-libc's allocator would be a fifth of the module, and
+// the rest of that library works without it.
 //
 //   heap_start                                                            heap_end = memory's end
 //   [ block | block | block | ... ]      the memory is blocks, one after the other; two that are
@@ -8,9 +8,9 @@
 //     [ before | size, used | payload ]  before: the size of the block before it, 0 for the first
 //                next, prev              of a free one, in the bin of its size's highest bit
 //
-// Boundary tags (Knuth, The Art of Computer Programming 1, 2.5): all is O(1) but for the walk
-// through one bin, which has an end. What documents give back, others use; the memory itself never
-// shrinks, WebAssembly has no way to.
+// Uses boundary tags (Knuth, The Art of Computer Programming 1, 2.5). Everything is O(1), except
+// for a bounded walk through one bin. Memory that one document frees is reused by others. The
+// memory never shrinks, because WebAssembly cannot do that.
 #include <assert.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -28,7 +28,7 @@ enum {
 struct block {
     uint32_t before;
     uint32_t size_used;
-    struct block *next; // from here on only while it is free
+    struct block *next; // the links exist only while the block is free
     struct block *prev;
 };
 _Static_assert(sizeof(struct block) == GRAIN, "a free block has room for its links");
@@ -66,7 +66,7 @@ static void unlink_block(struct block *block)
         bins_used &= ~(UINT32_C(1) << bin);
 }
 
-// Writes a block's size where it is to be found: in itself and in the one after it.
+// Writes a block's size to both places: its own header and the next block's.
 static void set_size(struct block *block, uint32_t size, uint32_t used)
 {
     block->size_used = size | used;
@@ -76,7 +76,7 @@ static void set_size(struct block *block, uint32_t size, uint32_t used)
         after(block)->before = size;
 }
 
-// Makes [block, block + size) free, with the free ones around it.
+// Frees [block, block + size), and merges it with free neighbours.
 static void give(struct block *block, uint32_t size)
 {
     struct block *next = (struct block *)(void *)((uint8_t *)block + size);
@@ -100,7 +100,7 @@ static void give(struct block *block, uint32_t size)
     bins_used |= UINT32_C(1) << bin;
 }
 
-// Lets a used block of size `has` be one of `size`, and gives back the rest.
+// Shrinks a used block from `has` to `size`, and frees the rest.
 static void cut(struct block *block, uint32_t has, uint32_t size)
 {
     set_size(block, size, USED);
@@ -111,7 +111,7 @@ static void cut(struct block *block, uint32_t has, uint32_t size)
     give(rest, has - size);
 }
 
-// Takes more memory. @return false when there is none.
+// Grows the memory. @return false if that fails.
 static int grow(uint32_t size)
 {
     uint32_t bytes = ((size > GROW_MIN ? size : GROW_MIN) + PAGE_SIZE - 1) & -(uint32_t)PAGE_SIZE;
@@ -120,7 +120,7 @@ static int grow(uint32_t size)
         return 0;
     struct block *block = (struct block *)(pages * PAGE_SIZE);
     uint8_t *end = (uint8_t *)block + bytes;
-    if (heap_end == NULL) { // from the linker's end of data on
+    if (heap_end == NULL) { // start where the linker's data ends
         block = (struct block *)(void *)(((uintptr_t)&__heap_base + GRAIN - 1) & -(uint32_t)GRAIN);
         last_size = 0;
     }
@@ -142,7 +142,7 @@ static struct block *find(uint32_t size)
     return greater != 0 ? bins[__builtin_ctz(greater)] : NULL;
 }
 
-// The size of a block with so much payload; 0: there is no such one.
+// The size of a block for this payload; 0 if it is too large.
 static uint32_t block_size(size_t payload)
 {
     return payload > UINT32_MAX / 2

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: MIT
-// The exports of history, of the complete module: weft/history.h, in UTF-16 units, and who the
-// authors are said to be.
+// The complete module's exports for history: weft/history.h, in UTF-16 units, and authors' names.
 #include "web/core/core.h"
 
-// What a visitor writes to; a full memory ends the visit.
+// A visitor's output. Running out of memory ends the visit.
 struct visit {
     struct weft_buffer *out;
     enum weft_status status;
@@ -26,7 +25,7 @@ static enum weft_status give_visit(const struct visit *visit, enum weft_status s
     return core_give(status == WEFT_OK ? visit->status : status);
 }
 
-/// Answers the text at a version.
+/// Answer: the text at a version.
 enum weft_status CORE_EXPORT(doc_text_at)(const struct weft_doc *doc, const uint8_t *version,
                                           size_t size);
 enum weft_status doc_text_at(const struct weft_doc *doc, const uint8_t *version, size_t size)
@@ -52,7 +51,7 @@ static bool put_diff(void *context, const struct weft_diff_span *span)
     return visit->status == WEFT_OK;
 }
 
-/// Answers the spans of two versions, given one after the other.
+/// Answer: the spans of two versions, given one after the other.
 enum weft_status CORE_EXPORT(doc_diff)(const struct weft_doc *doc, const uint8_t *versions,
                                        size_t before_size, size_t after_size);
 enum weft_status doc_diff(const struct weft_doc *doc, const uint8_t *versions, size_t before_size,
@@ -76,7 +75,7 @@ static bool put_blame(void *context, const struct weft_blame_run *run)
     return visit->status == WEFT_OK;
 }
 
-/// Answers who wrote [index, index + length).
+/// Answer: who wrote [index, index + length).
 enum weft_status CORE_EXPORT(doc_blame)(const struct weft_doc *doc, uint32_t index,
                                         uint32_t length);
 enum weft_status doc_blame(const struct weft_doc *doc, uint32_t index, uint32_t length)
@@ -86,7 +85,7 @@ enum weft_status doc_blame(const struct weft_doc *doc, uint32_t index, uint32_t 
                       weft_doc_visit_blame(doc, WEFT_UTF16, index, length, put_blame, &visit));
 }
 
-/// The same of all of the text at a version.
+/// The same for the whole text at a version.
 enum weft_status CORE_EXPORT(doc_blame_at)(const struct weft_doc *doc, const uint8_t *version,
                                            size_t size);
 enum weft_status doc_blame_at(const struct weft_doc *doc, const uint8_t *version, size_t size)
@@ -100,7 +99,7 @@ enum weft_status doc_blame_at(const struct weft_doc *doc, const uint8_t *version
     return give_visit(&visit, status);
 }
 
-/// Answers patches.
+/// Answer: patches.
 enum weft_status CORE_EXPORT(doc_restore)(struct weft_doc *doc, const uint8_t *version,
                                           size_t size);
 enum weft_status doc_restore(struct weft_doc *doc, const uint8_t *version, size_t size)
@@ -120,7 +119,7 @@ static bool put_person(void *context, const struct weft_author *author)
     return visit->status == WEFT_OK;
 }
 
-/// Answers who the agents are said to be (weft/labels.h).
+/// Answer: the names that the agents gave (weft/labels.h).
 enum weft_status CORE_EXPORT(doc_people)(const struct weft_doc *doc);
 enum weft_status doc_people(const struct weft_doc *doc)
 {
@@ -128,13 +127,13 @@ enum weft_status doc_people(const struct weft_doc *doc)
     return give_visit(&visit, weft_doc_visit_authors(doc, put_person, &visit));
 }
 
-// A run as it is answered, with its text behind it; this is a little-endian machine.
+// A run in the answer, followed by its text. WebAssembly is little-endian.
 struct run {
     uint64_t agent;
     uint64_t seq;
     struct weft_id target;
     uint32_t kind;
-    uint32_t backward; // 1: it is
+    uint32_t backward; // 0 or 1
     uint32_t length;
     uint32_t text_size;
     uint64_t lamport;
@@ -157,7 +156,7 @@ static bool put_run(void *context, const struct weft_run *run)
     return visit->status == WEFT_OK;
 }
 
-/// Answers the log, in which nothing comes before what it names.
+/// Answer: the log, in which no run comes before the atoms that it refers to.
 enum weft_status CORE_EXPORT(doc_runs)(const struct weft_doc *doc);
 enum weft_status doc_runs(const struct weft_doc *doc)
 {

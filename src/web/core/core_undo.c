@@ -2,8 +2,8 @@
 // The exports of undo: weft/undo.h.
 #include "web/core/core.h"
 
-/// @param pause_ms 0 means the default. @param steps What undo_steps() answered, of whatever
-/// module. Answers the handle.
+/// @param pause_ms 0 means the default. @param steps From undo_steps(), of any module. Answer: the
+/// handle.
 enum weft_status CORE_EXPORT(undo_create)(const struct weft_doc *doc, uint64_t agent,
                                           uint32_t pause_ms, const struct weft_undo_step *steps,
                                           size_t size, size_t done);
@@ -22,7 +22,7 @@ void undo_destroy(struct weft_undo *undo)
     weft_undo_destroy(undo);
 }
 
-/// Answers the steps, and the number of those that can be undone.
+/// Answer: the steps, and the number of those that can be undone.
 void CORE_EXPORT(undo_steps)(const struct weft_undo *undo);
 void undo_steps(const struct weft_undo *undo)
 {
@@ -32,7 +32,7 @@ void undo_steps(const struct weft_undo *undo)
     core_answer.numbers[0] = steps.done;
 }
 
-/// @param now_ms Of a clock that does not go back.
+/// @param now_ms From a monotonic clock.
 enum weft_status CORE_EXPORT(undo_note)(struct weft_undo *undo, const struct weft_doc *doc,
                                         double now_ms);
 enum weft_status undo_note(struct weft_undo *undo, const struct weft_doc *doc, double now_ms)
@@ -40,7 +40,7 @@ enum weft_status undo_note(struct weft_undo *undo, const struct weft_doc *doc, d
     return weft_undo_note(undo, doc, (uint64_t)now_ms);
 }
 
-/// Undoes or redoes. Answers a delta and patches.
+/// Undoes or redoes. Answer: a delta and patches.
 enum weft_status CORE_EXPORT(undo_step)(struct weft_undo *undo, struct weft_doc *doc, bool redo);
 enum weft_status undo_step(struct weft_undo *undo, struct weft_doc *doc, bool redo)
 {

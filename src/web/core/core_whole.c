@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The smallest module has no part in collecting: its documents have all of their text. This stands
-// for what crdt and codec have for others. A delta with gaps is WEFT_UNSUPPORTED: the complete
-// module reads it.
+// The small module does no garbage collection, so its documents have all of their text. These stubs
+// replace the collecting code in crdt and codec. A delta with gaps is WEFT_UNSUPPORTED; the
+// complete module can read it.
 #include <string.h>
 
 #include "codec/snapshot_gone.h"

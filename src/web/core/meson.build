@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-# libweft as WebAssembly, in two modules: weft_core.wasm has what editing with others takes, and
-# weft_core_full.wasm all else as well. Size counts before speed, but for the files of the fast path.
+# libweft as WebAssembly, in two modules: weft_core.wasm has what is needed to edit with others, and weft_core_full.wasm
+# has everything. Both are optimised for size, except for the files on the fast path.
 core_needs = get_option('wasm')
 core_clang = find_program('clang', required: core_needs)
 core_link = find_program('wasm-ld', 'wasm-ld-14', required: core_needs)
@@ -34,8 +34,8 @@ if core_found
   core_objects = []
   core_full_objects = []
   core_full_only = files('core_keep.c', 'core_past.c') + crdt_collecting_sources + codec_collecting_sources
-  core_small_only = files('core_whole.c') # instead of what is for collecting
-  core_left_out = ['rga_build.c', 'moment.c'] # see WEFT_SIZE_FIRST; dates take half of a libc
+  core_small_only = files('core_whole.c') # replaces the garbage collection code
+  core_left_out = ['rga_build.c', 'moment.c'] # see WEFT_SIZE_FIRST; dates would pull in half a libc
   foreach source : base_sources + crdt_sources + codec_sources + doc_sources + files(
       'blake2b.c', 'core.c', 'core_doc.c', 'core_memory.c', 'core_undo.c') + files(
       'core_keep.c', 'core_past.c') + core_small_only
@@ -57,12 +57,12 @@ if core_found
     endif
   endforeach
 
-  # The stack is below all else, so that one that overflows traps.
+  # The stack comes first in memory, so that an overflow traps.
   core_link_flags = [
     '--no-entry', '--gc-sections', '--strip-all', '--stack-first', '-z', 'stack-size=65536',
     '-O2', '--lto-O2', '--compress-relocations', '-mllvm', '-inline-threshold=-30',
   ]
-  core_again = ['--flatten', '--rereloop', '-Oz', '-Oz'] # finds more each time, up to the third
+  core_again = ['--flatten', '--rereloop', '-Oz', '-Oz'] # each pass finds more, up to the third
   foreach name, objects : {'weft_core': core_objects, 'weft_core_full': core_full_objects}
     linked = custom_target(name + '_linked',
       input: objects,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// assert() of the WebAssembly module: it stays on and traps, but brings no text of its own along
-// and no stdio to print it with.
+// assert() for the WebAssembly module. It stays enabled and traps, but needs no message strings and
+// no stdio.
 #undef assert
 #define assert(condition) ((condition) ? (void)0 : __builtin_trap())

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The part of libsodium's BLAKE2b that base/hash.c uses, for the WebAssembly module: Debian has no
-// libsodium for it, and libsodium's source, unrolled, is a tenth of the module. blake2b.c has it.
+// The part of libsodium's BLAKE2b that base/hash.c uses, implemented in blake2b.c. Debian has no
+// libsodium for WebAssembly, and libsodium's unrolled source would be a tenth of the module.
 #ifndef WEFT_WEB_CORE_BLAKE2B_H
 #define WEFT_WEB_CORE_BLAKE2B_H
 
