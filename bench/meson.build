@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-measured = get_option('b_sanitize') == 'none' # nobody measures a sanitized build
+measured = get_option('b_sanitize') == 'none' # sanitized builds are not benchmarked
 
 executable('bench_store', 'store.c',
   include_directories: root_inc,

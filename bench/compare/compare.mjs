@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
-// weft beside other replicated texts: compare.mjs [options] [TRACE...]; --help has the options.
+// Compares weft with other replicated text libraries: compare.mjs [options] [TRACE...]; --help lists the options.
 //
-// Each library and trace is a process of its own (measure.mjs), one at a time. weft itself is measured twice: as
-// WebAssembly by the same code as all others, and native by `weft bench core`.
+// Each library runs each trace in a separate process (measure.mjs), one at a time. weft is measured twice: as
+// WebAssembly by the same code as the others, and natively by `weft bench core`.
 import { execFileSync, spawn } from "node:child_process";
 import fs from "node:fs";
 import os from "node:os";
@@ -73,7 +73,7 @@ async function measure(peer, file) {
   clearTimeout(timer);
   const result = { trace: name_of(file), peer, version: version_of(peer) };
   for (const line of out.split("\n").slice(0, -1)) {
-    if (!line.startsWith("{")) continue; // a library's own words
+    if (!line.startsWith("{")) continue; // the library's own output
     const { task, ...figures } = JSON.parse(line);
     if (task === "about") Object.assign(result, figures);
     else result[task] = figures;
@@ -83,7 +83,7 @@ async function measure(peer, file) {
   return result;
 }
 
-// The same trace by `weft bench core`; its names are other ones.
+// Measures the same trace with `weft bench core`, which names its figures differently.
 function measure_native(file) {
   const program = process.env.WEFT ?? fileURLToPath(new URL("../../build/weft", import.meta.url));
   const line = execFileSync(program, ["bench", "core", "-o", "ndjson", "--seconds", options.seconds, file],

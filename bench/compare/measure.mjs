@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
-// Measures one library on one trace, in a process of its own: measure.mjs PEER TRACE SECONDS. Prints a JSON object a
-// line as soon as a task is done, so that what came before is there when a later task takes too long. Memory is
-// measured in a process that has done nothing else: measure.mjs PEER TRACE SECONDS BYTES.
+// Measures one library on one trace, in a separate process: measure.mjs PEER TRACE SECONDS. Prints a line of JSON after
+// each task, so that earlier results survive if a later task takes too long. Memory is measured in a fresh process:
+// measure.mjs PEER TRACE SECONDS BYTES.
 //
-//   local     every edit of a trace of one author as a transaction of its own, in an empty document
-//   encode    the whole document, with its history where the library keeps it, as bytes
-//   load      a document that can be edited, and its text, from these bytes
-//   memory    what each further document takes that is loaded from them: JavaScript's heap and wasm memories
-//   update    every transaction's update, as bytes, applied one after another to an empty document
+//   local     apply each edit of a single-author trace to an empty document, as a separate transaction
+//   encode    encode the whole document, with its history if the library keeps it
+//   load      turn these bytes into an editable document, and get its text
+//   memory    the cost of each additional document loaded from them: JavaScript heap plus wasm memories
+//   update    apply each transaction's encoded update to an empty document, in order
 //
-// Each is repeated for so many seconds, once at least. After each the text must be the trace's.
+// Each task repeats for SECONDS, and runs at least once. After each run, the text must match the trace's.
 import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import os from "node:os";
@@ -57,7 +57,7 @@ function bytes_used() {
   return heapUsed + arrayBuffers + [...memories].reduce((sum, { buffer }) => sum + buffer.byteLength, 0);
 }
 
-// Of documents that are loaded from the bytes and were read once, all but the first.
+// Measures documents that were loaded from the bytes and read once, not counting the first.
 function measure_memory(bytes) {
   const open = () => {
     const opened = peer.open(bytes);
@@ -81,14 +81,14 @@ function measure_memory_apart(bytes) {
   }
 }
 
-// Milliseconds of the processor since then, of all threads of the process.
+// Processor time in ms since `then`, for all threads of the process.
 function processor_ms(then) {
   const { user, system } = process.cpuUsage(then);
   return (user + system) / 1000;
 }
 
-// Runs task() until the time is up; check(what it returned) is not timed. Processor time counts, since that of the
-// clock would measure what else the machine does.
+// Runs task() until the time is up; check(result) is not timed. We use processor time, because wall-clock time would
+// include whatever else the machine is doing.
 function repeat(task, check) {
   const times = [], clock = [], until = performance.now() + 1000 * Number(seconds);
   do {
@@ -103,7 +103,7 @@ function repeat(task, check) {
   };
 }
 
-let expected = trace.clamp ? null : trace.end; // git-makefile's end takes another order for granted
+let expected = trace.clamp ? null : trace.end; // git-makefile's final text assumes a different order
 function right(doc) {
   expected ??= peer.text(doc);
   if (peer.text(doc) !== expected) throw new Error(`${name}: ${trace.name}: another text`);
@@ -117,7 +117,7 @@ function build(message) {
   return doc;
 }
 
-const is_snapshot = name.endsWith("_snapshot"); // of a library that is measured by itself too
+const is_snapshot = name.endsWith("_snapshot"); // a variant of a library that is also measured
 tell("about", { code: peer.code, notes: peer.notes });
 let doc;
 if (trace.sequential) {

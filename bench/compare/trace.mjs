@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Editing traces: found in $WEFT_TRACES, read, and made ready for libraries that count differently.
+// Finds editing traces in $WEFT_TRACES, reads them, and prepares them for libraries that count positions differently.
 import fs from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
 
-// Paths of the traces that one of the words names, or names a part of; of all without words.
+// Returns the paths of the traces whose names match or contain one of the words; all of them if there are no words.
 export function find(words) {
   const root = process.env.WEFT_TRACES ?? fileURLToPath(new URL("../../../shared/traces", import.meta.url));
   if (!fs.existsSync(root)) throw new Error(`no traces in ${root}: set WEFT_TRACES`);
@@ -26,7 +26,7 @@ export function read(file) {
   const bytes = fs.readFileSync(file);
   const json = JSON.parse(file.endsWith(".gz") ? gunzipSync(bytes) : bytes);
   const sequential = json.numAgents === undefined;
-  let astral = []; // where characters of two units stand, of a sequential trace
+  let astral = []; // positions of two-unit characters, in a sequential trace
   const edit = ([at, deleted, text]) => {
     const before = (end) => astral.filter((place) => place < end).length;
     const made = { at, deleted, text, at16: at + before(at), deleted16: deleted + before(at + deleted) - before(at) };
@@ -45,11 +45,11 @@ export function read(file) {
   };
 }
 
-// Runs a concurrent trace, with a replica for each of its agents: each transaction stands on exactly its parents and
-// what they stand on. Calls message(index, bytes) with each transaction's update. Returns the replica of them all.
+// Replays a concurrent trace with one replica per agent. Each transaction sees exactly its parents and their ancestors.
+// Calls message(index, bytes) with each transaction's update. Returns a replica that has all of them.
 export function replay(trace, peer, message) {
   const { txns } = trace, replicas = new Map(), updates = [];
-  const bring = (replica, heads) => { // what is missing of the heads' past, oldest first
+  const bring = (replica, heads) => { // applies the heads' missing ancestors, oldest first
     const missing = [], open = [...heads];
     while (open.length > 0) {
       const index = open.pop();
@@ -77,7 +77,7 @@ export function replay(trace, peer, message) {
   return all.doc;
 }
 
-// Edits that take another order of concurrent text for granted may be past the end.
+// Edits that assume a different order of concurrent text may be past the end.
 function clamped(peer, doc, edits) {
   let length = peer.text(doc).length;
   return edits.map((edit) => {

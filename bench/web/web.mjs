@@ -1,9 +1,9 @@
 #!/usr/bin/env node
 // SPDX-License-Identifier: MIT
-// Measures the editor page in Chromium, on two nodes of this machine and a recorded document. docs/benchmarks.md says
-// what each row is.
+// Measures the editor page in Chromium, with two local nodes and a recorded document. docs/benchmarks.md explains each
+// row.
 //
-//     web.mjs [TRACE]        a part of a trace's name in $WEFT_TRACES, automerge-paper unless said
+//     web.mjs [TRACE]        part of a trace's name in $WEFT_TRACES; default: automerge-paper
 import { execFileSync } from "node:child_process";
 import { createServer } from "node:http";
 import { cpus, loadavg } from "node:os";
@@ -13,35 +13,35 @@ import { Cluster, sleep, until } from "../../tests/browser/support/cluster.mjs";
 import { Device } from "../../tests/client/support.mjs";
 
 const OPENED = 12;
-const QUIET_MS = 700; // behind what is measured, before anything is asked of the page: asking takes it 30 ms
-const READ = 5000; // characters of the page that is nothing but text
-const KEYS = 1000; // of which the ten slowest say where 99 % are
+const QUIET_MS = 700; // wait after a measurement before querying the page, which takes it 30 ms
+const READ = 5000; // characters in the plain-text page
+const KEYS = 1000; // the ten slowest give the 99th percentile
 const WARM_KEYS = 50; // typed first, and not counted
-const BEHIND_MS = 25; // after which a key is done: shown, sent and acked
+const BEHIND_MS = 25; // by then a key is done: shown, sent and acked
 const KEY_MS = 70;
 const OTHER_MS = 50;
 const TEXT = "the quick brown fox jumps over the lazy dog ";
 const FIXED_KEYS = 5; // between two runs of the fixed piece of script
-// Chromium's names; the last of script is what promises go on with. The page evaluates nothing while one types: what is
-// evaluated is the fixed piece.
+// Chromium's event names; the last in SCRIPT covers promise callbacks. The page evaluates no script during typing, so
+// anything evaluated is the fixed piece.
 const SCRIPT = ["FunctionCall", "BlinkScheduler_PerformMicrotaskCheckpoint"];
 const FIXED = "EvaluateScript";
 const LAYOUT = ["Layout", "UpdateLayoutTree"];
-// No more than is read: to write an event down takes the page time, too.
+// Only what we read, because recording an event also costs the page time.
 const CATEGORIES = ["devtools.timeline", "disabled-by-default-devtools.timeline"];
 
 const [trace] = find([process.argv[2] ?? "automerge-paper"]);
 const browser = await launch();
 const cluster = await Cluster.start(2);
 
-// Runs in the page before it: notes when its text is on the screen, and when it can be edited.
+// Runs before the page's own scripts. Records when the text is on screen, and when it can be edited.
 function watch() {
   const noted = (globalThis.noted = {});
   new PerformanceObserver((list) => {
     const text = list.getEntries().find(({ size }) => size > 20000); // square pixels
     if (text) noted.read ??= text.startTime;
   }).observe({ type: "largest-contentful-paint", buffered: true });
-  // Without frames of its own, which would come between those of the page.
+  // Requests no extra frames, which would get in the way of the page's own.
   new MutationObserver((_, observer) => {
     if (!(document.querySelector("#paper .cm-content, #plain")?.textContent.length > 200)) return;
     observer.disconnect();
@@ -49,7 +49,7 @@ function watch() {
   }).observe(document, { childList: true, subtree: true });
 }
 
-// How long after the first byte of the page something was so, ms.
+// Opens a page, and returns the ms from its first byte until it could be read and edited.
 async function opened(context, url) {
   const page = await context.newPage();
   const there = page.waitForEvent("console", (message) => message.text().startsWith("there"));
@@ -63,7 +63,7 @@ async function opened(context, url) {
   return { page, ...noted };
 }
 
-// A page with the beginning of the text and nothing else: what the browser itself takes.
+// A page with only the beginning of the text, as a baseline for the browser's own cost.
 async function servePlain(text) {
   const escaped = text.slice(0, READ).replace(/[<&]/g, " ");
   const body = `<!doctype html><meta charset="utf-8"><div id="plain" style="white-space: pre-wrap">${escaped}</div>`;
@@ -72,7 +72,7 @@ async function servePlain(text) {
   return server;
 }
 
-// Each page in a browser that was never here and has no other one open, which would have a part in what it takes.
+// Opens each page in a fresh browser context with no other page open, since that would affect the time.
 async function measureOpening(name) {
   const rows = { plain: [], read: [], edited: [], again: [] };
   const server = await servePlain(await cluster.nodes[0].text(name));
@@ -99,8 +99,8 @@ async function measureOpening(name) {
   return rows;
 }
 
-// What Chromium's threads do while call() runs: events that begin at `ts`, last `dur` and take `tdur` of the processor,
-// where what others on the machine take is no part; all in microseconds.
+// Traces Chromium's threads while call() runs. Events start at `ts`, last `dur`, and use `tdur` of processor time,
+// which excludes other processes. All are in microseconds.
 async function traced(call) {
   const session = await browser.newBrowserCDPSession(), events = [];
   session.on("Tracing.dataCollected", ({ value }) => events.push(...value));
@@ -112,7 +112,7 @@ async function traced(call) {
   return events;
 }
 
-// Those of some names that are in none of these themselves.
+// The events with one of these names that are not nested in another such event.
 function outermost(events, names) {
   let end = 0;
   return events.filter(({ name, ts, dur }) => {
@@ -124,7 +124,8 @@ function outermost(events, names) {
 
 const spent = (events, from, to) => events.reduce((all, { ts, tdur }) => all + (from <= ts && ts < to ? tdur : 0), 0);
 
-// When the task began in which something happened, asked in order of time; the last may not have ended.
+// Returns a function that finds the start of the task at a given time. Call it in time order; the last task may be
+// open.
 function taskOf(tasks) {
   let index = 0;
   return (at) => {
@@ -133,8 +134,7 @@ function taskOf(tasks) {
   };
 }
 
-// Milliseconds of processor time of the tasks that begin behind each key: of all that they do, and of script, without
-// the layouts that it asks for.
+// Processor time in ms of the tasks that start after each key: in total, and for script without the layouts it forces.
 function perKey(events) {
   const keys = events.filter(({ name, args }) => name === "EventDispatch" && args.data.type === "keydown")
     .sort((a, b) => a.ts - b.ts);
@@ -151,16 +151,16 @@ function perKey(events) {
     fixed: page.filter(({ name }) => name === FIXED).map(({ tdur }) => tdur / 1000) };
 }
 
-// A piece of script that is always the same: how much slower it is than at its best, so were the keys. It leaves no
-// garbage, which would be collected behind a key.
+// A fixed piece of script. Its slowdown from its best time shows how much the keys were slowed down too. It leaves no
+// garbage, which would be collected after a key.
 function fixed() {
   let sum = 0;
   for (let i = 0; i < 60000; i++) sum = (sum * 31 + i) | 0;
   return sum;
 }
 
-// Somebody who types on from where a page's cursor is until stop(), at another node, and tells their caret as a page
-// does. A client without a page: a second page would take its processor time from the first.
+// Simulates someone on another node who types at the page's cursor until stop(), and shares their caret like a page. It
+// is a client without a page, because a second page would take processor time from the first.
 async function typeBeside(node, name) {
   const device = new Device([node]), doc = await device.open(name);
   await until("the page's cursor is seen", () => doc.presence.others[0]?.cursor);

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Manual pages and completion, made of what the program and the headers say. Folders are installed as they are.
+# Manual pages and shell completion, generated from the program and the headers. Whole folders are installed.
 python3 = import('python').find_installation('python3')
 man_modules = files('mdoc.py')
 man_dir = get_option('mandir')

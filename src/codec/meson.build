@@ -10,7 +10,7 @@ codec_sources = files(
 )
 codec_collecting_sources = files('snapshot_gone.c')
 codec_sources += codec_collecting_sources
-# What the service says and keeps besides; libweft is built without it, and so without msgpack.
+# The service's messages and records. libweft is built without them, and so without msgpack.
 message_sources = files(
   'cluster_ids.c',
   'pack.c',

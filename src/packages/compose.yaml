@@ -4,7 +4,7 @@
 #   (umask 077; openssl rand -hex 32 >cluster.key); sudo chown 10001 cluster.key
 #   docker compose up --detach
 #
-# Then open http://localhost:9338, 9348 and 9358. Only this machine reaches them, so they let everybody in.
+# Then open http://localhost:9338, 9348 and 9358. Only this machine can reach them, so they have no access control.
 x-node: &node
   image: weft
   restart: unless-stopped

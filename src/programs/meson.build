@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# config, client and trace are libraries; serve is the composition of a node; cli makes the binary of them all.
+# config, client and trace are libraries; serve assembles a node; cli combines them all into the binary.
 subdir('config')
 subdir('client')
 subdir('trace')

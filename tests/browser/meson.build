@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-# The browser side in Chromium, driven by playwright-core; where either is missing there is nothing to test. The suite
-# `bindings` runs in other browsers, too: ./dev test release.
+# Tests the browser side in Chromium, driven by playwright-core; skipped if either is missing. ./dev test release also
+# runs the suite `bindings` in other browsers.
 chromium = find_program('chromium', required: false)
 if web_found and chromium.found()
   browser_env = {

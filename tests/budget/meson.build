@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Instructions instead of milliseconds, which a machine that others use cannot count on.
+# Counts instructions instead of milliseconds, which are unreliable on a shared machine.
 budget_valgrind = find_program('valgrind', required: false)
 if installable and budget_valgrind.found()
   budget_replay = executable('budget_replay', 'replay.c', 'repeat.c', '../../bench/core_measure.c',

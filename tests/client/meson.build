@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# The client of browsers in node, against real nodes. `client` waits a minute for its timers, on any machine.
+# The browser client in Node.js, against real nodes. `client` waits a minute for its timers, on any machine.
 if web_found
   foreach name, limit : {'parts': 60, 'types': 120, 'client': 300, 'offline': 300, 'listeners': 120,
       'storage': 120, 'access': 120, 'clusters': 120, 'random': 120, 'yjs': 120}

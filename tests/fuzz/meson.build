@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Each target on its seeds and a fixed row of changes to them, without a fuzzer.
+# Runs each target on its seeds and a fixed series of mutations, without a fuzzer.
 fuzz_targets = ['apply_empty', 'apply_full', 'load', 'runs', 'version']
 fuzz_seeds = custom_target('fuzz_seeds',
   output: 'seeds.txt',

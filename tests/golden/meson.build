@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Vectors of all that travels or is kept, read both ways. store_frames.txt is read by tests/contract.
+# Test vectors for everything that is sent or stored, checked in both directions. tests/contract reads store_frames.txt.
 test('golden',
   executable('test_golden', 'golden.c', 'test_documents.c', 'test_messages.c', 'test_records.c',
     include_directories: root_inc, dependencies: [io_dep, criterion]),

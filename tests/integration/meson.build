@@ -3,7 +3,7 @@
 
 # Preloaded into programs under test; the sanitizers' own preloading would come too late.
 weft_recorder = shared_module('weft_recorder', 'recorder/recorder.c',
-  c_args: '-U_FILE_OFFSET_BITS', # it defines open and open64 both
+  c_args: '-U_FILE_OFFSET_BITS', # it defines both open and open64
   dependencies: threads,
   link_args: shared,
   override_options: ['b_sanitize=none', 'b_lundef=false'])
@@ -32,7 +32,7 @@ scenario_env = {
   'WEFT_PRELOAD': asan_runtime,
   'PYTHONDONTWRITEBYTECODE': '1',
 }
-# name, program, and what the long form sets; an empty one has none.
+# Name, program, and the settings for the long form; empty settings mean that there is no long form.
 scenarios = [
   ['cluster_forms', 'cluster_forms.py', {}, {}],
   ['replay_switches', 'replay_switches.py', {}, {}],

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# What `meson install` leaves, as someone else's build meets it.
+# Tests the result of `meson install` the way another project's build would use it.
 if installable and meson.can_run_host_binaries()
   test('installed', import('python').find_installation('python3'), args: files('installed.py'),
     env: {
@@ -15,7 +15,7 @@ if installable and meson.can_run_host_binaries()
     suite: 'package', timeout: 120, protocol: 'tap')
 endif
 
-# What needs npm's registry, a minute or root: ./dev test release.
+# Tests that need npm's registry, root, or a whole minute: ./dev test release.
 if web_found and chromium.found()
   test('release_client', web_node, args: files('client.mjs'), env: browser_env,
     depends: [weft_binary, core_modules['weft_core']], suite: 'release', timeout: 60, protocol: 'tap')

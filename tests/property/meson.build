@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: MIT
-# Laws in random rounds: tests/support/property.h says how a failure is repeated.
+# Properties, checked in random rounds. tests/support/property.h explains how to reproduce a failure.
 foreach name : ['algebra', 'build', 'fork', 'history', 'hostile', 'initial', 'interleaving', 'memory', 'model',
                 'rejection', 'undo', 'units']
   test(name,
     executable('test_property_' + name, 'test_' + name + '.c', dependencies: test_support_dep),
     suite: 'property', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
 endforeach
-# The same laws on trees of few slots and text of short pages.
+# The same properties, with small tree nodes and short text pages.
 foreach name : ['build', 'history', 'interleaving', 'memory', 'model']
   test(name + '_small',
     executable('test_property_' + name + '_small', 'test_' + name + '.c',

@@ -29,8 +29,8 @@ sim_sources = files(
   'work.c',
   'world.c',
 )
-# The node once more, with a call in each basic block, so that the simulator can count what a turn does (work.h).
-# A sanitized build counts nothing.
+# A second build of the node, with a call in each basic block, so that the simulator can count the work in a turn
+# (work.h). A sanitized build counts nothing.
 sim_node = node_dep
 sim_args = []
 if get_option('b_sanitize') == 'none' and cc.has_argument('-fsanitize-coverage=trace-pc')
@@ -51,7 +51,7 @@ sim = executable('sim', 'sim_main.c', sim_sources,
   dependencies: [sim_node, xxhash],
   override_options: hot)
 
-# What clusters of up to 64 nodes send (docs/benchmarks.md).
+# Measures the traffic in clusters of up to 64 nodes (docs/benchmarks.md).
 executable('sim_cost', 'cost.c', sim_sources,
   include_directories: root_inc,
   c_args: '-DSIM_STORES_MAX=64',

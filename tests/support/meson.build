@@ -11,8 +11,8 @@ test_support_dep = declare_dependency(
   include_directories: root_inc,
   dependencies: [doc_dep, criterion])
 
-# libweft once more, with leaves of 8 slots, nodes of 6 and text pages of 256 elements, so that small documents
-# have deep trees and runs that are cut.
+# A second build of libweft, with leaves of 8 slots, nodes of 6 and text pages of 256 elements, so that small documents
+# have deep trees and split runs.
 test_small_lib = static_library('test_small',
   base_sources, crdt_sources, codec_sources, doc_sources, test_support_sources,
   include_directories: root_inc,

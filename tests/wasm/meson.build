@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-# What other machines write, against the native library: the WebAssembly core in node, and one that has the most
-# significant byte first in qemu. Where these are missing there is nothing to test.
+# Checks data from other platforms against the native library: the WebAssembly core in Node.js, and a big-endian machine
+# in qemu. Skipped if these are missing.
 native_history = executable('native_history', 'history.c', dependencies: doc_dep)
 
 wasm_node = find_program('node', 'nodejs', required: core_needs)

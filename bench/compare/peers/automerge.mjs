@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
-// Automerge by the handle of its WebAssembly core, without the JavaScript objects that it shows of a document.
+// Automerge through the handle of its WebAssembly core, bypassing its JavaScript view of a document.
 import * as A from "@automerge/automerge";
 
 const actor = (agent) => agent.toString(16).padStart(32, "0");
-const base = A.save(A.from({ text: "" }, { actor: actor(0xffffffff) })); // everyone's, with the text in it
+const base = A.save(A.from({ text: "" }, { actor: actor(0xffffffff) })); // shared by all, with the text
 const PATH = "/text";
 
 const automerge = {

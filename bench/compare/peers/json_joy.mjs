@@ -5,7 +5,7 @@ import { Patch } from "json-joy/lib/json-crdt-patch/index.js";
 
 const first = Model.create(undefined, 65536);
 first.api.set("");
-const base = first.toBinary(); // everyone's, with the string in it
+const base = first.toBinary(); // shared by all; contains the string
 
 const json_joy = {
   code: "JavaScript",

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Yjs as it comes: deleted text is dropped (gc). Whole documents in its second encoding, updates in the first, which
-// is the smaller one for a key and what y-websocket sends.
+// Yjs with its defaults: deleted text is dropped (gc). Whole documents use its V2 encoding. Updates use V1, which is
+// smaller for a single key and is what y-websocket sends.
 import * as Y from "yjs";
 
 const yjs = {

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-# What weft uses of libwebsockets on Linux: see include/lws_config.h. Compiled without its asserts, which cost each
-# close a walk over all connections.
+# The parts of libwebsockets that weft uses on Linux: see include/lws_config.h. Compiled without its asserts, which walk
+# over all connections on each close.
 project('libwebsockets', 'c', version: '4.1.6',
   default_options: ['warning_level=0', 'werror=false', 'c_std=gnu11'])
 

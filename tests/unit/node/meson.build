@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-# The node on ports in memory (rig.h), the simulator's store and entropy among them.
-# What test_edit_path.c writes down.
+# The node with in-memory ports (rig.h), including the simulator's store and entropy.
+# The calls that test_edit_path.c records.
 traced = []
 foreach name : ['client_edit_arrived', 'edit_admit', 'edit_stage_new', 'fanout_flush', 'gossip_fresh',
     'gossip_message', 'journal_close', 'journal_on_disk', 'journal_put', 'journal_put_own', 'stage_on_disk',
