@@ -302,7 +302,7 @@ function an_invalid_node_url_is_refused_at_once() {
     ["//node:9338", "wss://node:9338/"], ["wss://[::1]:9338", "wss://[::1]:9338/"]])
     assert.equal(socket_url(url, page), socket);
   for (const url of ["127.0.0.1:9338", "localhost:9338", "[::1]:9338", "ftp://node"])
-    for (const base of [page, undefined]) assert.throws(() => socket_url(url, base), /no URL of a node/, url);
+    for (const base of [page, undefined]) assert.throws(() => socket_url(url, base), /not a node URL/, url);
 }
 
 async function a_silent_node_is_dropped_but_not_because_the_page_slept() {

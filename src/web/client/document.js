@@ -200,11 +200,11 @@ export class WeftDocument extends Emitter {
     this.#replication.flush();
     if (level === "kept") {
       await keeper.settled();
-      if (!this.persisted) throw new WeftError({ reason: "not_kept", detail: "this device keeps nothing" });
+      if (!this.persisted) throw new WeftError({ reason: "not_kept", detail: "this device can't store edits" });
       return;
     }
     const wanted = { received: RECEIVED, durable: DURABLE, replicated: ledger.level }[level];
-    if (wanted === undefined) throw new RangeError(`weft: ${level} is no level`);
+    if (wanted === undefined) throw new RangeError(`weft: unknown level: ${level}`);
     await new Promise((resolve, reject) => {
       this.#waiters.push({ level: wanted, id: ledger.ids, resolve, reject });
       this.#wake();
@@ -264,7 +264,7 @@ export class WeftDocument extends Emitter {
 
   // The current life. Throws if there is none.
   get #life() {
-    if (this.destroyed) throw new WeftError({ reason: "destroyed", detail: "the document was let go of" });
+    if (this.destroyed) throw new WeftError({ reason: "destroyed", detail: "the document was destroyed" });
     if (this.#replication.life === null) throw new WeftError({ reason: "not_ready", detail: "await doc.ready first" });
     return this.#replication.life;
   }

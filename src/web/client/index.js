@@ -126,10 +126,10 @@ export function connect(url, name, options = {}) {
   const database = database_of(options);
   const base = globalThis.location?.href;
   const urls = [url].flat().map((each) => socket_url(each, base));
-  if (urls.length === 0) throw new TypeError("weft: connect to which node?");
-  if (typeof name !== "string" || name === "") throw new TypeError("weft: a document has a name");
+  if (urls.length === 0) throw new TypeError("weft: connect() needs the URL of a node");
+  if (typeof name !== "string" || name === "") throw new TypeError("weft: connect() needs a document name");
   const { token = null, WebSocket = globalThis.WebSocket } = options;
-  if (WebSocket === undefined) throw new TypeError("weft: there is no WebSocket here; give one as an option");
+  if (WebSocket === undefined) throw new TypeError("weft: WebSocket is not available; pass one as an option");
   const connection = session_for(name, { urls: urls.join(" "), user, WebSocket, replicas },
     (other) => connect(url, other, { ...options, connect: true })), { session } = connection;
   const document = new WeftDocument({

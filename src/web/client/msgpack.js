@@ -45,7 +45,7 @@ function rows_of(value) {
     return [text.length < 32 ? [0xa0 | text.length] : sized(0xd9, text.length), text];
   }
   if (value instanceof Uint8Array) return [sized(0xc4, value.length), value];
-  if (!Array.isArray(value)) throw new TypeError(`weft: ${typeof value} has no form in a message`);
+  if (!Array.isArray(value)) throw new TypeError(`weft: cannot encode a ${typeof value}`);
   return [value.length < 16 ? [0x90 | value.length] : sized(0xdc, value.length, 1), ...value.flatMap(rows_of)];
 }
 

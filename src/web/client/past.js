@@ -168,7 +168,7 @@ export class Past {
     const version = parse_version(at);
     if (version !== null) return version;
     const found = (await this.#labels()).find(({ label }) => label === at);
-    if (found === undefined) throw new TypeError(`weft: no version is called “${at}”`);
+    if (found === undefined) throw new TypeError(`weft: no version is named “${at}”`);
     this.#follow();
     return found.version;
   }

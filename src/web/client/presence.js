@@ -57,7 +57,7 @@ export class Presence {
 
   /** Listens to "change", which fires with the list of others whenever someone joins, leaves or updates. */
   on(event, listener) {
-    if (event !== "change") throw new RangeError(`weft: presence has the event "change", not ${event}`);
+    if (event !== "change") throw new RangeError(`weft: presence has no event ${event}; use "change"`);
     return this.document.on("presence", listener);
   }
 

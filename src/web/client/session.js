@@ -29,7 +29,7 @@ export function socket_url(url, base) {
   const bare = /^[^/]*:\d/.test(url); // HOST:PORT, which would be read as a path on this page's host
   const parsed = new URL(bare ? "none:" : url, base);
   const scheme = { "http:": "ws:", "https:": "wss:", "ws:": "ws:", "wss:": "wss:" }[parsed.protocol];
-  if (scheme === undefined) throw new TypeError(`weft: ${url} is no URL of a node, as http://HOST:PORT is`);
+  if (scheme === undefined) throw new TypeError(`weft: ${url} is not a node URL like http://HOST:PORT`);
   parsed.protocol = scheme;
   parsed.hash = "";
   return parsed.href;

@@ -33,7 +33,7 @@ function commit(transaction) {
 function kept(transaction) {
   return new Promise((resolve, reject) => {
     transaction.oncomplete = () => resolve();
-    transaction.onabort = () => reject(transaction.error ?? new Error("weft: the storage gave up a transaction"));
+    transaction.onabort = () => reject(transaction.error ?? new Error("weft: the storage aborted a transaction"));
   });
 }
 

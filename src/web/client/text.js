@@ -5,7 +5,7 @@
 const LONE_SURROGATE = /[\ud800-\udfff]/u; // with the u flag, a whole pair does not match
 
 function check_text(text) {
-  if (typeof text !== "string") throw new TypeError(`weft: a text is a string, not ${typeof text}`);
+  if (typeof text !== "string") throw new TypeError(`weft: text must be a string, not ${typeof text}`);
   if (LONE_SURROGATE.test(text)) throw new RangeError("weft: the text has half of a surrogate pair");
 }
 
@@ -16,7 +16,7 @@ function in_range(call, index, count) {
   } catch (error) {
     if (error.status !== "RANGE") throw error;
     const place = count > 0 ? `${index} to ${index + count}` : index;
-    throw new RangeError(`weft: ${place} is outside of the text, or inside of a pair`);
+    throw new RangeError(`weft: ${place} is outside the text or inside a surrogate pair`);
   }
 }
 
@@ -57,7 +57,7 @@ export class Text {
 
   /** Listens to "change": { changes: [{ index, deleted, text }], origin, source }. Apply the changes in order. */
   on(event, listener) {
-    if (event !== "change") throw new RangeError(`weft: a text has the event "change", not ${event}`);
+    if (event !== "change") throw new RangeError(`weft: text has no event ${event}; use "change"`);
     return this.listen(listener);
   }
 

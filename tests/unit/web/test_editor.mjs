@@ -88,7 +88,7 @@ function errors_say_what_to_do_or_nothing() {
   expect(/server is full/.test(adviceOn({ reason: "storage_full" })), "storage_full");
   expect(/Download/.test(adviceOn({ reason: "unheard_of", detail: "", permanent: true })), "a permanent one");
   expect(adviceOn({ reason: "missing", detail: "", permanent: false }) === null, "one that passes");
-  assert.equal(mergedWords({ since: earlier, ranges: [{}, {}], deleted: 1 }, now),
+  assert.equal(mergedWords({ ranges: [{}, {}], deleted: 1 }),
     "While you were away, others changed 2 places and deleted 1 character.");
 }
 
