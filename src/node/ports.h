@@ -153,9 +153,11 @@ struct node_response {
     uint16_t status;          // 200, 404, ...
     const char *content_type; // static storage
     struct span body;         // borrowed for the call; data NULL: only the size was asked for
-    struct span etag;         // digest in hex without quotes, or empty
-    struct span epoch;        // of the document, 24 bytes in hex, or empty
-    const char *durability;   // "durable", "replicated:2", or NULL; static or borrowed for the call
+    // The buffer that `body` is in, or NULL. The port may move it away instead of copying the body.
+    struct weft_buffer *buffer;
+    struct span etag;       // digest in hex without quotes, or empty
+    struct span epoch;      // of the document, 24 bytes in hex, or empty
+    const char *durability; // "durable", "replicated:2", or NULL; static or borrowed for the call
     bool stream; // the body is only the beginning: stream() adds to it until stream_end()
 };
 

@@ -22,6 +22,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <weft/memory.h>
 #include <weft/status.h>
 
 #include "base/bytes.h"
@@ -66,9 +67,12 @@ struct http_response {
     uint16_t status;
     const char *content_type; // NULL: no body
     struct span body;         // borrowed for the call; not sent for HEAD, 204 and 304
-    const char *fields;       // more header lines, each with its CR LF, or NULL
-    bool stream;              // `body` is only the beginning; more follows
-    bool close;               // close the connection afterwards
+    // The buffer that holds exactly `body`, or NULL. If the client cannot take all of it at once,
+    // its memory is taken and it is left empty.
+    struct weft_buffer *buffer;
+    const char *fields; // more header lines, each with its CR LF, or NULL
+    bool stream;        // `body` is only the beginning; more follows
+    bool close;         // close the connection afterwards
 };
 
 struct http_counts {

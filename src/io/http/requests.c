@@ -169,6 +169,7 @@ void http_requests_respond(struct http_requests *requests, struct request_id id,
     http_respond(connection, &(struct http_response){.status = response->status,
                                                      .content_type = response->content_type,
                                                      .body = response->body,
+                                                     .buffer = response->buffer,
                                                      .fields = fields,
                                                      .stream = response->stream});
 }

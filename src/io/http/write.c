@@ -20,7 +20,8 @@
 struct rest {
     uv_write_t write;
     struct http_connection *connection;
-    size_t size;
+    size_t size;              // of the memory that it holds
+    struct weft_buffer taken; // a body that was not copied
     uint8_t bytes[];
 };
 
@@ -66,12 +67,18 @@ const char *http_status_text(uint16_t status)
 
 // ----------------------------------------------------------------------------------------- writing
 
+static void rest_destroy(struct rest *rest)
+{
+    http_let_go(rest->connection, rest->size);
+    weft_buffer_finish(&rest->taken);
+    free(rest);
+}
+
 static void rest_written(uv_write_t *write, int status)
 {
     struct rest *rest = (struct rest *)write;
     struct http_connection *connection = rest->connection;
-    http_let_go(connection, rest->size);
-    free(rest);
+    rest_destroy(rest);
     if (connection->state == HTTP_CLOSING)
         return;
     if (status != 0) {
@@ -88,42 +95,52 @@ static void rest_written(uv_write_t *write, int status)
     }
 }
 
-/// Copies the rest of the buffers and lets libuv write it. @return false if the connection may not
-/// hold that much.
+/// Copies the rest of the buffers and lets libuv write it. @param body NULL, or the owner of the
+/// last buffer; its memory is taken instead of copied. @return false if the connection may not hold
+/// that much.
 static bool write_rest(struct http_connection *connection, const uv_buf_t *buffers, int count,
-                       size_t skip)
+                       size_t skip, struct weft_buffer *body)
 {
+    int copied = body != NULL ? count - 1 : count;
     size_t size = 0;
-    for (int i = 0; i < count; i++)
+    for (int i = 0; i < copied; i++)
         size += buffers[i].len;
-    size -= skip;
-    if (!http_hold(connection, size))
+    size -= skip < size ? skip : size;
+    size_t held = size + (body != NULL ? body->size : 0);
+    if (!http_hold(connection, held))
         return false;
     struct rest *rest = malloc(sizeof(*rest) + size);
     if (rest == NULL) {
-        http_let_go(connection, size);
+        http_let_go(connection, held);
         return false;
     }
+    *rest = (struct rest){.connection = connection, .size = held};
+    weft_buffer_init(&rest->taken, NULL);
     size_t at = 0;
-    for (int i = 0; i < count; i++) {
+    for (int i = 0; i < copied; i++) {
         size_t skipped = skip < buffers[i].len ? skip : buffers[i].len;
         memcpy(rest->bytes + at, buffers[i].base + skipped, buffers[i].len - skipped);
         at += buffers[i].len - skipped;
         skip -= skipped;
     }
-    rest->connection = connection;
-    rest->size = size;
-    uv_buf_t buffer = uv_buf_init((char *)rest->bytes, (unsigned)size);
-    if (uv_write(&rest->write, (uv_stream_t *)&connection->tcp, &buffer, 1, rest_written) != 0) {
-        http_let_go(connection, size);
-        free(rest);
+    uv_buf_t parts[2] = {uv_buf_init((char *)rest->bytes, (unsigned)size)};
+    if (body != NULL) {
+        parts[1] = uv_buf_init((char *)body->data + skip, (unsigned)(body->size - skip));
+        rest->taken = *body;
+        weft_buffer_init(body, &rest->taken.allocator);
+    }
+    uv_stream_t *stream = (uv_stream_t *)&connection->tcp;
+    if (uv_write(&rest->write, stream, parts, body != NULL ? 2 : 1, rest_written) != 0) {
+        rest_destroy(rest);
         return false;
     }
     return true;
 }
 
 /// Writes as much as the kernel accepts now, and the rest later. Closes the connection on failure.
-static void write_all(struct http_connection *connection, const uv_buf_t *buffers, int count)
+/// @param body As for write_rest().
+static void write_all(struct http_connection *connection, const uv_buf_t *buffers, int count,
+                      struct weft_buffer *body)
 {
     uv_stream_t *stream = (uv_stream_t *)&connection->tcp;
     size_t size = 0;
@@ -137,7 +154,7 @@ static void write_all(struct http_connection *connection, const uv_buf_t *buffer
     if (written == UV_EAGAIN)
         written = 0;
     if (written < 0 ||
-        ((size_t)written < size && !write_rest(connection, buffers, count, (size_t)written)))
+        ((size_t)written < size && !write_rest(connection, buffers, count, (size_t)written, body)))
         http_close(connection);
 }
 
@@ -293,7 +310,7 @@ void http_respond(struct http_connection *connection, const struct http_response
     connection->state = stream ? HTTP_STREAMING : HTTP_WRITING;
     connection->deadline_ms = now_ms + HTTP_STALL_MS;
     connection->comment_ms = now_ms + HTTP_COMMENT_MS;
-    write_all(connection, buffers, count);
+    write_all(connection, buffers, count, count == 2 ? response->buffer : NULL);
     if (connection->state == HTTP_WRITING && is_drained(connection))
         http_written(connection);
     else if (connection->state == HTTP_STREAMING && connection->ended)
@@ -317,7 +334,7 @@ bool http_stream(struct http_connection *connection, struct span piece)
         return false;
     if (piece.size > 0) { // an empty chunk would end the stream
         int count = write_chunk(buffers, size_line, connection->chunked, piece);
-        write_all(connection, buffers, count);
+        write_all(connection, buffers, count, NULL);
         connection->comment_ms = loop_now_ms(connection->http->config.loop) + HTTP_COMMENT_MS;
     }
     if (is_drained(connection))
@@ -341,7 +358,7 @@ static void write_last_chunk(struct http_connection *connection)
     static char last[] = "0\r\n\r\n";
     if (connection->chunked) {
         uv_buf_t buffer = uv_buf_init(last, sizeof(last) - 1);
-        write_all(connection, &buffer, 1);
+        write_all(connection, &buffer, 1, NULL);
     }
 }
 

@@ -73,6 +73,10 @@ void request_destroy(struct node *node, struct request *request);
 void request_respond(struct node *node, struct request_id id, uint16_t status,
                      const char *content_type, struct span body, const struct request_head *head,
                      const char *durability);
+/// The same with status 200, without copying the body. The buffer may be empty afterwards.
+void request_respond_large(struct node *node, struct request_id id, const char *content_type,
+                           struct weft_buffer *body, const struct request_head *head,
+                           const char *durability);
 /// Sends an error as a problem (RFC 9457), with a code of docs/wire-protocol.md.
 void request_refuse(struct node *node, struct request_id id, uint32_t code, const char *detail);
 /// Sends 503: memory ran out and nothing was done.

@@ -16,21 +16,35 @@ void request_etag(char etag_out[ETAG_BYTES], const struct weft_digest *digest)
     etag_out[2 * sizeof digest->bytes] = '\0';
 }
 
-void request_respond(struct node *node, struct request_id id, uint16_t status,
-                     const char *content_type, struct span body, const struct request_head *head,
-                     const char *durability)
+static void respond(struct node *node, struct request_id id, struct node_response response,
+                    const struct request_head *head)
 {
-    struct node_response response = {
-        .status = status,
-        .content_type = content_type,
-        .body = body,
-        .durability = durability,
-    };
     if (head) {
         response.etag = span_of_text(head->etag);
         response.epoch = span_of_text(head->epoch);
     }
     node->links->respond(node->links, id, &response);
+}
+
+void request_respond(struct node *node, struct request_id id, uint16_t status,
+                     const char *content_type, struct span body, const struct request_head *head,
+                     const char *durability)
+{
+    struct node_response response = {
+        .status = status, .content_type = content_type, .body = body, .durability = durability};
+    respond(node, id, response, head);
+}
+
+void request_respond_large(struct node *node, struct request_id id, const char *content_type,
+                           struct weft_buffer *body, const struct request_head *head,
+                           const char *durability)
+{
+    struct node_response response = {.status = 200,
+                                     .content_type = content_type,
+                                     .body = span_of_buffer(body),
+                                     .buffer = body,
+                                     .durability = durability};
+    respond(node, id, response, head);
 }
 
 static const struct {

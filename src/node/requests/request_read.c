@@ -146,7 +146,7 @@ static void respond_document(struct node *node, struct request_id id, const stru
                                    : weft_doc_delta_since(&body, room->doc, NULL, 0))
         request_refuse(node, id, WIRE_INTERNAL, NULL);
     else
-        request_respond(node, id, 200, type_of(ask), span_of_buffer(&body), &head, durability);
+        request_respond_large(node, id, type_of(ask), &body, &head, durability);
     weft_buffer_finish(&body);
 }
 
