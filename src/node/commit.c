@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "node/basics/basics.h"
+#include "node/clients/acks.h"
 #include "node/clients/fanout.h"
 #include "node/clients/presence.h"
 #include "node/clients/subscription.h"
@@ -62,7 +63,6 @@ static void show_room(struct node *node, struct room *room)
             room->subscriptions[i]->mode == SUBSCRIPTION_JOINED)
             subscription_flush(node, room->subscriptions[i]);
     watch_flush(node, room);
-    merge_room(node, room, false);
 }
 
 static void succeed(struct node *node)
@@ -76,8 +76,11 @@ static void succeed(struct node *node)
         show_room(node, node->rooms.away.items[i]);
     }
     waiting_ack(node, sequence, group->fenced);
+    acks_flush(node); // now, because merging and the edits that waited may take long
     request_group_committed(node, sequence, group->fenced);
     gossip_fresh(node, &group->fresh, urgent, node->clients.awaiting || node->requests.awaiting);
+    for (uint32_t i = 0; i < node->rooms.away.count; i++)
+        merge_room(node, node->rooms.away.items[i], false);
     stage_end(node);
     journal_end(node);
 }

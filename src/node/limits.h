@@ -71,15 +71,17 @@
 #define ROOM_TEXT_MS 10000U
 #define ROOM_QUIET_MS 1000U    // without changes, then the room gets a POINT
 #define ROOM_RING_FRAMES 1024U // per room; more frames than this are small ones
-// A document is merged when its unmerged journal has at least this size, and a quarter of the size
-// that merging writes.
+// A document is merged when its unmerged journal has at least this size, and half of the size that
+// merging writes.
 #define ROOM_MERGE_BYTES (64U << 10)
-#define ROOM_MERGE_SHARE 4U
+#define ROOM_MERGE_SHARE 2U
+#define GROUP_MERGE_BYTES                                                                          \
+    (256U << 10) // after snapshots of this size, others wait for a later group
 // A document that leaves memory is merged if its unmerged journal is larger.
 #define ROOM_EVICT_MERGE_BYTES (4U << 10)
 #define ROOM_SHARE_BYTES_MIN (1U << 20) // memory that every document may use
-#define ROOM_EVICT_MERGES 64U           // in one tick
 #define ROOMS_QUIET_PER_TICK 256U
+#define ROOMS_QUIET_MS 10U // time for these, since large documents take longer
 // HTTP edits and pulled documents are journaled in pieces of this size.
 #define ENTRY_DELTA_BYTES (48U << 10)
 #define DEFERRED_BYTES_MAX (16U << 20) // reads of all clients that wait for a commit
@@ -169,7 +171,8 @@
 #define LIST_SEARCH_BYTES_MAX 256U       // longest text to search for
 #define LIST_RECOVERY_BYTES (64U << 20)  // recovery copies read for one page
 #define CHANGES_MS 1000U                 // between two rounds for one follower of all documents
-#define CHANGES_PAGES 64U                // sent in one tick to all followers; about 5 ms
+#define CHANGES_PAGES 64U                // sent in one tick to all followers
+#define CHANGES_TICK_MS 3U               // time for that; pages take longer when edits are large
 #define WATCH_TEXT_BYTES_MAX (1U << 20)  // longer texts are not part of the first event
 #define WATCH_PATCH_BYTES_MAX (1U << 20) // per room and turn; beyond it the event has no patches
 

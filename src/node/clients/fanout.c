@@ -127,7 +127,9 @@ void fanout_flush(struct node *node, struct room *room, struct weft_buffer *delt
 
 void fanout_tell_quiet(struct node *node)
 {
-    for (uint32_t i = 0; i < ROOMS_QUIET_PER_TICK; i++) {
+    uint64_t end_ms = node->clock->now_ms(node->clock) + ROOMS_QUIET_MS;
+    for (uint32_t i = 0; i < ROOMS_QUIET_PER_TICK && node->clock->now_ms(node->clock) < end_ms;
+         i++) {
         struct room *room = room_take_quiet(node);
         if (!room)
             return;

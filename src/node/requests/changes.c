@@ -153,8 +153,8 @@ static bool tell_page(struct node *node, struct request *request)
     return done && place->cursor.size > 0;
 }
 
-/// @param pages How many may still be sent in this tick; updated.
-static void tell(struct node *node, struct request *request, uint32_t *pages)
+/// @param pages How many may still be sent in this tick; updated. @param end_ms None after this.
+static void tell(struct node *node, struct request *request, uint32_t *pages, uint64_t end_ms)
 {
     struct changes_place *place = request->place;
     if (place->cursor.size == 0) {
@@ -165,8 +165,10 @@ static void tell(struct node *node, struct request *request, uint32_t *pages)
         place->round_end = end;
         place->next_ms = node->now_ms + CHANGES_MS;
     }
-    for (bool more = true; more && *pages > 0 && !request->blocked; --*pages)
+    for (bool more = true; more && *pages > 0 && !request->blocked;) {
         more = tell_page(node, request);
+        *pages = node->clock->now_ms(node->clock) < end_ms ? *pages - 1 : 0;
+    }
 }
 
 void changes_tick(struct node *node)
@@ -174,9 +176,10 @@ void changes_tick(struct node *node)
     struct request *first = node->requests.followers;
     struct request **link = &node->requests.followers;
     uint32_t pages = CHANGES_PAGES;
+    uint64_t end_ms = node->clock->now_ms(node->clock) + CHANGES_TICK_MS;
     for (; *link && pages > 0; link = &(*link)->watch_next)
         if (!(*link)->blocked)
-            tell(node, *link, &pages);
+            tell(node, *link, &pages, end_ms);
     if (!*link)
         return;
     node->requests.followers = *link; // the next tick begins with those who got nothing

@@ -22,7 +22,13 @@ static void save(struct node *node, struct room *room)
     room->unmerged_bytes = 0;
     merge_drop_kept(node, room);
     stage_room(node, room);
+    node->rooms.merged_bytes += room->head.structure_size + room->head.text_size;
     node->metrics.merges++;
+}
+
+bool merge_has_time(const struct node *node)
+{
+    return node->rooms.merged_bytes < GROUP_MERGE_BYTES;
 }
 
 void merge_rewrite(struct node *node, struct room *room)
@@ -38,7 +44,8 @@ void merge_room(struct node *node, struct room *room, bool now)
     if (least < ROOM_MERGE_BYTES)
         least = ROOM_MERGE_BYTES;
     if (!room->doc || !room_clean(room) || room->changed_number <= room->head.through ||
-        (!now && room->unmerged_bytes <= least) || !journal_writable(node, &code))
+        (!now && (room->unmerged_bytes <= least || !merge_has_time(node))) ||
+        !journal_writable(node, &code))
         return;
     save(node, room);
 }

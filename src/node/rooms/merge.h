@@ -17,6 +17,9 @@
 /// Merges a document into its snapshot if that is due, or in any case with `now`. The room must be
 /// clean.
 void merge_room(struct node *node, struct room *room, bool now);
+/// Returns whether the open group has room for another merge. Everybody who edits waits for all
+/// merges of a group, so those that can wait are left for a later one.
+bool merge_has_time(const struct node *node);
 /// Writes a document's snapshot again. No group may be in progress, so that everything else it has
 /// is in the open group.
 void merge_rewrite(struct node *node, struct room *room);

@@ -341,19 +341,16 @@ static void room_destroy(struct node *node, struct room *room)
 
 void room_evict(struct node *node)
 {
-    uint32_t merges = 0;
     uint64_t most = node->limits.documents_bytes_max;
     if (node->metrics.documents_bytes > most)
         most -= most / 4; // so that the next eviction is not due soon
-    for (struct room *room = node->rooms.idle_first; room && merges < ROOM_EVICT_MERGES;) {
+    for (struct room *room = node->rooms.idle_first; room;) {
         struct room *next = room->idle_next;
         bool over = node->metrics.documents_bytes > most;
         if (!is_empty(room) && !over)
             break;
-        if (room->doc && room->unmerged_bytes > ROOM_EVICT_MERGE_BYTES) {
-            merge_room(node, room, true);
-            merges++;
-        }
+        if (room->doc && room->unmerged_bytes > ROOM_EVICT_MERGE_BYTES && merge_has_time(node))
+            merge_room(node, room, true); // only so that it loads faster
         catalog_update(node, room);
         if (!(room->lists & ROOM_IN_IDLE)) {
             room = next; // merging pinned it; it is evicted once that is on disk

@@ -177,6 +177,7 @@ struct staged_rooms {
 struct rooms {
     struct staged_rooms open;
     struct staged_rooms away;
+    uint64_t merged_bytes; // of snapshots in the open group
     uint32_t count;
     uint32_t next_number;
     struct room *marked; // the turn must act on these rooms

@@ -111,6 +111,7 @@ enum weft_status stage_loose(struct node *node, struct room *room, enum record_e
 
 void stage_closed(struct node *node)
 {
+    node->rooms.merged_bytes = 0;
     struct staged_rooms away = node->rooms.open;
     node->rooms.open = node->rooms.away; // is empty
     node->rooms.away = away;

@@ -163,9 +163,6 @@ Test(edit_path, matches_the_architecture_document)
     begin(a, "the group is on disk");
     commit(a);
     end();
-    begin(a, "the turn ends");
-    rig_turn(a);
-    end();
     cr_assert_eq(a->bus.count, 1);
     begin(b, "the other node gets the edit");
     rig_step(b, &(struct node_event){.kind = NODE_PEER_MESSAGE,

@@ -55,9 +55,32 @@ Test(journal, merging_while_running_keeps_it_short_and_loses_nothing)
     }
 }
 
+Test(journal, one_group_merges_only_one_large_document)
+{
+    enum { documents = 4, size = 1 << 20 };
+    struct rig *rig = rig_start("a", NULL, NULL);
+    char *text = calloc(1, size + 1);
+    char name[] = "0";
+    cr_assert_not_null(text);
+    memset(text, 'a', size);
+    for (name[0] = '0'; name[0] < '0' + documents; name[0]++) { // all in one turn
+        struct node_ask put = {
+            .verb = NODE_ASK_PUT, .document = rig_text(name), .body = rig_text(text)};
+        rig_step(rig, &(struct node_event){
+                          .kind = NODE_REQUEST, .request = {++rig->next_request}, .ask = &put});
+    }
+    rig_settle(rig);
+    cr_expect_eq(rig->response.count, documents);
+    cr_expect_eq(node_metrics(rig->node)->merges, 1);
+    text[0] = 'b';
+    rig_put(rig, "3", text); // the others follow with their next edit
+    cr_expect_eq(node_metrics(rig->node)->merges, 2);
+    free(text);
+}
+
 Test(journal, a_large_text_is_not_rewritten_for_every_small_change)
 {
-    enum { text_size = 1 << 20, edit_size = 40 << 10, edits = 12 };
+    enum { text_size = 1 << 20, edit_size = 40 << 10, edits = 24 };
     struct rig *rig = rig_start("a", NULL, NULL);
     char *text = malloc(text_size + 1);
     cr_assert_not_null(text);
@@ -66,7 +89,7 @@ Test(journal, a_large_text_is_not_rewritten_for_every_small_change)
     rig_put(rig, document, text);
     rig_settle(rig);
     uint64_t before = node_metrics(rig->node)->merges;
-    for (int i = 0; i < edits; i++) { // 480 KiB of edits in all
+    for (int i = 0; i < edits; i++) { // 960 KiB of edits in all
         memset(text + i * edit_size, 'b' + i, edit_size);
         rig_put(rig, document, text);
         rig_settle(rig);
