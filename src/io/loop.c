@@ -3,6 +3,7 @@
 #include "io/loop.h"
 
 #include <assert.h>
+#include <time.h>
 
 static void turn(struct loop *loop)
 {
@@ -25,6 +26,7 @@ static void note_turn(struct loop *loop)
     note_longest(&loop->longest.turn_ns, now_ns - loop->begun_ns - (idle_ns - loop->idle_ns));
     loop->begun_ns = now_ns;
     loop->idle_ns = idle_ns;
+    (void)loop_take_processor_ns(loop);
 }
 
 static void prepared(uv_prepare_t *prepare)
@@ -117,4 +119,26 @@ struct loop_delays loop_take_delays(struct loop *loop)
     struct loop_delays longest = loop->longest;
     loop->longest = (struct loop_delays){.lag_ns = loop->lag_ns};
     return longest;
+}
+
+uint64_t loop_take_processor_ns(struct loop *loop)
+{
+    struct timespec used;
+    uint64_t before_ns = loop->processor_ns;
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    loop->processor_ns = (uint64_t)used.tv_sec * 1000000000U + (uint64_t)used.tv_nsec;
+    return loop->processor_ns - before_ns;
+}
+
+void loop_note_editor(struct loop *loop, const void *who)
+{
+    if (loop->editors[0].who != who)
+        loop->editors[1] = loop->editors[0];
+    loop->editors[0] = (struct loop_editor){who, uv_now(&loop->uv)};
+}
+
+bool loop_others_edit(const struct loop *loop, const void *who)
+{
+    const struct loop_editor *other = &loop->editors[loop->editors[0].who == who];
+    return other->who != NULL && uv_now(&loop->uv) - other->at_ms < LOOP_EDITING_MS;
 }

@@ -20,6 +20,7 @@
 #include "node/node.h"
 
 #define LOOP_TICK_MS 100
+#define LOOP_EDITING_MS 2000U                // after an edit, its author counts as editing
 #define LOOP_ITERATION_MS (2 * LOOP_TICK_MS) // an idle iteration lasts a little longer than a tick
 
 /// Handles an event: node_step() of a node.
@@ -29,6 +30,12 @@ typedef void loop_receiver(void *context, const struct node_event *event);
 struct loop_delays {
     uint64_t lag_ns;  // delay of a tick
     uint64_t turn_ns; // time between two waits
+};
+
+/// Somebody who edited.
+struct loop_editor {
+    const void *who; // only compared; NULL: nobody
+    uint64_t at_ms;
 };
 
 /// Initialized in place; must not move between init and finish.
@@ -44,9 +51,11 @@ struct loop {
     bool stepped;        // an event was handled since the last NODE_TURN
     bool stepping;       // inside the receiver
     uint64_t ticked_ns;
-    uint64_t lag_ns;   // of the last tick
-    uint64_t begun_ns; // when this iteration began
-    uint64_t idle_ns;  // how long the loop had waited before
+    uint64_t lag_ns;               // of the last tick
+    uint64_t begun_ns;             // when this iteration began
+    uint64_t idle_ns;              // how long the loop had waited before
+    uint64_t processor_ns;         // of this thread, when it was last read
+    struct loop_editor editors[2]; // the last two different ones, newest first
     struct loop_delays longest;
 };
 
@@ -67,5 +76,13 @@ void loop_step(struct loop *loop, const struct node_event *event);
 /// has arrived, so nobody times out while their bytes wait in the kernel.
 uint64_t loop_now_ms(const struct loop *loop);
 struct loop_delays loop_take_delays(struct loop *loop);
+/// Returns the processor time that this thread has used since the last call, or since this
+/// iteration began if that was later. Costs a system call.
+uint64_t loop_take_processor_ns(struct loop *loop);
+
+/// Notes that somebody edits. All kinds of connections share this, because they share the thread.
+void loop_note_editor(struct loop *loop, const void *who);
+/// Returns whether somebody else is editing.
+bool loop_others_edit(const struct loop *loop, const void *who);
 
 #endif

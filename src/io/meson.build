@@ -12,7 +12,7 @@ io_sources = files(
   'admin/admin.c',
   'admin/control.c',
   'admin/metrics.c',
-  'clients/clients.c',
+  'clients/budget.c', 'clients/clients.c',
   'clients/front.c',
   'clients/gate.c',
   'clients/leave.c',

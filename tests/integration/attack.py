@@ -267,7 +267,9 @@ def burn(share):
 
 
 def start(*arguments):
-    return subprocess.Popen([sys.executable, __file__, *map(str, arguments)])
+    """Starts the attacker or a busy program. They only get time that the nodes leave: a real attacker has a machine of
+    its own, and here its 30 threads would get 30 shares of the processor."""
+    return subprocess.Popen(["chrt", "--idle", "0", sys.executable, __file__, *map(str, arguments)])
 
 
 def beside(cluster, *commands):
@@ -290,6 +292,8 @@ def an_attacker_harms_nobody_else():
     with Cluster(3, OPTIONS) as cluster:
         cluster.start()
         cluster[0].request("PUT", cluster[0].document("long"), body=b"x" * 15_000_000)
+        cluster.wait_equal("long")
+        os.sync()  # or the first run waits for what other programs wrote
         alone, _, quiet = people_write(cluster, [])
         for _ in range(ROUNDS):  # in turns, since a machine is not always as fast
             p99, most, busy = beside(cluster, ["attack", *(node.address for node in cluster)])

@@ -32,7 +32,7 @@ static void scan(uv_timer_t *timer)
     uint64_t now_ms = loop_now_ms(clients->config.loop);
     clients_front_scan(clients, now_ms);
     clients_socket_scan(clients, now_ms);
-    owners_forget_spent(&clients->places);
+    budget_forget(&clients->budget, &clients->places);
 }
 
 enum weft_status clients_open(struct clients **clients_out, const struct clients_config *config,

@@ -33,10 +33,8 @@
 #include "node/basics/frame.h"
 #include "node/ports.h"
 
-#define CLIENTS_PEEK_MS 10000U // for a connection to send its request
-#define CLIENTS_WAIT_MS 30000U // in the queue for a handshake; see wait_ms_max
-// The node handles an edit later while it writes a group to disk, so its size counts as time, too.
-#define CLIENTS_BYTE_NS 50U
+#define CLIENTS_PEEK_MS 10000U                // for a connection to send its request
+#define CLIENTS_WAIT_MS 30000U                // in the queue for a handshake; see wait_ms_max
 #define CLIENTS_LINGER_MS 3000U               // from our close frame to the end of the connection
 #define CLIENTS_PARTIAL_BYTES_MAX (64U << 20) // for incomplete messages of all clients
 

@@ -9,6 +9,7 @@
 #include <libwebsockets.h>
 #include <uv.h>
 
+#include "io/clients/budget.h"
 #include "io/clients/clients.h"
 #include "io/clients/listener.h"
 #include "io/clients/owners.h"
@@ -107,6 +108,8 @@ struct clients {
     struct visitor *visitor_last;
     struct gate gate;
     struct ready ready;
+    struct budget budget;
+    uint64_t charged_ns;    // until when the time of the connection that is served was counted
     uv_timer_t resume;      // active while addresses are paused
     struct owners places;   // WebSocket connections that the node knows
     struct owners partials; // bytes of messages that arrived in part
@@ -158,9 +161,8 @@ void clients_gate_close(struct clients *clients);
 
 // share.c
 void clients_share_open(struct clients *clients);
-/// Counts the cost of a message after it was handled. @param began_ns When that began.
-void clients_share_charge(struct clients *clients, struct session *session, size_t size,
-                          uint64_t began_ns);
+/// Counts the time since `charged_ns`. @param message The one that was just handled; may be empty.
+void clients_share_charge(struct clients *clients, struct session *session, struct span message);
 void clients_share_close(struct clients *clients);
 
 // front.c

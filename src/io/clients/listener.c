@@ -14,6 +14,9 @@
 #include "io/clients/peer.h"
 
 #define DEFER_SECONDS 5 // then a silent connection is handed over anyway
+// The kernel takes no more for a client that does not read. Otherwise each one could make the node
+// prepare 4 MB, and the kernel keep them. This does not limit what is in flight.
+#define UNSENT_BYTES (256 << 10)
 
 struct listener {
     struct listener_config config;
@@ -121,11 +124,13 @@ static int listen_on(const struct addrinfo *info, const struct listener_config *
 {
     int one = 1;
     int defer_seconds = DEFER_SECONDS;
+    int unsent_bytes = UNSENT_BYTES;
     int fd = socket(info->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return -1;
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one)); // accepted sockets inherit this
+    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one)); // accepted sockets inherit both
+    setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_bytes, sizeof(unsent_bytes));
     if (config->shared)
         setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &one, sizeof(one));
     if (config->defer)

@@ -101,27 +101,3 @@ struct holding *owners_excess(const struct owners *owners)
 {
     return owners->amount > owners->limit ? owners->rows[row_of(owners->used)]->first : NULL;
 }
-
-bool owners_charge(struct owners *owners, struct owner *owner, uint64_t turn_ns, uint64_t spent_ns,
-                   uint64_t *wait_ms_out)
-{
-    uint64_t passed_ns = turn_ns - owners->turn_ns;
-    owners->turn_ns = turn_ns;
-    owners->spent_ns -= passed_ns < owners->spent_ns ? passed_ns : owners->spent_ns;
-    owners->spent_ns += spent_ns;
-    owner->spent_ns += spent_ns;
-    if (owner->spent_ns > owners->most_ns)
-        owners->most_ns = owner->spent_ns;
-    if (owner->paused || owners->spent_ns < OWNERS_TURN_NS || owner->spent_ns < owners->most_ns / 2)
-        return false;
-    owner->paused = true;
-    *wait_ms_out = owners->spent_ns > 2 * OWNERS_TURN_NS ? owners->spent_ns / 1000000 : 0;
-    return true;
-}
-
-void owners_forget_spent(struct owners *owners)
-{
-    owners->most_ns /= 2;
-    for (uint32_t i = 0; i < OWNERS_MAX; i++)
-        owners->owners[i].spent_ns /= 2;
-}

@@ -11,10 +11,6 @@
 // Until the limit is reached, each owner may use any amount, so an office behind one address
 // notices nothing. Each call takes constant time. Addresses are assigned to OWNERS_MAX owners by a
 // keyed hash, so no memory is allocated. Two addresses with the same owner are counted together.
-//
-// Owners can also share the processor fairly. When the messages of one turn of the loop have cost
-// OWNERS_TURN_NS, the owners that used the most recently (within a factor of two) wait, and
-// everybody else comes first. An owner may use any amount as long as nobody else has to wait.
 // May include: io/clients/peer.h, libsodium.
 #ifndef WEFT_IO_CLIENTS_OWNERS_H
 #define WEFT_IO_CLIENTS_OWNERS_H
@@ -26,7 +22,6 @@
 
 #define OWNERS_MAX 1024U
 #define OWNERS_ROWS 64U
-#define OWNERS_TURN_NS 10000000U
 
 /// What one connection uses of the limit; a field of the connection. All zero at first.
 struct holding {
@@ -41,8 +36,8 @@ struct owner {
     struct owner *previous;
     struct holding *first;
     uint64_t amount;
-    bool paused;       // used so much that its clients wait for the next turn
-    uint64_t spent_ns; // recent processor time, maintained by the module that limits it
+    bool paused;       // rests, because it used so much time (budget.h)
+    uint64_t spent_ns; // the time that it used recently
 };
 
 /// Initialized in place; must not move.
@@ -51,9 +46,6 @@ struct owners {
     uint64_t amount;                 // total of all owners
     uint64_t used;                   // bit n: rows[n] has owners
     struct owner *rows[OWNERS_ROWS]; // by the highest bit of their amounts
-    uint64_t turn_ns;                // start of the current turn
-    uint64_t spent_ns;               // time that messages have cost and that has not passed yet
-    uint64_t most_ns;                // most that one owner used recently
     uint8_t key[16];
     struct owner owners[OWNERS_MAX];
 };
@@ -70,13 +62,5 @@ void owners_renew(struct holding *holding);
 /// Returns the holding to drop: the oldest one of the owner that uses most (within a factor of
 /// two). @return NULL while the total is within the limit.
 struct holding *owners_excess(const struct owners *owners);
-
-/// Counts the processor time of a message. @param turn_ns When this turn of the loop began.
-/// @param wait_ms_out How long its owner has to wait; 0: until the next turn. @return whether its
-/// owner has to wait from now on and is `paused`.
-bool owners_charge(struct owners *owners, struct owner *owner, uint64_t turn_ns, uint64_t spent_ns,
-                   uint64_t *wait_ms_out);
-/// Forgets half of the processor time that each owner has used.
-void owners_forget_spent(struct owners *owners);
 
 #endif

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Shares the processor fairly among the addresses of WebSocket clients (owners.h). Nothing is read
-// from those that have to wait, until the next turn of the loop, or for as long as their messages
-// will take if the node handles them later.
+// Shares the node's time fairly among the addresses of WebSocket clients (budget.h). Nothing is
+// read from an address while it rests.
 #include "io/clients/impl.h"
 
 static void resume(uv_timer_t *timer)
@@ -19,14 +18,15 @@ void clients_share_open(struct clients *clients)
     clients->handles++;
 }
 
-void clients_share_charge(struct clients *clients, struct session *session, size_t size,
-                          uint64_t began_ns)
+void clients_share_charge(struct clients *clients, struct session *session, struct span message)
 {
-    uint64_t spent_ns = uv_hrtime() - began_ns + size * CLIENTS_BYTE_NS;
-    uint64_t wait_ms; // timers count from the start of this turn
-    if (owners_charge(&clients->places, session->place.owner, clients->config.loop->begun_ns,
-                      spent_ns, &wait_ms))
-        uv_timer_start(&clients->resume, resume, wait_ms, 0);
+    struct owner *owner = session->place.owner;
+    struct cost cost =
+        budget_measure_message(clients->config.loop, owner, clients->charged_ns, message);
+    uint64_t rest_ms; // timers count from the start of this turn
+    clients->charged_ns = uv_hrtime();
+    if (budget_charge(&clients->budget, owner, cost, &rest_ms))
+        uv_timer_start(&clients->resume, resume, rest_ms, 0);
 }
 
 static void closed(uv_handle_t *handle)

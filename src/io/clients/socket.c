@@ -161,11 +161,10 @@ static bool must_wait(const struct session *session)
 
 static void take_message(struct clients *clients, struct session *session, struct span message)
 {
-    uint64_t began_ns = uv_hrtime();
     tell(clients, session, NODE_CLIENT_FRAME, message);
     if (session->ending)
         return;
-    clients_share_charge(clients, session, message.size, began_ns);
+    clients_share_charge(clients, session, message);
     clients_ready_hold(clients, session, must_wait(session));
 }
 
@@ -518,6 +517,7 @@ void clients_socket_serve(struct clients *clients, struct session *session, uint
     bool waits = must_wait(session) && !session->ending && !(events & EPOLLHUP);
     clients_ready_hold(clients, session, waits && reads);
     uint32_t before = 0;
+    clients->charged_ns = uv_hrtime();
     for (uint32_t i = 0; i == 0 || (session->partial_size > before && i < RECEIVES_MAX); i++) {
         before = session->partial_size;
         if (reads && !session->held && !service(clients, session, LWS_POLLIN))
@@ -531,5 +531,7 @@ void clients_socket_serve(struct clients *clients, struct session *session, uint
     }
     if (!lws_partial_buffered(session->wsi))
         sent(clients, session);
+    if (!session->ending) // for pings, parts of messages, and what was sent
+        clients_share_charge(clients, session, (struct span){NULL, 0});
     clients_ready_update(clients, session);
 }

@@ -280,7 +280,7 @@ static void ticked(uv_timer_t *timer)
 {
     struct edges *edges = timer->data;
     settle(edges);
-    owners_forget_spent(&edges->places);
+    budget_forget(&edges->budget, &edges->places);
 }
 
 // -------------------------------------------------------------------------------------------- life

@@ -9,7 +9,7 @@
 
 #include <uv.h>
 
-#include "io/clients/owners.h"
+#include "io/clients/budget.h"
 #include "io/edge/edges.h"
 #include "io/edge/link.h"
 #include "io/local.h"
@@ -68,7 +68,8 @@ struct edges {
     uint32_t first_free;
     struct owners places;
     struct owners kept; // bytes of messages that wait
-    uv_timer_t resume;  // active while some addresses wait
+    struct budget budget;
+    uv_timer_t resume; // active while some addresses wait
     struct edges_counts counts;
     bool draining;
     uv_timer_t timer;

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Shares the node's processor fairly among clients of edges, by the same rules as among others
-// (io/clients/owners.h). Here, messages of an address that has to wait are kept. Its clients are
+// (io/clients/budget.h). Here, messages of an address that has to wait are kept. Its clients are
 // not read from meanwhile, so these are only messages that were on their way.
 #include <stdlib.h>
 #include <string.h>
 
 #include "codec/wire.h"
-#include "io/clients/clients.h"
 #include "io/edge/impl.h"
 
 /// Has the node handle a message. If the messages of this turn have taken long, and this address
@@ -17,10 +16,10 @@ static void handle(struct client_behind *client, struct span bytes)
     struct owner *owner = client->place.owner;
     uint64_t began_ns = uv_hrtime();
     edges_tell(client, NODE_CLIENT_FRAME, bytes);
-    uint64_t spent_ns = uv_hrtime() - began_ns + bytes.size * CLIENTS_BYTE_NS;
-    uint64_t wait_ms;
-    if (owners_charge(&edges->places, owner, edges->config.loop->begun_ns, spent_ns, &wait_ms))
-        uv_timer_start(&edges->resume, edges_resume, 1 + wait_ms, 0); // 0 ms would be this turn
+    struct cost cost = budget_measure_message(edges->config.loop, owner, began_ns, bytes);
+    uint64_t rest_ms;
+    if (budget_charge(&edges->budget, owner, cost, &rest_ms))
+        uv_timer_start(&edges->resume, edges_resume, 1 + rest_ms, 0); // 0 ms would be this turn
 }
 
 static void pause_client(const struct client_behind *client, bool paused)
@@ -94,7 +93,7 @@ static void go_on(struct edges *edges, uint32_t index)
 void edges_resume(uv_timer_t *timer)
 {
     struct edges *edges = timer->data;
-    edges->places.spent_ns = 0; // they have a share of their own, before anything new is read
+    edges->budget.work_ns = 0; // they have a share of their own, before anything new is read
     for (uint32_t i = 0; i < OWNERS_MAX; i++)
         if (edges->places.owners[i].paused)
             go_on(edges, i);

@@ -16,7 +16,7 @@
 
 #include <uv.h>
 
-#include "io/clients/owners.h"
+#include "io/clients/budget.h"
 #include "io/http/chunks.h"
 #include "io/http/http.h"
 
@@ -80,8 +80,7 @@ struct http {
     struct http_connection *queue; // newest first
     uint64_t turn_ns;              // time when the current iteration of the loop began
     uint64_t spent_ns;             // time spent on requests in this iteration
-    uint64_t most_ns;              // most that one address used recently
-    uint64_t rest_end_ns;          // until then, addresses that used about that much must wait
+    struct budget budget;
     struct http_counts counts;
     struct owners places;   // connections, except closing ones
     struct owners holdings; // bytes

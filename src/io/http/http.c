@@ -11,10 +11,7 @@
 #include "io/http/connection.h"
 
 #define HTTP_SCAN_MS 1000
-#define HTTP_REST_MS 5         // how often to check whether a rest is over
-#define HTTP_TURN_NS 10000000U // for requests in one turn; then others are served first
-// The node may handle an edit later, when it has written a group to disk, so its size counts too.
-#define HTTP_BYTE_NS 20U
+#define HTTP_TURN_NS 4000000U // for requests in one turn; then others are served first
 
 static void go_on(uv_idle_t *idle);
 
@@ -202,31 +199,27 @@ static void stop_reading(struct http_connection *connection)
     }
 }
 
-/// Passes a request to the owner, and counts the time that it took. After a request that took much
-/// longer than a turn may, the addresses that used the most have to wait as long as it took.
+static void rested(uv_timer_t *timer)
+{
+    struct http *http = timer->data;
+    for (uint32_t i = 0; i < OWNERS_MAX; i++)
+        http->places.owners[i].paused = false;
+    uv_idle_start(&http->resume, go_on);
+}
+
+/// Passes a request on, and counts what it cost (budget.h).
 static void serve(struct http_connection *connection)
 {
     struct http *http = connection->http;
     struct owner *owner = connection->place.owner;
-    uint64_t begun_ns = uv_hrtime();
-    uint64_t spent_ns = connection->body.size * HTTP_BYTE_NS;
-    http->config.asked(http->config.context, connection, &connection->head,
-                       (struct span){connection->body.data, connection->body.size});
-    uint64_t now_ns = uv_hrtime();
-    spent_ns += now_ns - begun_ns;
-    owner->spent_ns += spent_ns;
-    http->spent_ns += spent_ns;
-    if (owner->spent_ns > http->most_ns)
-        http->most_ns = owner->spent_ns;
-    if (http->spent_ns > 2 * HTTP_TURN_NS)
-        http->rest_end_ns = now_ns + http->spent_ns - HTTP_TURN_NS;
-}
-
-static bool must_rest(const struct http_connection *connection)
-{
-    const struct http *http = connection->http;
-    return connection->place.owner->spent_ns >= http->most_ns / 2 &&
-           uv_hrtime() < http->rest_end_ns;
+    struct span body = {connection->body.data, connection->body.size};
+    uint64_t began_ns = uv_hrtime();
+    uint64_t rest_ms;
+    http->config.asked(http->config.context, connection, &connection->head, body);
+    struct cost cost = budget_measure(http->config.loop, owner, began_ns, body.size);
+    http->spent_ns += cost.spent_ns;
+    if (budget_charge(&http->budget, owner, cost, &rest_ms))
+        uv_timer_start(&http->rest, rested, rest_ms, 0);
 }
 
 /// Handles a complete request: serves it now, or in a later turn if this one has taken long.
@@ -239,7 +232,7 @@ static void ask(struct http_connection *connection)
         http->turn_ns = http->config.loop->begun_ns;
         http->spent_ns = 0;
     }
-    if (http->queue == NULL && http->spent_ns < HTTP_TURN_NS && !must_rest(connection)) {
+    if (http->queue == NULL && http->spent_ns < HTTP_TURN_NS && !connection->place.owner->paused) {
         serve(connection);
         return;
     }
@@ -250,23 +243,24 @@ static void ask(struct http_connection *connection)
 }
 
 /// Chooses the next waiting request: the one whose owner has used the least time recently; the
-/// oldest one if there are several.
+/// oldest one if there are several. @return NULL if nobody waits, or all of them rest.
 static struct http_connection *next_in_queue(const struct http *http)
 {
-    struct http_connection *next = http->queue;
-    for (struct http_connection *c = http->queue; c != NULL; c = c->queue_next)
-        if (c->place.owner->spent_ns <= next->place.owner->spent_ns)
+    struct http_connection *next = NULL;
+    for (struct http_connection *c = http->queue; c != NULL; c = c->queue_next) {
+        const struct owner *owner = c->place.owner;
+        if (!owner->paused && (next == NULL || owner->spent_ns <= next->place.owner->spent_ns))
             next = c;
+    }
     return next;
 }
 
-/// @return whether everybody who still waits must rest.
+/// @return whether the turn ended before all requests that may be served were.
 static bool work_off_queue(struct http *http)
 {
     http->spent_ns = 0;
-    while (http->queue != NULL && http->spent_ns < HTTP_TURN_NS) {
-        struct http_connection *connection = next_in_queue(http);
-        if (must_rest(connection))
+    for (struct http_connection *connection; (connection = next_in_queue(http)) != NULL;) {
+        if (http->spent_ns >= HTTP_TURN_NS)
             return true;
         unqueue(connection);
         if (connection->state == HTTP_WAITING)
@@ -444,22 +438,12 @@ static void resume(struct http *http)
     }
 }
 
-static void rested(uv_timer_t *timer)
-{
-    struct http *http = timer->data;
-    uv_idle_start(&http->resume, go_on);
-}
-
 static void go_on(uv_idle_t *idle)
 {
     struct http *http = idle->data;
     resume(http);
-    bool rests = work_off_queue(http);
-    if (http->resume_first != NULL || (http->queue != NULL && !rests))
-        return;
-    uv_idle_stop(idle);
-    if (rests)
-        uv_timer_start(&http->rest, rested, HTTP_REST_MS, 0);
+    if (!work_off_queue(http) && http->resume_first == NULL)
+        uv_idle_stop(idle);
 }
 
 void http_next_request(struct http_connection *connection)
@@ -538,9 +522,7 @@ static void close_overdue(uv_timer_t *timer)
     uint64_t now_ms = loop_now_ms(http->config.loop);
     for (struct http_connection *c = http->first; c != NULL; c = c->next)
         scan_one(c, now_ms);
-    http->most_ns /= 2;
-    for (uint32_t i = 0; i < OWNERS_MAX; i++)
-        http->places.owners[i].spent_ns /= 2;
+    budget_forget(&http->budget, &http->places);
 }
 
 // ------------------------------------------------------------------------------------ the server

@@ -11,7 +11,7 @@ foreach name : ['peers', 'pull', 'relay']
     suite: 'unit', timeout: 300, protocol: 'tap')
 endforeach
 
-foreach name : ['access', 'audit', 'edge', 'http_head', 'log', 'memory', 'owners', 'peer']
+foreach name : ['access', 'audit', 'budget', 'edge', 'http_head', 'log', 'memory', 'owners', 'peer']
   test(name,
     executable('test_' + name, 'test_' + name + '.c', dependencies: [io_dep, criterion]),
     suite: 'unit', timeout: 300, protocol: 'tap', args: ['--tap=/dev/stdout', '--quiet'])

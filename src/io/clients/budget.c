@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+// Implements io/clients/budget.h.
+#include "io/clients/budget.h"
+
+#include "codec/delta.h"
+#include "codec/wire.h"
+
+#define MS UINT64_C(1000000)
+
+#define TURN_NS (10 * MS)       // of work, before anybody rests
+#define TURN_SHARED_NS (2 * MS) // the same while others edit
+#define WORK_BYTE_NS 50U        // an edit may be applied later, so its size counts as work
+
+#define QUICK_NS (1 * MS) // typing, presence and opening a usual document take less
+#define STALL_UNIT_NS (MS / 10)
+#define BURDEN_BYTE_NS 1000U
+#define BURDEN_RUN_NS 30000U
+#define BURDEN_FREE_NS (1000 * MS) // a large paste or download now and then costs no rest
+#define REST_NS_MAX (1000 * MS)    // others may share the address
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+struct cost budget_measure(struct loop *loop, const struct owner *owner, uint64_t began_ns,
+                           size_t edit_bytes)
+{
+    uint64_t spent_ns = uv_hrtime() - began_ns;
+    if (spent_ns > QUICK_NS) // other programs may have run meanwhile
+        spent_ns = least(spent_ns, loop_take_processor_ns(loop));
+    return (struct cost){.turn_ns = loop->begun_ns,
+                         .spent_ns = spent_ns,
+                         .edit_bytes = edit_bytes,
+                         .others_edit = loop_others_edit(loop, owner)};
+}
+
+/// Returns how many runs a delta says it has; 0 if it is malformed.
+static uint64_t count_runs(struct span delta)
+{
+    struct weft_allocator allocator = weft_allocator_libc();
+    struct delta_reader reader;
+    if (delta_reader_init(&reader, &allocator, delta) != WEFT_OK)
+        return 0;
+    uint64_t runs = least(reader.rows, delta.size);
+    delta_reader_finish(&reader);
+    return runs;
+}
+
+struct cost budget_measure_message(struct loop *loop, const struct owner *owner, uint64_t began_ns,
+                                   struct span bytes)
+{
+    struct cost cost = budget_measure(loop, owner, began_ns, 0);
+    struct wire_message message;
+    if (wire_decode(&message, bytes) == WEFT_OK &&
+        (message.type == WIRE_DELTA || message.type == WIRE_ORPHANS)) {
+        loop_note_editor(loop, owner);
+        cost.edit_bytes = bytes.size;
+        cost.edit_runs = count_runs(message.deltas[0]);
+    }
+    return cost;
+}
+
+/// Returns the burden of a message. A stall counts with its square: if it takes twice as long,
+/// twice as many edits wait for it, each twice as long.
+static uint64_t burden_of(const struct cost *cost)
+{
+    uint64_t stall_ns = least(cost->spent_ns, REST_NS_MAX);
+    uint64_t more_runs = cost->edit_runs - least(cost->edit_runs, 1);
+    return (stall_ns - least(stall_ns, QUICK_NS)) * stall_ns / STALL_UNIT_NS +
+           cost->edit_bytes * BURDEN_BYTE_NS + more_runs * BURDEN_RUN_NS;
+}
+
+bool budget_charge(struct budget *budget, struct owner *owner, struct cost cost,
+                   uint64_t *rest_ms_out)
+{
+    uint64_t passed_ns = cost.turn_ns - budget->turn_ns;
+    uint64_t work_ns = cost.spent_ns + cost.edit_bytes * WORK_BYTE_NS;
+    uint64_t burden_ns = cost.others_edit ? least(burden_of(&cost), REST_NS_MAX) : 0;
+    budget->turn_ns = cost.turn_ns;
+    budget->work_ns += work_ns - least(passed_ns, budget->work_ns);
+    budget->burden_ns += burden_ns - least(passed_ns, budget->burden_ns);
+    budget->burden_ns = least(budget->burden_ns, BURDEN_FREE_NS + REST_NS_MAX);
+    owner->spent_ns += work_ns + burden_ns;
+    if (owner->spent_ns > budget->most_ns)
+        budget->most_ns = owner->spent_ns;
+    if (owner->paused || owner->spent_ns < budget->most_ns / 2)
+        return false;
+
+    if (budget->burden_ns > BURDEN_FREE_NS)
+        *rest_ms_out = (budget->burden_ns - BURDEN_FREE_NS) / MS + 1;
+    else if (budget->work_ns >= (cost.others_edit ? TURN_SHARED_NS : TURN_NS))
+        *rest_ms_out = budget->work_ns > 2 * TURN_NS ? budget->work_ns / MS : 0;
+    else
+        return false;
+    owner->paused = true;
+    return true;
+}
+
+void budget_forget(struct budget *budget, struct owners *owners)
+{
+    budget->most_ns /= 2;
+    for (uint32_t i = 0; i < OWNERS_MAX; i++)
+        owners->owners[i].spent_ns /= 2;
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: MIT
+// Shares the node's time among the owners of connections (owners.h).
+//
+// Each message adds to two sums, which both shrink as time passes. While one is too high, the
+// owners that used the most recently (within a factor of two) rest, and everybody else goes on.
+//
+//   work     the processor time of messages. Keeps turns short, so that others get theirs.
+//   burden   what short turns do not protect others from: messages that take long, and large edits,
+//            which every node has to apply, merge and write. Counts only while others are editing.
+//
+// So an owner with many cheap messages, such as an office, gets all the time that others leave.
+// See docs/decisions/0027-expensive-work-yields-to-typing.md. May include: io/loop.h,
+// io/clients/owners.h.
+#ifndef WEFT_IO_CLIENTS_BUDGET_H
+#define WEFT_IO_CLIENTS_BUDGET_H
+
+#include "io/clients/owners.h"
+#include "io/loop.h"
+
+/// All zero at first.
+struct budget {
+    uint64_t turn_ns; // when the sums were last updated
+    uint64_t work_ns;
+    uint64_t burden_ns;
+    uint64_t most_ns; // the most that one owner used recently
+};
+
+/// What handling one message took.
+struct cost {
+    uint64_t turn_ns;  // when this turn of the loop began
+    uint64_t spent_ns; // processor time
+    size_t edit_bytes; // 0: it is no edit
+    uint64_t edit_runs;
+    bool others_edit; // at about this time
+};
+
+/// Returns the cost of a message that was just handled. @param began_ns When that began.
+struct cost budget_measure(struct loop *loop, const struct owner *owner, uint64_t began_ns,
+                           size_t edit_bytes);
+/// The same for a WebSocket message, which may be empty. Notes it if the owner is editing.
+struct cost budget_measure_message(struct loop *loop, const struct owner *owner, uint64_t began_ns,
+                                   struct span bytes);
+/// Counts a cost. @param rest_ms_out How long the owner has to rest, from the start of this turn;
+/// 0: until the next turn. @return whether its rest begins now; it is `paused` then.
+bool budget_charge(struct budget *budget, struct owner *owner, struct cost cost,
+                   uint64_t *rest_ms_out);
+/// Forgets half of the time that each owner has used. Call it about once a second.
+void budget_forget(struct budget *budget, struct owners *owners);
+
+#endif
