@@ -167,8 +167,8 @@ static bool read_groups(struct claims *claims, struct claims_lists *lists,
     return true;
 }
 
-/// Sets who a guest is. Somebody who signs in with a link differs from a person of the same name in
-/// a login.
+/// Sets who it is. Somebody who signs in with a link has its name, but differs from a person of the
+/// same name in a login.
 static void identify(struct ticket *ticket, struct span text)
 {
     struct claims known = ticket->claims;
@@ -177,6 +177,7 @@ static void identify(struct ticket *ticket, struct span text)
         known.subject = ticket->guest.size > 0 ? ticket->guest : text;
     } else if (known.link) {
         known.issuer = span_of_text("link");
+        ticket->claims.name = known.subject;
     }
     claims_identify(&known);
     memcpy(ticket->claims.person, known.person, sizeof(known.person));

@@ -459,7 +459,7 @@ Test(access, someone_who_opens_a_link_keeps_their_identity, .init = begin, .fini
     config.name = span_of_text("Berta");
     cr_assert(access_link(access, link, &config));
     cr_assert_eq(access_pass(access, one, &a, span_of_text(link)), VERDICT_VALID);
-    cr_assert(is(a.subject, "Berta"));
+    cr_assert(is(a.subject, "Berta") && is(a.name, "Berta"));
     cr_assert_eq(access_pass(access, two, &b, span_of_text(link)), VERDICT_VALID);
     cr_assert_eq(memcmp(a.person, b.person, sizeof(a.person)), 0);
     char text[200];
