@@ -219,6 +219,9 @@ const char *node_page_url(const struct node *node, uint32_t index);
 /// @param document A name, or a pattern to ask for a right to all documents that match it.
 enum right node_right(struct node *node, struct span credential, struct span document);
 
+/// Returns when links to a document or pattern were last revoked; Unix time, 0: never.
+uint64_t node_links_revoked_ms(const struct node *node, struct span pattern);
+
 /// Returns counters and gauges; see node/metrics.h.
 struct node_metrics;
 const struct node_metrics *node_metrics(const struct node *node);

@@ -162,6 +162,48 @@ def a_team_with_links():
         expect(node.get(node.document("plan"), headers=bearer(manager)), 200)
 
 
+def links_and_revocations():
+    """a link that a node makes before it hears of a revocation ends too, and one made after it works"""
+    with Cluster(2) as cluster:
+        key, secret = f"{cluster.folder}/key", f"{cluster.folder}/secret"
+        for path in (key, secret):
+            with open(os.open(path, os.O_CREAT | os.O_WRONLY, 0o600), "w", encoding="ascii") as file:
+                file.write(secrets.token_hex(32))
+        near, far = cluster
+        for node in cluster:
+            node.options = ["--auth-secret", secret, "--cluster-key", key]
+            node.start()
+        eve = weft("token", "make", "--secret", secret, "--sub", "eve", "plan=write").stdout.decode().strip()
+        berta = key_of(weft("link", near.data, "*", "write", "--name", "Berta").stdout.decode())
+        wait_until(lambda: near.request("PUT", near.document("plan"), body="x", headers=bearer(berta)).status == 201,
+                   10, near.tail)
+        wait_until(lambda: far.get(far.document("plan"), headers=bearer(berta)).status == 200, 10, far.tail)
+
+        def share(node, credential):
+            second = int(time.time())
+            wait_until(lambda: int(time.time()) > second, 2, "the next second, as links know no shorter times")
+            body = json.dumps({"document": "plan", "right": "write"})
+            answer = node.request("POST", "/v1/links", body=body, headers=bearer(credential))
+            return key_of(json.loads(expect(answer, 200).body)["url"])
+
+        far.kill()
+        weft("access", "revoke", near.data, "eve", check=False)  # in force on 1 of 2 nodes
+        near.stop()
+        far.start(wait=False)
+        wait_until(lambda: far.ready() and b"write" in far.get("/v1/access/plan", headers=bearer(eve)).body, 30,
+                   far.tail)
+        late = share(far, eve)
+        near.start()
+        wait_until(lambda: near.get(near.document("plan"), headers=bearer(berta)).status == 200, 10, near.tail)
+        wait_until(lambda: far.get(far.document("plan"), headers=bearer(eve)).status == 403, 10, far.tail)
+        may(near, late, "plan", reads=False, writes=False)
+
+        before = share(near, berta)
+        weft("access", "revoke", near.data, "--links", "plan", check=False)
+        may(near, before, "plan", reads=False, writes=False)
+        may(near, share(near, berta), "plan", reads=True, writes=True)
+
+
 def another_cluster_key():
     """changing the key of a running cluster keeps the nodes connected and people's links valid"""
     with Cluster(2) as cluster:
@@ -379,5 +421,5 @@ def a_product_with_its_own_users():
         may(node, json.loads(expect(renewed, 200).body)["pass"], "notes/7", reads=False, writes=False)
 
 
-run(a_team_with_links, another_cluster_key, open_to_this_machine_only, a_company_with_a_login,
+run(a_team_with_links, links_and_revocations, another_cluster_key, open_to_this_machine_only, a_company_with_a_login,
     a_product_with_its_own_users)

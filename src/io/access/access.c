@@ -171,6 +171,18 @@ static bool put_creators(struct weft_buffer *out, const struct claims *creator)
     return done;
 }
 
+/// Returns when a link counts as issued: as early as its creator's credential. So a revocation that
+/// is still on its way to this node ends the link too. Those that are known here must not.
+static uint64_t issued_ms_of(const struct access_link *link, uint64_t now_ms)
+{
+    if (link->creator == NULL || link->name.size > 0)
+        return now_ms; // a person who was locked out can be invited again
+    uint64_t issued_ms = (link->revoked_ms + 999) / 1000 * 1000; // tickets have whole seconds
+    if (issued_ms < link->creator->issued_ms)
+        issued_ms = link->creator->issued_ms;
+    return issued_ms < now_ms ? issued_ms : now_ms;
+}
+
 bool access_link(struct access *access, char *text_out, const struct access_link *link)
 {
     uint64_t now_ms = access->config.clock->wall_ms(access->config.clock);
@@ -182,14 +194,13 @@ bool access_link(struct access *access, char *text_out, const struct access_link
                                        .grant_count = 1,
                                        .operate = link->first,
                                        .link = true,
-                                       .issued_ms = now_ms},
+                                       .issued_ms = issued_ms_of(link, now_ms)},
                             .lasting = link->first};
     uint64_t *end_ms = &ticket.claims.expires_ms;
     if (link->seconds > 0)
         *end_ms = now_ms + 1000 * link->seconds;
     if (link->shared) {
         uint64_t own_end_ms = link->creator->expires_ms;
-        ticket.claims.issued_ms = link->creator->issued_ms;
         *end_ms = own_end_ms != 0 && (*end_ms == 0 || own_end_ms < *end_ms) ? own_end_ms : *end_ms;
     }
     bool done = link->creator == NULL || put_creators(&creators, link->creator);

@@ -78,9 +78,10 @@ struct access_link {
     enum right right;
     struct span name;             // of the person it is for; empty: anybody who opens it is a guest
     const struct claims *creator; // who creates it; NULL: this machine
-    bool shared;      // based on the creator's own link, so it ends and is revoked with that one
-    uint64_t seconds; // how long it is valid; 0: until revoked
-    bool first;       // the manager's: also allows operating nodes, and its passes outlive it
+    uint64_t revoked_ms;          // when such links were last revoked; Unix time, 0: never
+    bool shared;                  // based on the creator's own link, so it ends with that one
+    uint64_t seconds;             // how long it is valid; 0: until revoked
+    bool first; // the manager's: also allows operating nodes, and its passes outlive it
 };
 
 /// Writes a link's key. @param text_out TICKET_TEXT_BYTES. @return false if it is too long or

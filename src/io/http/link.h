@@ -24,6 +24,8 @@ struct http_access {
     const char *client;    // the name by which the issuer knows weft
     /// Like node_right().
     enum right (*right)(void *context, struct span credential, struct span document);
+    /// Like node_links_revoked_ms().
+    uint64_t (*links_revoked_ms)(void *context, struct span pattern);
     void *context;
 };
 

@@ -364,6 +364,16 @@ uint64_t principal_revoked_ms(const struct node *node, const struct principal *p
     return last_ms;
 }
 
+uint64_t principal_links_revoked_ms(const struct node *node, struct span pattern)
+{
+    const struct access *access = &node->access;
+    uint64_t last_ms = 0;
+    for (uint32_t i = 0; i < access->rule_count && access->rules[i].whom == WHOM_LINKS; i++)
+        if (access->rules[i].before_ms > last_ms && matches(access->rules[i].pattern, pattern))
+            last_ms = access->rules[i].before_ms;
+    return last_ms;
+}
+
 bool principal_operates(const struct node *node, const struct principal *principal)
 {
     return look_up(node, principal, (struct span){0}).operates;

@@ -44,6 +44,9 @@ enum right principal_right(const struct node *node, const struct principal *prin
 /// When what someone could do with a document was revoked; Unix time, 0: it was not.
 uint64_t principal_revoked_ms(const struct node *node, const struct principal *principal,
                               struct span document);
+/// Like node_links_revoked_ms().
+uint64_t principal_links_revoked_ms(const struct node *node, struct span pattern);
+
 /// Returns whether somebody has more than links: an account, or the control socket.
 bool principal_signed_in(const struct principal *principal);
 /// Returns whether somebody may operate nodes.

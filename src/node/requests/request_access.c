@@ -126,6 +126,11 @@ enum right node_right(struct node *node, struct span credential, struct span doc
     return right;
 }
 
+uint64_t node_links_revoked_ms(const struct node *node, struct span pattern)
+{
+    return principal_links_revoked_ms(node, pattern);
+}
+
 void request_audit(struct node *node, const struct node_ask *ask, struct request_id id,
                    const struct weft_epoch *epoch, bool created)
 {

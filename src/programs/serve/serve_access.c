@@ -65,6 +65,12 @@ static enum right right_of(void *context, struct span credential, struct span do
     return node_right(serve->node, credential, document);
 }
 
+static uint64_t links_revoked_ms(void *context, struct span pattern)
+{
+    const struct serve *serve = context;
+    return node_links_revoked_ms(serve->node, pattern);
+}
+
 /// Finds the URL at which people reach this node: the configured one, or the address where it
 /// listens.
 static void find_url(char url_out[SERVE_URL_BYTES], const struct serve *serve)
@@ -108,6 +114,7 @@ enum weft_status serve_open_access(struct serve *serve, char *error)
                                                           .issuer = options->auth_issuer,
                                                           .client = options->auth_client,
                                                           .right = right_of,
+                                                          .links_revoked_ms = links_revoked_ms,
                                                           .context = serve});
     }
     return status;

@@ -373,7 +373,8 @@ Test(access, a_link_grants_its_rights_until_it_expires, .init = begin, .fini = e
     struct access *access = open_access(false);
     struct claims claims;
     char link[TICKET_TEXT_BYTES], pass[TICKET_TEXT_BYTES];
-    const struct claims creator = {.subject = span_of_text("17")};
+    const struct claims creator = {.subject = span_of_text("17"),
+                                   .issued_ms = UINT64_C(1000) * NOW_S};
     struct access_link config = {.pattern = span_of_text("notes"),
                                  .right = RIGHT_READ,
                                  .creator = &creator,
@@ -417,7 +418,8 @@ Test(access, a_link_made_from_another_link_expires_with_it, .init = begin, .fini
     struct claims first, claims;
     char link[TICKET_TEXT_BYTES];
     const struct claims anna = {.subject = span_of_text("17"),
-                                .email = span_of_text("anna@example.org")};
+                                .email = span_of_text("anna@example.org"),
+                                .issued_ms = UINT64_C(1000) * NOW_S};
     struct access_link config = {
         .pattern = span_of_text("notes"), .right = RIGHT_WRITE, .creator = &anna, .seconds = 3600};
     cr_assert(access_link(access, link, &config));
