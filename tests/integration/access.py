@@ -136,11 +136,19 @@ def a_team_with_links():
         expect(node.request("POST", "/v1/links", body=json.dumps({"document": "wiki", "right": "write"})), 401)
 
         # Whoever shares a link can't make it last longer.
-        hour = key_of(weft("link", node.data, "plan", "write", "--for", "1h").stdout.decode())
-        shared = key_of(json.loads(expect(link(hour, document="plan", right="write"), 200).body)["url"])
-        ends = [json.loads(node.request("POST", "/v1/pass", body=each).body)["expires"] for each in (hour, shared)]
-        if ends[0] != ends[1]:
-            raise Failed(f"a link ends at {ends[0]}, and one that was made with it at {ends[1]}")
+        def end_of(credential):
+            return json.loads(node.request("POST", "/v1/pass", body=credential).body)["expires"]
+
+        def share(credential, right):
+            return key_of(json.loads(expect(link(credential, document="plan", right=right), 200).body)["url"])
+
+        for right in ("write", "manage"):
+            hour = key_of(weft("link", node.data, "plan", right, "--for", "1h").stdout.decode())
+            ends = [end_of(hour), end_of(share(hour, right))]
+            if ends[0] != ends[1]:
+                raise Failed(f"a link ends at {ends[0]}, and one that was made with it at {ends[1]}")
+        if end_of(share(key, "manage")) < time.time() + 86400:
+            raise Failed("the manager's links end with the 15 minutes of the first one")
 
         # Members of a cluster may do everything: other programs on the machine can't become one.
         cluster.add().start(wait=False)

@@ -380,6 +380,11 @@ struct guard *access_guard(struct access *access)
     return &access->guard;
 }
 
+bool access_lasts(const struct access *access)
+{
+    return access->ticket.lasting;
+}
+
 const char *access_why(const struct access *access)
 {
     return access->why;

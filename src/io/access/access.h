@@ -65,6 +65,9 @@ struct guard *access_guard(struct access *access);
 /// Returns why the last credential was refused: one English phrase, static.
 const char *access_why(const struct access *access);
 
+/// Returns whether the last credential is a link or pass that lasts as long as it is used.
+bool access_lasts(const struct access *access);
+
 /// Creates a pass from a credential. The pass ends with the credential, or lasts as long as it is
 /// used. @param text_out TICKET_TEXT_BYTES. @param claims_out Of the pass; borrowed until the next
 /// check. @return as guard.check(); VERDICT_INVALID also if the credential has too many groups for

@@ -114,7 +114,7 @@ static void make(struct http_connection *connection, const struct http_access *a
     if (guard->check(guard, &claims, credential) == VERDICT_VALID) {
         link->creator = &claims;
         link->revoked_ms = access->links_revoked_ms(access->context, link->pattern);
-        link->shared = claims.link && own < RIGHT_MANAGE;
+        link->shared = claims.link && (own < RIGHT_MANAGE || !access_lasts(access->access));
     } else if (!trusted) { // things that everybody may do need no link, and may end before it
         http_credential_refuse(connection, VERDICT_INVALID, "sign in to make links");
         return;
