@@ -202,10 +202,13 @@ static bool begins(struct span text, struct span beginning)
            (beginning.size == 0 || memcmp(text.data, beginning.data, beginning.size) == 0);
 }
 
+/// @param document A name or a pattern. Its star is no letter, or `a**` would include `a*`.
 static bool matches(struct span pattern, struct span document)
 {
-    return is_open(pattern) ? begins(document, (struct span){pattern.data, pattern.size - 1})
-                            : span_equal(pattern, document);
+    if (!is_open(pattern))
+        return span_equal(pattern, document);
+    document.size -= is_open(document);
+    return begins(document, (struct span){pattern.data, pattern.size - 1});
 }
 
 /// Visits the grants that the list gives somebody. @param link Whether the credential is a link.

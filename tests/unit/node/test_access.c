@@ -293,6 +293,16 @@ Test(access, names_that_imitate_list_entries_or_groups_gain_no_rights)
                        "%s", rig->response.body);
 }
 
+Test(access, a_pattern_with_two_stars_does_not_include_the_one_with_one)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    struct span eve = rig_text("eve manage:** manage:team/**");
+    cr_expect_eq(node_right(rig->node, eve, rig_text("*")), RIGHT_NONE);
+    cr_expect_eq(node_right(rig->node, eve, rig_text("team/*")), RIGHT_NONE);
+    cr_expect_eq(node_right(rig->node, eve, rig_text("team/**")), RIGHT_MANAGE);
+    cr_expect_eq(node_right(rig->node, eve, rig_text("team/*a")), RIGHT_MANAGE);
+}
+
 Test(access, a_link_issued_for_an_operator_grants_no_operator_rights)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
