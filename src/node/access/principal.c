@@ -288,15 +288,22 @@ static uint64_t person_revoked_ms(const struct access *access, const struct clai
     return last_ms ? last_ms : creator_revoked_ms(access, claims->creator, claims->issued_ms);
 }
 
+/// Returns whether one credential has expired, or whether its person was locked out.
+static bool has_ended(const struct node *node, const struct principal *principal,
+                      const struct claims *claims)
+{
+    return (node->now_ms >= principal->expires_ms &&
+            node->now_ms - principal->expires_ms >= PRINCIPAL_GRACE_MS) ||
+           person_revoked_ms(&node->access, claims);
+}
+
 /// Visits everything that one credential grants, unless it has expired or was revoked.
 static void walk(const struct node *node, const struct principal *principal, visitor *visit,
                  void *context)
 {
     const struct access *access = &node->access;
     struct claims claims = principal_claims(principal);
-    if ((node->now_ms >= principal->expires_ms &&
-         node->now_ms - principal->expires_ms >= PRINCIPAL_GRACE_MS) ||
-        person_revoked_ms(access, &claims))
+    if (has_ended(node, principal, &claims))
         return;
     if (claims.subject.size > 0)
         walk_list(access, WHOM_PERSON, claims.subject, claims.link, visit, context);
@@ -375,6 +382,15 @@ uint64_t principal_links_revoked_ms(const struct node *node, struct span pattern
         if (access->rules[i].before_ms > last_ms && matches(access->rules[i].pattern, pattern))
             last_ms = access->rules[i].before_ms;
     return last_ms;
+}
+
+struct span principal_name(const struct node *node, const struct principal *principal,
+                           struct span document)
+{
+    struct claims claims = principal_claims(principal);
+    bool ended = has_ended(node, principal, &claims) ||
+                 (principal->link && link_revoked_ms(&node->access, principal, document));
+    return ended ? (struct span){0} : claims.name;
 }
 
 bool principal_operates(const struct node *node, const struct principal *principal)

@@ -49,6 +49,11 @@ uint64_t principal_links_revoked_ms(const struct node *node, struct span pattern
 
 /// Returns whether somebody has more than links: an account, or the control socket.
 bool principal_signed_in(const struct principal *principal);
+/// Returns the name under which others see somebody in a document. It is empty for guests, and if
+/// the credential with the name has expired or was revoked. Borrowed from the principal.
+struct span principal_name(const struct node *node, const struct principal *principal,
+                           struct span document);
+
 /// Returns whether somebody may operate nodes.
 bool principal_operates(const struct node *node, const struct principal *principal);
 /// Finds the pattern with the first names after `after` that somebody may see, so that a list can

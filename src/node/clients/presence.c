@@ -117,35 +117,47 @@ static struct span name_guest(uint8_t out[CHOSEN_BYTES_MAX], struct span state)
 
 /// Nobody may pass for someone else: in the state of `weft-client`, whoever is signed in has the
 /// name that their credential gives them, and all others are guests. What is added counts, since it
-/// comes last. @return The state; in node->scratch if it was changed.
-static struct span put_name(struct node *node, const struct client *client, struct span state)
+/// comes last. @param state Updated; in node->scratch if it was changed. @return NULL, or the
+/// reason why it is refused.
+static const char *put_name(struct node *node, const struct subscription *subscription,
+                            struct span *state)
 {
     uint8_t chosen[CHOSEN_BYTES_MAX];
-    const struct principal *who = client->principal;
-    size_t end = end_of_object(state);
-    if (!node->guard || (who && who->all) || end == 0)
-        return state;
-    struct span name = who ? principal_claims(who).name : (struct span){0};
+    uint8_t listed[WEFT_NAME_BYTES_MAX];
+    const struct principal *who = node->clients.table[subscription->slot].principal;
+    if (!node->guard || (who && who->all))
+        return NULL;
+    struct span name = who ? principal_name(node, who, document_name(subscription->room->document))
+                           : (struct span){0};
     if (name.size == 0)
-        name = name_guest(chosen, state);
-    node->scratch.size = 0;
-    struct json json = {.out = &node->scratch};
-    json.failed = weft_buffer_append(&node->scratch, state.data, end) != WEFT_OK;
-    json_name(&json, "name");
-    json_put_string(&json, name);
-    json_raw(&json, "}");
-    return json.failed ? (struct span){0} : span_of_buffer(&node->scratch);
+        name = name_guest(chosen, *state);
+    size_t end = end_of_object(*state);
+    if (end > 0) {
+        node->scratch.size = 0;
+        struct json json = {.out = &node->scratch};
+        json.failed = weft_buffer_append(&node->scratch, state->data, end) != WEFT_OK;
+        json_name(&json, "name");
+        json_put_string(&json, name);
+        json_raw(&json, "}");
+        if (json.failed)
+            return "out of memory";
+        *state = span_of_buffer(&node->scratch);
+    }
+    // Lists of documents find a name even in broken JSON, where the added one may not count.
+    size_t size = json_find(listed, sizeof listed, *state, span_of_text("name"));
+    return size == 0 || span_equal((struct span){listed, size}, name)
+               ? NULL
+               : "the state is not valid JSON";
 }
 
 /// Takes a client's state. @return NULL, or the reason why it was refused. Static.
 static const char *take(struct node *node, struct subscription *subscription, struct span state)
 {
-    const char *problem;
     if (!state.data)
         return "the state must be a byte string";
-    state = put_name(node, &node->clients.table[subscription->slot], state);
-    if (!state.data)
-        return "out of memory";
+    const char *problem = put_name(node, subscription, &state);
+    if (problem)
+        return problem;
     if (state.size > PRESENCE_BYTES_MAX)
         return "the state is too large";
     struct person *person = person_of(node, subscription, &problem);

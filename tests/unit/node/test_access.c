@@ -464,6 +464,42 @@ Test(access, nobody_can_impersonate_someone_else)
     expect_state(rig, room, "{\"name\":\"Bob\"}", "{\"name\":\"Bob\",\"name\":\"Bob (guest)\"}");
 }
 
+Test(access, nobody_passes_for_someone_else_with_broken_json)
+{
+    static const char *const states[] = {"{\"name\":\"Bob\"", "{\"name\":\"Bob\"}}",
+                                         "{\"name\":\"Bob\",\"x\":{}",
+                                         "{\"name\":\"Bob\",\"x\":\"}"};
+    struct rig *rig = rig_start_guarded("a", NULL);
+    for (uint32_t i = 0; i < sizeof states / sizeof *states; i++) {
+        rig_sign_in(rig, i, "- read:*");
+        uint32_t room = rig_join(rig, i, document);
+        rig_send(rig, i,
+                 &(struct wire_message){.type = WIRE_PRESENCE,
+                                        .room = room,
+                                        .has_state = true,
+                                        .state = rig_text(states[i])});
+        expect_error(rig, i, WIRE_PRESENCE_REFUSED);
+    }
+}
+
+Test(access, a_revoked_credential_gives_no_name)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    struct wire_message hello = {
+        .type = WIRE_HELLO,
+        .version = WIRE_VERSION,
+        .name = rig_text("rig"),
+        .credential_count = 2,
+        .credentials = {rig_text("Ada write:*"), rig_text("- read:* by:anna")}};
+    cr_assert_eq(revoke(rig, "Ada"), 200);
+    rig_sign_in(rig, 1, "Bob write:*");
+    rig_join(rig, 1, document);
+    rig_open(rig, 0);
+    rig_send(rig, 0, &hello);
+    cr_assert_not_null(rig_find(rig, 0, WIRE_NODE_HELLO));
+    expect_state(rig, rig_join(rig, 0, document), "{}", "{\"name\":\"Guest\"}");
+}
+
 Test(access, credentials_are_renewed_on_the_open_socket_for_the_same_person)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
