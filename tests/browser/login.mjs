@@ -98,6 +98,13 @@ async function people_sign_in_with_their_account_and_stay_signed_in() {
     await page.waitForSelector("text=Sharing is off");
     expect(!await comesIn(), "her link still works");
 
+    const followed = page.waitForResponse(/v1\/changes/);
+    await page.goto(node.origin);
+    expect(!(await followed).url().includes("pass="), "proxies would log her token");
+    expect((await followed).ok(), "the list does not follow changes");
+    await page.goto(address);
+    await page.waitForSelector("[contenteditable=true]");
+
     await page.click("#menu");
     expect(await page.textContent("#signed_in span") === "Signed in as Ada", "the menu says who she is");
     await page.click("#sign_out");

@@ -84,9 +84,9 @@ export async function isStranger() {
 export function followDocuments(changed) {
   let source = null, over = false;
   entered.then(async () => {
-    const [pass = ""] = await credentialsFor("").token();
+    await credentialsFor("").token(); // renews the cookie, too; a pass in the address would end up in logs
     if (over) return;
-    source = new EventSource(`/v1/changes?${query({ since: "now", ...(pass && { pass }) })}`);
+    source = new EventSource("/v1/changes?since=now");
     source.addEventListener("changes", changed);
   });
   return () => {
