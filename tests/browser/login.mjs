@@ -98,6 +98,12 @@ async function people_sign_in_with_their_account_and_stay_signed_in() {
     await page.waitForSelector("text=Sharing is off");
     expect(!await comesIn(), "her link still works");
 
+    await page.goto(`${node.origin}/?doc=*`);
+    await page.waitForSelector("[contenteditable=true]");
+    await page.click("#share");
+    await page.waitForSelector("#share_wrong:has-text('ends in *'), #share_view:enabled");
+    expect(await page.isDisabled("#share_view"), "she would share all documents");
+
     const followed = page.waitForResponse(/v1\/changes/);
     await page.goto(node.origin);
     expect(!(await followed).url().includes("pass="), "proxies would log her token");

@@ -59,6 +59,10 @@ export function offerShare(current) {
     try {
       for (const right of RIGHTS) links[right] = await linkTo(doc, right);
       const open = links.write === null;
+      if (!open && doc.name.endsWith("*")) { // in a link, that is a pattern
+        $("share_wrong").textContent = "You can't share a name that ends in *. The link would open other documents.";
+        return;
+      }
       if (open) links.write = location.origin + addressOf(doc.name);
       $("share_text").textContent = open ? "Anyone who can reach this server can open and edit this document."
         : "Anyone with a link can open it, without an account. Links work for 30 days.";
