@@ -17,6 +17,7 @@ import time
 
 from support.client import Editor
 from support.cluster import Cluster, Failed, environment, wait_until, weft
+from support.libweft import Document
 from support.tap import run
 from support.websocket import Closed
 
@@ -210,6 +211,36 @@ def links_and_revocations():
         weft("access", "revoke", near.data, "--links", "plan", check=False)
         may(near, before, "plan", reads=False, writes=False)
         may(near, share(near, berta), "plan", reads=True, writes=True)
+
+
+def guessing_deleted_text():
+    """somebody who may only view a document can't use its digest to check a guess at deleted text"""
+    with Cluster(1) as cluster:
+        node = cluster[0]
+        node.options = ["--public-url", "http://docs.example.org"]
+        node.start()
+        anna, writer, viewer = (bearer(key_of(weft("link", node.data, *what).stdout.decode()))
+                                for what in (("*", "write"), ("mine", "write"), ("door", "view")))
+        for text in ("PIN 4711", "PIN "):
+            expect(node.request("PUT", node.document("door"), body=text, headers=anna), 200, 201)
+        expect(node.request("PUT", node.document("mine"), body="x", headers=writer), 201)
+
+        def guess(agent):
+            replica = Document("door")
+            replica.set_agent(agent)
+            replica.insert(0, "PIN 4711")
+            replica.set_author(agent, f"HTTP via {node.name}")
+            replica.delete(4, 4)
+            return f'"{replica.digest().hex()}"' == node.get(node.document("door"), headers=viewer).headers["ETag"]
+
+        def agent_in(name, headers):
+            [agent] = json.loads(node.get(node.document(name, "/times"), headers=headers).body)["times"]
+            return int(agent, 16)
+
+        if not guess(agent_in("door", anna)):
+            raise Failed("this test no longer makes the edits that the node makes")
+        if guess(agent_in("mine", writer)):
+            raise Failed("the guess is confirmed")
 
 
 def another_cluster_key():
@@ -429,5 +460,5 @@ def a_product_with_its_own_users():
         may(node, json.loads(expect(renewed, 200).body)["pass"], "notes/7", reads=False, writes=False)
 
 
-run(a_team_with_links, links_and_revocations, another_cluster_key, open_to_this_machine_only, a_company_with_a_login,
-    a_product_with_its_own_users)
+run(a_team_with_links, links_and_revocations, guessing_deleted_text, another_cluster_key, open_to_this_machine_only,
+    a_company_with_a_login, a_product_with_its_own_users)

@@ -8,8 +8,10 @@
 #include <weft/labels.h>
 
 #include "base/endian.h"
+#include "base/hash.h"
 #include "base/utf8.h"
 #include "node/basics/basics.h"
+#include "node/storage/documents.h"
 
 /// A name that was used here recently.
 struct author {
@@ -30,7 +32,7 @@ void authors_finish(struct node *node)
     node_free(node, node->rooms.authors, AUTHORS_MAX * sizeof *node->rooms.authors);
 }
 
-/// Returns the agent of a name for documents in their first epoch.
+/// Returns the secret from which the agents of a name are derived.
 static uint64_t agent_of(struct node *node, struct span name)
 {
     if (name.size == 0 || name.size > WEFT_NAME_BYTES_MAX)
@@ -57,9 +59,17 @@ static uint64_t agent_of(struct node *node, struct span name)
 
 uint64_t authors_agent(struct node *node, const struct room *room, struct span name)
 {
-    uint64_t epoch = endian_get_u64(room->head.epoch.random) & ~WEFT_AGENT_RESERVED_BIT;
-    uint64_t agent = agent_of(node, name);
-    return agent == epoch ? agent : agent ^ epoch;
+    uint8_t bytes[16];
+    struct hash hash;
+    struct span document = document_name(room->document);
+    endian_put_u64(bytes, agent_of(node, name));
+    hash_init(&hash, sizeof bytes);
+    hash_update(&hash, bytes, sizeof(uint64_t));
+    hash_update(&hash, room->head.epoch.random, sizeof room->head.epoch.random);
+    hash_update(&hash, document.data, document.size);
+    hash_finish(&hash, bytes, sizeof bytes);
+    uint64_t agent = endian_get_u64(bytes) & ~WEFT_AGENT_RESERVED_BIT;
+    return agent ? agent : 1;
 }
 
 /// Shortens a name to the length that an author may have, between two characters.

@@ -8,7 +8,8 @@
 
 /// Returns the agent for edits under a name: the node's own agent if the name is empty, or if
 /// memory runs out. An agent ends with the process and with the document's epoch, because its edits
-/// may be restored into another epoch.
+/// may be restored into another epoch. Each document has other agents: whoever knows them can check
+/// guesses at deleted text against the digest.
 uint64_t authors_agent(struct node *node, const struct room *room, struct span name);
 /// Switches to new agents, because the old ones must not make different edits under the same
 /// numbers.
