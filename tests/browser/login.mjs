@@ -3,7 +3,7 @@
 import { createHash, generateKeyPairSync, randomUUID, sign } from "node:crypto";
 import { createServer } from "node:http";
 import { launch, there } from "./support/browser.mjs";
-import { Cluster, HOST, until } from "./support/cluster.mjs";
+import { Cluster, HOST, sleep, until } from "./support/cluster.mjs";
 import { expect, run } from "./support/tap.mjs";
 
 const LIFE_S = 6; // of a token
@@ -93,6 +93,12 @@ async function people_sign_in_with_their_account_and_stay_signed_in() {
     const comesIn = async () => (await fetch(`${node.origin}/v1/docs/plan`,
       { headers: { Authorization: `Bearer ${pass}` } })).ok;
     expect(await comesIn(), "her link is of no use");
+    const guest = await browser.newPage();
+    await guest.route("**/v1/pass", (route) => sleep(500).then(() => route.continue())); // after what is preloaded
+    await guest.goto(`${address}#k=${key}`);
+    await guest.waitForSelector("[contenteditable=true]");
+    expect(issuer.asked === 1, "a guest was sent to the login");
+    await guest.close();
     await page.click("#share_stop");
     await page.click("#unsharing_do");
     await page.waitForSelector("text=Sharing is off");

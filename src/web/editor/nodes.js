@@ -12,7 +12,9 @@ let known = remembered("nodes", null); // { urls of others, count of all }
 
 async function ask() {
   await entered;
-  const answer = await fetch("/v1/cluster/members", { signal: AbortSignal.timeout?.(ASK_MS) });
+  const get = () => fetch("/v1/cluster/members", { signal: AbortSignal.timeout?.(ASK_MS) });
+  let answer = await get();
+  if (answer.status === 401) answer = await get(); // the first was preloaded, perhaps before there was a cookie
   if (answer.status === 401) await signIn();
   const members = (await answer.json()).members.filter(({ state }) => ["self", "up", "down"].includes(state));
   const urls = members.filter(({ state, client }) => state !== "self" && /^https?:/.test(client))
