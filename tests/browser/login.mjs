@@ -121,10 +121,17 @@ async function people_sign_in_with_their_account_and_stay_signed_in() {
     expect(await page.textContent("#signed_in span") === "Signed in as Ada", "the menu says who she is");
     await page.click("#sign_out");
     await page.waitForSelector("text=Goodbye");
+    issuer.who = { sub: "18" }; // some logins give no name
+    await page.goto(address);
+    await page.waitForSelector("[contenteditable=true]");
+    await page.click("#menu");
+    expect(await page.isVisible("#sign_out"), "somebody without a name can't sign out");
+    await page.click("#sign_out");
+    await page.waitForSelector("text=Goodbye");
     issuer.who = null;
     await page.goto(address);
     await page.waitForSelector("text=Your account is locked.");
-    expect(issuer.asked === 2, "the page goes in circles");
+    expect(issuer.asked === 3, "the page goes in circles");
     expect(!/Ship it/.test(await page.textContent("body")), "the text is still there");
   } finally {
     await browser.close();

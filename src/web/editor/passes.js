@@ -40,7 +40,7 @@ const rightIn = ({ can = {} }, name) => Math.max(-1, ...Object.entries(can).map(
 export function credentialsFor(name) {
   const [first] = [whoIsIn(), ...known()].filter(Boolean), best = (a, b) => rightIn(a, name) - rightIn(b, name);
   return {
-    user: first?.name ? first.person : "", // guests use what was saved before anyone signed in
+    user: whoIsIn() || first?.name ? first.person : "", // guests use what was saved before anyone signed in
     token: async () => {
       const id = await idToken(), all = known();
       const sorted = [...all.slice(0, 1), ...all.slice(1).sort(best), ...all.sort(best).slice(-1)];

@@ -2,7 +2,7 @@
 // Signing out: this browser forgets the user and everything that it saved for them.
 import { forget } from "../client/index.js";
 import { $, remember } from "./dom.js";
-import { signOut } from "./login.js";
+import { signOut, whoIsIn } from "./login.js";
 import { credentialsFor, myName } from "./passes.js";
 import { plural } from "./words.js";
 
@@ -22,8 +22,8 @@ async function leave() {
 export function offerSignOut() {
   $("menu").addEventListener("click", () => {
     const name = myName();
-    $("signed_in").hidden = name === null;
-    $("signed_in").firstElementChild.textContent = `Signed in as ${name}`;
+    $("signed_in").hidden = name === null && whoIsIn() === null;
+    $("signed_in").firstElementChild.textContent = name === null ? "Signed in" : `Signed in as ${name}`;
   });
   $("sign_out").addEventListener("click", leave);
 }
