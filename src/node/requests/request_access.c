@@ -65,6 +65,8 @@ static bool is_allowed(const struct node *node, const struct node_ask *ask)
     struct span pattern;
     if (ask->verb == NODE_ASK_LIST)
         return true; // names only documents that the requester may see
+    if (ask->verb == NODE_ASK_WATCH && ask->agent)
+        least = RIGHT_READ; // the agent of a first text is its hash, so this would confirm guesses
     bool welcome = ask->who && !principal_revoked_ms(node, ask->who, (struct span){0});
     // The same, but an open stream costs the node something.
     if (ask->verb == NODE_ASK_CHANGES)

@@ -346,6 +346,14 @@ Test(access, a_viewer_receives_no_deleted_text)
     author_finish(&author);
 }
 
+Test(access, who_may_only_view_cannot_ask_about_an_agent)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    struct node_ask ask = {.verb = NODE_ASK_WATCH, .document = rig_text(document), .agent = 5};
+    cr_expect_eq(ask_as(rig, "18 view:notes", ask), 403);
+    cr_expect_eq(ask_as(rig, "18 read:notes", ask), 200);
+}
+
 Test(access, a_full_list_still_locks_people_out)
 {
     static char pattern[(1 << 20) + 1];
