@@ -21,6 +21,8 @@
 /// all documents may change the list. Otherwise somebody who manages a single document could fill
 /// it permanently.
 #define LIST_SHARED_ATOMS (4U << 20)
+/// The same for adding lines, without deleted ones: half of what the list can hold.
+#define LIST_SHARED_BYTES (512U << 10)
 
 static enum weft_status replace(struct room *room, uint64_t agent, struct span text)
 {
@@ -166,6 +168,14 @@ static enum weft_status put(struct room *room, uint64_t agent, struct span text)
     return replace(room, agent, text);
 }
 
+/// Returns whether only people who manage all documents may make this change of the access list.
+static bool is_list_reserved(const struct room *room, const struct node_ask *ask)
+{
+    bool adds = ask->verb == NODE_ASK_REVOKE || ask->right != RIGHT_NONE;
+    return weft_doc_stats(room->doc).atoms > LIST_SHARED_ATOMS ||
+           (adds && weft_doc_length(room->doc, WEFT_UTF8) > LIST_SHARED_BYTES);
+}
+
 static enum weft_status apply_edit(struct node *node, struct request *request, struct room *room,
                                    uint64_t agent)
 {
@@ -188,7 +198,7 @@ static enum weft_status apply_edit(struct node *node, struct request *request, s
         return request_apply_recovery(node, room, ask);
     case NODE_ASK_GRANT:
     case NODE_ASK_REVOKE:
-        if (weft_doc_stats(room->doc).atoms > LIST_SHARED_ATOMS &&
+        if (is_list_reserved(room, ask) &&
             principal_right(node, ask->who, span_of_text("*")) < RIGHT_MANAGE)
             return WEFT_LIMIT;
         return list_edit(node, room, ask, agent);

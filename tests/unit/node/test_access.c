@@ -379,6 +379,21 @@ Test(access, a_full_list_still_locks_people_out)
     cr_expect_eq(revoke(rig, "eve"), 200);
 }
 
+Test(access, who_manages_one_document_cannot_fill_the_list)
+{
+    static char name[300000];
+    struct rig *rig = rig_start_guarded("a", NULL);
+    struct node_ask ask = {.verb = NODE_ASK_GRANT, .right = RIGHT_READ, .prefix = rig_text("eve")};
+    for (char letter = 'a'; letter < 'f'; letter++) {
+        ask.grantee = (struct span){memset(name, letter, sizeof name), sizeof name};
+        cr_expect_eq(ask_as(rig, "eve manage:eve", ask), letter < 'c' ? 200 : 413);
+    }
+    struct node_ask links = {.verb = NODE_ASK_REVOKE, .prefix = rig_text("notes")};
+    cr_expect_eq(ask_as(rig, MANAGER, links), 200);
+    ask.right = RIGHT_NONE;
+    cr_expect_eq(ask_as(rig, "eve manage:eve", ask), 200, "she can still take rights back");
+}
+
 Test(access, the_change_feed_is_refused_without_any_view_right)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
