@@ -23,11 +23,12 @@ static bool is_edit(const struct node_ask *ask)
            request_edits_list(ask);
 }
 
-/// Returns whether a request is accepted although the disk is full, because it frees space.
+/// Returns whether a request is accepted although the disk is full, because it frees space,
+/// or locks out whoever filled it.
 static bool makes_room(const struct node_ask *ask)
 {
     return ask->verb == NODE_ASK_DELETE || ask->verb == NODE_ASK_ERASE ||
-           ask->verb == NODE_ASK_RECOVERY_REMOVE;
+           ask->verb == NODE_ASK_RECOVERY_REMOVE || ask->verb == NODE_ASK_REVOKE;
 }
 
 static bool names_document(const struct node_ask *ask)

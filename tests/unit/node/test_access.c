@@ -394,6 +394,16 @@ Test(access, who_manages_one_document_cannot_fill_the_list)
     cr_expect_eq(ask_as(rig, "eve manage:eve", ask), 200, "she can still take rights back");
 }
 
+Test(access, a_full_disk_still_locks_people_out)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    cr_assert_eq(verb_as(rig, "17 write:*", NODE_ASK_PUT, document), 201);
+    sim_store_set_full(rig->store, true);
+    cr_assert_eq(verb_as(rig, "17 write:*", NODE_ASK_PUT, "more"), 507);
+    cr_expect_eq(revoke(rig, "17"), 200);
+    cr_expect_eq(verb_as(rig, "17 write:*", NODE_ASK_TEXT, document), 403);
+}
+
 Test(access, the_change_feed_is_refused_without_any_view_right)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
