@@ -35,6 +35,7 @@ void spread_run(struct node *node)
     bool written = false;
     if (!node->guard || !room || !node->opened)
         return;
+    node->cluster.access_ready = spread_ready(node); // a member that joins later does not undo that
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         struct member *member = node->cluster.members[i];
         if (member->told || member->telling || !spread_reaches(node, member) ||

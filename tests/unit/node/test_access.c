@@ -655,6 +655,15 @@ Test(access, a_returning_node_checks_with_its_peers_before_serving_anyone)
     cr_expect_eq(verb_as(b, "17 write:notes", NODE_ASK_TEXT, document), 403);
 }
 
+Test(access, a_node_that_started_alone_keeps_serving_when_another_one_joins)
+{
+    struct rig *a = rig_start_guarded("a", NULL);
+    a->spread_fails = true;
+    rig_start_guarded("b", "a");
+    rig_mesh(1000);
+    cr_expect_eq(verb_as(a, MANAGER, NODE_ASK_PUT, document), 201);
+}
+
 Test(access, a_node_is_not_ready_while_it_waits_for_the_access_list)
 {
     struct rig *a = rig_start_guarded("a", NULL);
