@@ -128,7 +128,11 @@ function goAhead(ms) {
 // Somebody who was told nothing writes a list, ticks a task, invites a colleague and restores yesterday's text.
 async function visit(name, options = {}) {
   const [node, other] = cluster.nodes, yesterday = "# Party\n\nBring **cake**.\n";
-  const has = (text) => until(`the text is ${text}`, async () => await node.text(name) === text);
+  const has = (text) => until(`the text is ${text}`, async () => {
+    const stored = await node.text(name);
+    if (stored !== text) throw new Error(JSON.stringify(stored));
+    return true;
+  });
   await fetch(`${node.origin}/v1/docs/${name}`,
     { method: "PUT", headers: { "X-Weft-Author": "Cleo" }, body: yesterday });
   const page = await somebody(null, options), press = (selector) => page[options.hasTouch ? "tap" : "click"](selector);

@@ -2,7 +2,7 @@
 // Makes Markdown look like a document while it is being written. The text itself never changes: marks are rendered as
 // formatting, and shown as typed only around the caret. early_lines.js draws the same lines without the editor.
 import { insertNewlineContinueMarkupCommand } from "@codemirror/lang-markdown";
-import { ensureSyntaxTree, syntaxTree } from "@codemirror/language";
+import { ensureSyntaxTree, forceParsing, syntaxTree } from "@codemirror/language";
 import { searchPanelOpen } from "@codemirror/search";
 import { EditorSelection, Prec } from "@codemirror/state";
 import { Decoration, EditorView, ViewPlugin, WidgetType, keymap } from "@codemirror/view";
@@ -333,8 +333,18 @@ const quickTask = EditorView.inputHandler.of((view, from, to, text) => {
   return true;
 });
 
+const continueMarkup = insertNewlineContinueMarkupCommand({ nonTightLists: false });
+const CATCH_UP_MS = 500;
+
+// Enter continues a list or quote. On a slow device, the parser may not have reached that line yet.
+function newLine(view) {
+  const line = view.state.doc.lineAt(view.state.selection.main.head);
+  if (/^\s*([-*+>]|\d+[.)])/.test(line.text)) forceParsing(view, line.to, CATCH_UP_MS);
+  return continueMarkup(view);
+}
+
 const keys = Prec.high(keymap.of([
-  { key: "Enter", run: insertNewlineContinueMarkupCommand({ nonTightLists: false }) },
+  { key: "Enter", run: newLine },
   { key: "Backspace", run: removeMark },
   ...["Home", "Mod-ArrowLeft"].map((key) => ({ key, run: goToBegin(false), shift: goToBegin(true) })),
 ]));
