@@ -252,6 +252,7 @@ async function text_is_readable_before_the_editor_loads_and_does_not_shift() {
     await page.addInitScript(() => addEventListener("DOMContentLoaded", () =>
       (globalThis.first = document.querySelector("#early").getBoundingClientRect().top)));
     await until("the page comes with the text", async () => { // a node does not wait for a slow disk
+      await context.clearCookies(); // if the last page closed before its ack, a cookie keeps the text out
       const answer = await page.goto(`${cluster.nodes[0].origin}/?by=?doc=another&doc=early`, { waitUntil: "commit" });
       return (await answer.text()).includes("Harbour rules");
     });
@@ -273,8 +274,6 @@ async function text_is_readable_before_the_editor_loads_and_does_not_shift() {
     await page.keyboard.press("Control+Home");
     await page.keyboard.type("!");
     await until("it is edited", async () => (await cluster.nodes[0].text("early")).startsWith("!".repeat(time + 1)));
-    // Until the page has its ack, a cookie keeps the text out of this browser's next page.
-    await until("nothing is unsent", async () => (await context.cookies()).length === 0);
     expect(page.errors.length === 0, page.errors.join("\n"));
     await page.close();
   }
