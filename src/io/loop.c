@@ -5,6 +5,8 @@
 #include <assert.h>
 #include <time.h>
 
+#include "codec/peer.h"
+
 static void turn(struct loop *loop)
 {
     if (!loop->stepped)
@@ -102,7 +104,11 @@ void loop_finish(struct loop *loop)
 
 void loop_step(struct loop *loop, const struct node_event *event)
 {
+    struct peer_message message;
     assert(!loop->stepping); // ports must not call the node
+    if (event->kind == NODE_PEER_MESSAGE && peer_decode(&message, event->bytes) == WEFT_OK &&
+        message.type == PEER_FRESH)
+        loop_note_editor(loop, LOOP_OTHER_NODES);
     loop->stepping = true;
     loop->stepped = true;
     loop->receiver(loop->context, event);
@@ -130,15 +136,15 @@ uint64_t loop_take_processor_ns(struct loop *loop)
     return loop->processor_ns - before_ns;
 }
 
-void loop_note_editor(struct loop *loop, const void *who)
+void loop_note_editor(struct loop *loop, uint32_t who)
 {
     if (loop->editors[0].who != who)
         loop->editors[1] = loop->editors[0];
     loop->editors[0] = (struct loop_editor){who, uv_now(&loop->uv)};
 }
 
-bool loop_others_edit(const struct loop *loop, const void *who)
+bool loop_others_edit(const struct loop *loop, uint32_t who)
 {
     const struct loop_editor *other = &loop->editors[loop->editors[0].who == who];
-    return other->who != NULL && uv_now(&loop->uv) - other->at_ms < LOOP_EDITING_MS;
+    return other->who != 0 && uv_now(&loop->uv) - other->at_ms < LOOP_EDITING_MS;
 }

@@ -20,6 +20,7 @@
 #include "node/node.h"
 
 #define LOOP_TICK_MS 100
+#define LOOP_OTHER_NODES UINT32_MAX
 #define LOOP_EDITING_MS 2000U                // after an edit, its author counts as editing
 #define LOOP_ITERATION_MS (2 * LOOP_TICK_MS) // an idle iteration lasts a little longer than a tick
 
@@ -34,7 +35,7 @@ struct loop_delays {
 
 /// Somebody who edited.
 struct loop_editor {
-    const void *who; // only compared; NULL: nobody
+    uint32_t who; // the number of an owner (clients/owners.h), or LOOP_OTHER_NODES; 0: nobody
     uint64_t at_ms;
 };
 
@@ -80,9 +81,9 @@ struct loop_delays loop_take_delays(struct loop *loop);
 /// iteration began if that was later. Costs a system call.
 uint64_t loop_take_processor_ns(struct loop *loop);
 
-/// Notes that somebody edits. All kinds of connections share this, because they share the thread.
-void loop_note_editor(struct loop *loop, const void *who);
+/// Notes that somebody edits. The loop itself notes edits that arrive from other nodes.
+void loop_note_editor(struct loop *loop, uint32_t who);
 /// Returns whether somebody else is editing.
-bool loop_others_edit(const struct loop *loop, const void *who);
+bool loop_others_edit(const struct loop *loop, uint32_t who);
 
 #endif

@@ -75,8 +75,9 @@
 // merging writes.
 #define ROOM_MERGE_BYTES (64U << 10)
 #define ROOM_MERGE_SHARE 2U
-#define GROUP_MERGE_BYTES                                                                          \
-    (256U << 10) // after snapshots of this size, others wait for a later group
+// Once a group has this much of snapshots, other documents are merged with their next edit, or when
+// the journal is pruned.
+#define GROUP_MERGE_BYTES (256U << 10)
 // A document that leaves memory is merged if its unmerged journal is larger.
 #define ROOM_EVICT_MERGE_BYTES (4U << 10)
 #define ROOM_SHARE_BYTES_MIN (1U << 20) // memory that every document may use

@@ -98,7 +98,7 @@ Test(store_lmdb, a_full_map_refuses_groups_until_there_is_room)
     struct store_lmdb_stats stats;
     store_lmdb_stats(store, &stats);
     cr_expect_leq(stats.map_bytes, (uint64_t)map_bytes_max);
-    cr_expect_not_null(strstr(stats.problem, "bound of 4 MiB"), "%s", stats.problem);
+    cr_expect_not_null(strstr(stats.problem, "limit of 4 MiB"), "%s", stats.problem);
     cr_expect(stats.map_full);
     // What is there can be read; what makes room is taken.
     cr_expect(has_numbered(port, 1, value_bytes));

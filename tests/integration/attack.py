@@ -298,6 +298,8 @@ def an_attacker_harms_nobody_else():
         for _ in range(ROUNDS):  # in turns, since a machine is not always as fast
             p99, most, busy = beside(cluster, ["attack", *(node.address for node in cluster)])
             cores = max(0.0, busy - quiet) / SECONDS
+            if cores < 0.5:
+                raise Failed(f"the attacker caused only {cores:.2f} cores of work: is the machine busy?")
             attacked.append(p99)
             memory = max(memory, most)
             burdened.append(beside(cluster, *(["burn", min(1.0, cores - whole)] for whole in range(int(cores) + 1)))[0])

@@ -4,6 +4,7 @@
 import json
 import os
 import socket
+import time
 
 from support.client import Closed, Editor
 from support.cluster import Cluster, Failed, wait_until, weft
@@ -111,4 +112,24 @@ def rights_apply_at_edges():
             raise Failed(f"the audit log lacks an address: {events}")
 
 
-run(people_at_edges_and_at_the_node, edges_and_nodes_come_and_go, edges_wait_for_their_node, rights_apply_at_edges)
+def large_edits_yield_to_typing():
+    """while somebody types at another node, large edits arrive whole but slowly, through an edge or not"""
+    with Cluster(2) as cluster:
+        node, other = cluster.start()
+        cluster.edge(node).start()
+        with Writer("notes", [(other.address, 9338)]):
+            wait_until(lambda: node.digest("notes"), 10, "the first edit of the other node arrives")
+            for port in (9338, 9400):
+                editor = Editor(f"pasted-{port}").connect(node.address, port)
+                begin = time.monotonic()
+                for _ in range(50):
+                    editor.insert(0, "x" * 40000)
+                    editor.wait_acked()
+                if time.monotonic() - begin < 0.9:  # of 2 MB, the first is free
+                    raise Failed(f"port {port} did not slow down a large paste")
+                if len(node.text(editor.document)) != 2_000_000:
+                    raise Failed(f"port {port} lost a part of a large paste")
+
+
+run(people_at_edges_and_at_the_node, edges_and_nodes_come_and_go, edges_wait_for_their_node, rights_apply_at_edges,
+    large_edits_yield_to_typing)

@@ -11,8 +11,9 @@
 #define TURN_SHARED_NS (2 * MS) // the same while others edit
 #define WORK_BYTE_NS 50U        // an edit may be applied later, so its size counts as work
 
-#define QUICK_NS (1 * MS) // typing, presence and opening a usual document take less
-#define STALL_UNIT_NS (MS / 10)
+#define QUICK_NS (1 * MS)       // for shorter messages, the clock is as good as processor time
+#define STALL_NS (3 * MS)       // loading a usual document takes less
+#define STALL_UNIT_NS (MS / 20) // so a request of 5 ms is a burden of 200 ms
 #define BURDEN_BYTE_NS 1000U
 #define BURDEN_RUN_NS 30000U
 #define BURDEN_FREE_NS (1000 * MS) // a large paste or download now and then costs no rest
@@ -23,16 +24,23 @@ static uint64_t least(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-struct cost budget_measure(struct loop *loop, const struct owner *owner, uint64_t began_ns,
-                           size_t edit_bytes)
+static struct cost measure(struct loop *loop, const struct owner *owner, uint64_t began_ns)
 {
     uint64_t spent_ns = uv_hrtime() - began_ns;
     if (spent_ns > QUICK_NS) // other programs may have run meanwhile
         spent_ns = least(spent_ns, loop_take_processor_ns(loop));
     return (struct cost){.turn_ns = loop->begun_ns,
                          .spent_ns = spent_ns,
-                         .edit_bytes = edit_bytes,
-                         .others_edit = loop_others_edit(loop, owner)};
+                         .others_edit = loop_others_edit(loop, owner->number)};
+}
+
+struct cost budget_measure_request(struct loop *loop, const struct owner *owner, uint64_t began_ns,
+                                   size_t body_size)
+{
+    struct cost cost = measure(loop, owner, began_ns);
+    cost.edit_bytes = body_size;
+    cost.is_request = true;
+    return cost;
 }
 
 /// Returns how many runs a delta says it has; 0 if it is malformed.
@@ -50,24 +58,25 @@ static uint64_t count_runs(struct span delta)
 struct cost budget_measure_message(struct loop *loop, const struct owner *owner, uint64_t began_ns,
                                    struct span bytes)
 {
-    struct cost cost = budget_measure(loop, owner, began_ns, 0);
+    struct cost cost = measure(loop, owner, began_ns);
     struct wire_message message;
     if (wire_decode(&message, bytes) == WEFT_OK &&
         (message.type == WIRE_DELTA || message.type == WIRE_ORPHANS)) {
-        loop_note_editor(loop, owner);
+        loop_note_editor(loop, owner->number);
         cost.edit_bytes = bytes.size;
         cost.edit_runs = count_runs(message.deltas[0]);
     }
     return cost;
 }
 
-/// Returns the burden of a message. A stall counts with its square: if it takes twice as long,
-/// twice as many edits wait for it, each twice as long.
+/// Returns the burden of a message. If a request takes twice as long, twice as many edits wait for
+/// it, each twice as long. A slow WebSocket message is no burden: it opens a document, and a rest
+/// would stop the typing of everybody at that address.
 static uint64_t burden_of(const struct cost *cost)
 {
-    uint64_t stall_ns = least(cost->spent_ns, REST_NS_MAX);
+    uint64_t long_ns = cost->is_request ? least(cost->spent_ns, REST_NS_MAX) : 0;
     uint64_t more_runs = cost->edit_runs - least(cost->edit_runs, 1);
-    return (stall_ns - least(stall_ns, QUICK_NS)) * stall_ns / STALL_UNIT_NS +
+    return (long_ns - least(long_ns, STALL_NS)) * long_ns / STALL_UNIT_NS +
            cost->edit_bytes * BURDEN_BYTE_NS + more_runs * BURDEN_RUN_NS;
 }
 
@@ -79,6 +88,7 @@ bool budget_charge(struct budget *budget, struct owner *owner, struct cost cost,
     uint64_t burden_ns = cost.others_edit ? least(burden_of(&cost), REST_NS_MAX) : 0;
     budget->turn_ns = cost.turn_ns;
     budget->work_ns += work_ns - least(passed_ns, budget->work_ns);
+    budget->work_ns = least(budget->work_ns, REST_NS_MAX);
     budget->burden_ns += burden_ns - least(passed_ns, budget->burden_ns);
     budget->burden_ns = least(budget->burden_ns, BURDEN_FREE_NS + REST_NS_MAX);
     owner->spent_ns += work_ns + burden_ns;
@@ -88,13 +98,19 @@ bool budget_charge(struct budget *budget, struct owner *owner, struct cost cost,
         return false;
 
     if (budget->burden_ns > BURDEN_FREE_NS)
-        *rest_ms_out = (budget->burden_ns - BURDEN_FREE_NS) / MS + 1;
+        *rest_ms_out = (budget->burden_ns - BURDEN_FREE_NS + MS - 1) / MS;
     else if (budget->work_ns >= (cost.others_edit ? TURN_SHARED_NS : TURN_NS))
         *rest_ms_out = budget->work_ns > 2 * TURN_NS ? budget->work_ns / MS : 0;
     else
         return false;
     owner->paused = true;
     return true;
+}
+
+void budget_rest(uv_timer_t *timer, uv_timer_cb end, uint64_t rest_ms)
+{
+    if (!uv_is_active((uv_handle_t *)timer)) // or one owner after the other could prolong it
+        uv_timer_start(timer, end, rest_ms, 0);
 }
 
 void budget_forget(struct budget *budget, struct owners *owners)

@@ -5,7 +5,7 @@
 // owners that used the most recently (within a factor of two) rest, and everybody else goes on.
 //
 //   work     the processor time of messages. Keeps turns short, so that others get theirs.
-//   burden   what short turns do not protect others from: messages that take long, and large edits,
+//   burden   what short turns do not protect others from: requests that take long, and large edits,
 //            which every node has to apply, merge and write. Counts only while others are editing.
 //
 // So an owner with many cheap messages, such as an office, gets all the time that others leave.
@@ -31,12 +31,13 @@ struct cost {
     uint64_t spent_ns; // processor time
     size_t edit_bytes; // 0: it is no edit
     uint64_t edit_runs;
+    bool is_request;  // over HTTP
     bool others_edit; // at about this time
 };
 
-/// Returns the cost of a message that was just handled. @param began_ns When that began.
-struct cost budget_measure(struct loop *loop, const struct owner *owner, uint64_t began_ns,
-                           size_t edit_bytes);
+/// Returns the cost of an HTTP request that was just handled. @param began_ns When that began.
+struct cost budget_measure_request(struct loop *loop, const struct owner *owner, uint64_t began_ns,
+                                   size_t body_size);
 /// The same for a WebSocket message, which may be empty. Notes it if the owner is editing.
 struct cost budget_measure_message(struct loop *loop, const struct owner *owner, uint64_t began_ns,
                                    struct span bytes);
@@ -44,7 +45,9 @@ struct cost budget_measure_message(struct loop *loop, const struct owner *owner,
 /// 0: until the next turn. @return whether its rest begins now; it is `paused` then.
 bool budget_charge(struct budget *budget, struct owner *owner, struct cost cost,
                    uint64_t *rest_ms_out);
-/// Forgets half of the time that each owner has used. Call it about once a second.
+/// Starts the timer that ends the rest of all owners, unless it is running already.
+void budget_rest(uv_timer_t *timer, uv_timer_cb end, uint64_t rest_ms);
+/// Forgets half of the time that each owner has used. Call it once or twice a second.
 void budget_forget(struct budget *budget, struct owners *owners);
 
 #endif

@@ -109,7 +109,7 @@ struct clients {
     struct gate gate;
     struct ready ready;
     struct budget budget;
-    uint64_t charged_ns;    // until when the time of the connection that is served was counted
+    uint64_t charged_ns;    // the connection being served has been charged up to this time
     uv_timer_t resume;      // active while addresses are paused
     struct owners places;   // WebSocket connections that the node knows
     struct owners partials; // bytes of messages that arrived in part

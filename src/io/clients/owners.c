@@ -2,6 +2,7 @@
 // Implements io/clients/owners.h.
 #include "io/clients/owners.h"
 
+#include <pthread.h>
 #include <string.h>
 
 #include <sodium/crypto_shorthash.h>
@@ -28,11 +29,22 @@
         }                                                                                          \
     } while (0)
 
+static uint8_t process_key[crypto_shorthash_KEYBYTES];
+
+static void draw_key(void)
+{
+    crypto_shorthash_keygen(process_key);
+}
+
 void owners_init(struct owners *owners, uint64_t limit)
 {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, draw_key);
     memset(owners, 0, sizeof(*owners));
     owners->limit = limit;
-    crypto_shorthash_keygen(owners->key);
+    memcpy(owners->key, process_key, sizeof(process_key));
+    for (uint32_t i = 0; i < OWNERS_MAX; i++)
+        owners->owners[i].number = i + 1;
 }
 
 struct owner *owners_at(struct owners *owners, const struct peer_ip *peer)

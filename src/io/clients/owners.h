@@ -36,6 +36,7 @@ struct owner {
     struct owner *previous;
     struct holding *first;
     uint64_t amount;
+    uint32_t number;   // from 1; the same for an address in all limits of this process
     bool paused;       // rests, because it used so much time (budget.h)
     uint64_t spent_ns; // the time that it used recently
 };

@@ -26,7 +26,7 @@ void clients_share_charge(struct clients *clients, struct session *session, stru
     uint64_t rest_ms; // timers count from the start of this turn
     clients->charged_ns = uv_hrtime();
     if (budget_charge(&clients->budget, owner, cost, &rest_ms))
-        uv_timer_start(&clients->resume, resume, rest_ms, 0);
+        budget_rest(&clients->resume, resume, rest_ms);
 }
 
 static void closed(uv_handle_t *handle)

@@ -19,7 +19,7 @@ static void handle(struct client_behind *client, struct span bytes)
     struct cost cost = budget_measure_message(edges->config.loop, owner, began_ns, bytes);
     uint64_t rest_ms;
     if (budget_charge(&edges->budget, owner, cost, &rest_ms))
-        uv_timer_start(&edges->resume, edges_resume, 1 + rest_ms, 0); // 0 ms would be this turn
+        budget_rest(&edges->resume, edges_resume, 1 + rest_ms); // 0 ms would be this turn
 }
 
 static void pause_client(const struct client_behind *client, bool paused)

@@ -216,10 +216,12 @@ static void serve(struct http_connection *connection)
     uint64_t began_ns = uv_hrtime();
     uint64_t rest_ms;
     http->config.asked(http->config.context, connection, &connection->head, body);
-    struct cost cost = budget_measure(http->config.loop, owner, began_ns, body.size);
-    http->spent_ns += cost.spent_ns;
-    if (budget_charge(&http->budget, owner, cost, &rest_ms))
-        uv_timer_start(&http->rest, rested, rest_ms, 0);
+    struct cost cost = budget_measure_request(http->config.loop, owner, began_ns, body.size);
+    http->spent_ns += uv_hrtime() - began_ns;
+    if (budget_charge(&http->budget, owner, cost, &rest_ms)) {
+        uv_update_time(&http->config.loop->uv); // after a long request, others get as much time
+        budget_rest(&http->rest, rested, rest_ms);
+    }
 }
 
 /// Handles a complete request: serves it now, or in a later turn if this one has taken long.

@@ -43,7 +43,7 @@ static enum fate fate_of(struct prune *prune, struct span name, uint64_t number)
     if (!document->kept && document->through != UINT64_MAX && document->through >= number)
         return ENTRY_GOES;
     struct room *room;
-    if (prune->merges++ >= JOURNAL_PRUNE_MERGES || !merge_has_time(node))
+    if (prune->merges++ >= JOURNAL_PRUNE_MERGES)
         return ENTRY_STAYS;
     enum weft_status status = room_open(node, name, &room);
     if (status)

@@ -156,6 +156,7 @@ void stage_end(struct node *node)
 
 void stage_end_both(struct node *node)
 {
+    node->rooms.merged_bytes = 0;
     stage_end(node);
     clear(node, &node->rooms.open, GROUP_OPEN);
 }

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <weft/memory.h>
@@ -58,6 +59,14 @@ struct fake_node {
 };
 
 #define FLOOD_BYTES 60000
+
+/// Returns the processor time of this thread. That is what clients are charged for.
+static uint64_t processor_ns(void)
+{
+    struct timespec used;
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    return (uint64_t)used.tv_sec * 1000000000U + (uint64_t)used.tv_nsec;
+}
 
 static void fail(const char *what)
 {
@@ -124,7 +133,7 @@ static void take_frame(struct fake_node *fake, struct client_id client, struct s
     } else if (sscanf(text, "slow %u", &number) == 1) {
         fake->greeting_ms = number;
     } else if (sscanf(text, "burn %u", &number) == 1) {
-        for (uint64_t end_ns = uv_hrtime() + number * 1000000ULL; uv_hrtime() < end_ns;)
+        for (uint64_t end_ns = processor_ns() + number * 1000000ULL; processor_ns() < end_ns;)
             continue;
     } else {
         char *echo = malloc(bytes.size + 5);
@@ -220,8 +229,8 @@ static void take_request(struct fake_node *fake, struct request_id id, const str
         return;
     } else if (ask->document.size == 4 && memcmp(ask->document.data, "huge", 4) == 0) {
         static uint8_t huge[20 << 20];
-        uint64_t end_ns = uv_hrtime() + 20000000; // large texts take time
-        while (uv_hrtime() < end_ns)
+        uint64_t end_ns = processor_ns() + 25000000; // large texts take time
+        while (processor_ns() < end_ns)
             memset(huge, 'h', sizeof(huge));
         response.body = (struct span){huge, sizeof(huge)};
     } else if (ask->verb == NODE_ASK_WATCH) {

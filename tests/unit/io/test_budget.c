@@ -47,9 +47,15 @@ Test(budget, an_office_can_type_30000_keys_a_second_while_others_edit)
     cr_expect_geq(repeat(heavy, key, 10 * SECOND), 300000);
 }
 
+Test(budget, an_office_opens_large_documents_at_full_speed_while_others_edit)
+{
+    struct cost join = {.spent_ns = 10 * MS, .others_edit = true};
+    cr_expect_geq(repeat(heavy, join, SECOND), 100);
+}
+
 Test(budget, slow_requests_get_all_the_time_unless_others_edit)
 {
-    struct cost download = {.spent_ns = 5 * MS};
+    struct cost download = {.spent_ns = 5 * MS, .is_request = true};
     cr_expect_geq(repeat(heavy, download, 10 * SECOND), 2000);
     download.others_edit = true;
     uint64_t count = repeat(heavy, download, 10 * SECOND);
@@ -69,7 +75,9 @@ Test(budget, large_edits_are_limited_by_bytes_and_by_runs_while_others_edit)
 Test(budget, one_large_download_costs_no_rest_beyond_its_turn)
 {
     uint64_t rest_ms;
-    cr_assert(must_rest(heavy, (struct cost){.spent_ns = 15 * MS, .others_edit = true}, &rest_ms));
+    cr_assert(must_rest(heavy,
+                        (struct cost){.spent_ns = 15 * MS, .is_request = true, .others_edit = true},
+                        &rest_ms));
     cr_expect_eq(rest_ms, 0);
 }
 
@@ -80,7 +88,7 @@ Test(budget, light_owners_never_rest_for_heavy_ones_and_no_rest_is_long)
     uint64_t rest_ms;
     for (int i = 0; i < 5; i++, heavy->paused = false) {
         cr_assert(must_rest(heavy, huge, &rest_ms));
-        cr_expect(i == 0 || rest_ms <= 1001);
+        cr_expect_leq(rest_ms, 1000);
         cr_expect_not(must_rest(light, key, &rest_ms));
     }
     for (int i = 0; i < 30; i++, now_ns += SECOND)
@@ -94,6 +102,7 @@ Test(budget, only_edits_of_another_owner_count_as_others_editing)
     struct weft_doc *doc;
     struct weft_buffer delta;
     struct weft_buffer edit;
+    owners_init(&owners, 1);
     cr_assert(loop_init(&loop, NULL, NULL));
     cr_assert_eq(weft_doc_create(&doc, &(struct weft_doc_options){0}), WEFT_OK);
     cr_assert_eq(weft_doc_set_agent(doc, 7), WEFT_OK);
@@ -112,6 +121,7 @@ Test(budget, only_edits_of_another_owner_count_as_others_editing)
         cost = budget_measure_message(&loop, heavy, uv_hrtime(), span_of_buffer(&edit));
         cr_expect_not(cost.others_edit);
     }
+    cr_expect_not(budget_measure_request(&loop, heavy, uv_hrtime(), 0).others_edit);
     cr_expect_eq(cost.edit_bytes, edit.size);
     cr_expect_eq(cost.edit_runs, 2);
     cr_expect(budget_measure_message(&loop, light, uv_hrtime(), span_of_buffer(&edit)).others_edit);
