@@ -143,9 +143,9 @@ async function visit(name, options = {}) {
   await page.press("#me_name", "Enter");
   await page.keyboard.press("Control+End");
   await page.keyboard.type("- plates\ncups\n\n[] call Ben"); // Enter continues the list, and ends it
-  await has(`${yesterday}- plates\n- cups\n- [ ] call Ben`);
+  await has(`${yesterday}- plates\n- cups\n\n- [ ] call Ben`);
   await press("#paper input[type=checkbox]");
-  await has(`${yesterday}- plates\n- cups\n- [x] call Ben`);
+  await has(`${yesterday}- plates\n- cups\n\n- [x] call Ben`);
 
   await press("#share");
   await press("#share_write");

@@ -105,7 +105,9 @@ async function an_input_method_works_inside_and_next_to_a_phrase(page) {
 async function keys_write_markdown(page) {
   for (const [before, keys, after] of [
     ["[]|", [" "], "- [ ] |"], ["- a|", ["Enter"], "- a\n- |"], ["- [x] a|", ["Enter"], "- [x] a\n- [ ] |"],
-    ["- a\n- |", ["Enter"], "- a\n|"], ["- a\n- [ ] |b", ["Backspace"], "- a\n|b"], ["## |a", ["Backspace"], "|a"],
+    ["- a\n- |", ["Enter"], "- a\n\n|"], ["- [ ] a\n- [ ] |", ["Enter"], "- [ ] a\n\n|"], ["- |", ["Enter"], "|"],
+    ["a\n\n- |", ["Enter"], "a\n\n|"], ["- a\n  - b\n  - |", ["Enter"], "- a\n  - b\n- |"],
+    ["- a\n- [ ] |b", ["Backspace"], "- a\n|b"], ["## |a", ["Backspace"], "|a"],
     ["- [ ] a|", ["Home", "x"], "- [ ] x|a"], ["- [ ] a|", ["Control+Enter"], "- [x] a|"],
     ["a |word| b", ["Control+b"], "a **|word|** b"], ["a **|word|** b", ["Control+b"], "a |word| b"],
     ["a wo|rd b", ["Control+b"], "a **wo|rd** b"], ["a |", ["Control+b", "Control+i"], "a ***|***"],

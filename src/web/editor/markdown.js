@@ -336,11 +336,17 @@ const quickTask = EditorView.inputHandler.of((view, from, to, text) => {
 const continueMarkup = insertNewlineContinueMarkupCommand({ nonTightLists: false });
 const CATCH_UP_MS = 500;
 
-// Enter continues a list or quote. On a slow device, the parser may not have reached that line yet.
+// Enter continues a list, or ends it on an empty item. An empty line must follow the list, or the next paragraph would
+// belong to its last item.
 function newLine(view) {
-  const line = view.state.doc.lineAt(view.state.selection.main.head);
-  if (/^\s*([-*+>]|\d+[.)])/.test(line.text)) forceParsing(view, line.to, CATCH_UP_MS);
-  return continueMarkup(view);
+  const lineNow = () => view.state.doc.lineAt(view.state.selection.main.head), { number, to, text } = lineNow();
+  // On a slow device, the parser may not have reached this line yet.
+  if (/^\s*([-*+>]|\d+[.)])/.test(text)) forceParsing(view, to, CATCH_UP_MS);
+  if (!continueMarkup(view)) return false;
+  const line = lineNow(), hasEnded = line.number === number && line.length === 0;
+  if (hasEnded && number > 1 && view.state.doc.line(number - 1).text.trim() !== "")
+    view.dispatch(view.state.replaceSelection("\n"), { userEvent: "input", scrollIntoView: true });
+  return true;
 }
 
 const keys = Prec.high(keymap.of([
