@@ -550,14 +550,21 @@ async function a_link_grants_its_rights_and_is_removed_from_the_address_bar() {
   await until("it is there", async () => await node.text("shared") === "We meet on Tuesday. At nine.");
 
   const reader = await somebody(FOX);
+  await reader.addInitScript(() => new MutationObserver(() => {
+    globalThis.couldShare ||= document.querySelector("#share")?.hidden === false;
+  }).observe(document, { subtree: true, attributeFilter: ["hidden"] }));
   await reader.goto(link);
   await reader.waitForSelector("text=We meet on Tuesday. At nine.");
   await page.keyboard.type(" Sharp.");
   await reader.waitForSelector("text=We meet on Tuesday. At nine. Sharp.");
   expect(await reader.isDisabled("#history"), "the past is not for viewers");
+  expect(!await reader.evaluate(() => globalThis.couldShare), "a viewer first saw the bar of a writer");
+  const hasText = async () => (await (await reader.request.get(reader.url())).text()).includes("We meet on Tuesday");
+  expect(!await hasText(), "a viewer's next visit starts with the text as writers see it");
   for (let letters = 0; letters < 7; letters++) await page.keyboard.press("Backspace");
   await reader.goto(`${at.origin}/?doc=shared#k=read`);
   await showing(reader, "We meet on Tuesday. At nine.");
+  await until("the page starts with the text again", hasText);
   await reader.waitForSelector("text=Read only");
   await reader.click(CONTENT);
   await reader.keyboard.type("no");

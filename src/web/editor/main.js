@@ -18,7 +18,7 @@ import { keepInSight } from "./screen_keyboard.js";
 import { offerShare } from "./share.js";
 import { offerSignOut } from "./sign_out.js";
 import { PAST, Sheet } from "./sheet.js";
-import { isLeftUnsafe, noteOffline, sendUnsent, switchLeft } from "./unsent.js";
+import { isLeftUnsafe, noteOffline, sendUnsent, switchLeft, tellNodes } from "./unsent.js";
 import { wrongWithName } from "./words.js";
 
 const UNSENT_MS = 2000; // wait until the page has loaded its own content
@@ -108,5 +108,6 @@ beginTools();
 offerKeys();
 keepInSight($("sheet"));
 returned.then(route);
+entered.then(tellNodes);
 setTimeout(beginWorker, WORKER_MS);
 setTimeout(async () => sendUnsent((await nodes()).urls, sheet?.name), UNSENT_MS);

@@ -49,6 +49,12 @@ export function credentialsFor(name) {
   };
 }
 
+/** Whether the user is a guest who has only links for viewing. */
+export function onlyViews() {
+  const rights = known().flatMap(({ can = {} }) => Object.values(can));
+  return !whoIsIn() && myName() === null && rights.length > 0 && rights.every((right) => right === "view");
+}
+
 /** The signed-in user's name; null for guests. */
 export const myName = () => [whoIsIn(), ...known()].find((each) => each?.name)?.name ?? null;
 

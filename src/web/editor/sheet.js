@@ -16,7 +16,7 @@ import { tellMerged } from "./merged.js";
 import { Mode } from "./mode.js";
 import { clearNotices, notice, unnotice } from "./notices.js";
 import { Past } from "./past.js";
-import { credentialsFor } from "./passes.js";
+import { credentialsFor, onlyViews } from "./passes.js";
 import { personOf, showPeople } from "./people.js";
 import { putBack } from "./putting_back.js";
 import { readable } from "./reading.js";
@@ -40,7 +40,7 @@ export class Sheet {
     const doc = connect(urls, name,
       { replicas: count, author: me.author, connect: !offline, ...credentialsFor(name) });
     Object.assign(this, { name, doc, view: null, past: null, who: "", arrived: Infinity, looked: false,
-      stranger: false, shut: false, viewer: null, views: null, caret: Infinity });
+      stranger: false, shut: false, viewer: null, views: null, expectsView: onlyViews(), caret: Infinity });
     this.saving = new Saving(doc, count);
     this.mode = new Mode(doc, () => this.view);
     this.restored = new Restored(doc, () => this.past === null && this.switchPast());
@@ -64,6 +64,11 @@ export class Sheet {
         this.tellKnown();
       }),
       doc.on("synced", (synced) => synced && (this.arrived = Math.min(this.arrived, Date.now()))),
+      doc.on("synced", (synced) => {
+        if (!synced || !this.expectsView) return;
+        this.expectsView = false; // the node lets this user do more than their links say
+        this.tellAccess();
+      }),
       doc.on("presence", (others) => this.onPresence(others)),
       doc.on("error", (error) => this.onError(error)),
       doc.on("merged", async (merged) => {
@@ -162,7 +167,7 @@ export class Sheet {
   // Without a valid pass, the user can still work on what this device has saved.
   tellAccess() {
     const { doc, view, stranger, views } = this, { access } = doc;
-    const shut = access === "none" || (stranger && (view === null || doc.text.length === 0));
+    const isEmpty = view === null || doc.text.length === 0, shut = access === "none" || (stranger && isEmpty);
     if (shut !== this.shut) this.look(shut);
     this.shut = shut;
     if (shut) {
@@ -172,7 +177,8 @@ export class Sheet {
       this.mode.end(); // the viewer has a page of its own
     }
     if (view !== null && this.past === null) view.dom.hidden = shut || this.mode.reading !== null;
-    showAccess(shut ? "view" : access, shut && views === false);
+    const isViewer = shut || (this.expectsView && isEmpty); // even before the node says so
+    showAccess(isViewer ? "view" : access, shut && views === false);
     this.saving.tell();
   }
 

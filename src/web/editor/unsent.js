@@ -4,16 +4,18 @@
 // very document here again.
 import { connect } from "../client/index.js";
 import { remember, remembered } from "./dom.js";
-import { credentialsFor } from "./passes.js";
+import { credentialsFor, onlyViews } from "./passes.js";
 
 const KEPT_S = 400 * 24 * 3600; // the longest that browsers keep a cookie
 
 const left = new Set(); // documents
 
-// A cookie tells the nodes that this browser's text differs from theirs, so they put no text into the page. All ports
-// of a host share cookies, so the name includes the port.
-function tellNodes() {
-  const differs = remembered("offline", false) || remembered("unsent", []).length > 0;
+/**
+ * Sets a cookie that tells the nodes to put no text into the page, if this browser's text differs from theirs. Viewers
+ * get it too, because their text is laid out differently. All ports of a host share cookies, so the name has the port.
+ */
+export function tellNodes() {
+  const differs = remembered("offline", false) || remembered("unsent", []).length > 0 || onlyViews();
   try {
     document.cookie = `weft_unsent${location.port}=1; path=/; samesite=lax; max-age=${differs ? KEPT_S : 0}`;
   } catch {
