@@ -332,7 +332,8 @@ static void tell_next(const struct serve *serve)
     struct address next;
     char texts[3][ADDRESS_TEXT_BYTES];
     if (serve->access != NULL && serve->options->cluster_key_path == NULL) {
-        printf("  to add a node       start this one with --cluster-key %s/" ACCESS_KEY_FILE "\n",
+        printf("  to add a node       first restart this one with --cluster-key %s/" ACCESS_KEY_FILE
+               "\n",
                serve->options->data_path);
         return;
     }
