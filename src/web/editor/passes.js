@@ -6,16 +6,18 @@ import { idToken, returned, whoIsIn } from "./login.js";
 
 const ASK_MS = 5000;
 const RENEW_MS = 86400000; // a pass older than this is renewed
-const MANY = 16; // the most that a node accepts at once
+const KEPT = 500; // passes in this browser
+const SENT = 8; // for one document; a node accepts 16 for all documents of a connection
 const RIGHTS = ["view", "read", "write", "manage"];
 
 // [{ pass, at, expires, name, person, can }]. A link's key that has not been exchanged yet has only `pass`.
 const known = () => remembered("passes", []).filter(({ expires }) => !(expires * 1000 < Date.now()));
 
 // Another tab may have changed the other passes meanwhile. Passes with a name come before those of guests.
+// Any website can make this browser open links, so new passes never push out old ones.
 function replace(old, now) {
-  const all = known().flatMap((each) => (each.pass === old.pass ? now : each));
-  remember("passes", [...all.filter(({ name }) => name), ...all.filter(({ name }) => !name)].slice(0, MANY));
+  const all = known().flatMap((each) => (each.pass === old.pass ? now : each)).slice(0, KEPT);
+  remember("passes", [...all.filter(({ name }) => name), ...all.filter(({ name }) => !name)]);
 }
 
 async function exchange(entry) {
@@ -43,7 +45,7 @@ export function credentialsFor(name) {
     user: whoIsIn() || first?.name ? first.person : "", // guests use what was saved before anyone signed in
     token: async () => {
       const id = await idToken(), all = known();
-      const sorted = [...all.slice(0, 1), ...all.slice(1).sort(best), ...all.sort(best).slice(-1)];
+      const sorted = [...all.slice(0, 1), ...all.slice(1).sort(best).slice(-SENT), ...all.sort(best).slice(-1)];
       return [id, ...sorted.map(({ pass }) => pass)].filter(Boolean);
     },
   };

@@ -179,6 +179,23 @@ async function a_page_loads_even_if_the_worker_cannot_read_its_cache() {
   }
 }
 
+async function links_from_a_stranger_do_not_push_out_the_passes_of_a_browser() {
+  const can = (pass) => ({ [pass]: "write" }), held = (pass, name) => ({ pass, name, at: Date.now(), can: can(pass) });
+  const eves = Array.from({ length: 15 }, (_, i) => held(`eve${i}`, "Eve"));
+  let stored = JSON.stringify([...eves, held("mine"), { pass: "eve15" }, { pass: "new" }]);
+  const page = { location: { origin: "", search: "" },
+    localStorage: { getItem: (key) => (key === "weft.passes" ? stored : null), setItem: (_, text) => stored = text },
+    fetch: async (_, { body: pass }) => Response.json({ pass, name: pass === "new" ? null : "Eve", can: can(pass) }) };
+  for (const [name, value] of Object.entries(page)) Object.defineProperty(globalThis, name, { value });
+  const { credentialsFor, entered } = await import("../../../src/web/editor/passes.js");
+  await entered;
+  for (const name of ["mine", "new"]) {
+    const sent = await credentialsFor(name).token();
+    assert.equal(sent.at(-1), name);
+    assert.ok(sent.length <= 16);
+  }
+}
+
 await run([the_status_shows_how_many_nodes_confirmed_the_edits, the_status_never_claims_a_save_too_early,
   one_word_says_whether_edits_are_saved, pending_edits_are_counted_and_dated,
   lists_say_how_long_ago_something_was,
@@ -188,4 +205,4 @@ await run([the_status_shows_how_many_nodes_confirmed_the_edits, the_status_never
   changes_are_marked_as_a_person_would_make_them, guests_share_the_colours_evenly,
   an_author_has_the_same_colour_for_everybody, a_restore_whose_answer_was_lost_is_not_applied_twice,
   text_from_a_copy_that_a_renewed_document_lacks_is_added_at_once,
-  a_page_loads_even_if_the_worker_cannot_read_its_cache]);
+  a_page_loads_even_if_the_worker_cannot_read_its_cache, links_from_a_stranger_do_not_push_out_the_passes_of_a_browser]);
