@@ -532,7 +532,8 @@ Test(access, checking_a_token_is_cheap, .init = begin_login, .fini = end)
     struct claims claims;
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         double best = 1;
-        for (int round = 0; round < 50; round++) { // the best of many: others use this machine too
+        // A busy machine slows down even CPU time for a while, so one fast round is enough.
+        for (int round = 0; round < 3000 && best >= 300e-6; round++) {
             char text[300];
             struct timespec from, to;
             snprintf(text, sizeof(text), "{" CLAIMS ",\"jti\":\"%d\"}", round);
