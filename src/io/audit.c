@@ -183,6 +183,7 @@ bool audit_write(struct audit *audit, const char *node, const char *from,
         json_name(&json, "epoch");
         json_hex(&json, epoch, sizeof(epoch));
     }
+    put_member(&json, "right", span_of_text(event->right != NULL ? event->right : ""));
     put_member(&json, "result", span_of_text(event->result != NULL ? event->result : ""));
     put_member(&json, "detail", event->detail);
     json_raw(&json, "}\n");

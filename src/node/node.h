@@ -54,6 +54,7 @@ struct audit_event {
     struct request_id request;      // value 0: it was a client, or the node itself
     const char *result;             // "done", or why it was refused
     struct span detail;
+    const char *right; // that was granted, or that a link gives; NULL: the event has none
 };
 
 struct node_config {

@@ -136,6 +136,16 @@ def a_team_with_links():
         weft("access", "grant", node.data, "anyone", "write", "wiki")
         expect(node.request("POST", "/v1/links", body=json.dumps({"document": "wiki", "right": "write"})), 401)
 
+        with open(f"{cluster.folder}/audit", encoding="utf-8") as audit:
+            lines = audit.read()
+        given = [(line["event"], (line["who"] or {}).get("sub"), line["document"], line["right"], line.get("detail"))
+                 for line in map(json.loads, lines.splitlines()) if "right" in line]
+        if given != [("link_made", None, "*", "write", "Berta"), ("link_made", None, "plan", "read", None),
+                     ("link_made", "Berta", "plan", "read", None), ("granted", None, "wiki", "write", "anyone")]:
+            raise Failed(f"the audit log says that these rights were given: {given}")
+        if berta in lines:
+            raise Failed("a link is in the audit log")
+
         # Whoever shares a link can't make it last longer.
         def end_of(credential):
             return json.loads(node.request("POST", "/v1/pass", body=credential).body)["expires"]

@@ -120,6 +120,7 @@ static void make(struct http_connection *connection, const struct http_access *a
         return;
     }
     if (access_link(access->access, key, link)) {
+        access->link_made(access->context, http_peer(connection), link);
         access_url(address, access->url, link->pattern, key);
         respond(connection, json_pack("{s:s}", "url", address));
     } else {

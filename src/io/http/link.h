@@ -26,6 +26,8 @@ struct http_access {
     enum right (*right)(void *context, struct span credential, struct span document);
     /// Like node_links_revoked_ms().
     uint64_t (*links_revoked_ms)(void *context, struct span pattern);
+    /// Reports a new link, for the audit log.
+    void (*link_made)(void *context, struct peer_ip from, const struct access_link *link);
     void *context;
 };
 

@@ -15,6 +15,11 @@
 static const char *const right_names[] = {"none", "view", "read", "write", "manage", "operate"};
 #define RIGHT_COUNT (sizeof right_names / sizeof *right_names)
 
+const char *list_right_name(enum right right)
+{
+    return right_names[right];
+}
+
 // ----------------------------------------------------------------------------------------- reading
 
 static bool begins(struct span text, const char *beginning)

@@ -31,4 +31,7 @@ bool list_admits_anyone(const struct access *access);
 WEFT_MUST_USE enum weft_status list_edit(struct node *node, struct room *room,
                                          const struct node_ask *ask, uint64_t agent);
 
+/// Returns the word for a right, as the list spells it.
+const char *list_right_name(enum right right);
+
 #endif

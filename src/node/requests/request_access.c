@@ -146,6 +146,8 @@ void request_audit(struct node *node, const struct node_ask *ask, struct request
         event.detail = ask->document;
         event.document = (struct span){0};
     }
+    if (ask->verb == NODE_ASK_GRANT)
+        event.right = list_right_name(ask->right);
     if (event.event)
         audit_tell(node, ask->who, event);
 }

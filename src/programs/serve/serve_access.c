@@ -115,6 +115,7 @@ enum weft_status serve_open_access(struct serve *serve, char *error)
                                                           .client = options->auth_client,
                                                           .right = right_of,
                                                           .links_revoked_ms = links_revoked_ms,
+                                                          .link_made = serve_audit_link,
                                                           .context = serve});
     }
     return status;

@@ -135,15 +135,10 @@ void serve_store_woken(uv_async_t *async)
 
 // ------------------------------------------------------------------------------------------- audit
 
-void serve_audit(void *context, const struct audit_event *event)
+static void write_audit(struct serve *serve, struct peer_ip ip, const struct audit_event *event)
 {
     static const struct peer_ip unknown;
-    struct serve *serve = context;
     char from[PEER_TEXT_BYTES] = "";
-    struct peer_ip ip = event->request.value != 0 ? http_api_peer(serve->http, event->request)
-                        : edges_have(serve->edges, event->client)
-                            ? edges_peer(serve->edges, event->client)
-                            : clients_peer(serve->clients, event->client);
     if (memcmp(&ip, &unknown, sizeof(ip)) != 0)
         peer_format(from, &ip);
     const char *name = serve->node != NULL ? node_name(serve->node) : "";
@@ -151,6 +146,29 @@ void serve_audit(void *context, const struct audit_event *event)
     if (!written && !serve->audit_fails)
         log_write(serve->log, NODE_LOG_WARNING, "audit_lost", "see=--audit");
     serve->audit_fails = !written;
+}
+
+void serve_audit(void *context, const struct audit_event *event)
+{
+    struct serve *serve = context;
+    struct peer_ip ip = event->request.value != 0 ? http_api_peer(serve->http, event->request)
+                        : edges_have(serve->edges, event->client)
+                            ? edges_peer(serve->edges, event->client)
+                            : clients_peer(serve->clients, event->client);
+    write_audit(serve, ip, event);
+}
+
+void serve_audit_link(void *context, struct peer_ip from, const struct access_link *link)
+{
+    struct serve *serve = context;
+    struct audit_event event = {.event = "link_made",
+                                .document = link->pattern,
+                                .who = link->creator,
+                                .result = "done",
+                                .detail = link->name,
+                                .right = claims_right_name(link->right)};
+    if (serve->audit != NULL)
+        write_audit(serve, from, &event);
 }
 
 // ------------------------------------------------------------------------------------------- admin
