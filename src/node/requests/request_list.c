@@ -208,9 +208,10 @@ static enum weft_status list_allowed(struct listing *listing, struct span after,
         bool open = pattern.data[pattern.size - 1] == '*';
         struct span start = {pattern.data, pattern.size - open};
         size_t common = start.size < ask->prefix.size ? start.size : ask->prefix.size;
-        if (start.size > RECORD_NAME_BYTES_MAX)
-            return WEFT_OK; // no document has such a name or a later one
-        if (common == 0 || memcmp(start.data, ask->prefix.data, common) == 0) {
+        if (start.size > RECORD_NAME_BYTES_MAX) { // no name is so long: skip all that begin alike
+            start.size = RECORD_NAME_BYTES_MAX;
+            open = true;
+        } else if (common == 0 || memcmp(start.data, ask->prefix.data, common) == 0) {
             listing->only = open ? (struct span){0} : start;
             status = archive_list(&node->storage.archive, after,
                                   start.size > common ? start : ask->prefix, visit, listing);

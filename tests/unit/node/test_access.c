@@ -193,6 +193,22 @@ Test(access, lists_show_only_viewable_documents_and_end_on_a_viewable_name)
     cr_expect_not_null(strstr(rig->response.body, "changed_by"));
 }
 
+Test(access, a_very_long_pattern_does_not_cut_lists_short)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    char pattern[500] = "";
+    memset(pattern, 'e', sizeof pattern - 1);
+    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
+    rig_wait(rig, 5000);
+    struct node_ask ask = {.verb = NODE_ASK_GRANT,
+                           .grantee = rig_text("anyone"),
+                           .right = RIGHT_VIEW,
+                           .prefix = rig_text(pattern)};
+    cr_assert_eq(ask_as(rig, "eve manage:e*", ask), 200);
+    cr_assert_eq(verb_as(rig, "17 read:notes", NODE_ASK_LIST, ""), 200);
+    cr_expect_not_null(strstr(rig->response.body, "\"name\":\"notes\""));
+}
+
 Test(access, a_reader_cannot_write_but_stays_connected)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
