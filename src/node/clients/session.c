@@ -110,6 +110,8 @@ static bool grow_table(struct node *node, uint32_t slot)
            (capacity - node->clients.capacity) * sizeof *clients);
     node->clients.table = clients;
     node->clients.capacity = capacity;
+    if (node->clients.reviews > 0)
+        node->clients.reviews = capacity; // otherwise the new slots would take the turns of others
     return true;
 }
 

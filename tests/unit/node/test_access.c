@@ -261,6 +261,27 @@ Test(access, open_rooms_follow_the_access_list_at_once)
     author_finish(&author);
 }
 
+/// Makes the node's table of clients at least this large.
+static void visit_slot(struct rig *rig, uint32_t slot)
+{
+    rig_step(rig, &(struct node_event){.kind = NODE_CLIENT_OPENED, .client = {slot, 1}});
+    rig_step(rig, &(struct node_event){.kind = NODE_CLIENT_CLOSED, .client = {slot, 1}});
+}
+
+Test(access, a_revocation_reaches_everyone_while_more_clients_connect)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    rig_sign_in(rig, 0, "eve write:notes");
+    rig_join(rig, 0, document);
+    visit_slot(rig, 70000); // checking so many clients takes several turns
+    cr_assert_eq(revoke(rig, "eve"), 200);
+    cr_assert_null(rig_find(rig, 0, WIRE_RIGHTS), "her turn is still to come");
+    visit_slot(rig, 140000);
+    for (int i = 0; i < 20; i++)
+        rig_turn(rig);
+    cr_expect_not_null(rig_find(rig, 0, WIRE_RIGHTS));
+}
+
 Test(access, a_revocation_voids_earlier_tokens_and_links_made_with_them)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
