@@ -105,6 +105,8 @@ def a_team_with_links():
         for answer in (plan, page) if page.status == 200 else (plan,):  # 404: built without the editor
             if answer.headers["Cache-Control"] != "no-store" or b"Ship it" not in answer.body:
                 raise Failed(f"a browser keeps the text: {answer.headers}")
+        if page.status == 200 and page.headers["Referrer-Policy"] != "no-referrer":
+            raise Failed(f"other sites learn the page's address: {page.headers}")
         expect(node.request("PUT", node.document("plan"), body="x", headers=cookie), 401)
 
         berta = key_of(weft("link", node.data, "*", "write", "--name", "Berta").stdout.decode())
@@ -324,10 +326,10 @@ class Issuer(http.server.ThreadingHTTPServer):
         modulus = subprocess.run(["openssl", "rsa", "-in", path, "-noout", "-modulus"], check=True, capture_output=True)
         self.keys[name] = encode(bytes.fromhex(modulus.stdout.decode().strip().split("=")[1]))
 
-    def token(self, key="one", **claims):
+    def token(self, key="one", header=(), **claims):
         now = int(time.time())
         claims = {"iss": self.url, "aud": "weft", "iat": now, "exp": now + 300, **claims}
-        parts = [json.dumps(part).encode() for part in ({"alg": "RS256", "kid": key}, claims)]
+        parts = [json.dumps(part).encode() for part in ({"alg": "RS256", "kid": key, **dict(header)}, claims)]
         signed = ".".join(map(encode, parts))
         signature = subprocess.run(["openssl", "dgst", "-sha256", "-sign", os.path.join(self.folder, f"{key}.pem")],
                                    input=signed.encode(), check=True, capture_output=True).stdout
@@ -389,6 +391,15 @@ def a_company_with_a_login():
             expect(node.get(page, headers=bearer(issuer.token("unpublished", sub="a1"))), 401)
         if issuer.fetched > before:
             raise Failed(f"{issuer.fetched - before} fetches for an unknown key")
+
+        # A token can't say where its key is.
+        os.mkdir(f"{cluster.folder}/forger")
+        forger = Issuer(f"{cluster.folder}/forger")
+        forged = forger.token(header={"jku": f"{forger.url}/keys"}, iss=issuer.url, sub="a1", weft={"*": "read"})
+        expect(node.get(page, headers=bearer(forged)), 401)
+        forger.stop()
+        if forger.fetched > 0:
+            raise Failed("the node fetched keys from the address in a token")
 
         issuer.stop()
         node.stop()

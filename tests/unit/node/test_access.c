@@ -124,6 +124,33 @@ Test(access, a_forbidden_document_looks_like_a_missing_one)
     cr_expect_str_eq(body[0], body[1]);
 }
 
+Test(access, a_correct_resume_token_does_not_open_a_forbidden_document)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    struct wire_message message = {
+        .type = WIRE_JOIN, .ref = 1, .name = rig_text(document), .vector = rig_text("")};
+    uint8_t token[64];
+    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
+    rig_sign_in(rig, 0, "ada read:notes");
+    join(rig, 0, document);
+    struct span given = rig_find(rig, 0, WIRE_POINT)->token;
+    cr_assert(given.size > 0 && given.size <= sizeof token);
+    message.has_epoch = true;
+    message.token = (struct span){memcpy(token, given.data, given.size), given.size};
+
+    rig_sign_in(rig, 1, "eve view:notes"); // the change feed gives viewers this token, too
+    rig_send(rig, 1, &message);
+    rig_settle(rig);
+    cr_expect_eq(rig_take(rig, 1)->code, WIRE_FORBIDDEN);
+    cr_expect_null(rig_find(rig, 1, 0), "and nothing more");
+
+    rig_sign_in(rig, 2, "bob read:notes");
+    rig_send(rig, 2, &message);
+    rig_settle(rig);
+    cr_expect_eq(rig_take(rig, 2)->type, WIRE_JOINED);
+    cr_expect_null(rig_find(rig, 2, WIRE_NODE_DELTA), "the token is correct");
+}
+
 Test(access, each_verb_needs_its_right)
 {
     static const struct {
@@ -259,6 +286,27 @@ Test(access, open_rooms_follow_the_access_list_at_once)
     cr_expect_eq(verb_as(rig, MANAGER, NODE_ASK_ACCESS, ""), 200);
     cr_expect_null(strstr(rig->response.body, "grant"), "%s", rig->response.body);
     author_finish(&author);
+}
+
+Test(access, a_revocation_cuts_off_a_document_that_is_still_being_sent)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    const struct wire_message *message;
+    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
+    for (uint32_t slot = 0; slot < 2; slot++) {
+        rig_sign_in(rig, slot, slot == 0 ? "eve read:notes" : "bob read:notes");
+        rig->full[slot] = true;
+        join(rig, slot, document);
+        cr_assert_eq(rig_take(rig, slot)->type, WIRE_JOINED);
+        cr_assert_null(rig_find(rig, slot, 0), "the text is still to come");
+    }
+    cr_assert_eq(revoke(rig, "eve"), 200);
+    rig_unblock(rig, 0);
+    rig_unblock(rig, 1);
+    rig_wait(rig, 1000);
+    cr_expect_not_null(rig_find(rig, 1, WIRE_NODE_DELTA));
+    while ((message = rig_find(rig, 0, 0)))
+        cr_expect_eq(message->type, WIRE_RIGHTS);
 }
 
 /// Makes the node's table of clients at least this large.
@@ -651,6 +699,34 @@ Test(access, a_revocation_reports_how_many_nodes_enforce_it)
         a, &(struct node_event){.kind = NODE_REQUEST, .request = {++a->next_request}, .ask = &ask});
     apart(a, b, 4000);
     cr_expect_str_eq(a->response.body, "{\"in_force\":1,\"of\":2}\n");
+}
+
+Test(access, someone_who_is_locked_out_disappears_on_all_nodes)
+{
+    struct rig *rigs[] = {rig_start_guarded("a", NULL), rig_start_guarded("b", "a")};
+    const struct wire_message *message;
+    rig_mesh(8000);
+    for (size_t i = 0; i < 2; i++) {
+        rig_sign_in(rigs[i], 1, "bob read:notes");
+        rig_join(rigs[i], 1, document);
+    }
+    rig_sign_in(rigs[1], 0, "eve read:notes");
+    rig_send(rigs[1], 0,
+             &(struct wire_message){.type = WIRE_PRESENCE,
+                                    .room = rig_join(rigs[1], 0, document),
+                                    .has_state = true,
+                                    .state = rig_text("{}")});
+    rig_mesh(2000);
+    for (size_t i = 0; i < 2; i++) {
+        cr_assert_not_null(message = rig_find(rigs[i], 1, WIRE_NODE_PRESENCE));
+        cr_assert(message->people_count == 1 && message->people[0].state.data);
+    }
+    (void)revoke(rigs[0], "eve");
+    rig_mesh(1000);
+    for (size_t i = 0; i < 2; i++) {
+        cr_assert_not_null(message = rig_find(rigs[i], 1, WIRE_NODE_PRESENCE));
+        cr_expect(message->people_count == 1 && !message->people[0].state.data);
+    }
 }
 
 Test(access, the_audit_log_names_what_was_written_after_a_revocation)
