@@ -9,7 +9,7 @@
 
 #define TURN_NS (10 * MS)       // of work, before anybody rests
 #define TURN_SHARED_NS (2 * MS) // the same while others edit
-#define WORK_BYTE_NS 50U        // an edit may be applied later, so its size counts as work
+#define WORK_BYTE_NS 50U        // a message may be handled later, so its size counts as work
 
 #define QUICK_NS (1 * MS)       // for shorter messages, the clock is as good as processor time
 #define STALL_NS (3 * MS)       // loading a usual document takes less
@@ -38,6 +38,7 @@ struct cost budget_measure_request(struct loop *loop, const struct owner *owner,
                                    size_t body_size)
 {
     struct cost cost = measure(loop, owner, began_ns);
+    cost.bytes = body_size;
     cost.edit_bytes = body_size;
     cost.is_request = true;
     return cost;
@@ -60,6 +61,7 @@ struct cost budget_measure_message(struct loop *loop, const struct owner *owner,
 {
     struct cost cost = measure(loop, owner, began_ns);
     struct wire_message message;
+    cost.bytes = bytes.size;
     if (wire_decode(&message, bytes) == WEFT_OK &&
         (message.type == WIRE_DELTA || message.type == WIRE_ORPHANS)) {
         loop_note_editor(loop, owner->number);
@@ -84,7 +86,7 @@ bool budget_charge(struct budget *budget, struct owner *owner, struct cost cost,
                    uint64_t *rest_ms_out)
 {
     uint64_t passed_ns = cost.turn_ns - budget->turn_ns;
-    uint64_t work_ns = cost.spent_ns + cost.edit_bytes * WORK_BYTE_NS;
+    uint64_t work_ns = cost.spent_ns + cost.bytes * WORK_BYTE_NS;
     uint64_t burden_ns = cost.others_edit ? least(burden_of(&cost), REST_NS_MAX) : 0;
     budget->turn_ns = cost.turn_ns;
     budget->work_ns += work_ns - least(passed_ns, budget->work_ns);

@@ -29,6 +29,7 @@ struct budget {
 struct cost {
     uint64_t turn_ns;  // when this turn of the loop began
     uint64_t spent_ns; // processor time
+    size_t bytes;
     size_t edit_bytes; // 0: it is no edit
     uint64_t edit_runs;
     bool is_request;  // over HTTP

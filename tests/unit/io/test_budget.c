@@ -43,7 +43,8 @@ static bool must_rest(struct owner *owner, struct cost cost, uint64_t *rest_ms_o
 
 Test(budget, an_office_can_type_30000_keys_a_second_while_others_edit)
 {
-    struct cost key = {.spent_ns = 10 * US, .edit_bytes = 25, .edit_runs = 1, .others_edit = true};
+    struct cost key = {
+        .spent_ns = 10 * US, .bytes = 25, .edit_bytes = 25, .edit_runs = 1, .others_edit = true};
     cr_expect_geq(repeat(heavy, key, 10 * SECOND), 300000);
 }
 
@@ -64,7 +65,7 @@ Test(budget, slow_requests_get_all_the_time_unless_others_edit)
 
 Test(budget, large_edits_are_limited_by_bytes_and_by_runs_while_others_edit)
 {
-    struct cost paste = {.spent_ns = 50 * US, .edit_bytes = 50000, .edit_runs = 1};
+    struct cost paste = {.spent_ns = 50 * US, .bytes = 50000, .edit_bytes = 50000, .edit_runs = 1};
     cr_expect_geq(repeat(heavy, paste, SECOND), 350);
     paste.others_edit = true;
     cr_expect_leq(repeat(heavy, paste, 10 * SECOND), 225);
@@ -83,8 +84,9 @@ Test(budget, one_large_download_costs_no_rest_beyond_its_turn)
 
 Test(budget, light_owners_never_rest_for_heavy_ones_and_no_rest_is_long)
 {
-    struct cost key = {.spent_ns = 10 * US, .edit_bytes = 25, .others_edit = true};
-    struct cost huge = {.spent_ns = 300 * MS, .edit_bytes = 60000000, .others_edit = true};
+    struct cost key = {.spent_ns = 10 * US, .bytes = 25, .edit_bytes = 25, .others_edit = true};
+    struct cost huge = {
+        .spent_ns = 300 * MS, .bytes = 60000000, .edit_bytes = 60000000, .others_edit = true};
     uint64_t rest_ms;
     for (int i = 0; i < 5; i++, heavy->paused = false) {
         cr_assert(must_rest(heavy, huge, &rest_ms));
