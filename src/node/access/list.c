@@ -279,7 +279,8 @@ static bool is_replaced(struct span line, const struct node_ask *ask, struct spa
         (void)take_word(&line);
         return span_equal(verb, span_of_text("links")) && span_equal(line, ask->prefix);
     }
-    if (!span_equal(take_word(&line), who))
+    // The second word of a line about links is "before", which may also be a name.
+    if (span_equal(verb, span_of_text("links")) || !span_equal(take_word(&line), who))
         return false;
     (void)take_word(&line);
     return ask->verb == NODE_ASK_REVOKE || (grant && span_equal(line, ask->prefix));

@@ -378,6 +378,16 @@ Test(access, names_that_imitate_list_entries_or_groups_gain_no_rights)
                        "%s", rig->response.body);
 }
 
+Test(access, locking_out_someone_called_before_does_not_revive_links)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    struct node_ask unshare = {.verb = NODE_ASK_REVOKE, .prefix = rig_text(document)};
+    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
+    cr_assert_eq(ask_as(rig, MANAGER, unshare), 200);
+    cr_assert_eq(revoke(rig, "before"), 200);
+    cr_expect_eq(verb_as(rig, "- read:notes by:18 issued:5", NODE_ASK_TEXT, document), 403);
+}
+
 Test(access, a_pattern_with_two_stars_does_not_include_the_one_with_one)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
