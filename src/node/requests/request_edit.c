@@ -250,7 +250,9 @@ static bool refuse_unfit(struct node *node, struct request *request, struct room
 {
     uint32_t code;
     bool grows = !ends_epoch(&request->ask) && request->ask.verb != NODE_ASK_COLLECT;
-    if (grows && !edit_fits(node, room, request->ask.json ? request->ask.body.size : 0, &code)) {
+    // The access list has limits of its own, which always leave room to lock somebody out.
+    if (grows && !request_edits_list(&request->ask) &&
+        !edit_fits(node, room, request->ask.json ? request->ask.body.size : 0, &code)) {
         refuse(node, request, code, NULL);
         return true;
     }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/state.h"
 #include "rig.h"
 #include "tests/support/guard.h"
 
@@ -487,6 +488,25 @@ Test(access, who_manages_one_document_cannot_fill_the_list)
     cr_expect_eq(ask_as(rig, MANAGER, links), 200);
     ask.right = RIGHT_NONE;
     cr_expect_eq(ask_as(rig, "eve manage:eve", ask), 200, "she can still take rights back");
+}
+
+Test(access, the_limits_for_documents_do_not_keep_people_from_being_locked_out)
+{
+    static char name[400000];
+    struct rig *a = rig_start_guarded("a", NULL);
+    struct rig *b = rig_start_guarded("b", "a");
+    struct node_ask ask = {.verb = NODE_ASK_GRANT,
+                           .grantee = {memset(name, 'x', sizeof name), sizeof name},
+                           .right = RIGHT_READ,
+                           .prefix = rig_text("eve")};
+    a->node->limits.document_bytes_max = b->node->limits.document_bytes_max = 64 << 10;
+    rig_mesh(8000);
+    (void)ask_as(a, "eve manage:eve", ask);
+    rig_mesh(4000);
+    cr_assert_eq(a->response.status, 200);
+    (void)revoke(a, "eve");
+    rig_mesh(4000);
+    cr_expect_str_eq(a->response.body, "{\"in_force\":2,\"of\":2}\n");
 }
 
 Test(access, a_full_disk_still_locks_people_out)
