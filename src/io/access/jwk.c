@@ -123,8 +123,10 @@ static bool read_key(struct jwk *key, const json_t *jwk)
             continue;
         const char *id = text_of(jwk, "kid");
         *key = (struct jwk){.algorithm = kinds[i].algorithm, .public = kinds[i].read(jwk)};
+        if (key->public == NULL)
+            return false;
         key->id = id[0] == '\0' ? NULL : strdup(id);
-        return key->public != NULL;
+        return true;
     }
     return false;
 }

@@ -86,13 +86,14 @@ static const char *sign(const char *header, const char *claims, EVP_PKEY *key, c
     return token;
 }
 
+/// Writes one of a key's numbers at its full size: one coordinate in 256 begins with a zero byte.
 static void number_of(char *out, EVP_PKEY *key, const char *name)
 {
     uint8_t bytes[512];
     BIGNUM *number = NULL;
     cr_assert_eq(EVP_PKEY_get_bn_param(key, name, &number), 1);
     out[0] = '\0';
-    put_base64(out, bytes, (size_t)BN_bn2bin(number, bytes));
+    put_base64(out, bytes, (size_t)BN_bn2binpad(number, bytes, EVP_PKEY_get_bits(key) / 8));
     BN_free(number);
 }
 
@@ -107,7 +108,7 @@ static void write_file(const char *name, const char *text)
     chmod(path, 0600);
 }
 
-/// A set as logins have it: also a key for encryption, and one of a kind that weft does not know.
+/// Writes a set that also has a key for encryption, a malformed key, and one of an unknown kind.
 static void write_keys(void)
 {
     static char n[TOKEN_BYTES], x[TOKEN_BYTES], y[TOKEN_BYTES], ed[TOKEN_BYTES];
@@ -126,6 +127,7 @@ static void write_keys(void)
         "{\"keys\":[{\"kty\":\"RSA\",\"use\":\"enc\",\"kid\":\"e\",\"n\":\"%s\",\"e\":\"AQAB\"},"
         "{\"kty\":\"RSA\",\"kid\":\"r\",\"alg\":\"RS256\",\"n\":\"%s\",\"e\":\"AQAB\"},"
         "{\"kty\":\"EC\",\"kid\":\"p\",\"crv\":\"P-256\",\"x\":\"%s\",\"y\":\"%s\"},"
+        "{\"kty\":\"EC\",\"kid\":\"short\",\"crv\":\"P-256\",\"x\":\"AA\",\"y\":\"AA\"},"
         "{\"kty\":\"oct\",\"kid\":\"o\",\"k\":\"AAAA\"},"
         "{\"kty\":\"OKP\",\"kid\":\"d\",\"crv\":\"Ed25519\",\"x\":\"%s\"}]}",
         other, n, x, y, ed);
