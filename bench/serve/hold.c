@@ -60,8 +60,7 @@ struct hold {
     struct shared *shared;
 };
 
-// ---------------------------------------------------------------------------------------
-// generators
+// -------------------------------------------------------------------------------------- generators
 
 /// Keeps the connections alive until this program begins a phase.
 static void await_phase(struct hold *hold, struct shard *shard, unsigned phase)

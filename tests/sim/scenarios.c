@@ -493,8 +493,7 @@ static void rights_change(struct cluster *cluster)
     }
 }
 
-// ---------------------------------------------------------------------------------- large
-// documents
+// --------------------------------------------------------------------------------- large documents
 
 #define LARGE_BYTES 1000000U
 #define LARGE_STEP 170U // bytes between two changes of one edit; of the last one:

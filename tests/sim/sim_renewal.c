@@ -97,8 +97,7 @@ static struct weft_doc *begin_anew(const struct sim_room *room)
     return begun;
 }
 
-// -------------------------------------------------------------------------------------- taking
-// back
+// ------------------------------------------------------------------------------------- taking back
 
 /// The next entry of a version, whose `next` may be 0. @return false behind the last.
 static bool next_author(struct version_entry *entry_out, struct span *rest)

@@ -356,8 +356,7 @@ static bool sync_fails(void)
            told_to_fail_once(".fail-sync-once");
 }
 
-// --------------------------------------------------------------------------------------------- the
-// calls
+// --------------------------------------------------------------------------------------- the calls
 
 /// A write to a recorded file. @param offset -1: where the descriptor stands.
 static ssize_t recorded_write(int fd, struct file *file, const struct iovec *vector, int count,

@@ -263,8 +263,7 @@ Test(collect, undo_reports_collected_text_once_and_moves_to_the_previous_step)
     weft_buffer_finish(&delta);
 }
 
-// ------------------------------------------------------------------------------------- made by
-// hand
+// ------------------------------------------------------------------------------------ made by hand
 
 /// A blank insert of 128 elements, and what its text is said to hash to.
 static struct weft_run blank(uint8_t *text, uint8_t hash_byte)

@@ -122,8 +122,7 @@ Test(fork, the_chain_of_a_prefix_is_unaffected_by_later_edits)
     weft_doc_destroy(doc);
 }
 
-// ---------------------------------------------------------------------------------------
-// rebuilding
+// -------------------------------------------------------------------------------------- rebuilding
 
 Test(fork, one_branch_is_kept_and_the_other_dropped_along_with_their_dependents)
 {
@@ -248,8 +247,7 @@ Test(fork, a_prefix_of_the_other_branch_needs_no_rebuild)
     weft_doc_destroy(b);
 }
 
-// -----------------------------------------------------------------------------------------
-// applying
+// ---------------------------------------------------------------------------------------- applying
 
 static enum weft_status check(struct weft_id *at, const struct weft_doc *doc,
                               const struct weft_buffer *cuts, struct weft_doc *from, uint64_t agent,

@@ -35,8 +35,7 @@ static struct clock test_clock = {.wall_ms = wall_ms};
 static char folder[64];
 static EVP_PKEY *rsa, *p256, *ed25519, *stranger;
 
-// ------------------------------------------------------------------------------------------
-// signing
+// ----------------------------------------------------------------------------------------- signing
 
 static void put_base64(char *out, const void *bytes, size_t size)
 {
@@ -204,8 +203,7 @@ static bool is(struct span span, const char *text)
     return span_equal(span, span_of_text(text));
 }
 
-// -------------------------------------------------------------------------------------------
-// tokens
+// ------------------------------------------------------------------------------------------ tokens
 
 #define CLAIMS                                                                                     \
     "\"iss\":\"" ISSUER "\",\"sub\":\"17\",\"aud\":[\"docs\"],\"iat\":1779999990,\"exp\":"         \
@@ -367,8 +365,7 @@ Test(access, keys_are_cached_so_that_a_node_can_start_while_the_login_is_down, .
     access_close(access);
 }
 
-// ---------------------------------------------------------------------------------- links and
-// passes
+// -------------------------------------------------------------------------------- links and passes
 
 Test(access, a_link_grants_its_rights_until_it_expires, .init = begin, .fini = end)
 {
@@ -519,8 +516,7 @@ Test(access, a_pass_carries_the_claims_of_a_long_token, .init = begin, .fini = e
     access_close(access);
 }
 
-// ----------------------------------------------------------------------------------------------
-// time
+// -------------------------------------------------------------------------------------------- time
 
 Test(access, checking_a_token_is_cheap, .init = begin_login, .fini = end)
 {

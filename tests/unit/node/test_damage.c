@@ -358,8 +358,7 @@ Test(damage, nodes_eventually_continue_if_all_of_them_are_unsure)
     cr_assert_eq(node_metrics(b->node)->lag_entries, 0);
 }
 
-// ------------------------------------------------------------------------------------------
-// the journal of a damaged document
+// --------------------------------------------------------------- the journal of a damaged document
 
 enum { JOURNAL_BYTES = 1024 };
 

@@ -56,8 +56,7 @@ static void pull(struct author *into, const struct author *from)
     weft_buffer_finish(&delta);
 }
 
-// ----------------------------------------------------------------------------------- at the
-// ingress
+// ---------------------------------------------------------------------------------- at the ingress
 
 Test(forks, chains_are_fetched_only_once_for_a_document_without_authors)
 {
@@ -414,8 +413,7 @@ Test(forks, a_resent_edit_is_not_a_fork)
     author_finish(&author);
 }
 
-// -------------------------------------------------------------------------------------- among
-// nodes
+// ------------------------------------------------------------------------------------- among nodes
 
 struct halves {
     struct rig *a;

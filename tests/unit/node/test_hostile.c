@@ -33,8 +33,7 @@ static void mangle(struct span bytes, void (*give)(void *context, struct span by
     }
 }
 
-// ------------------------------------------------------------------------------------------
-// clients
+// ----------------------------------------------------------------------------------------- clients
 
 static void give_frame(void *context, struct span bytes)
 {
@@ -147,8 +146,7 @@ Test(hostile, one_edit_cannot_use_up_the_clock_or_the_atoms_of_a_document)
     refuse_run(rig, room, 3, &run);
 }
 
-// --------------------------------------------------------------------------------------------
-// peers
+// ------------------------------------------------------------------------------------------- peers
 
 static void give_message(void *context, struct span bytes)
 {
