@@ -32,7 +32,7 @@ async function reopening_offline_loses_nothing_and_shows_what_was_merged() {
   await Promise.all(cluster.nodes.map((node) => node.start()));
   await saying(ben, /on 2 of 2 servers/);
   await offline(again, false);
-  await again.waitForSelector(".notice >> text=/others changed 1 place/");
+  await again.waitForSelector(".notice >> text=/others edited the text in 1 place/");
   expect(await again.textContent(".merged") === his, `marked is ${await again.textContent(".merged")}`);
   const text = `${his}Before.\n${hers}`;
   await Promise.all([again, ben].map((page) => showing(page, text)));
@@ -377,7 +377,7 @@ async function text_from_another_cluster_is_offered_and_restored_once() {
     await Promise.all([ada, ben].map((page) => page.click("text=Restore my copy")));
     for (const page of [ada, ben]) await showing(page, "All that Ada wrote.");
     await open(ben, node, "plans");
-    await ben.waitForSelector(".notice >> text=This server has a different “plans”");
+    await ben.waitForSelector(".notice >> text=This server has a different document named “plans”");
     expect(await node.text("plans") === "Tuesday's plans.", "Monday's plans came by themselves");
     await ben.click("text=Restore my copy");
     await until("both are there", async () => /Monday's plans\./.test(await node.text("plans")));

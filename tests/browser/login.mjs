@@ -107,7 +107,7 @@ async function people_sign_in_with_their_account_and_stay_signed_in() {
     await page.goto(`${node.origin}/?doc=*`);
     await page.waitForSelector("[contenteditable=true]");
     await page.click("#share");
-    await page.waitForSelector("#share_wrong:has-text('ends in *'), #share_view:enabled");
+    await page.waitForSelector("#share_wrong:has-text('ends in an asterisk'), #share_view:enabled");
     expect(await page.isDisabled("#share_view"), "she would share all documents");
 
     const followed = page.waitForResponse(/v1\/changes/);

@@ -27,7 +27,7 @@ const ROWS = [ // what, Markdown, keys
   ["Print", "", ["Mod-p"]],
   ["Go to the formatting buttons", "", ["Alt-F10"]],
   ["Announce save status", "", ["Mod-s"]],
-  ["Leave the text", "", ["Escape", "Tab"]],
+  ["Move the focus out of the editor", "", ["Escape", "Tab"]],
   ["Shortcuts and Markdown", "", ["Mod-/"]],
 ];
 

@@ -117,7 +117,8 @@ export class Recovery {
   offer(recovery, done) {
     const { name, text } = this.doc;
     const what = recovery.reason !== "cluster" ? "This document was deleted or replaced."
-      : text.length === 0 ? `This server doesn't have “${name}”.` : `This server has a different “${name}”.`;
+      : text.length === 0 ? `This server doesn't have “${name}”.`
+        : `This server has a different document named “${name}”.`;
     notice("epoch", `${what} Your copy is saved on this device.`, {
       tone: "bad", done, actions: {
         Download: () => download(name, recovery.text),

@@ -60,7 +60,8 @@ export function offerShare(current) {
       for (const right of RIGHTS) links[right] = await linkTo(doc, right);
       const open = links.write === null;
       if (!open && doc.name.endsWith("*")) { // in a link, that is a pattern
-        $("share_wrong").textContent = "You can't share a name that ends in *. The link would open other documents.";
+        $("share_wrong").textContent = "You can't share a document whose name ends in an asterisk (*). " +
+          "The link would also open other documents.";
         return;
       }
       if (open) links.write = location.origin + addressOf(doc.name);

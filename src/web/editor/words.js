@@ -144,7 +144,7 @@ export function wrongWithName(name, bytesMax = 256) {
 
 /** What was merged after an absence, as a sentence. */
 export function mergedWords({ ranges, deleted }) {
-  const wrote = ranges.length > 0 ? `changed ${plural(ranges.length, "place")}` : "";
+  const wrote = ranges.length > 0 ? `edited the text in ${plural(ranges.length, "place")}` : "";
   const took = deleted > 0 ? `deleted ${plural(deleted, "character")}` : "";
   return `While you were away, others ${[wrote, took].filter(Boolean).join(" and ")}.`;
 }

@@ -89,7 +89,7 @@ function errors_say_what_to_do_or_nothing() {
   expect(/Download/.test(adviceOn({ reason: "unheard_of", detail: "", permanent: true })), "a permanent one");
   expect(adviceOn({ reason: "missing", detail: "", permanent: false }) === null, "one that passes");
   assert.equal(mergedWords({ ranges: [{}, {}], deleted: 1 }),
-    "While you were away, others changed 2 places and deleted 1 character.");
+    "While you were away, others edited the text in 2 places and deleted 1 character.");
 }
 
 function the_editor_accepts_any_name_that_a_node_accepts() {
