@@ -16,6 +16,7 @@
 
 #include <uv.h>
 
+#include "base/list.h"
 #include "io/clients/budget.h"
 #include "io/http/chunks.h"
 #include "io/http/http.h"
@@ -40,14 +41,11 @@ struct http_bytes {
 struct http_connection {
     uv_tcp_t tcp;
     struct http *http;
-    struct http_connection *next;
-    struct http_connection *previous;
-    struct http_connection *resume_next;
-    struct http_connection *queue_next;
+    struct link all;    // in http->connections
+    struct link resume; // in http->resuming
+    struct link queue;  // in its owner's queue: the request is complete, but was not passed on yet
     enum http_state state;
     bool feeding;     // http_feed() is running and will continue by itself
-    bool resuming;    // in http->resume_first
-    bool queued;      // in http->queue: the request is complete, but its owner has not been told
     bool stopped;     // reading is stopped
     bool responded;   // the head of an answer was written
     bool keep_alive;  // after this answer
@@ -73,17 +71,24 @@ struct http_connection {
     uv_shutdown_t shutdown;
 };
 
+/// The requests of one owner that wait to be served, oldest first.
+struct http_queue {
+    struct list connections;
+    struct link waiting; // in http->waiting
+};
+
 struct http {
     struct http_config config;
-    struct http_connection *first; // newest first
-    struct http_connection *resume_first;
-    struct http_connection *queue; // newest first
-    uint64_t turn_ns;              // time when the current iteration of the loop began
-    uint64_t spent_ns;             // time spent on requests in this iteration
+    struct list connections;
+    struct list resuming; // connections whose next request has been received already
+    struct list waiting;  // queues that are not empty
+    uint64_t turn_ns;     // time when the current iteration of the loop began
+    uint64_t spent_ns;    // time spent on requests in this iteration
     struct budget budget;
     struct http_counts counts;
     struct owners places;   // connections, except closing ones
     struct owners holdings; // bytes
+    struct http_queue queues[OWNERS_MAX];
     uv_timer_t scan;
     uv_timer_t rest;
     uv_idle_t resume;

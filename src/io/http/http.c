@@ -19,6 +19,61 @@ static void go_on(uv_idle_t *idle);
 #define CONNECTION_OF(pointer, member)                                                             \
     ((struct http_connection *)((char *)(pointer)-offsetof(struct http_connection, member)))
 
+static struct http_connection *connection_at(struct link *all)
+{
+    return LIST_ITEM(all, struct http_connection, all);
+}
+
+static bool is_resuming(const struct http_connection *connection)
+{
+    return list_has(&connection->http->resuming, &connection->resume);
+}
+
+// ------------------------------------------------------------------------------------------ queues
+
+static struct http_queue *queue_of(const struct http_connection *connection)
+{
+    return &connection->http->queues[connection->place.owner->number - 1];
+}
+
+static void enqueue(struct http_connection *connection)
+{
+    struct http_queue *queue = queue_of(connection);
+    if (list_is_empty(&queue->connections))
+        list_append(&connection->http->waiting, &queue->waiting);
+    list_append(&queue->connections, &connection->queue);
+}
+
+/// Takes a request out of its queue. The queue moves to the back, so that equal owners take turns.
+/// @return false if the request was not queued.
+static bool unqueue(struct http_connection *connection)
+{
+    struct http_queue *queue = queue_of(connection);
+    if (!list_has(&queue->connections, &connection->queue))
+        return false;
+    list_remove(&queue->connections, &connection->queue);
+    list_remove(&connection->http->waiting, &queue->waiting);
+    if (!list_is_empty(&queue->connections))
+        list_append(&connection->http->waiting, &queue->waiting);
+    return true;
+}
+
+/// Chooses the next request: the oldest one of the owner that has used the least time recently.
+/// @return NULL if nobody waits, or all of them rest.
+static struct http_connection *next_in_queue(const struct http *http)
+{
+    struct http_connection *next = NULL;
+    for (struct link *link = http->waiting.first; link != NULL; link = link->next) {
+        struct http_queue *queue = LIST_ITEM(link, struct http_queue, waiting);
+        struct http_connection *oldest =
+            LIST_ITEM(queue->connections.first, struct http_connection, queue);
+        const struct owner *owner = oldest->place.owner;
+        if (!owner->paused && (next == NULL || owner->spent_ns < next->place.owner->spent_ns))
+            next = oldest;
+    }
+    return next;
+}
+
 // ------------------------------------------------------------------------------------------- bytes
 
 /// Returns what counts towards the limit. Small amounts do not count, so that a few clients with
@@ -99,32 +154,12 @@ static bool is_asking(const struct http_connection *connection)
     return connection->state == HTTP_WAITING || connection->state == HTTP_STREAMING;
 }
 
-static void unqueue(struct http_connection *connection)
-{
-    struct http_connection **at = &connection->http->queue;
-    while (*at != connection)
-        at = &(*at)->queue_next;
-    *at = connection->queue_next;
-    connection->queued = false;
-}
-
 static void connection_closed(uv_handle_t *handle)
 {
     struct http_connection *connection = handle->data;
     struct http *http = connection->http;
-    if (connection->previous != NULL)
-        connection->previous->next = connection->next;
-    else
-        http->first = connection->next;
-    if (connection->next != NULL)
-        connection->next->previous = connection->previous;
-    struct http_connection **at = &http->resume_first;
-    while (connection->resuming && *at != connection)
-        at = &(*at)->resume_next;
-    if (connection->resuming)
-        *at = connection->resume_next;
-    if (connection->queued)
-        unqueue(connection);
+    list_remove(&http->connections, &connection->all);
+    list_remove(&http->resuming, &connection->resume);
     http->counts.connections--;
     http_bytes_free(connection, &connection->in);
     http_bytes_free(connection, &connection->body);
@@ -144,7 +179,7 @@ void http_close(struct http_connection *connection)
     if (connection->state == HTTP_CLOSING)
         return;
     // Otherwise its owner must be told.
-    connection->responded = !is_asking(connection) || connection->queued;
+    connection->responded = !is_asking(connection) || unqueue(connection);
     connection->state = HTTP_CLOSING;
     owners_set(&connection->http->places, &connection->place, 0);
     owners_set(&connection->http->holdings, &connection->holding, 0);
@@ -165,7 +200,7 @@ static void received(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
     struct http_connection *connection = stream->data;
     if (size > 0) {
         struct span bytes = {(const uint8_t *)buffer->base, (size_t)size};
-        if (!connection->resuming)
+        if (!is_resuming(connection))
             http_feed(connection, bytes);
         else if (!http_bytes_add(connection, &connection->ahead, bytes))
             http_close(connection); // an earlier request has not been parsed yet
@@ -178,7 +213,7 @@ static void received(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
     connection->stopped = true;
     uv_read_stop(stream);
     bool answer_is_due = connection->state == HTTP_WAITING || connection->state == HTTP_WRITING ||
-                         connection->resuming;
+                         is_resuming(connection);
     if (size != UV_EOF || !answer_is_due)
         http_close(connection);
 }
@@ -234,27 +269,13 @@ static void ask(struct http_connection *connection)
         http->turn_ns = http->config.loop->begun_ns;
         http->spent_ns = 0;
     }
-    if (http->queue == NULL && http->spent_ns < HTTP_TURN_NS && !connection->place.owner->paused) {
+    if (list_is_empty(&http->waiting) && http->spent_ns < HTTP_TURN_NS &&
+        !connection->place.owner->paused) {
         serve(connection);
         return;
     }
-    connection->queued = true;
-    connection->queue_next = http->queue;
-    http->queue = connection;
+    enqueue(connection);
     uv_idle_start(&http->resume, go_on);
-}
-
-/// Chooses the next waiting request: the one whose owner has used the least time recently; the
-/// oldest one if there are several. @return NULL if nobody waits, or all of them rest.
-static struct http_connection *next_in_queue(const struct http *http)
-{
-    struct http_connection *next = NULL;
-    for (struct http_connection *c = http->queue; c != NULL; c = c->queue_next) {
-        const struct owner *owner = c->place.owner;
-        if (!owner->paused && (next == NULL || owner->spent_ns <= next->place.owner->spent_ns))
-            next = c;
-    }
-    return next;
 }
 
 /// @return whether the turn ended before all requests that may be served were.
@@ -265,8 +286,7 @@ static bool work_off_queue(struct http *http)
         if (http->spent_ns >= HTTP_TURN_NS)
             return true;
         unqueue(connection);
-        if (connection->state == HTTP_WAITING)
-            serve(connection);
+        serve(connection);
     }
     return false;
 }
@@ -422,21 +442,20 @@ void http_feed(struct http_connection *connection, struct span bytes)
 /// answered the earlier ones.
 static void resume(struct http *http)
 {
-    struct http_connection *connection = http->resume_first;
-    http->resume_first = NULL;
-    while (connection != NULL) {
-        struct http_connection *next = connection->resume_next;
+    // Connections that are added meanwhile wait for the next turn.
+    const struct link *last = http->resuming.last;
+    for (struct link *link = NULL; link != last;) {
+        link = list_pop(&http->resuming);
+        struct http_connection *connection = LIST_ITEM(link, struct http_connection, resume);
         struct http_bytes ahead = connection->ahead;
         connection->ahead = (struct http_bytes){NULL, 0, 0};
-        connection->resuming = false;
         if (connection->state == HTTP_READING)
             http_feed(connection, (struct span){ahead.data, ahead.size});
         http_bytes_free(connection, &ahead);
-        if (connection->state == HTTP_READING && connection->ended && !connection->resuming)
+        if (connection->state == HTTP_READING && connection->ended && !is_resuming(connection))
             http_close(connection);
         else if (connection->state != HTTP_CLOSING)
             http_read_on(connection);
-        connection = next;
     }
 }
 
@@ -444,7 +463,7 @@ static void go_on(uv_idle_t *idle)
 {
     struct http *http = idle->data;
     resume(http);
-    if (!work_off_queue(http) && http->resume_first == NULL)
+    if (!work_off_queue(http) && list_is_empty(&http->resuming))
         uv_idle_stop(idle);
 }
 
@@ -459,10 +478,8 @@ void http_next_request(struct http_connection *connection)
     connection->deadline_ms = loop_now_ms(http->config.loop) + HTTP_IDLE_MS;
     owners_renew(&connection->place);
     if (connection->ahead.size > 0) {
-        if (!connection->resuming) {
-            connection->resuming = true;
-            connection->resume_next = http->resume_first;
-            http->resume_first = connection;
+        if (!is_resuming(connection)) {
+            list_append(&http->resuming, &connection->resume);
             uv_idle_start(&http->resume, go_on);
         }
     } else if (connection->ended && !connection->feeding) {
@@ -522,8 +539,8 @@ static void close_overdue(uv_timer_t *timer)
 {
     struct http *http = timer->data;
     uint64_t now_ms = loop_now_ms(http->config.loop);
-    for (struct http_connection *c = http->first; c != NULL; c = c->next)
-        scan_one(c, now_ms);
+    for (struct link *link = http->connections.first; link != NULL; link = link->next)
+        scan_one(connection_at(link), now_ms);
     budget_forget(&http->budget, &http->places);
 }
 
@@ -557,10 +574,7 @@ void http_adopt(struct http *http, int fd, bool trusted)
     connection->trusted = trusted;
     connection->stopped = true;
     connection->responded = true; // nobody waits for an answer yet
-    connection->next = http->first;
-    if (http->first != NULL)
-        http->first->previous = connection;
-    http->first = connection;
+    list_append(&http->connections, &connection->all);
     http->counts.connections++;
     if (uv_tcp_open(&connection->tcp, fd) != 0) {
         close(fd);
@@ -575,7 +589,8 @@ void http_adopt(struct http *http, int fd, bool trusted)
 void http_drain(struct http *http)
 {
     http->draining = true;
-    for (struct http_connection *c = http->first; c != NULL; c = c->next) {
+    for (struct link *link = http->connections.first; link != NULL; link = link->next) {
+        struct http_connection *c = connection_at(link);
         c->keep_alive = false;
         if (c->state == HTTP_READING && c->in.size == 0)
             http_close(c);
@@ -616,9 +631,9 @@ void http_destroy(struct http *http)
         return;
     http->destroyed = true;
     http->handles = 3;
-    for (struct http_connection *c = http->first; c != NULL; c = c->next) {
+    for (struct link *link = http->connections.first; link != NULL; link = link->next) {
         http->handles++;
-        http_close(c);
+        http_close(connection_at(link));
     }
     uv_close((uv_handle_t *)&http->scan, handle_closed);
     uv_close((uv_handle_t *)&http->rest, handle_closed);
