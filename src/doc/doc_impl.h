@@ -40,6 +40,10 @@ static inline void doc_unpark(struct weft_doc *doc, struct weft_apply_result *re
         doc_unpark_ready(doc, result);
 }
 
+/// Like weft_doc_visit_runs(), but only for runs of one kind that has a payload, such as labels.
+/// Costs nothing if the document has no such runs, and little for each run that it skips.
+void doc_visit_payloads(const struct weft_doc *doc, enum weft_run_kind kind,
+                        bool (*visit)(void *context, const struct weft_run *run), void *context);
 /// Appends the payload of a run that names no atoms. Replaces the agents that a label or an author
 /// names. @return WEFT_OK or WEFT_NO_MEMORY.
 enum weft_status labels_rename(struct weft_buffer *out, const struct weft_run *run,

@@ -70,6 +70,22 @@ void weft_doc_visit_runs(const struct weft_doc *doc,
     }
 }
 
+void doc_visit_payloads(const struct weft_doc *doc, enum weft_run_kind kind,
+                        bool (*visit)(void *context, const struct weft_run *run), void *context)
+{
+    const struct rga *rga = doc_rga(doc);
+    uint32_t left = rga->log.payloads.count;
+    for (uint32_t row = 0; row < rga->log.ops.count && left > 0; row++) {
+        const struct op *op = oplog_at(&rga->log, row);
+        if (op_kind(op) != kind)
+            continue;
+        struct weft_run run = run_of(rga, op, 0, op_length(op));
+        if (!visit(context, &run))
+            return;
+        left--;
+    }
+}
+
 // Visits the pieces of a slot, separately for text that is kept and text that was collected.
 // @return false when the visitor wants no more.
 static bool visit_slot(const struct rga *rga, const struct tree_leaf *leaf, uint32_t slot,

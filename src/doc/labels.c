@@ -219,7 +219,7 @@ static bool gather_label(void *context, const struct weft_run *run)
 {
     struct gathering *gathering = context;
     struct weft_label label;
-    if (run->kind == WEFT_RUN_LABEL && read_label(&label, run))
+    if (read_label(&label, run))
         gathering->status = weft_buffer_append(&gathering->found, &label, sizeof label);
     return gathering->status == WEFT_OK;
 }
@@ -264,7 +264,7 @@ enum weft_status weft_doc_visit_labels(const struct weft_doc *doc,
 {
     struct gathering gathering = {.status = WEFT_OK};
     weft_buffer_init(&gathering.found, &doc_rga(doc)->allocator);
-    weft_doc_visit_runs(doc, gather_label, &gathering);
+    doc_visit_payloads(doc, WEFT_RUN_LABEL, gather_label, &gathering);
     struct weft_label *labels = (void *)gathering.found.data;
     size_t count = gathering.found.size / sizeof *labels;
     if (gathering.status == WEFT_OK && count > 0) {
@@ -281,7 +281,7 @@ enum weft_status weft_doc_visit_labels(const struct weft_doc *doc,
 static bool gather_author(void *context, const struct weft_run *run)
 {
     struct gathering *gathering = context;
-    if (run->kind != WEFT_RUN_AUTHOR || run->text_size <= AUTHOR_AGENT_BYTES ||
+    if (run->text_size <= AUTHOR_AGENT_BYTES ||
         !weft_name_is_valid(run->text + AUTHOR_AGENT_BYTES, run->text_size - AUTHOR_AGENT_BYTES))
         return true;
     uint64_t agent = endian_get_u64(run->text);
@@ -315,7 +315,7 @@ enum weft_status weft_doc_visit_authors(const struct weft_doc *doc,
 {
     struct gathering gathering = {.status = WEFT_OK};
     weft_buffer_init(&gathering.found, &doc_rga(doc)->allocator);
-    weft_doc_visit_runs(doc, gather_author, &gathering);
+    doc_visit_payloads(doc, WEFT_RUN_AUTHOR, gather_author, &gathering);
     struct said *said = (void *)gathering.found.data;
     size_t count = gathering.found.size / sizeof *said;
     if (gathering.status == WEFT_OK && count > 0)
