@@ -140,6 +140,17 @@ enum weft_status delta_reader_init(struct delta_reader *reader,
     return WEFT_OK;
 }
 
+uint64_t delta_count_rows(struct span bytes)
+{
+    struct delta_reader reader;
+    if (bytes.size < 2)
+        return 0;
+    if ((bytes.data[0] & ONE_MARK) != 0 || (bytes.data[1] & DELTA_SINGLE) != 0)
+        return 1;
+    struct span input = {bytes.data + 2, bytes.size - 2};
+    return take_agents(&reader, &input) && take_columns(&reader, &input) ? reader.rows : 0;
+}
+
 void delta_reader_finish(struct delta_reader *reader)
 {
     if (reader->states != reader->inline_states)

@@ -71,6 +71,9 @@ struct delta_reader {
 enum weft_status delta_reader_init(struct delta_reader *reader,
                                    const struct weft_allocator *allocator, struct span bytes);
 void delta_reader_finish(struct delta_reader *reader);
+/// Returns how many rows a delta says it has, without checking them; never more than it has bytes.
+/// Cost: O(1).
+uint64_t delta_count_rows(struct span bytes);
 
 /// Reads the next run. Its text is borrowed from the bytes. The text of an insert or undelete is
 /// valid UTF-8 with `length` characters, unless it is stored separately. A run of kind

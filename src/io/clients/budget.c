@@ -44,18 +44,6 @@ struct cost budget_measure_request(struct loop *loop, const struct owner *owner,
     return cost;
 }
 
-/// Returns how many runs a delta says it has; 0 if it is malformed.
-static uint64_t count_runs(struct span delta)
-{
-    struct weft_allocator allocator = weft_allocator_libc();
-    struct delta_reader reader;
-    if (delta_reader_init(&reader, &allocator, delta) != WEFT_OK)
-        return 0;
-    uint64_t runs = least(reader.rows, delta.size);
-    delta_reader_finish(&reader);
-    return runs;
-}
-
 struct cost budget_measure_message(struct loop *loop, const struct owner *owner, uint64_t began_ns,
                                    struct span bytes)
 {
@@ -66,7 +54,7 @@ struct cost budget_measure_message(struct loop *loop, const struct owner *owner,
         (message.type == WIRE_DELTA || message.type == WIRE_ORPHANS)) {
         loop_note_editor(loop, owner->number);
         cost.edit_bytes = bytes.size;
-        cost.edit_runs = count_runs(message.deltas[0]);
+        cost.edit_runs = delta_count_rows(message.deltas[0]);
     }
     return cost;
 }
