@@ -177,7 +177,7 @@ enum weft_status node_create(struct node **node_out, const struct node_config *c
         node_destroy(node);
         return status;
     }
-    list_refresh(node);
+    access_list_refresh(node);
     node->marks = 0; // nobody is connected yet
     cluster_id_check(node);
     cluster_id_stage(node);
@@ -208,7 +208,7 @@ void node_destroy(struct node *node)
             room_unpin(node, item.room);
     turn_finish(node);
     presence_finish(node);
-    list_finish(node);
+    access_list_finish(node);
     writers_finish(node);
     audit_finish(node);
     room_finish_all(node);

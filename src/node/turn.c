@@ -118,7 +118,7 @@ static void show_rooms(struct node *node)
             fanout_flush(node, room, &room->shown);
         watch_flush(node, room);
         if (room == node->access.list)
-            list_refresh(node);
+            access_list_refresh(node);
         room_settle(node, room);
     }
 }
@@ -206,7 +206,7 @@ static void tick(struct node *node, uint64_t late_ms)
 {
     session_tick(node, late_ms);
     if (node->guard) {
-        list_refresh(node);
+        access_list_refresh(node);
         rights_review(node);
         if (node->now_ms - node->requests.reviewed_ms >= REQUEST_REVIEW_MS)
             request_review(node);

@@ -15,7 +15,7 @@
 static const char *const right_names[] = {"none", "view", "read", "write", "manage", "operate"};
 #define RIGHT_COUNT (sizeof right_names / sizeof *right_names)
 
-const char *list_right_name(enum right right)
+const char *access_list_right_name(enum right right)
 {
     return right_names[right];
 }
@@ -133,7 +133,7 @@ static int compare_rules(const void *a, const void *b)
     return compare(rule->whom, rule->who, b);
 }
 
-uint32_t list_find(const struct access *access, enum rule_whom whom, struct span who)
+uint32_t access_list_find(const struct access *access, enum rule_whom whom, struct span who)
 {
     uint32_t low = 0;
     uint32_t high = access->rule_count;
@@ -149,9 +149,9 @@ uint32_t list_find(const struct access *access, enum rule_whom whom, struct span
                : access->rule_count;
 }
 
-bool list_admits_anyone(const struct access *access)
+bool access_list_admits_anyone(const struct access *access)
 {
-    for (uint32_t i = list_find(access, WHOM_ANYONE, (struct span){0});
+    for (uint32_t i = access_list_find(access, WHOM_ANYONE, (struct span){0});
          i < access->rule_count && access->rules[i].whom == WHOM_ANYONE; i++)
         if (access->rules[i].right >= RIGHT_READ)
             return true;
@@ -188,7 +188,7 @@ static enum weft_status open_list(struct node *node, struct access *access)
     return status;
 }
 
-void list_refresh(struct node *node)
+void access_list_refresh(struct node *node)
 {
     struct access *access = &node->access;
     bool was_readable = access->readable;
@@ -217,7 +217,7 @@ void list_refresh(struct node *node)
     }
 }
 
-void list_finish(struct node *node)
+void access_list_finish(struct node *node)
 {
     struct access *access = &node->access;
     if (access->list)
@@ -321,8 +321,8 @@ static enum weft_status replace(struct weft_doc *doc, const struct node_ask *ask
                                  line.size);
 }
 
-enum weft_status list_edit(struct node *node, struct room *room, const struct node_ask *ask,
-                           uint64_t agent)
+enum weft_status access_list_edit(struct node *node, struct room *room, const struct node_ask *ask,
+                                  uint64_t agent)
 {
     struct weft_buffer line;
     struct weft_buffer who;

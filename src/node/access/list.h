@@ -16,22 +16,22 @@
 #include "node/state.h"
 
 /// Reads the list if it has changed, and then marks NODE_ACCESS_CHANGED.
-void list_refresh(struct node *node);
-void list_finish(struct node *node);
+void access_list_refresh(struct node *node);
+void access_list_finish(struct node *node);
 
 /// Finds the rules for somebody: the returned one and all that follow it with the same `whom` and
 /// `who`. @return rule_count if there are none.
-uint32_t list_find(const struct access *access, enum rule_whom whom, struct span who);
+uint32_t access_list_find(const struct access *access, enum rule_whom whom, struct span who);
 
 /// Returns whether some documents can be read without credentials.
-bool list_admits_anyone(const struct access *access);
+bool access_list_admits_anyone(const struct access *access);
 
 /// Applies a GRANT or REVOKE to the list, as `agent`. @return WEFT_OK, even if nothing had to
 /// change; WEFT_MALFORMED; WEFT_LIMIT; WEFT_NO_MEMORY.
-WEFT_MUST_USE enum weft_status list_edit(struct node *node, struct room *room,
-                                         const struct node_ask *ask, uint64_t agent);
+WEFT_MUST_USE enum weft_status access_list_edit(struct node *node, struct room *room,
+                                                const struct node_ask *ask, uint64_t agent);
 
 /// Returns the word for a right, as the list spells it.
-const char *list_right_name(enum right right);
+const char *access_list_right_name(enum right right);
 
 #endif

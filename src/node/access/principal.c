@@ -217,7 +217,7 @@ static bool matches(struct span pattern, struct span document)
 static void walk_list(const struct access *access, enum rule_whom whom, struct span who, bool link,
                       visitor *visit, void *context)
 {
-    for (uint32_t i = list_find(access, whom, who);
+    for (uint32_t i = access_list_find(access, whom, who);
          i < access->rule_count && access->rules[i].whom == whom &&
          span_equal(access->rules[i].who, who);
          i++)
@@ -231,7 +231,8 @@ static void walk_list(const struct access *access, enum rule_whom whom, struct s
 static uint64_t revoked_ms(const struct access *access, struct span who, uint64_t issued_ms)
 {
     uint64_t last_ms = 0;
-    for (uint32_t i = who.size > 0 ? list_find(access, WHOM_PERSON, who) : access->rule_count;
+    for (uint32_t i = who.size > 0 ? access_list_find(access, WHOM_PERSON, who)
+                                   : access->rule_count;
          i < access->rule_count && access->rules[i].whom == WHOM_PERSON &&
          span_equal(access->rules[i].who, who);
          i++)

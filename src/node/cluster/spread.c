@@ -36,7 +36,7 @@ bool spread_take(struct node *node, const struct weft_epoch *epoch, struct peer_
     bool taken = true;
     while (taken && peer_next_bytes(&delta, &deltas))
         taken = edit_admit_loose(node, room, delta, false) == EDIT_ADMITTED;
-    list_refresh(node);
+    access_list_refresh(node);
     room_settle(node, room);
     return taken;
 }

@@ -72,7 +72,7 @@ static bool is_allowed(const struct node *node, const struct node_ask *ask)
     if (ask->verb == NODE_ASK_CHANGES)
         return welcome || principal_next(node, NULL, (struct span){0}, &pattern);
     if (ask->verb == NODE_ASK_MEMBERS)
-        return welcome || list_admits_anyone(&node->access);
+        return welcome || access_list_admits_anyone(&node->access);
     if (least == RIGHT_OPERATE || (ask->verb == NODE_ASK_GRANT && ask->right == RIGHT_OPERATE))
         return principal_operates(node, ask->who);
     return least > RIGHT_NONE && principal_right(node, ask->who, subject_of(ask)) >= least;
@@ -147,7 +147,7 @@ void request_audit(struct node *node, const struct node_ask *ask, struct request
         event.document = (struct span){0};
     }
     if (ask->verb == NODE_ASK_GRANT)
-        event.right = list_right_name(ask->right);
+        event.right = access_list_right_name(ask->right);
     if (event.event)
         audit_tell(node, ask->who, event);
 }
@@ -187,7 +187,7 @@ void request_respond_access(struct node *node, struct request_id id)
 void request_spread(struct node *node, struct request *request)
 {
     request->list_edits = node->access.edits;
-    list_refresh(node);
+    access_list_refresh(node);
     spread_changed(node);
 }
 

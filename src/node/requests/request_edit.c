@@ -201,7 +201,7 @@ static enum weft_status apply_edit(struct node *node, struct request *request, s
         if (is_list_reserved(room, ask) &&
             principal_right(node, ask->who, span_of_text("*")) < RIGHT_MANAGE)
             return WEFT_LIMIT;
-        return list_edit(node, room, ask, agent);
+        return access_list_edit(node, room, ask, agent);
     default:
         return end_epoch(node, room, ask);
     }

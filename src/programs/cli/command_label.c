@@ -14,7 +14,7 @@
 
 // ---------------------------------------------------------------------------------------- listing
 
-struct list {
+struct listing {
     struct output output;
     struct weft_doc *doc;
     struct people people;
@@ -23,35 +23,35 @@ struct list {
 
 static bool show_label(void *context, const struct weft_label *label)
 {
-    struct list *list = context;
+    struct listing *listing = context;
     char time[TIME_BYTES];
     char id[ID_BYTES];
-    const char *author = people_name(&list->people, label->id.agent);
+    const char *author = people_name(&listing->people, label->id.agent);
     time_format(time, label->wall_ms);
     id_format(id, label->id);
     output_row(
-        &list->output,
+        &listing->output,
         json_pack("{s:o, s:s, s:s, s:s?, s:o}", "label",
                   output_text((struct span){label->name, label->name_size}), "time", time, "id", id,
                   "author", author, "version",
-                  version_words(list->doc, (struct span){label->version, label->version_size})));
+                  version_words(listing->doc, (struct span){label->version, label->version_size})));
     return true;
 }
 
 static int list_labels(const struct arguments *arguments)
 {
     static const char *const columns[] = {"label", "time", "author", "version", NULL};
-    struct list list = {.status = WEFT_OK};
-    int code = place_fetch(&list.doc, arguments);
+    struct listing listing = {.status = WEFT_OK};
+    int code = place_fetch(&listing.doc, arguments);
     if (code != EXIT_FINE)
         return code;
-    enum weft_status status = people_init(&list.people, list.doc);
-    output_begin(&list.output, arguments, columns);
+    enum weft_status status = people_init(&listing.people, listing.doc);
+    output_begin(&listing.output, arguments, columns);
     if (status == WEFT_OK)
-        status = weft_doc_visit_labels(list.doc, show_label, &list);
-    code = output_end(&list.output);
-    people_finish(&list.people);
-    weft_doc_destroy(list.doc);
+        status = weft_doc_visit_labels(listing.doc, show_label, &listing);
+    code = output_end(&listing.output);
+    people_finish(&listing.people);
+    weft_doc_destroy(listing.doc);
     return status == WEFT_OK ? code : complain(EXIT_REFUSED, "%s", weft_status_text(status));
 }
 
