@@ -52,6 +52,15 @@ static inline void list_append(struct list *list, struct link *link)
     list->last = link;
 }
 
+/// Adds a link that is in no list at the front.
+static inline void list_prepend(struct list *list, struct link *link)
+{
+    assert(!list_has(list, link));
+    *link = (struct link){.next = list->first};
+    *(list->first == NULL ? &list->last : &list->first->previous) = link;
+    list->first = link;
+}
+
 /// Removes a link from the list. Does nothing if it is in no list.
 static inline void list_remove(struct list *list, struct link *link)
 {

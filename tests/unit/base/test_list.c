@@ -27,7 +27,8 @@ static void expect(const struct list *list, const int *numbers, int count)
 }
 
 /// Takes six steps, one for each digit of `steps`. A step adds its item, or removes it.
-static void follow(int steps)
+/// @param fronts Bit n: step n adds at the front.
+static void follow(int steps, int fronts)
 {
     struct item items[ITEMS] = {{.number = 0}, {.number = 1}, {.number = 2}, {.number = 3}};
     struct list list = {0};
@@ -42,6 +43,10 @@ static void follow(int steps)
         list_remove(&list, &item->link);
         if (at < count) {
             memmove(&numbers[at], &numbers[at + 1], (size_t)(--count - at) * sizeof(numbers[0]));
+        } else if (fronts >> step & 1) {
+            list_prepend(&list, &item->link);
+            memmove(&numbers[1], &numbers[0], (size_t)count++ * sizeof(numbers[0]));
+            numbers[0] = item->number;
         } else {
             list_append(&list, &item->link);
             numbers[count++] = item->number;
@@ -56,5 +61,12 @@ static void follow(int steps)
 Test(list, keeps_its_order_through_every_sequence_of_six_changes)
 {
     for (int steps = 0; steps < ITEMS * ITEMS * ITEMS * ITEMS * ITEMS * ITEMS; steps++)
-        follow(steps);
+        follow(steps, 0);
+}
+
+Test(list, keeps_its_order_when_items_are_added_at_both_ends)
+{
+    for (int steps = 0; steps < ITEMS * ITEMS * ITEMS * ITEMS; steps++)
+        for (int fronts = 1; fronts < 16; fronts++)
+            follow(steps, fronts);
 }
