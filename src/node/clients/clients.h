@@ -11,6 +11,7 @@
 #define WEFT_NODE_CLIENTS_H
 
 #include "base/bytes.h"
+#include "base/list.h"
 #include "node/basics/frame.h"
 #include "node/ports.h"
 #include "node/rooms/rooms.h"
@@ -26,8 +27,7 @@ struct speaker {
 
 /// A person in a document, connected here or at another node.
 struct person {
-    struct person *next; // in the room, by last change
-    struct person *previous;
+    struct link link; // in presence.people
     uint64_t who;
     struct speaker speaker;
     bool gone;                // freed once the others have been told
@@ -36,6 +36,12 @@ struct person {
     uint64_t heard_ms;        // if connected elsewhere: when a peer last named this person
     struct weft_buffer state; // what the person's client sent; opaque
 };
+
+/// Returns the person with this link; NULL if `link` is NULL.
+static inline struct person *person_at(struct link *link)
+{
+    return LIST_ITEM(link, struct person, link);
+}
 
 /// A PRESENCE message, kept until the end of the turn because others in the room may need the same
 /// one.
@@ -204,10 +210,9 @@ struct clients {
 
     struct room *presence_first; // rooms with presence changes
     struct room *presence_last;
-    uint64_t presence_ms;        // when these were last sent
-    uint64_t presence_sent;      // bytes so far, plus PRESENCE_SEND_BYTES for each message
-    struct room *attended_first; // rooms with subscribers
-    struct room *attended_last;
+    uint64_t presence_ms;       // when these were last sent
+    uint64_t presence_sent;     // bytes so far, plus PRESENCE_SEND_BYTES for each message
+    struct list attended;       // rooms with subscribers
     size_t presence_said_bytes; // sent to peers since presence_ms
     uint32_t presence_others;   // people connected at other nodes
     struct idmap visited;       // documents that are open only at other nodes (here.h), by hash

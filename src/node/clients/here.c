@@ -67,8 +67,9 @@ void here_put(struct node *node, struct json *json, struct span name)
     const struct visited *visited = NULL;
     uint32_t count = 0;
     if (room && room->subscription_count > 0) {
-        for (const struct person *person = room->presence.first; person && count < HERE_PEOPLE_MAX;
-             person = person->next) {
+        for (struct link *link = room->presence.people.first; link && count < HERE_PEOPLE_MAX;
+             link = link->next) {
+            const struct person *person = person_at(link);
             struct visitor visitor;
             if (person->gone)
                 continue;

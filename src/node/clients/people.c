@@ -7,25 +7,12 @@
 #include "node/basics/basics.h"
 #include "node/rooms/room.h"
 
-static void append(struct presence *presence, struct person *person)
-{
-    person->next = NULL;
-    person->previous = presence->last;
-    *(presence->last ? &presence->last->next : &presence->first) = person;
-    presence->last = person;
-}
-
-static void take_out(struct presence *presence, struct person *person)
-{
-    *(person->previous ? &person->previous->next : &presence->first) = person->next;
-    *(person->next ? &person->next->previous : &presence->last) = person->previous;
-}
-
 struct person *people_find(const struct presence *presence, uint64_t who)
 {
-    struct person *person = presence->last; // the latest speaker is the most likely one
+    // The latest speaker is the most likely one.
+    struct person *person = person_at(presence->people.last);
     while (person && person->who != who)
-        person = person->previous;
+        person = person_at(person->link.previous);
     return person;
 }
 
@@ -37,7 +24,7 @@ struct person *people_add(struct node *node, struct presence *presence, uint64_t
     person->who = who;
     person->gone = true;
     weft_buffer_init(&person->state, &node->allocator);
-    append(presence, person);
+    list_append(&presence->people, &person->link);
     presence->count++;
     node->metrics.presence_people++;
     return person;
@@ -58,7 +45,7 @@ static void hand_over(struct node *node, struct person *person, const struct spe
 void people_remove(struct node *node, struct presence *presence, struct person *person)
 {
     hand_over(node, person, &(struct speaker){0});
-    take_out(presence, person);
+    list_remove(&presence->people, &person->link);
     presence->count--;
     node->metrics.presence_people--;
     weft_buffer_finish(&person->state);
@@ -83,8 +70,8 @@ static void changed(struct node *node, struct room *room, struct person *person)
     struct presence *presence = &room->presence;
     node->metrics.presence_updates++;
     node->metrics.presence_coalesced += person->changed > presence->told;
-    take_out(presence, person);
-    append(presence, person);
+    list_remove(&presence->people, &person->link);
+    list_append(&presence->people, &person->link);
     person->changed = ++presence->changes;
     people_schedule(node, room);
 }

@@ -41,7 +41,7 @@ uint64_t presence_number(struct node *node, struct span secret)
 void presence_enter(struct node *node, struct subscription *subscription)
 {
     const struct presence *presence = &subscription->room->presence;
-    subscription->presence_told = presence->first ? 0 : presence->changes;
+    subscription->presence_told = list_is_empty(&presence->people) ? presence->changes : 0;
     presence_attend(node, subscription->room);
 }
 
@@ -53,7 +53,8 @@ void presence_leave(struct node *node, struct subscription *subscription)
 
 void presence_close(struct node *node, struct room *room)
 {
-    if ((room->lists & ROOM_IN_ATTENDED) || room->presence.first)
+    if (list_has(&node->clients.attended, &room->attended) ||
+        !list_is_empty(&room->presence.people))
         people_schedule(node, room);
 }
 
@@ -200,11 +201,11 @@ static uint64_t gather(const struct node *node, const struct presence *presence,
     size_t left = node->limits.frame_bytes_max - MESSAGE_OVERHEAD;
     const struct person *person = NULL;
     uint64_t to = from;
-    for (struct person *each = presence->last; each && each->changed > from;) {
+    for (struct person *each = person_at(presence->people.last); each && each->changed > from;) {
         person = each;
-        each = each->previous;
+        each = person_at(each->link.previous);
     }
-    for (; person; person = person->next) {
+    for (; person; person = person_at(person->link.next)) {
         size_t size = person->state.size + PERSON_OVERHEAD;
         if (size > left || message->people_count == WIRE_PEOPLE_MAX)
             return to;
@@ -262,8 +263,8 @@ void presence_flush(struct node *node, struct subscription *subscription)
 /// Frees people who left, once all readers have been told.
 static void forget_gone(struct node *node, struct presence *presence)
 {
-    for (struct person *person = presence->first, *next; person; person = next) {
-        next = person->next;
+    for (struct person *person = person_at(presence->people.first), *next; person; person = next) {
+        next = person_at(person->link.next);
         if (person->gone) {
             presence->forgotten = person->changed;
             people_remove(node, presence, person);

@@ -20,27 +20,28 @@ _Static_assert(PRESENCE_BYTES_MAX == PEER_STATE_BYTES_MAX, "what clients may say
 
 // ----------------------------------------------------------------------------------------- sending
 
-/// Finds the next person to tell peers about, starting with `person`: anybody connected here, or
+/// Finds the next person to tell peers about, starting at `link`: anybody connected here, or
 /// only those who changed.
-static const struct person *next_said(const struct presence *presence, const struct person *person)
+static const struct person *next_said(const struct presence *presence, struct link *link)
 {
     bool all = presence->due & PEER_PRESENCE_ALL;
+    const struct person *person = person_at(link);
     while (person &&
            (person->speaker.home != 0 || (all ? person->gone : person->changed <= presence->said)))
-        person = person->next;
+        person = person_at(person->link.next);
     return person;
 }
 
 static void broadcast(struct node *node, const struct room *room)
 {
     const struct presence *presence = &room->presence;
-    const struct person *first = next_said(presence, presence->first);
+    const struct person *first = next_said(presence, presence->people.first);
     uint32_t count = 0;
     struct peer_message message = {.type = PEER_PRESENCE,
                                    .self = {.incarnation = node->storage.incarnation},
                                    .document = document_name(room->document),
                                    .flags = presence->due};
-    for (const struct person *each = first; each; each = next_said(presence, each->next))
+    for (const struct person *each = first; each; each = next_said(presence, each->link.next))
         count++;
     if (count == 0 && !presence->due)
         return;
@@ -48,7 +49,7 @@ static void broadcast(struct node *node, const struct room *room)
     struct pack_writer writer = pack_writer_begin(&node->message);
     peer_begin(&writer, &message);
     pack_array(&writer, count);
-    for (const struct person *each = first; each; each = next_said(presence, each->next)) {
+    for (const struct person *each = first; each; each = next_said(presence, each->link.next)) {
         struct span state = each->gone ? (struct span){0} : span_of_buffer(&each->state);
         peer_put_person(&writer, &(struct peer_person){each->who, each->speaker.connection, state});
     }
@@ -81,10 +82,9 @@ bool presence_say(struct node *node, struct room *room)
 
 void presence_attend(struct node *node, struct room *room)
 {
-    if ((room->lists & ROOM_IN_ATTENDED) || !node->gossip_address[0])
+    if (list_has(&node->clients.attended, &room->attended) || !node->gossip_address[0])
         return;
-    room->lists |= ROOM_IN_ATTENDED;
-    rooms_append(&node->clients.attended_first, &node->clients.attended_last, room, ROOMS_ATTENDED);
+    list_append(&node->clients.attended, &room->attended);
     room->presence.said_ms = node->now_ms;
     room->presence.due = PEER_PRESENCE_ALL | PEER_PRESENCE_ASKS;
     people_schedule(node, room);
@@ -92,21 +92,18 @@ void presence_attend(struct node *node, struct room *room)
 
 void presence_abandon(struct node *node, struct room *room)
 {
-    while (room->presence.first)
-        people_remove(node, &room->presence, room->presence.first);
+    while (!list_is_empty(&room->presence.people))
+        people_remove(node, &room->presence, person_at(room->presence.people.first));
     room->presence.forgotten = room->presence.changes;
-    if (room->lists & ROOM_IN_ATTENDED) {
-        room->lists &= (uint8_t)~ROOM_IN_ATTENDED;
-        rooms_remove(&node->clients.attended_first, &node->clients.attended_last, room,
-                     ROOMS_ATTENDED);
-    }
+    list_remove(&node->clients.attended, &room->attended);
 }
 
 /// Frees people who have not been mentioned for long. The message that they left was lost.
 static void expire(struct node *node, struct room *room)
 {
-    for (struct person *person = room->presence.first, *next; person; person = next) {
-        next = person->next;
+    for (struct link *link = room->presence.people.first, *next; link; link = next) {
+        struct person *person = person_at(link);
+        next = link->next;
         if (person->speaker.home != 0 && node->now_ms - person->heard_ms >= PRESENCE_KEPT_MS)
             people_lose(node, room, person);
     }
@@ -114,16 +111,14 @@ static void expire(struct node *node, struct room *room)
 
 void presence_repeat(struct node *node)
 {
-    for (uint32_t i = 0; i < PRESENCE_REPEATS && node->clients.attended_first; i++) {
-        struct room *room = node->clients.attended_first;
+    struct list *attended = &node->clients.attended;
+    for (uint32_t i = 0; i < PRESENCE_REPEATS && !list_is_empty(attended); i++) {
+        struct room *room = LIST_ITEM(attended->first, struct room, attended);
         uint64_t since_ms = node->now_ms - room->presence.said_ms;
         if (since_ms == 0 ||
             (since_ms < PRESENCE_REPEAT_MS && room->presence.said_ms > node->cluster.met_ms))
             return;
-        rooms_remove(&node->clients.attended_first, &node->clients.attended_last, room,
-                     ROOMS_ATTENDED);
-        rooms_append(&node->clients.attended_first, &node->clients.attended_last, room,
-                     ROOMS_ATTENDED);
+        list_append(attended, list_pop(attended));
         room->presence.said_ms = node->now_ms;
         room->presence.due |= PEER_PRESENCE_ALL;
         expire(node, room);
@@ -137,8 +132,9 @@ void presence_repeat(struct node *node)
 /// message did not mention.
 static void lose_of(struct node *node, struct room *room, uint64_t home, bool unnamed)
 {
-    for (struct person *person = room->presence.first, *next; person; person = next) {
-        next = person->next; // people who left move to the end, where the loop meets them again
+    for (struct link *link = room->presence.people.first, *next; link; link = next) {
+        struct person *person = person_at(link);
+        next = link->next; // people who left move to the end, where the loop meets them again
         if (person->speaker.home == home && !(unnamed && person->named))
             people_lose(node, room, person);
     }
@@ -146,8 +142,8 @@ static void lose_of(struct node *node, struct room *room, uint64_t home, bool un
 
 void presence_part(struct node *node, uint64_t incarnation)
 {
-    for (struct room *room = node->clients.attended_first; room; room = room->attended_next)
-        lose_of(node, room, incarnation, false);
+    for (struct link *link = node->clients.attended.first; link; link = link->next)
+        lose_of(node, LIST_ITEM(link, struct room, attended), incarnation, false);
 }
 
 // --------------------------------------------------------------------------------------- receiving
@@ -186,7 +182,7 @@ void presence_heard(struct node *node, const struct peer_message *message)
     struct peer_list people = message->people;
     struct peer_person said;
     node->metrics.gossip_presence_received++;
-    if (!room || !(room->lists & ROOM_IN_ATTENDED)) {
+    if (!room || !list_has(&node->clients.attended, &room->attended)) {
         here_heard(node, message); // only lists need this
         return;
     }
@@ -197,8 +193,8 @@ void presence_heard(struct node *node, const struct peer_message *message)
         room->presence.due |= PEER_PRESENCE_ALL;
         people_schedule(node, room);
     }
-    for (struct person *person = room->presence.first; person; person = person->next)
-        person->named = false;
+    for (struct link *link = room->presence.people.first; link; link = link->next)
+        person_at(link)->named = false;
     while (peer_next_person(&said, &people))
         hear_of(node, room, message->self.incarnation, &said);
     if (message->flags & PEER_PRESENCE_ALL)

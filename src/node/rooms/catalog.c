@@ -27,7 +27,7 @@ void catalog_changed(struct node *node, struct room *room)
     if (room->health == ROOM_DAMAGED || !room->doc)
         return;
     room->catalog_due = true;
-    if (!room->head.recorded || !(room->lists & ROOM_IN_QUIET) ||
+    if (!room->head.recorded || !list_has(&node->rooms.quiet, &room->quiet) ||
         node->now_ms - room->catalog_ms >= CATALOG_MS)
         save(node, room);
     room->catalog_due = true; // the next operation may name its author
@@ -42,8 +42,8 @@ void catalog_update(struct node *node, struct room *room)
 
 void catalog_close(struct node *node)
 {
-    for (struct room *room = node->rooms.quiet_first; room; room = room->quiet_next)
-        catalog_update(node, room);
+    for (struct link *link = node->rooms.quiet.first; link; link = link->next)
+        catalog_update(node, LIST_ITEM(link, struct room, quiet));
 }
 
 // ----------------------------------------------------------------------------------- after a start

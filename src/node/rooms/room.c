@@ -226,54 +226,6 @@ void room_read_end(struct room_reader *reader)
 
 // ----------------------------------------------------------------------------------------- keeping
 
-void rooms_remove(struct room **first, struct room **last, struct room *room, size_t next_offset)
-{
-    struct room **next = (struct room **)(void *)((uint8_t *)room + next_offset);
-    struct room **previous = next + 1;
-    if (*previous)
-        *(struct room **)(void *)((uint8_t *)*previous + next_offset) = *next;
-    else
-        *first = *next;
-    if (*next)
-        *((struct room **)(void *)((uint8_t *)*next + next_offset) + 1) = *previous;
-    else
-        *last = *previous;
-    *next = NULL;
-    *previous = NULL;
-}
-
-void rooms_append(struct room **first, struct room **last, struct room *room, size_t next_offset)
-{
-    struct room **next = (struct room **)(void *)((uint8_t *)room + next_offset);
-    *next = NULL;
-    *(next + 1) = *last;
-    if (*last)
-        *(struct room **)(void *)((uint8_t *)*last + next_offset) = room;
-    else
-        *first = room;
-    *last = room;
-}
-
-static void list_prepend(struct room **first, struct room **last, struct room *room,
-                         size_t next_offset)
-{
-    struct room **next = (struct room **)(void *)((uint8_t *)room + next_offset);
-    *next = *first;
-    *(next + 1) = NULL;
-    if (*first)
-        *((struct room **)(void *)((uint8_t *)*first + next_offset) + 1) = room;
-    else
-        *last = room;
-    *first = room;
-}
-
-#define IDLE offsetof(struct room, idle_next)
-#define QUIET offsetof(struct room, quiet_next)
-_Static_assert(offsetof(struct room, idle_previous) == IDLE + sizeof(void *), "a pair of links");
-_Static_assert(offsetof(struct room, quiet_previous) == QUIET + sizeof(void *), "a pair of links");
-_Static_assert(offsetof(struct room, attended_previous) == ROOMS_ATTENDED + sizeof(void *),
-               "a pair of links");
-
 static bool is_idle(const struct room *room)
 {
     return room->pins == 0 && room->subscription_count == 0 && !room->watchers &&
@@ -288,14 +240,13 @@ static bool is_empty(const struct room *room)
 
 void room_settle(struct node *node, struct room *room)
 {
-    bool idle = is_idle(room);
-    if (idle && !(room->lists & ROOM_IN_IDLE) && is_empty(room))
-        list_prepend(&node->rooms.idle_first, &node->rooms.idle_last, room, IDLE); // evicted first
-    else if (idle && !(room->lists & ROOM_IN_IDLE))
-        rooms_append(&node->rooms.idle_first, &node->rooms.idle_last, room, IDLE);
-    else if (!idle && (room->lists & ROOM_IN_IDLE))
-        rooms_remove(&node->rooms.idle_first, &node->rooms.idle_last, room, IDLE);
-    room->lists = (uint8_t)(idle ? room->lists | ROOM_IN_IDLE : room->lists & ~ROOM_IN_IDLE);
+    struct list *idle = &node->rooms.idle;
+    if (!is_idle(room))
+        list_remove(idle, &room->idle);
+    else if (!list_has(idle, &room->idle) && is_empty(room))
+        list_prepend(idle, &room->idle); // evicted first
+    else if (!list_has(idle, &room->idle))
+        list_append(idle, &room->idle);
 }
 
 void room_pin(struct node *node, struct room *room)
@@ -315,10 +266,8 @@ static void room_destroy(struct node *node, struct room *room)
 {
     struct document *document = room->document;
     assert(is_idle(room));
-    if (room->lists & ROOM_IN_IDLE)
-        rooms_remove(&node->rooms.idle_first, &node->rooms.idle_last, room, IDLE);
-    if (room->lists & ROOM_IN_QUIET)
-        rooms_remove(&node->rooms.quiet_first, &node->rooms.quiet_last, room, QUIET);
+    list_remove(&node->rooms.idle, &room->idle);
+    list_remove(&node->rooms.quiet, &room->quiet);
     room_unload(node, room);
     while (room->ring_first < room->ring_end)
         frame_release(room->ring[room->ring_first++ % room->ring_capacity]);
@@ -344,21 +293,19 @@ void room_evict(struct node *node)
     uint64_t most = node->limits.documents_bytes_max;
     if (node->metrics.documents_bytes > most)
         most -= most / 4; // so that the next eviction is not due soon
-    for (struct room *room = node->rooms.idle_first; room;) {
-        struct room *next = room->idle_next;
+    for (struct link *link = node->rooms.idle.first, *next; link; link = next) {
+        struct room *room = LIST_ITEM(link, struct room, idle);
+        next = link->next;
         bool over = node->metrics.documents_bytes > most;
         if (!is_empty(room) && !over)
             break;
         if (room->doc && room->unmerged_bytes > ROOM_EVICT_MERGE_BYTES && merge_has_time(node))
             merge_room(node, room, true); // only so that it loads faster
         catalog_update(node, room);
-        if (!(room->lists & ROOM_IN_IDLE)) {
-            room = next; // merging pinned it; it is evicted once that is on disk
-            continue;
-        }
+        if (!list_has(&node->rooms.idle, link))
+            continue; // merging pinned it; it is evicted once that is on disk
         node->metrics.documents_evictions++;
         room_destroy(node, room);
-        room = next;
     }
 }
 
@@ -370,8 +317,8 @@ void room_init_all(struct node *node)
 
 void room_finish_all(struct node *node)
 {
-    while (node->rooms.idle_first)
-        room_destroy(node, node->rooms.idle_first);
+    while (!list_is_empty(&node->rooms.idle))
+        room_destroy(node, LIST_ITEM(node->rooms.idle.first, struct room, idle));
     weft_buffer_finish(&node->rooms.catalog_after);
 }
 
@@ -382,23 +329,19 @@ void room_changed(struct node *node, struct room *room)
     frame_release(room->point);
     room->point = NULL;
     room->changed_ms = node->now_ms;
-    if (room->lists & ROOM_IN_QUIET)
-        rooms_remove(&node->rooms.quiet_first, &node->rooms.quiet_last, room, QUIET);
-    rooms_append(&node->rooms.quiet_first, &node->rooms.quiet_last, room, QUIET);
-    room->lists |= ROOM_IN_QUIET;
+    list_remove(&node->rooms.quiet, &room->quiet);
+    list_append(&node->rooms.quiet, &room->quiet);
     measure(node, room);
 }
 
 struct room *room_take_quiet(struct node *node)
 {
-    struct room *room = node->rooms.quiet_first;
+    struct room *room = LIST_ITEM(node->rooms.quiet.first, struct room, quiet);
     if (!room || node->now_ms - room->changed_ms < ROOM_QUIET_MS)
         return NULL;
-    rooms_remove(&node->rooms.quiet_first, &node->rooms.quiet_last, room, QUIET);
-    room->lists &= (uint8_t)~ROOM_IN_QUIET;
+    list_remove(&node->rooms.quiet, &room->quiet);
     if (room->doc && !room_clean(room)) {
-        rooms_append(&node->rooms.quiet_first, &node->rooms.quiet_last, room, QUIET);
-        room->lists |= ROOM_IN_QUIET;
+        list_append(&node->rooms.quiet, &room->quiet);
         room->changed_ms = node->now_ms; // again, after its commit
     }
     return room;

@@ -38,11 +38,6 @@ void room_init_all(struct node *node);
 /// Evicts all rooms that can be evicted and frees the others, at the end of the node.
 void room_finish_all(struct node *node);
 
-// Lists of rooms, linked through a pair of fields: next, then previous.
-#define ROOMS_ATTENDED offsetof(struct room, attended_next)
-void rooms_append(struct room **first, struct room **last, struct room *room, size_t next_offset);
-void rooms_remove(struct room **first, struct room **last, struct room *room, size_t next_offset);
-
 /// Notes that the document changed: its POINT is outdated, and the wait for quiet starts over.
 void room_changed(struct node *node, struct room *room);
 /// Takes the next room without recent changes from the list of changed ones. It returns to the list

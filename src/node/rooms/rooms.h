@@ -13,16 +13,14 @@
 #include <weft/version.h>
 
 #include "base/bytes.h"
+#include "base/list.h"
 #include "node/basics/frame.h"
 #include "node/limits.h"
 #include "node/storage/storage.h"
 
-struct person;
-
 /// The people in a room. Changes are numbered, so that each client gets those that it has not seen.
 struct presence {
-    struct person *first; // the one without changes for the longest time
-    struct person *last;
+    struct list people; // by last change, oldest first
     uint32_t count;
     uint64_t changes;   // so far
     uint64_t told;      // every active reader has been told up to this change
@@ -69,13 +67,10 @@ enum former_state {
     FORMER_READY,   // yes, or unknown
 };
 
-/// The lists that a room can be in.
+/// The singly linked lists that a room can be in.
 enum room_list {
     ROOM_IN_TURN = 1,
     ROOM_IN_PRESENCE = 2,
-    ROOM_IN_ATTENDED = 4,
-    ROOM_IN_QUIET = 8,
-    ROOM_IN_IDLE = 16,
 };
 
 /// A loaded document and its subscribers.
@@ -139,13 +134,10 @@ struct room {
     uint32_t marks;             // enum room_mark
     struct room *turn_next;     // has something to show in this turn
     struct room *presence_next; // has presence changes to send
-    struct room *attended_next; // has subscribers; sorted by when peers last got the whole list
-    struct room *attended_previous;
-    struct room *quiet_next; // waits for a second without changes
-    struct room *quiet_previous;
+    struct link attended;       // has subscribers; sorted by when peers last got the whole list
+    struct link quiet;          // waits for a second without changes
     // Has no users and may be evicted: first empty rooms, then those unused for the longest time.
-    struct room *idle_next;
-    struct room *idle_previous;
+    struct link idle;
 };
 
 static inline bool room_clean(const struct room *room)
@@ -182,10 +174,8 @@ struct rooms {
     uint32_t next_number;
     struct room *marked; // the turn must act on these rooms
     struct room *turn;   // have something to show at the end of the turn
-    struct room *quiet_first;
-    struct room *quiet_last;
-    struct room *idle_first;
-    struct room *idle_last;
+    struct list quiet;
+    struct list idle;
 
     uint64_t agent;         // for HTTP edits without a name; per process
     struct author *authors; // AUTHORS_MAX names used by HTTP edits, or NULL
