@@ -78,7 +78,8 @@ static void succeed(struct node *node)
     waiting_ack(node, sequence, group->fenced);
     acks_flush(node); // now, because merging and the edits that waited may take long
     request_group_committed(node, sequence, group->fenced);
-    gossip_fresh(node, &group->fresh, urgent, node->clients.awaiting || node->requests.awaiting);
+    gossip_fresh(node, &group->fresh, urgent,
+                 !list_is_empty(&node->clients.awaiting) || node->requests.awaiting);
     for (uint32_t i = 0; i < node->rooms.away.count; i++)
         merge_room(node, node->rooms.away.items[i], false);
     stage_end(node);

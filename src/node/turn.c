@@ -81,7 +81,8 @@ static void act_on_marks(struct node *node)
     node->marks = 0;
     if (marks & NODE_FEEDS_RETIRED)
         replicas_renew(node);
-    if ((marks & NODE_FENCED) && (node->clients.awaiting || node->requests.awaiting)) {
+    if ((marks & NODE_FENCED) &&
+        (!list_is_empty(&node->clients.awaiting) || node->requests.awaiting)) {
         uint64_t barrier = replicas_barrier(node);
         uint64_t sequence = barrier ? 0 : UINT64_MAX; // without memory, no replica counts
         acks_refeed(node, sequence, barrier);

@@ -7,7 +7,6 @@
 #include "node/basics/basics.h"
 #include "node/basics/frame.h"
 #include "node/clients/session.h"
-#include "node/clients/subscription.h"
 #include "node/cluster/replicas.h"
 #include "node/rooms/room.h"
 
@@ -15,20 +14,14 @@
 
 static void due(struct node *node, struct subscription *subscription)
 {
-    if (!(subscription->lists & SUBSCRIPTION_IN_ACKS)) {
-        subscription->lists |= SUBSCRIPTION_IN_ACKS;
-        subscription->acks_next = node->clients.acks;
-        node->clients.acks = subscription;
-    }
+    if (!list_has(&node->clients.acks, &subscription->acks))
+        list_prepend(&node->clients.acks, &subscription->acks);
 }
 
 void acks_received(struct node *node, struct subscription *subscription)
 {
-    if (!(subscription->lists & SUBSCRIPTION_IN_RECEIVED)) {
-        subscription->lists |= SUBSCRIPTION_IN_RECEIVED;
-        subscription->received_next = node->clients.received;
-        node->clients.received = subscription;
-    }
+    if (!list_has(&node->clients.received, &subscription->received))
+        list_prepend(&node->clients.received, &subscription->received);
 }
 
 static void send_ack(struct node *node, struct subscription *subscription, uint32_t level,
@@ -67,11 +60,8 @@ void acks_send(struct node *node, struct subscription *subscription)
 
 void acks_flush(struct node *node)
 {
-    while (node->clients.acks) {
-        struct subscription *subscription = node->clients.acks;
-        node->clients.acks = subscription->acks_next;
-        subscription->acks_next = NULL;
-        subscription->lists &= (uint8_t)~SUBSCRIPTION_IN_ACKS;
+    for (struct link *link; (link = list_pop(&node->clients.acks));) {
+        struct subscription *subscription = LIST_ITEM(link, struct subscription, acks);
         const struct client *client = &node->clients.table[subscription->slot];
         if (!client->blocked && client->state == CLIENT_READY)
             acks_send(node, subscription);
@@ -80,13 +70,11 @@ void acks_flush(struct node *node)
 
 void acks_tell_received(struct node *node)
 {
-    struct subscription *list = node->clients.received;
-    node->clients.received = NULL;
-    while (list) {
-        struct subscription *subscription = list;
+    struct list received = node->clients.received;
+    node->clients.received = (struct list){0};
+    for (struct link *link; (link = list_pop(&received));) {
+        struct subscription *subscription = LIST_ITEM(link, struct subscription, received);
         const struct client *client = &node->clients.table[subscription->slot];
-        list = subscription->received_next;
-        subscription->lists &= (uint8_t)~SUBSCRIPTION_IN_RECEIVED;
         if (subscription->accepted <= subscription->told_durable || client->state != CLIENT_READY)
             continue;
         if (client->blocked)
@@ -97,35 +85,6 @@ void acks_tell_received(struct node *node)
 }
 
 // ------------------------------------------------------------------------------------ replicated:n
-
-static void waiting_append(struct node *node, struct subscription *subscription)
-{
-    if (subscription->lists & SUBSCRIPTION_IN_AWAITING)
-        return;
-    subscription->lists |= SUBSCRIPTION_IN_AWAITING;
-    subscription->awaiting_next = NULL;
-    subscription->awaiting_previous = node->clients.awaiting_last;
-    if (node->clients.awaiting_last)
-        node->clients.awaiting_last->awaiting_next = subscription;
-    else
-        node->clients.awaiting = subscription;
-    node->clients.awaiting_last = subscription;
-}
-
-static void waiting_remove(struct node *node, struct subscription *subscription)
-{
-    if (!(subscription->lists & SUBSCRIPTION_IN_AWAITING))
-        return;
-    subscription->lists &= (uint8_t)~SUBSCRIPTION_IN_AWAITING;
-    if (subscription->awaiting_previous)
-        subscription->awaiting_previous->awaiting_next = subscription->awaiting_next;
-    else
-        node->clients.awaiting = subscription->awaiting_next;
-    if (subscription->awaiting_next)
-        subscription->awaiting_next->awaiting_previous = subscription->awaiting_previous;
-    else
-        node->clients.awaiting_last = subscription->awaiting_previous;
-}
 
 /// Tells a client how many disks have its edits, if a member is away and the requested number
 /// cannot be reached.
@@ -178,7 +137,7 @@ static void check(struct node *node, struct subscription *subscription)
     subscription->wait_count -= (uint8_t)done;
     due(node, subscription);
     if (subscription->wait_count == 0)
-        waiting_remove(node, subscription);
+        list_remove(&node->clients.awaiting, &subscription->awaiting);
 }
 
 static void expect(struct node *node, struct subscription *subscription, uint64_t sequence)
@@ -203,7 +162,8 @@ static void expect(struct node *node, struct subscription *subscription, uint64_
     } else {
         subscription->waits[subscription->wait_count++] = wait;
     }
-    waiting_append(node, subscription);
+    if (!list_has(&node->clients.awaiting, &subscription->awaiting))
+        list_append(&node->clients.awaiting, &subscription->awaiting);
     check(node, subscription);
 }
 
@@ -221,17 +181,16 @@ void acks_durable(struct node *node, struct subscription *subscription, uint64_t
 
 void acks_check(struct node *node)
 {
-    for (struct subscription *subscription = node->clients.awaiting; subscription;) {
-        struct subscription *next = subscription->awaiting_next;
-        check(node, subscription);
-        subscription = next;
+    for (struct link *link = node->clients.awaiting.first, *next; link; link = next) {
+        next = link->next;
+        check(node, LIST_ITEM(link, struct subscription, awaiting));
     }
 }
 
 void acks_refeed(struct node *node, uint64_t sequence, uint64_t barrier)
 {
-    for (struct subscription *subscription = node->clients.awaiting; subscription;
-         subscription = subscription->awaiting_next) {
+    for (struct link *link = node->clients.awaiting.first; link; link = link->next) {
+        struct subscription *subscription = LIST_ITEM(link, struct subscription, awaiting);
         for (uint32_t i = 0; i < subscription->wait_count; i++) {
             subscription->waits[i].sequence = sequence;
             subscription->waits[i].barrier = barrier;
@@ -241,13 +200,7 @@ void acks_refeed(struct node *node, uint64_t sequence, uint64_t barrier)
 
 void acks_drop(struct node *node, struct subscription *subscription)
 {
-    if (subscription->lists & SUBSCRIPTION_IN_ACKS) {
-        subscription_unlink(&node->clients.acks, subscription,
-                            offsetof(struct subscription, acks_next));
-    }
-    if (subscription->lists & SUBSCRIPTION_IN_RECEIVED) {
-        subscription_unlink(&node->clients.received, subscription,
-                            offsetof(struct subscription, received_next));
-    }
-    waiting_remove(node, subscription);
+    list_remove(&node->clients.acks, &subscription->acks);
+    list_remove(&node->clients.received, &subscription->received);
+    list_remove(&node->clients.awaiting, &subscription->awaiting);
 }

@@ -104,14 +104,6 @@ enum subscription_mode {
     SUBSCRIPTION_LOST,    // nothing: RESYNC was sent, and its SYNC has not come yet
 };
 
-/// The lists that a subscription can be in.
-enum subscription_list {
-    SUBSCRIPTION_IN_ACKS = 1,
-    SUBSCRIPTION_IN_RECEIVED = 2,
-    SUBSCRIPTION_IN_AWAITING = 4,
-    SUBSCRIPTION_IN_PUMPING = 8,
-};
-
 /// A replicated:n ack. It is due when enough other nodes have what it covers.
 struct replica_wait {
     uint32_t number;
@@ -127,14 +119,13 @@ struct subscription {
     uint32_t slot;         // of the client
     uint32_t room_index;   // in room->subscriptions
     uint32_t room_number;  // as the client knows it
-    uint64_t serial;       // distinguishes it from earlier ones of this client in this room
     uint8_t mode;          // enum subscription_mode
-    uint8_t lists;         // enum subscription_list
     bool presence_refused; // and the client was told
     uint8_t right;         // enum right of the client to this document
     uint8_t wait_count;
     uint32_t open_index; // 1 + position among those that wait for the open group; 0: not among them
     uint32_t away_index; // the same for the group that is being written
+    uint64_t serial;     // distinguishes it from earlier ones of this client in this room
     uint64_t cursor;     // the next frame to send
     struct room_reader reader;
     struct person *person;  // the person it represents, or NULL
@@ -157,11 +148,11 @@ struct subscription {
     bool resent;         // some of `applied` was already known, so a barrier is needed
     uint64_t waiting_ms; // since when the oldest edit has been waiting to be durable; 0: none
     struct replica_wait *waits; // CLIENT_WAITS_MAX of them, or NULL
-    struct subscription *acks_next;
-    struct subscription *received_next;
-    struct subscription *awaiting_next;
-    struct subscription *awaiting_previous;
-    struct subscription *pumping_next;
+    // In the lists of `struct clients` with the same names.
+    struct link pumping;
+    struct link acks;
+    struct link received;
+    struct link awaiting;
 };
 
 // --------------------------------------------------------------------------------------- the floor
@@ -202,11 +193,10 @@ struct clients {
     uint32_t reviews;  // slots still to check since the access list changed
 
     uint64_t subscriptions_made;
-    struct subscription *pumping;  // joining; more to send in the next turn
-    struct subscription *acks;     // must be sent at the end of the turn
-    struct subscription *received; // must be sent at the next tick, unless durable by then
-    struct subscription *awaiting; // waiting for replicated acks
-    struct subscription *awaiting_last;
+    struct list pumping;  // joining; more to send in the next turn
+    struct list acks;     // must be sent at the end of the turn
+    struct list received; // must be sent at the next tick, unless durable by then
+    struct list awaiting; // waiting for replicated acks
 
     struct room *presence_first; // rooms with presence changes
     struct room *presence_last;

@@ -69,13 +69,12 @@ void subscription_destroy(struct node *node, struct subscription *subscription)
     struct subscription *moved = room->subscriptions[--room->subscription_count];
     room->subscriptions[subscription->room_index] = moved;
     moved->room_index = subscription->room_index;
-    subscription_unlink(&client->subscriptions, subscription,
-                        offsetof(struct subscription, client_next));
+    struct subscription **at = &client->subscriptions;
+    while (*at != subscription)
+        at = &(*at)->client_next;
+    *at = subscription->client_next;
     client->rooms--;
-    if (subscription->lists & SUBSCRIPTION_IN_PUMPING) {
-        subscription_unlink(&node->clients.pumping, subscription,
-                            offsetof(struct subscription, pumping_next));
-    }
+    list_remove(&node->clients.pumping, &subscription->pumping);
     acks_drop(node, subscription);
     waiting_drop(node, subscription);
     room_read_end(&subscription->reader);
@@ -117,11 +116,8 @@ void subscription_lose(struct node *node, struct subscription *subscription)
 
 static void pump_later(struct node *node, struct subscription *subscription)
 {
-    if (!(subscription->lists & SUBSCRIPTION_IN_PUMPING)) {
-        subscription->lists |= SUBSCRIPTION_IN_PUMPING;
-        subscription->pumping_next = node->clients.pumping;
-        node->clients.pumping = subscription;
-    }
+    if (!list_has(&node->clients.pumping, &subscription->pumping))
+        list_prepend(&node->clients.pumping, &subscription->pumping);
 }
 
 /// Sends what the reader returns. The room must be clean, because a reader sees everything in
@@ -164,15 +160,10 @@ static void pump(struct node *node, struct subscription *subscription)
 
 void subscription_pump_all(struct node *node)
 {
-    struct subscription *list = node->clients.pumping;
-    node->clients.pumping = NULL;
-    while (list) {
-        struct subscription *subscription = list;
-        list = subscription->pumping_next;
-        subscription->lists &= (uint8_t)~SUBSCRIPTION_IN_PUMPING;
-        subscription->pumping_next = NULL;
-        subscription_flush(node, subscription);
-    }
+    struct list due = node->clients.pumping;
+    node->clients.pumping = (struct list){0}; // for those that still have more afterwards
+    while (!list_is_empty(&due))
+        subscription_flush(node, LIST_ITEM(list_pop(&due), struct subscription, pumping));
 }
 
 // ------------------------------------------------------------------------------------------- flush

@@ -36,14 +36,4 @@ void subscription_follow(struct node *node, struct subscription *subscription);
 /// Continues with clients that had more to read than fits into one turn.
 void subscription_pump_all(struct node *node);
 
-/// Removes a subscription from a list that is linked through the field at `next_offset`.
-static inline void subscription_unlink(struct subscription **list,
-                                       struct subscription *subscription, size_t next_offset)
-{
-    while (*list && *list != subscription)
-        list = (struct subscription **)(void *)((uint8_t *)*list + next_offset);
-    if (*list)
-        *list = *(struct subscription **)(void *)((uint8_t *)subscription + next_offset);
-}
-
 #endif
