@@ -173,20 +173,17 @@ static void tell(struct node *node, struct request *request, uint32_t *pages, ui
 
 void changes_tick(struct node *node)
 {
-    struct request *first = node->requests.followers;
-    struct request **link = &node->requests.followers;
+    struct list *followers = &node->requests.followers;
+    const struct link *last = followers->last;
     uint32_t pages = CHANGES_PAGES;
     uint64_t end_ms = node->clock->now_ms(node->clock) + CHANGES_TICK_MS;
-    for (; *link && pages > 0; link = &(*link)->watch_next)
-        if (!(*link)->blocked)
-            tell(node, *link, &pages, end_ms);
-    if (!*link)
-        return;
-    node->requests.followers = *link; // the next tick begins with those who got nothing
-    *link = NULL;
-    for (link = &node->requests.followers; *link;)
-        link = &(*link)->watch_next;
-    *link = first;
+    for (struct link *link = NULL; link != last && pages > 0;) {
+        link = list_pop(followers);
+        list_append(followers, link); // the next tick begins with those who got nothing
+        struct request *request = LIST_ITEM(link, struct request, stream);
+        if (!request->blocked)
+            tell(node, request, &pages, end_ms);
+    }
 }
 
 // ---------------------------------------------------------------------------------------- streams
@@ -212,8 +209,7 @@ void changes_begin(struct node *node, struct request_id id, const struct node_as
     *request->place = place;
     weft_buffer_init(&request->place->cursor, &node->allocator);
     request->state = REQUEST_FOLLOWING;
-    request->watch_next = node->requests.followers;
-    node->requests.followers = request;
+    list_prepend(&node->requests.followers, &request->stream);
     node->metrics.watchers++;
     struct node_response response = {.status = 200,
                                      .content_type = "text/event-stream",
@@ -224,10 +220,7 @@ void changes_begin(struct node *node, struct request_id id, const struct node_as
 
 void changes_end(struct node *node, struct request *request)
 {
-    struct request **link = &node->requests.followers;
-    while (*link != request)
-        link = &(*link)->watch_next;
-    *link = request->watch_next;
+    list_remove(&node->requests.followers, &request->stream);
     node->metrics.watchers--;
     weft_buffer_finish(&request->place->cursor);
     node_free(node, request->place, sizeof *request->place);

@@ -6,6 +6,7 @@
 #ifndef WEFT_NODE_REQUESTS_H
 #define WEFT_NODE_REQUESTS_H
 
+#include "base/list.h"
 #include "node/basics/idmap.h"
 #include "node/node.h"
 #include "node/rooms/rooms.h"
@@ -42,7 +43,7 @@ struct request {
     uint64_t match_ms; // how long it waits for the text that If-Match names; 0: not yet
     struct request *await_next;
     // REQUEST_WATCHING, REQUEST_FOLLOWING
-    struct request *watch_next;
+    struct link stream; // in room->watchers or requests.followers
     bool blocked;
     struct changes_place *place; // REQUEST_FOLLOWING: what has been sent
     bool behind;                 // missed something while blocked, so it gets the whole text
@@ -62,8 +63,8 @@ struct requests {
     struct staged_requests away;
     struct idmap table; // by id
     struct request *awaiting;
-    struct request *followers; // of all documents
-    uint64_t reviewed_ms;      // when event streams were last checked for expired rights
+    struct list followers; // of all documents
+    uint64_t reviewed_ms;  // when event streams were last checked for expired rights
 };
 
 #endif

@@ -115,12 +115,14 @@ void watch_flush(struct node *node, struct room *room)
 {
     struct weft_buffer change;
     struct weft_buffer text;
-    if (!room->watchers || !room_clean(room) || room_load(node, room) || !has_news(room))
+    if (list_is_empty(&room->watchers) || !room_clean(room) || room_load(node, room) ||
+        !has_news(room))
         return;
     weft_buffer_init(&change, &node->allocator);
     weft_buffer_init(&text, &node->allocator);
     bool lost = room->patches_lost || !put_change(node, &change, room);
-    for (struct request *request = room->watchers; request; request = request->watch_next) {
+    for (struct link *link = room->watchers.first; link; link = link->next) {
+        struct request *request = LIST_ITEM(link, struct request, stream);
         request->behind |= lost || request->blocked;
         if (request->blocked)
             continue;
@@ -174,8 +176,7 @@ void watch_begin(struct node *node, struct request_id id, const struct node_ask 
     watch_flush(node, room); // earlier changes are not for this watcher
     remember_told(room);
     request->state = REQUEST_WATCHING;
-    request->watch_next = room->watchers;
-    room->watchers = request;
+    list_prepend(&room->watchers, &request->stream);
     node->metrics.watchers++;
     room_collect_patches(room);
     node->links->respond(node->links, id, &response);
@@ -185,12 +186,9 @@ void watch_begin(struct node *node, struct request_id id, const struct node_ask 
 void watch_end(struct node *node, struct request *request)
 {
     struct room *room = request->room;
-    struct request **link = &room->watchers;
-    while (*link != request)
-        link = &(*link)->watch_next;
-    *link = request->watch_next;
+    list_remove(&room->watchers, &request->stream);
     node->metrics.watchers--;
-    if (!room->watchers) {
+    if (list_is_empty(&room->watchers)) {
         room->patches.size = 0;
         room->patches_lost = false;
         room_collect_patches(room);

@@ -103,7 +103,7 @@ static struct weft_doc *release_document(struct node *node, struct room *room)
     frame_release(room->point);
     room->point = NULL;
     room->patches.size = 0;
-    room->patches_lost = room->watchers != NULL;
+    room->patches_lost = !list_is_empty(&room->watchers);
     if (room->epoch_notice) {
         room->epoch_notice = false;
         room->number = room->number_before;
@@ -228,7 +228,7 @@ void room_read_end(struct room_reader *reader)
 
 static bool is_idle(const struct room *room)
 {
-    return room->pins == 0 && room->subscription_count == 0 && !room->watchers &&
+    return room->pins == 0 && room->subscription_count == 0 && list_is_empty(&room->watchers) &&
            !(room->lists & ROOM_IN_TURN) && !(room->lists & ROOM_IN_PRESENCE) && !room->marks;
 }
 

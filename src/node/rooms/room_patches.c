@@ -82,5 +82,5 @@ static void observe(void *context, uint64_t index, uint64_t deleted, const uint8
 void room_collect_patches(struct room *room)
 {
     if (room->doc)
-        weft_doc_observe(room->doc, room->watchers ? observe : NULL, room);
+        weft_doc_observe(room->doc, list_is_empty(&room->watchers) ? NULL : observe, room);
 }

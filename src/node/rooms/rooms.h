@@ -122,7 +122,7 @@ struct room {
     uint64_t text_end;  // and is complete with this entry; 0: it is complete
 
     struct presence presence;
-    struct request *watchers;   // event streams, linked by watch_next
+    struct list watchers;       // requests that are event streams
     struct weft_buffer patches; // JSON of changes not sent to them yet: [i,d,"s"],...
     struct weft_buffer fresh;   // positions of text added by these; see room_patches.c
     bool patches_lost;          // too many patches: send the whole text instead
