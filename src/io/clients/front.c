@@ -101,14 +101,7 @@ static void dismiss(struct visitor *visitor, enum look verdict, const struct upg
 {
     struct clients *clients = visitor->clients;
     int one = 1;
-    if (visitor->previous != NULL)
-        visitor->previous->next = visitor->next;
-    else
-        clients->visitor_first = visitor->next;
-    if (visitor->next != NULL)
-        visitor->next->previous = visitor->previous;
-    else
-        clients->visitor_last = visitor->previous;
+    list_remove(&clients->visitors, &visitor->link);
     clients->counts.visitors--;
     uv_poll_stop(&visitor->poll);
     setsockopt(visitor->fd, SOL_SOCKET, SO_RCVLOWAT, &one, sizeof(one));
@@ -158,34 +151,35 @@ void clients_front_accept(struct clients *clients, int fd)
     visitor->seen = seen;
     visitor->end_ms = loop_now_ms(clients->config.loop) + CLIENTS_PEEK_MS;
     visitor->poll.data = visitor;
-    visitor->previous = clients->visitor_last;
-    if (clients->visitor_last != NULL)
-        clients->visitor_last->next = visitor;
-    else
-        clients->visitor_first = visitor;
-    clients->visitor_last = visitor;
+    list_append(&clients->visitors, &visitor->link);
     clients->counts.visitors++;
     clients->handles++;
     wait_for_more(visitor);
     uv_poll_start(&visitor->poll, UV_READABLE, become_readable);
 }
 
+/// @return NULL if there is none.
+static struct visitor *oldest(const struct clients *clients)
+{
+    return LIST_ITEM(clients->visitors.first, struct visitor, link);
+}
+
 bool clients_front_make_room(struct clients *clients)
 {
-    bool found = clients->visitor_first != NULL;
+    bool found = oldest(clients) != NULL;
     if (found)
-        dismiss(clients->visitor_first, LOOK_GONE, NULL);
+        dismiss(oldest(clients), LOOK_GONE, NULL);
     return found;
 }
 
 void clients_front_scan(struct clients *clients, uint64_t now_ms)
 {
-    while (clients->visitor_first != NULL && now_ms >= clients->visitor_first->end_ms)
-        dismiss(clients->visitor_first, LOOK_GONE, NULL);
+    while (oldest(clients) != NULL && now_ms >= oldest(clients)->end_ms)
+        dismiss(oldest(clients), LOOK_GONE, NULL);
 }
 
 void clients_front_close(struct clients *clients)
 {
-    while (clients->visitor_first != NULL)
-        dismiss(clients->visitor_first, LOOK_GONE, NULL);
+    while (oldest(clients) != NULL)
+        dismiss(oldest(clients), LOOK_GONE, NULL);
 }

@@ -9,6 +9,7 @@
 #include <libwebsockets.h>
 #include <uv.h>
 
+#include "base/list.h"
 #include "io/clients/budget.h"
 #include "io/clients/clients.h"
 #include "io/clients/listener.h"
@@ -27,22 +28,14 @@ struct session {
     struct holding place;   // in clients->places
     uint32_t slot;          // CLIENTS_NO_SLOT: unknown to the node
     bool open;              // between ESTABLISHED and CLOSED
-    bool ending;          // a close frame was sent or received, so nothing more is sent either way
-    bool shut;            // our side of the connection is closed
-    bool blocked;         // the node was told that it can take no more
-    uint8_t paused;       // why, see clients_pause()
-    bool held;            // not read from for now: in clients->ready.held
-    uint8_t events;       // of epoll, that the kernel watches for
-    uint64_t end_ms;      // when to cut a connection that is ending
-    struct session *next; // in clients->ending or clients->ready.held
-    struct session *previous;
-};
-
-/// Sessions in order of arrival. A session can be in one list.
-struct session_list {
-    struct session *first;
-    struct session *last;
-    uint32_t count;
+    bool ending;      // a close frame was sent or received, so nothing more is sent either way
+    bool shut;        // our side of the connection is closed
+    bool blocked;     // the node was told that it can take no more
+    uint8_t paused;   // why, see clients_pause()
+    bool held;        // not read from for now: in clients->ready.held
+    uint8_t events;   // of epoll, that the kernel watches for
+    uint64_t end_ms;  // when to cut a connection that is ending
+    struct link link; // in clients->ending if `ending`, in clients->ready.held if `held`
 };
 
 /// The connection behind a client_id.
@@ -56,8 +49,7 @@ struct client_slot {
 struct visitor {
     uv_poll_t poll;
     struct clients *clients;
-    struct visitor *next; // by arrival
-    struct visitor *previous;
+    struct link link; // in clients->visitors
     int fd;
     int seen; // bytes available when last checked
     uint64_t end_ms;
@@ -86,12 +78,13 @@ struct gate {
 
 /// The connections that the kernel watches for us.
 struct ready {
-    int set;                  // of epoll
-    int bell;                 // in the set; rings to have held connections served
-    uv_poll_t poll;           // of the set
-    struct session *served;   // the one that lws handles now; NULL: none, or it is gone
-    struct session_list held; // that are paused or whose addresses are; they may have said more
-    uint8_t gathered[2048];   // frames for `served`, sent together when its messages are handled
+    int set;                // of epoll
+    int bell;               // in the set; rings to have held connections served
+    uv_poll_t poll;         // of the set
+    struct session *served; // the one that lws handles now; NULL: none, or it is gone
+    struct list held;       // that are paused or whose addresses are; they may have said more
+    uint32_t held_count;
+    uint8_t gathered[2048]; // frames for `served`, sent together when its messages are handled
     uint32_t gathered_size;
 };
 
@@ -103,9 +96,8 @@ struct clients {
     struct client_slot *slots;
     uint32_t slot_count;
     uint32_t first_free;
-    struct session_list ending; // by end_ms
-    struct visitor *visitor_first;
-    struct visitor *visitor_last;
+    struct list ending;   // sessions, by end_ms
+    struct list visitors; // by arrival
     struct gate gate;
     struct ready ready;
     struct budget budget;
@@ -150,8 +142,6 @@ void clients_ready_update(struct clients *clients, struct session *session);
 void clients_ready_hold(struct clients *clients, struct session *session, bool held);
 /// Has the held connections served in the next turn, except those of addresses that are paused.
 void clients_ready_resume(struct clients *clients);
-void session_list_add(struct session_list *list, struct session *session);
-void session_list_remove(struct session_list *list, struct session *session);
 
 // gate.c
 void clients_gate_open(struct clients *clients);

@@ -35,40 +35,18 @@ void clients_ready_update(struct clients *clients, struct session *session)
 
 // ----------------------------------------------------------------------------------------- pausing
 
-void session_list_add(struct session_list *list, struct session *session)
-{
-    session->next = NULL;
-    session->previous = list->last;
-    if (list->last != NULL)
-        list->last->next = session;
-    else
-        list->first = session;
-    list->last = session;
-    list->count++;
-}
-
-void session_list_remove(struct session_list *list, struct session *session)
-{
-    if (session->previous != NULL)
-        session->previous->next = session->next;
-    else
-        list->first = session->next;
-    if (session->next != NULL)
-        session->next->previous = session->previous;
-    else
-        list->last = session->previous;
-    list->count--;
-}
-
 void clients_ready_hold(struct clients *clients, struct session *session, bool held)
 {
     if (session->held == held)
         return;
     session->held = held;
-    if (held)
-        session_list_add(&clients->ready.held, session);
-    else
-        session_list_remove(&clients->ready.held, session);
+    if (held) {
+        list_append(&clients->ready.held, &session->link);
+        clients->ready.held_count++;
+    } else {
+        list_remove(&clients->ready.held, &session->link);
+        clients->ready.held_count--;
+    }
     lws_rx_flow_control(session->wsi, !held); // lws may have read more messages than it has handled
 }
 
@@ -81,11 +59,10 @@ void clients_ready_resume(struct clients *clients)
 /// Serves the connections that were held, except those that are still paused.
 static void serve_held(struct clients *clients)
 {
-    struct session_list *held = &clients->ready.held;
-    for (uint32_t left = held->count; left > 0 && held->first != NULL; left--) {
-        struct session *session = held->first;
-        session_list_remove(held, session); // to the end, because serving it may end any others
-        session_list_add(held, session);
+    struct list *held = &clients->ready.held;
+    for (uint32_t left = clients->ready.held_count; left > 0 && !list_is_empty(held); left--) {
+        struct session *session = LIST_ITEM(list_pop(held), struct session, link);
+        list_append(held, &session->link); // to the end, because serving it may end any others
         if (!session->paused && !session->place.owner->paused)
             clients_socket_serve(clients, session, EPOLLIN);
     }

@@ -57,7 +57,7 @@ static void begin_ending(struct clients *clients, struct session *session)
     clients_ready_hold(clients, session, false); // its end must be read
     session->ending = true;
     session->end_ms = loop_now_ms(clients->config.loop) + CLIENTS_LINGER_MS;
-    session_list_add(&clients->ending, session);
+    list_append(&clients->ending, &session->link);
     drop_partial(clients, session);
 }
 
@@ -104,9 +104,12 @@ static void hang_up(struct clients *clients, struct session *session, uint16_t c
 
 void clients_socket_scan(struct clients *clients, uint64_t now_ms)
 {
-    struct session *session = clients->ending.first;
-    for (; session != NULL && now_ms >= session->end_ms; session = session->next)
+    for (struct link *link = clients->ending.first; link != NULL; link = link->next) {
+        struct session *session = LIST_ITEM(link, struct session, link);
+        if (now_ms < session->end_ms)
+            break;
         cut(session); // lws removes it from the queue by closing it
+    }
 }
 
 // --------------------------------------------------------------------------------------- receiving
@@ -258,7 +261,7 @@ static void closed(struct clients *clients, struct session *session)
         return; // the handshake failed late
     session->open = false;
     if (session->ending)
-        session_list_remove(&clients->ending, session);
+        list_remove(&clients->ending, &session->link);
     clients_ready_hold(clients, session, false);
     drop_partial(clients, session);
     leave(clients, session);

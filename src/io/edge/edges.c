@@ -177,12 +177,7 @@ static void lose(struct edge *edge, const char *event)
     for (uint32_t i = 0; i < edge->slot_count; i++)
         if (edge->clients[i] != NULL)
             closed(edge->clients[i]);
-    if (edge->previous != NULL)
-        edge->previous->next = edge->next;
-    else
-        edges->first = edge->next;
-    if (edge->next != NULL)
-        edge->next->previous = edge->previous;
+    list_remove(&edges->connected, &edge->connected);
     edges->counts.edges--;
     log_edge(edges, NODE_LOG_NOTICE, event);
     edge_link_close(edge->link);
@@ -244,10 +239,7 @@ static void accepted(void *context, int fd)
         free(edge);
         return;
     }
-    edge->next = edges->first;
-    if (edges->first != NULL)
-        edges->first->previous = edge;
-    edges->first = edge;
+    list_prepend(&edges->connected, &edge->connected);
     edges->counts.edges++;
     log_edge(edges, NODE_LOG_NOTICE, "edge_connected");
     edge_link_put(edge->link, &(struct edge_message){.kind = EDGE_SETTINGS,
@@ -269,7 +261,8 @@ static void settle(struct edges *edges)
     }
     weft_buffer_finish(&edges->settings);
     edges->settings = settings;
-    for (struct edge *edge = edges->first; edge != NULL; edge = edge->next) {
+    for (struct link *each = edges->connected.first; each != NULL; each = each->next) {
+        struct edge *edge = LIST_ITEM(each, struct edge, connected);
         edge_link_put(edge->link, &(struct edge_message){.kind = EDGE_SETTINGS,
                                                          .rest = span_of_buffer(&edges->settings)});
         edge_link_flush(edge->link);
@@ -339,9 +332,8 @@ void edges_close(struct edges *edges)
 {
     if (edges == NULL)
         return;
-    while (edges->first != NULL) {
-        struct edge *edge = edges->first;
-        edges->first = edge->next;
+    while (!list_is_empty(&edges->connected)) {
+        struct edge *edge = LIST_ITEM(list_pop(&edges->connected), struct edge, connected);
         for (uint32_t i = 0; i < edge->slot_count; i++) {
             if (edge->clients[i] != NULL)
                 edges_drop_waiting(edge->clients[i]);
@@ -372,8 +364,10 @@ void edges_drain(struct edges *edges)
 
 void edges_flush(struct edges *edges)
 {
-    for (struct edge *edge = edges != NULL ? edges->first : NULL; edge != NULL; edge = edge->next)
-        edge_link_flush(edge->link);
+    if (edges == NULL)
+        return;
+    for (struct link *each = edges->connected.first; each != NULL; each = each->next)
+        edge_link_flush(LIST_ITEM(each, struct edge, connected)->link);
 }
 
 // ---------------------------------------------------------------------------------- the links port

@@ -9,6 +9,7 @@
 
 #include <uv.h>
 
+#include "base/list.h"
 #include "io/clients/budget.h"
 #include "io/edge/edges.h"
 #include "io/edge/link.h"
@@ -44,8 +45,7 @@ struct client_behind {
 /// A connected edge.
 struct edge {
     struct edges *edges;
-    struct edge *next;
-    struct edge *previous;
+    struct link connected; // in edges->connected
     struct edge_link *link;
     struct client_behind **clients; // by the edge's slots
     uint32_t slot_count;
@@ -62,7 +62,7 @@ struct edges {
     struct listener *listener;
     int directory_fd;
     char path[LOCAL_PATH_BYTES];
-    struct edge *first;
+    struct list connected; // newest first
     struct slot *slots;
     uint32_t slot_count;
     uint32_t first_free;

@@ -17,6 +17,7 @@
 
 #include <openssl/ssl.h>
 
+#include "base/list.h"
 #include "io/clients/owners.h"
 #include "io/tls/tls.h"
 
@@ -30,8 +31,7 @@ struct tls_rest {
 };
 
 struct tls_link {
-    struct tls_link *next; // all links of a thread
-    struct tls_link *previous;
+    struct link all;             // in the list of all links of a thread
     struct tls_link *again_next; // in the list of links that have more to do
     bool again;
     enum tls_link_state state;

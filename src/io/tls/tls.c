@@ -26,8 +26,8 @@ struct tls {
     struct tls_config config;
     struct tls_link_owner owner; // with the current keys
     struct owners waiting;       // connections that have not been handed over yet
-    struct tls_link *first;
-    struct tls_link *again; // have more to do, or are gone
+    struct list all;             // links, newest first
+    struct tls_link *again;      // have more to do, or are gone
     uint32_t count;
     int epoll;
     int wake;
@@ -135,12 +135,7 @@ static void cut(struct tls *tls, struct tls_link *link)
 
 static void forget(struct tls *tls, struct tls_link *link)
 {
-    if (link->next != NULL)
-        link->next->previous = link->previous;
-    if (link->previous != NULL)
-        link->previous->next = link->next;
-    else
-        tls->first = link->next;
+    list_remove(&tls->all, &link->all);
     owners_set(&tls->waiting, &link->place, 0);
     tls_link_finish(link);
     free(link);
@@ -191,10 +186,7 @@ static void take(struct tls *tls, int fd, const struct sockaddr_storage *peer)
     link->inner = -1;
     link->ip = peer_ip_of(peer);
     link->end_ms = clock_monotonic_ms() + TLS_WAIT_MS;
-    link->next = tls->first;
-    if (tls->first != NULL)
-        tls->first->previous = link;
-    tls->first = link;
+    list_prepend(&tls->all, &link->all);
     tls->count++;
     begin_wait(tls, link);
 }
@@ -223,9 +215,11 @@ static void accept_some(struct tls *tls)
 
 static void cut_late(struct tls *tls, uint64_t now_ms)
 {
-    for (struct tls_link *link = tls->first; link != NULL; link = link->next)
+    for (struct link *each = tls->all.first; each != NULL; each = each->next) {
+        struct tls_link *link = LIST_ITEM(each, struct tls_link, all);
         if (link->end_ms != 0 && now_ms >= link->end_ms)
             cut(tls, link);
+    }
 }
 
 // ------------------------------------------------------------------------------------------ thread
@@ -258,7 +252,7 @@ static void *run(void *context)
 {
     struct tls *tls = context;
     uint64_t end_ms = 0;
-    while (end_ms == 0 || (tls->first != NULL && clock_monotonic_ms() < end_ms)) {
+    while (end_ms == 0 || (!list_is_empty(&tls->all) && clock_monotonic_ms() < end_ms)) {
         turn(tls);
         uint64_t now_ms = clock_monotonic_ms();
         watch_files(tls, now_ms);
@@ -353,8 +347,8 @@ void tls_destroy(struct tls *tls)
         atomic_store(&tls->stop, true);
         (void)!write(tls->wake, &one, sizeof(one));
         pthread_join(tls->thread, NULL);
-        while (tls->first != NULL)
-            forget(tls, tls->first);
+        while (!list_is_empty(&tls->all))
+            forget(tls, LIST_ITEM(tls->all.first, struct tls_link, all));
         close(tls->epoll);
         close(tls->wake);
         close(tls->queue[1]);
