@@ -148,6 +148,22 @@ WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_read(const struct weft_doc *doc, enum weft_unit unit, uint64_t index, uint64_t length,
               void (*chunk)(void *context, const uint8_t *text, size_t size), void *context);
 
+/// Reads a text piece by piece. The document may change in the meantime; the reader still returns
+/// the text as it was when the reader was created.
+struct weft_text_reader;
+/// Creates a reader of the visible text, without copying it. The caller owns the reader and
+/// destroys it before the document: weft_text_reader_destroy(). @return WEFT_OK or WEFT_NO_MEMORY.
+/// Cost: O(n), and 8 bytes for each span.
+WEFT_API WEFT_MUST_USE enum weft_status
+weft_text_reader_create(struct weft_text_reader **reader_out, const struct weft_doc *doc);
+/// Appends the next piece as UTF-8, or nothing at the end. Pieces end between characters.
+/// @param size_max In bytes; at least 64 KiB. @return WEFT_OK, WEFT_NO_MEMORY, or WEFT_COLLECTED if
+/// the text has been deleted and collected since. After an error, nothing was appended.
+WEFT_API WEFT_MUST_USE enum weft_status
+weft_text_reader_next(struct weft_buffer *out, struct weft_text_reader *reader, size_t size_max);
+/// Frees a reader. NULL is allowed.
+WEFT_API void weft_text_reader_destroy(struct weft_text_reader *reader);
+
 /// Finds the element at `index` of the visible text. @return WEFT_OK or WEFT_RANGE. Cost: O(log n).
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_id_at(struct weft_id *id_out,
                                                        const struct weft_doc *doc,

@@ -11,6 +11,7 @@ doc_sources = files(
   'doc_inspect.c',
   'doc_read.c',
   'doc_snapshot.c',
+  'doc_text_reader.c',
   'fork.c',
   'fork_rebuild.c',
   'history.c',

@@ -97,6 +97,9 @@
 // Whole documents are stored in parts of this size, each in a row of pages.
 #define RECOVERY_PART_BYTES (512U << 10)
 
+#define DOWNLOAD_BYTES_MIN (1U << 20) // a larger text is sent over HTTP in pieces
+#define DOWNLOAD_PIECE_BYTES (128U << 10)
+
 // ----------------------------------------------------------------------------------------- catalog
 
 #define SUMMARY_LINE_CHARACTERS 120U  // of a document's first line, shown in lists

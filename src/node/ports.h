@@ -159,6 +159,9 @@ struct node_response {
     struct span epoch;      // of the document, 24 bytes in hex, or empty
     const char *durability; // "durable", "replicated:2", or NULL; static or borrowed for the call
     bool stream; // the body is only the beginning: stream() adds to it until stream_end()
+    // The size of a stream's whole body, which starts empty; 0: not known. If stream_end() comes
+    // earlier, the requester must be able to tell.
+    uint64_t length;
 };
 
 struct links {

@@ -255,7 +255,7 @@ void node_step(struct node *node, const struct node_event *event)
         request_asked(node, event->request, event->ask);
         break;
     case NODE_REQUEST_WRITABLE:
-        watch_writable(node, event->request);
+        request_writable(node, event->request);
         break;
     case NODE_REQUEST_CLOSED:
         request_closed(node, event->request);

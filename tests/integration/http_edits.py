@@ -8,6 +8,7 @@ import json
 import os
 import random
 import re
+import socket
 import subprocess
 import threading
 import time
@@ -213,5 +214,43 @@ def the_example_finds_what_was_just_written():
             search.wait()
 
 
-run(the_example_finds_what_was_just_written, the_node_serves_the_page_and_all_its_assets,
-    editors_at_two_nodes_agree, an_unanswered_edit_is_retried_on_another_node)
+def large_texts_are_sent_in_pieces():
+    """a large text arrives whole while it is edited, before the next answer; a deletion cuts it off"""
+    text = "".join(f"line {number} \N{SNOWMAN}\n" for number in range(500_000)).encode()
+    shorter = text[:text.rindex(b"line")]
+    with Cluster(1) as cluster:
+        cluster.start()
+        node, path = cluster[0], cluster[0].document("large")
+
+        def ask(times):
+            connection = socket.socket()
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
+            connection.settimeout(20 * slow())
+            connection.connect((node.address, 9338))
+            connection.sendall(f"GET {path} HTTP/1.1\r\nHost: {node.address}\r\n\r\n".encode() * times)
+            connection.shutdown(socket.SHUT_WR)
+            return connection.makefile("rb")
+
+        def length(answers):
+            expect(b" 200 " in answers.readline(), "the text was refused")
+            fields = http.client.parse_headers(answers)
+            expect(fields["ETag"] and fields["Cache-Control"] == "no-cache", f"the head is {fields}")
+            return int(fields["Content-Length"])
+
+        node.request("PUT", path, body=text)
+        with ask(2) as answers:
+            size = length(answers)
+            node.request("PUT", path, body=shorter)
+            expect(answers.read(size) == text, "the first answer is not the text before the edit")
+            expect(answers.read(length(answers)) == shorter, "the second answer is not the text after it")
+            expect(answers.read() == b"", "there is more than two answers")
+        with ask(1) as answers:
+            size = length(answers)
+            node.request("DELETE", path)
+            got = answers.read()
+            expect(len(got) < size and text.startswith(got), f"{len(got)} of {size} bytes arrived")
+
+
+run(large_texts_are_sent_in_pieces, the_example_finds_what_was_just_written,
+    the_node_serves_the_page_and_all_its_assets, editors_at_two_nodes_agree,
+    an_unanswered_edit_is_retried_on_another_node)

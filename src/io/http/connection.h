@@ -4,8 +4,8 @@
 //            head complete      body complete      answered          all written
 //   READING ------------> BODY ------------> WAITING ---------> WRITING ---------> READING
 //      ^                    `- refused ---------------------------'  | stream        | close
-//      |                                                          STREAMING       LINGERING
-//      `-- the next request is already here                                          |
+//      |                                                          STREAMING,      LINGERING
+//      `-- the next request is already here                      DOWNLOADING         |
 //                                                       CLOSING <---- peer or time --'
 #ifndef WEFT_IO_HTTP_CONNECTION_H
 #define WEFT_IO_HTTP_CONNECTION_H
@@ -26,7 +26,8 @@ enum http_state {
     HTTP_BODY,
     HTTP_WAITING,
     HTTP_WRITING,
-    HTTP_STREAMING,
+    HTTP_STREAMING,   // events
+    HTTP_DOWNLOADING, // a stream of known length
     HTTP_LINGERING,
     HTTP_CLOSING,
 };
@@ -43,7 +44,7 @@ struct http_connection {
     struct http *http;
     struct link all;    // in http->connections
     struct link resume; // in http->resuming
-    struct link queue;  // in its owner's queue: the request is complete, but was not passed on yet
+    struct link queue;  // in its owner's queue: to be passed on, or to get its next piece
     enum http_state state;
     bool feeding;     // http_feed() is running and will continue by itself
     bool stopped;     // reading is stopped
@@ -60,6 +61,8 @@ struct http_connection {
     uint64_t deadline_ms; // depends on the state what happens then; 0: nothing
     uint64_t comment_ms;  // when to send a comment on a quiet stream
     size_t queue_seen;    // unsent bytes when last checked
+    size_t length;        // of the download in progress; counts as held
+    size_t unsent;        // of that length
     struct http_head head;
     struct http_chunks chunks;
     struct http_bytes in; // the head
@@ -106,6 +109,11 @@ struct http {
 bool http_hold(struct http_connection *connection, size_t size);
 void http_let_go(struct http_connection *connection, size_t size);
 void http_bytes_free(struct http_connection *connection, struct http_bytes *bytes);
+
+/// Lets a request, or the next piece of a download, wait for its turn.
+void http_enqueue(struct http_connection *connection);
+/// Takes a connection out of its queue. @return false if it was not queued.
+bool http_unqueue(struct http_connection *connection);
 
 /// Handles bytes that a connection received.
 void http_feed(struct http_connection *connection, struct span bytes);

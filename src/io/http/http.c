@@ -36,24 +36,25 @@ static struct http_queue *queue_of(const struct http_connection *connection)
     return &connection->http->queues[connection->place.owner->number - 1];
 }
 
-static void enqueue(struct http_connection *connection)
+void http_enqueue(struct http_connection *connection)
 {
     struct http_queue *queue = queue_of(connection);
+    if (list_has(&queue->connections, &connection->queue))
+        return;
+    uv_idle_start(&connection->http->resume, go_on);
     if (list_is_empty(&queue->connections))
         list_append(&connection->http->waiting, &queue->waiting);
     list_append(&queue->connections, &connection->queue);
 }
 
-/// Takes a request out of its queue. The queue moves to the back, so that equal owners take turns.
-/// @return false if the request was not queued.
-static bool unqueue(struct http_connection *connection)
+bool http_unqueue(struct http_connection *connection)
 {
     struct http_queue *queue = queue_of(connection);
     if (!list_has(&queue->connections, &connection->queue))
         return false;
     list_remove(&queue->connections, &connection->queue);
     list_remove(&connection->http->waiting, &queue->waiting);
-    if (!list_is_empty(&queue->connections))
+    if (!list_is_empty(&queue->connections)) // to the back, so that equal owners take turns
         list_append(&connection->http->waiting, &queue->waiting);
     return true;
 }
@@ -151,7 +152,8 @@ void http_bytes_free(struct http_connection *connection, struct http_bytes *byte
 
 static bool is_asking(const struct http_connection *connection)
 {
-    return connection->state == HTTP_WAITING || connection->state == HTTP_STREAMING;
+    return connection->state == HTTP_WAITING || connection->state == HTTP_STREAMING ||
+           connection->state == HTTP_DOWNLOADING;
 }
 
 static void connection_closed(uv_handle_t *handle)
@@ -161,6 +163,7 @@ static void connection_closed(uv_handle_t *handle)
     list_remove(&http->connections, &connection->all);
     list_remove(&http->resuming, &connection->resume);
     http->counts.connections--;
+    http_let_go(connection, connection->length);
     http_bytes_free(connection, &connection->in);
     http_bytes_free(connection, &connection->body);
     http_bytes_free(connection, &connection->ahead);
@@ -178,8 +181,9 @@ void http_close(struct http_connection *connection)
 {
     if (connection->state == HTTP_CLOSING)
         return;
-    // Otherwise its owner must be told.
-    connection->responded = !is_asking(connection) || unqueue(connection);
+    bool unasked =
+        is_asking(connection) && http_unqueue(connection) && connection->state == HTTP_WAITING;
+    connection->responded = !is_asking(connection) || unasked; // otherwise left() is called
     connection->state = HTTP_CLOSING;
     owners_set(&connection->http->places, &connection->place, 0);
     owners_set(&connection->http->holdings, &connection->holding, 0);
@@ -213,7 +217,7 @@ static void received(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
     connection->stopped = true;
     uv_read_stop(stream);
     bool answer_is_due = connection->state == HTTP_WAITING || connection->state == HTTP_WRITING ||
-                         is_resuming(connection);
+                         connection->state == HTTP_DOWNLOADING || is_resuming(connection);
     if (size != UV_EOF || !answer_is_due)
         http_close(connection);
 }
@@ -242,7 +246,7 @@ static void rested(uv_timer_t *timer)
     uv_idle_start(&http->resume, go_on);
 }
 
-/// Passes a request on, and counts what it cost (budget.h).
+/// Passes a request on, or asks for the next piece of a download. Counts what it cost (budget.h).
 static void serve(struct http_connection *connection)
 {
     struct http *http = connection->http;
@@ -250,7 +254,10 @@ static void serve(struct http_connection *connection)
     struct span body = {connection->body.data, connection->body.size};
     uint64_t began_ns = uv_hrtime();
     uint64_t rest_ms;
-    http->config.asked(http->config.context, connection, &connection->head, body);
+    if (connection->state == HTTP_DOWNLOADING)
+        http->config.writable(http->config.context, connection);
+    else
+        http->config.asked(http->config.context, connection, &connection->head, body);
     struct cost cost = budget_measure_request(http->config.loop, owner, began_ns, body.size);
     http->spent_ns += uv_hrtime() - began_ns;
     if (budget_charge(&http->budget, owner, cost, &rest_ms)) {
@@ -270,12 +277,10 @@ static void ask(struct http_connection *connection)
         http->spent_ns = 0;
     }
     if (list_is_empty(&http->waiting) && http->spent_ns < HTTP_TURN_NS &&
-        !connection->place.owner->paused) {
+        !connection->place.owner->paused)
         serve(connection);
-        return;
-    }
-    enqueue(connection);
-    uv_idle_start(&http->resume, go_on);
+    else
+        http_enqueue(connection);
 }
 
 /// @return whether the turn ended before all requests that may be served were.
@@ -285,7 +290,7 @@ static bool work_off_queue(struct http *http)
     for (struct http_connection *connection; (connection = next_in_queue(http)) != NULL;) {
         if (http->spent_ns >= HTTP_TURN_NS)
             return true;
-        unqueue(connection);
+        http_unqueue(connection);
         serve(connection);
     }
     return false;
@@ -422,8 +427,7 @@ void http_feed(struct http_connection *connection, struct span bytes)
                 begin(connection);
         } else if (connection->state == HTTP_BODY) {
             bytes = feed_body(connection, bytes);
-        } else if (connection->state == HTTP_WAITING || connection->state == HTTP_WRITING ||
-                   connection->state == HTTP_STREAMING) {
+        } else if (is_asking(connection) || connection->state == HTTP_WRITING) {
             if (!http_bytes_add(connection, &connection->ahead, bytes))
                 http_close(connection);
             else if (connection->ahead.size >= HTTP_AHEAD_BYTES_MAX)
@@ -517,6 +521,7 @@ static void scan_one(struct http_connection *connection, uint64_t now_ms)
         }
         break;
     case HTTP_WRITING:
+    case HTTP_DOWNLOADING:
         watch_queue(connection, now_ms);
         break;
     case HTTP_STREAMING:

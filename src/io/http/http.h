@@ -72,7 +72,10 @@ struct http_response {
     struct weft_buffer *buffer;
     const char *fields; // more header lines, each with its CR LF, or NULL
     bool stream;        // `body` is only the beginning; more follows
-    bool close;         // close the connection afterwards
+    // The size of a stream's whole body, which starts empty; 0: not known. It counts as held until
+    // the end. Such a download waits for its turn before each piece, as a request does.
+    uint64_t length;
+    bool close; // close the connection afterwards
 };
 
 struct http_counts {
@@ -108,6 +111,7 @@ void http_share(struct http_connection *connection);
 void http_respond(struct http_connection *connection, const struct http_response *response);
 /// Adds to a streamed body. @return whether it can take more. After false, writable() follows.
 bool http_stream(struct http_connection *connection, struct span piece);
+/// Ends a streamed body. Closes the connection if less than the announced length was sent.
 void http_stream_end(struct http_connection *connection);
 
 /// Returns the request's head. Valid until the response.

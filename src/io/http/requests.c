@@ -125,10 +125,11 @@ static void write_fields(char fields[HTTP_FIELDS_BYTES_MAX], const struct node_r
                          bool secret)
 {
     size_t left = HTTP_FIELDS_BYTES_MAX;
+    bool events = response->stream && response->length == 0;
     int size = snprintf(fields, left, "Cache-Control: %s\r\n",
-                        response->stream ? "no-store\r\nX-Accel-Buffering: no"
-                        : secret         ? "no-store"
-                                         : "no-cache");
+                        events   ? "no-store\r\nX-Accel-Buffering: no"
+                        : secret ? "no-store"
+                                 : "no-cache");
     if (response->etag.size > 0 && response->etag.size <= HTTP_REQUESTS_DIGEST_DIGITS) {
         size += snprintf(fields + size, left - (size_t)size, "ETag: \"%.*s\"\r\n",
                          (int)response->etag.size, (const char *)response->etag.data);
@@ -171,7 +172,8 @@ void http_requests_respond(struct http_requests *requests, struct request_id id,
                                                      .body = response->body,
                                                      .buffer = response->buffer,
                                                      .fields = fields,
-                                                     .stream = response->stream});
+                                                     .stream = response->stream,
+                                                     .length = response->length});
 }
 
 bool http_requests_stream(struct http_requests *requests, struct request_id id, struct span piece)

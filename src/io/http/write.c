@@ -89,6 +89,8 @@ static void rest_written(uv_write_t *write, int status)
         return;
     if (connection->state == HTTP_WRITING) {
         http_written(connection);
+    } else if (connection->state == HTTP_DOWNLOADING) {
+        http_enqueue(connection);
     } else if (connection->state == HTTP_STREAMING && connection->blocked) {
         connection->blocked = false;
         connection->http->config.writable(connection->http->config.context, connection);
@@ -251,6 +253,8 @@ static size_t write_head(char *text, struct http_connection *connection,
     write_sharing(sharing, sizeof(sharing), connection);
     if (response->stream && connection->chunked)
         snprintf(length, sizeof(length), "Transfer-Encoding: chunked\r\n");
+    else if (response->length > 0)
+        snprintf(length, sizeof(length), "Content-Length: %zu\r\n", (size_t)response->length);
     else if (!response->stream && may_have_body(response->status))
         snprintf(length, sizeof(length), "Content-Length: %zu\r\n", response->body.size);
     int size =
@@ -283,6 +287,25 @@ static int write_chunk(uv_buf_t buffers[BUFFERS_MAX], char size_line[24], bool c
     return 3;
 }
 
+static void begin_download(struct http_connection *connection, const struct http_response *response)
+{
+    char head[HEAD_BYTES_MAX];
+    assert(response->stream && response->body.size == 0 && !connection->bodiless);
+    connection->state = HTTP_DOWNLOADING;
+    connection->chunked = false;
+    connection->keep_alive &= !response->close && !connection->http->draining;
+    connection->deadline_ms = loop_now_ms(connection->http->config.loop) + HTTP_STALL_MS;
+    http_bytes_free(connection, &connection->body);
+    if (!http_hold(connection, (size_t)response->length)) {
+        http_close(connection);
+        return;
+    }
+    connection->length = (size_t)response->length;
+    connection->unsent = connection->length;
+    uv_buf_t buffer = uv_buf_init(head, (unsigned)write_head(head, connection, response));
+    write_all(connection, &buffer, 1, NULL);
+}
+
 void http_respond(struct http_connection *connection, const struct http_response *response)
 {
     char head[HEAD_BYTES_MAX];
@@ -297,6 +320,10 @@ void http_respond(struct http_connection *connection, const struct http_response
            connection->state == HTTP_READING);
     connection->responded = true;
     connection->queue_seen = 0;
+    if (response->length > 0) {
+        begin_download(connection, response);
+        return;
+    }
     connection->chunked = response->stream && !connection->head.old;
     bool stream = response->stream && !connection->bodiless;
     if (response->close || connection->unread_body || connection->http->draining ||
@@ -326,10 +353,36 @@ void http_refuse(struct http_connection *connection, int status, const char *why
 
 // ----------------------------------------------------------------------------------------- streams
 
+static void continue_download(struct http_connection *connection, struct span piece)
+{
+    uv_buf_t buffer = buffer_of(piece);
+    assert(piece.size <= connection->unsent);
+    connection->unsent -= piece.size;
+    connection->queue_seen = 0; // it has read the last piece
+    owners_renew(&connection->place);
+    write_all(connection, &buffer, 1, NULL);
+    if (connection->state == HTTP_DOWNLOADING && is_drained(connection))
+        http_enqueue(connection);
+}
+
+static void end_download(struct http_connection *connection)
+{
+    http_unqueue(connection);
+    http_let_go(connection, connection->length);
+    connection->length = 0;
+    connection->state = HTTP_WRITING;
+    if (connection->unsent > 0)
+        http_close(connection);
+    else if (is_drained(connection))
+        http_written(connection);
+}
+
 bool http_stream(struct http_connection *connection, struct span piece)
 {
     char size_line[24];
     uv_buf_t buffers[BUFFERS_MAX];
+    if (connection->state == HTTP_DOWNLOADING)
+        continue_download(connection, piece);
     if (connection->state != HTTP_STREAMING)
         return false;
     if (piece.size > 0) { // an empty chunk would end the stream
@@ -368,6 +421,8 @@ void http_stream_end(struct http_connection *connection)
         connection->responded = true;
         return;
     }
+    if (connection->state == HTTP_DOWNLOADING)
+        end_download(connection);
     if (connection->state != HTTP_STREAMING)
         return;
     connection->state = HTTP_WRITING;

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 node_sources += files(
   'changes.c',
+  'download.c',
   'request.c',
   'request_access.c',
   'request_answer.c',

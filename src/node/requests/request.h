@@ -13,6 +13,7 @@
 //   request_recovery.c RECOVERY_RESTORE RECOVERY_REMOVE
 //   request_members.c  MEMBERS STATUS LEAVE FORGET
 //   request_access.c   who may do what; ACCESS GRANT REVOKE
+//   download.c         a large TEXT
 //   watch.c            WATCH
 //   changes.c          CHANGES
 //
@@ -23,6 +24,8 @@
 #include "node/state.h"
 
 void request_asked(struct node *node, struct request_id id, const struct node_ask *ask);
+/// Continues a stream whose requester can take more data.
+void request_writable(struct node *node, struct request_id id);
 void request_closed(struct node *node, struct request_id id);
 /// Handles a request that waited in a queue; taken.
 void request_deferred(struct node *node, struct request *request);

@@ -7,6 +7,7 @@
 #include "node/basics/epoch_hex.h"
 #include "node/basics/json.h"
 #include "node/requests/changes.h"
+#include "node/requests/download.h"
 #include "node/requests/request.h"
 #include "node/requests/watch.h"
 #include "node/rooms/room.h"
@@ -141,6 +142,10 @@ static void respond_document(struct node *node, struct request_id id, const stru
     uint64_t text_size = weft_doc_length(room->doc, WEFT_UTF8);
     if (respond_without_body(node, id, ask, text_size, &head, durability))
         return;
+    if (download_suits(ask, room->doc)) {
+        download_begin(node, id, ask, room, &head);
+        return;
+    }
     weft_buffer_init(&body, &node->allocator);
     if (ask->verb == NODE_ASK_TEXT ? read_text(&body, room->doc, ask->limit)
                                    : weft_doc_delta_since(&body, room->doc, NULL, 0))

@@ -9,6 +9,7 @@
 #include "node/basics/basics.h"
 #include "node/basics/idmap.h"
 #include "node/requests/changes.h"
+#include "node/requests/download.h"
 #include "node/requests/watch.h"
 #include "node/storage/journal.h"
 
@@ -126,7 +127,7 @@ void request_deferred(struct node *node, struct request *request)
     } else if (is_edit(&request->ask)) {
         take_edit(node, request);
     } else if (request_read(node, request->id, &request->ask)) {
-        // A watch has created a request of its own with the same id.
+        // A watch or a download has created a request of its own with the same id.
         if (request_find(node, request->id) == request) {
             request_destroy(node, request);
         } else {
@@ -139,16 +140,36 @@ void request_deferred(struct node *node, struct request *request)
     }
 }
 
-void request_closed(struct node *node, struct request_id id)
+void request_writable(struct node *node, struct request_id id)
 {
     struct request *request = request_find(node, id);
     if (!request)
         return;
+    request->blocked = false; // one that follows all documents gets its news at the next tick
+    if (request->state == REQUEST_WATCHING)
+        watch_writable(node, request);
+    else if (request->state == REQUEST_DOWNLOADING)
+        download_continue(node, request);
+}
+
+/// Ends a request if its answer is a stream. @return false if it is not.
+static bool end_stream(struct node *node, struct request *request)
+{
     if (request->state == REQUEST_WATCHING)
         watch_end(node, request);
     else if (request->state == REQUEST_FOLLOWING)
         changes_end(node, request);
+    else if (request->state == REQUEST_DOWNLOADING)
+        download_end(node, request);
     else
+        return false;
+    return true;
+}
+
+void request_closed(struct node *node, struct request_id id)
+{
+    struct request *request = request_find(node, id);
+    if (request && !end_stream(node, request))
         request->gone = true; // a queue, a group or a list refers to it
 }
 
@@ -157,10 +178,11 @@ void request_review(struct node *node)
     node->requests.reviewed_ms = node->now_ms;
     for (uint32_t i = 0; i < node->requests.table.capacity;) {
         struct request *request = node->requests.table.slots[i].value;
-        if (request && request->state == REQUEST_WATCHING &&
+        if (request &&
+            (request->state == REQUEST_WATCHING || request->state == REQUEST_DOWNLOADING) &&
             principal_right(node, request->ask.who, request->ask.document) < RIGHT_VIEW) {
             node->links->stream_end(node->links, request->id);
-            watch_end(node, request); // another request may take its place in the list
+            end_stream(node, request); // another request may take its place in the list
         } else {
             i++;
         }
@@ -172,11 +194,7 @@ void request_finish_all(struct node *node)
     for (uint32_t i = 0; i < node->requests.table.capacity; i++) {
         while (node->requests.table.slots[i].value) {
             struct request *request = node->requests.table.slots[i].value;
-            if (request->state == REQUEST_WATCHING)
-                watch_end(node, request);
-            else if (request->state == REQUEST_FOLLOWING)
-                changes_end(node, request);
-            else
+            if (!end_stream(node, request))
                 request_destroy(node, request);
         }
     }

@@ -12,11 +12,12 @@
 #include "node/rooms/rooms.h"
 
 enum request_state {
-    REQUEST_QUEUED,     // in storage.gather or storage.deferred
-    REQUEST_COMMITTING, // its edit is in a group
-    REQUEST_AWAITING,   // its edit is durable; waits for replicas
-    REQUEST_WATCHING,   // an event stream of one document
-    REQUEST_FOLLOWING,  // an event stream of all documents
+    REQUEST_QUEUED,      // in storage.gather or storage.deferred
+    REQUEST_COMMITTING,  // its edit is in a group
+    REQUEST_AWAITING,    // its edit is durable; waits for replicas
+    REQUEST_WATCHING,    // an event stream of one document
+    REQUEST_FOLLOWING,   // an event stream of all documents
+    REQUEST_DOWNLOADING, // a large text is sent in pieces
 };
 
 struct changes_place;
@@ -29,7 +30,7 @@ struct request {
     struct node_ask ask; // spans point into `bytes`; the body is the requester's or `text`
     uint8_t *text;       // owned: a copy of the body while the request waits
     size_t text_size;
-    struct room *room; // pinned while committing or watching
+    struct room *room; // pinned while committing, watching or downloading
     bool created;      // the document did not exist before
     // No entry of its own shows which disks have it, because it changed nothing or was fenced.
     bool repeated;
@@ -47,6 +48,7 @@ struct request {
     bool blocked;
     struct changes_place *place; // REQUEST_FOLLOWING: what has been sent
     bool behind;                 // missed something while blocked, so it gets the whole text
+    struct room_reader reader;   // REQUEST_DOWNLOADING
     size_t bytes_size;
     uint8_t bytes[];
 };

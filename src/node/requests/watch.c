@@ -196,14 +196,9 @@ void watch_end(struct node *node, struct request *request)
     request_destroy(node, request);
 }
 
-void watch_writable(struct node *node, struct request_id id)
+void watch_writable(struct node *node, struct request *request)
 {
-    struct request *request = request_find(node, id);
     struct weft_buffer text;
-    if (request)
-        request->blocked = false;
-    if (!request || request->state != REQUEST_WATCHING)
-        return; // it follows all documents, and gets its news at the next tick
     if (!request->behind || !room_clean(request->room) || !request->room->doc ||
         request->room->patches.size > 0)
         return; // it will be told with the next change

@@ -19,7 +19,7 @@ void watch_begin(struct node *node, struct request_id id, const struct node_ask 
                  struct room *room);
 /// Ends a stream, because the requester disconnected or the node shuts down.
 void watch_end(struct node *node, struct request *request);
-void watch_writable(struct node *node, struct request_id id);
+void watch_writable(struct node *node, struct request *request);
 /// Sends changes to the watchers once everything is on disk.
 void watch_flush(struct node *node, struct room *room);
 

@@ -198,28 +198,44 @@ enum weft_status room_open(struct node *node, struct span name, struct room **ro
 
 // ----------------------------------------------------------------------------------------- reading
 
-enum weft_status room_read(struct room *room, struct room_reader *reader, struct span version)
+static void add_reader(struct room *room, struct room_reader *reader, struct room_reader fresh)
 {
-    struct weft_delta_reader *fresh;
-    enum weft_status status =
-        weft_delta_reader_create(&fresh, room->doc, version.data, version.size);
-    if (status)
-        return status;
     room_read_end(reader);
-    *reader = (struct room_reader){fresh, room->readers, &room->readers};
+    *reader = fresh;
+    reader->next = room->readers;
+    reader->link = &room->readers;
     if (reader->next)
         reader->next->link = &reader->next;
     room->readers = reader;
-    return WEFT_OK;
+}
+
+enum weft_status room_read(struct room *room, struct room_reader *reader, struct span version)
+{
+    struct room_reader fresh = {0};
+    enum weft_status status =
+        weft_delta_reader_create(&fresh.deltas, room->doc, version.data, version.size);
+    if (status == WEFT_OK)
+        add_reader(room, reader, fresh);
+    return status;
+}
+
+enum weft_status room_read_text(struct room *room, struct room_reader *reader)
+{
+    struct room_reader fresh = {0};
+    enum weft_status status = weft_text_reader_create(&fresh.text, room->doc);
+    if (status == WEFT_OK)
+        add_reader(room, reader, fresh);
+    return status;
 }
 
 void room_read_end(struct room_reader *reader)
 {
-    if (reader->deltas) {
+    if (reader->link) {
         *reader->link = reader->next;
         if (reader->next)
             reader->next->link = reader->link;
         weft_delta_reader_destroy(reader->deltas);
+        weft_text_reader_destroy(reader->text);
         *reader = (struct room_reader){0};
     }
 }

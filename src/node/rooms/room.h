@@ -69,6 +69,8 @@ void room_replaced(struct node *node, struct room *room);
 /// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status room_read(struct room *room, struct room_reader *reader,
                                          struct span version);
+/// Does the same for the present text. @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status room_read_text(struct room *room, struct room_reader *reader);
 /// Ends reading. The reader may be inactive.
 void room_read_end(struct room_reader *reader);
 /// Collects patches of the room's document from now on, if somebody watches it.

@@ -36,7 +36,8 @@ struct presence {
 
 /// Reads a room's document for somebody, until the end or until the document is dropped.
 struct room_reader {
-    struct weft_delta_reader *deltas; // NULL: nothing to read
+    struct weft_delta_reader *deltas; // at most one of these two; both NULL: nothing to read
+    struct weft_text_reader *text;
     struct room_reader *next;
     struct room_reader **link; // points to this reader
 };

@@ -381,3 +381,41 @@ Test(collect, gaps_outside_a_hashed_part_are_malformed)
     cr_assert_eq(weft_doc_stats(doc).atoms, 0);
     weft_doc_destroy(doc);
 }
+
+// ------------------------------------------------------------------------------------ text readers
+
+enum { PIECE_BYTES = 64 << 10 };
+
+Test(collect, a_text_reader_ignores_later_edits_but_fails_if_its_text_is_collected)
+{
+    struct weft_doc *doc = make(ALICE);
+    struct weft_text_reader *readers[2];
+    struct weft_buffer got;
+    for (uint64_t i = 0; i < 20000; i++)
+        insert(doc, i % 7 == 0 ? i : weft_doc_length(doc, WEFT_SCALARS),
+               "w\xc3\xb6rds \xf0\x9f\x98\x80");
+    cr_assert_eq(weft_doc_delete(doc, WEFT_SCALARS, 100, 1000), WEFT_OK);
+    struct weft_buffer expected = text_of(doc);
+    cr_assert_eq(weft_text_reader_create(&readers[0], doc), WEFT_OK);
+    cr_assert_eq(weft_text_reader_create(&readers[1], doc), WEFT_OK);
+    weft_buffer_init(&got, NULL);
+    for (size_t before = 1; got.size != before;) {
+        before = got.size;
+        cr_assert_eq(weft_text_reader_next(&got, readers[0], PIECE_BYTES), WEFT_OK);
+        cr_assert_leq(got.size - before, PIECE_BYTES);
+        uint64_t half = weft_doc_length(doc, WEFT_SCALARS) / 2;
+        cr_assert_eq(weft_doc_delete(doc, WEFT_SCALARS, 1, half), WEFT_OK);
+        insert(doc, half / 2, "later");
+    }
+    cr_assert_eq(got.size, expected.size);
+    cr_assert_eq(memcmp(got.data, expected.data, got.size), 0);
+
+    collect(doc);
+    cr_assert_eq(weft_text_reader_next(&got, readers[1], PIECE_BYTES), WEFT_COLLECTED);
+    cr_assert_eq(got.size, expected.size);
+    weft_text_reader_destroy(readers[0]);
+    weft_text_reader_destroy(readers[1]);
+    weft_buffer_finish(&got);
+    weft_buffer_finish(&expected);
+    weft_doc_destroy(doc);
+}

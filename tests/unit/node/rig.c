@@ -91,7 +91,7 @@ static void respond(struct links *self, struct request_id request,
 static bool stream(struct links *self, struct request_id request, struct span piece)
 {
     keep(&RIG_OF(self, links)->streamed, piece.data, piece.size, request.value);
-    return true;
+    return !RIG_OF(self, links)->streams_full;
 }
 
 static void stream_end(struct links *self, struct request_id request)

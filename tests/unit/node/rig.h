@@ -59,6 +59,7 @@ struct rig {
     struct rig_list pulls;
     struct rig_list answers;
     struct rig_list streamed;
+    bool streams_full;              // each takes one more piece, then nothing
     bool full[RIG_SLOTS];           // the client's socket takes one more frame, then nothing
     bool blocked[RIG_SLOTS];        // the node was told so
     uint16_t closed[RIG_SLOTS];     // with which code; 0: it is not

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Event streams: the changes of one document, and which documents changed.
+// Streams: the changes of one document, which documents changed, and large texts.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -114,4 +114,78 @@ Test(streams, a_program_can_follow_changes_and_switch_nodes)
     expect_changes(b, "", NULL);
     rig_ask(b, &(struct node_ask){.verb = NODE_ASK_CHANGES, .after = rig_text("yesterday")});
     cr_assert_eq(b->response.status, 400);
+}
+
+// --------------------------------------------------------------------------------------- downloads
+
+#define LARGE_BYTES (2U << 20)
+
+/// Writes a large text, and asks for it with a reader that takes one piece at a time.
+static struct request_id begin_download(struct rig *rig, const char *credential)
+{
+    static uint8_t text[LARGE_BYTES];
+    struct node_ask ask = {.verb = NODE_ASK_PUT,
+                           .document = rig_text(document),
+                           .body = {text, sizeof text},
+                           .credential = rig_text(credential)};
+    memset(text, 'x', sizeof text);
+    rig_ask(rig, &ask);
+    rig->streams_full = true;
+    ask.verb = NODE_ASK_TEXT;
+    ask.body = (struct span){0};
+    rig_ask(rig, &ask);
+    cr_assert_eq(rig->response.status, 200);
+    cr_assert_eq(rig->streamed.count, 1);
+    return (struct request_id){rig->next_request};
+}
+
+/// Reads the rest. @return the size of the whole answer, which must consist of the first text.
+static size_t finish_download(struct rig *rig, struct request_id id)
+{
+    size_t size = 0;
+    rig->streams_full = false;
+    rig_step(rig, &(struct node_event){.kind = NODE_REQUEST_WRITABLE, .request = id});
+    for (uint32_t i = 0; i < rig->streamed.count; i++) {
+        const struct rig_bytes *piece = &rig->streamed.items[i];
+        cr_assert_null(memchr(piece->data, 'y', piece->size));
+        size += piece->size;
+    }
+    cr_assert_eq(rig->ended, id.value);
+    cr_assert_eq(node_metrics(rig->node)->requests, 0);
+    return size;
+}
+
+Test(streams, a_download_has_the_text_as_it_was_when_the_request_arrived)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct request_id id = begin_download(rig, "");
+    rig_put(rig, document, "y");
+    cr_assert_eq(finish_download(rig, id), LARGE_BYTES);
+}
+
+Test(streams, a_download_ends_early_if_its_document_is_erased)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct request_id id = begin_download(rig, "");
+    cr_assert_lt(rig_request(rig, NODE_ASK_ERASE, document, ""), 300);
+    cr_assert_eq(finish_download(rig, id), rig->streamed.items[0].size);
+}
+
+Test(streams, a_download_ends_early_if_its_reader_is_locked_out)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    struct request_id id = begin_download(rig, "17 write:*");
+    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_REVOKE,
+                                    .grantee = rig_text("17"),
+                                    .credential = rig_text("1 manage:*")});
+    cr_assert_eq(rig->response.status, 200);
+    cr_assert_eq(finish_download(rig, id), rig->streamed.items[0].size);
+}
+
+Test(streams, a_download_holds_nothing_once_its_reader_has_left)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct request_id id = begin_download(rig, "");
+    rig_step(rig, &(struct node_event){.kind = NODE_REQUEST_CLOSED, .request = id});
+    cr_assert_eq(node_metrics(rig->node)->requests, 0);
 }

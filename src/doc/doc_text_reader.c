@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: MIT
+// Reads a text piece by piece while the document changes. An element never moves in the text store,
+// so it is enough to note where the visible spans are.
+#include "doc/doc_impl.h"
+
+/// Elements in one page of the text store.
+struct stretch {
+    uint32_t iv;
+    uint32_t length;
+};
+
+struct weft_text_reader {
+    const struct weft_doc *doc;
+    uint32_t capacity;
+    uint32_t count;
+    uint32_t next;
+    struct stretch stretches[];
+};
+
+static size_t size_of(uint32_t capacity)
+{
+    return sizeof(struct weft_text_reader) + capacity * sizeof(struct stretch);
+}
+
+enum weft_status weft_text_reader_create(struct weft_text_reader **reader_out,
+                                         const struct weft_doc *doc)
+{
+    const struct rga *rga = doc_rga(doc);
+    const struct tree *tree = &rga->tree;
+    struct weft_text_reader *reader = memory_alloc(&rga->allocator, size_of(tree->slots));
+    if (reader == NULL)
+        return WEFT_NO_MEMORY;
+    *reader = (struct weft_text_reader){.doc = doc, .capacity = tree->slots};
+    for (uint32_t i = tree->first; i != TREE_NONE; i = tree_leaf(tree, i)->next) {
+        const struct tree_leaf *leaf = tree_leaf(tree, i);
+        for (uint32_t slot = 0; slot < leaf->count; slot++)
+            if (leaf_visible(leaf, slot))
+                reader->stretches[reader->count++] =
+                    (struct stretch){leaf->iv[slot], leaf_length(leaf, slot)};
+    }
+    *reader_out = reader;
+    return WEFT_OK;
+}
+
+enum weft_status weft_text_reader_next(struct weft_buffer *out, struct weft_text_reader *reader,
+                                       size_t size_max)
+{
+    const struct text *text = &doc_rga(reader->doc)->text;
+    size_t before = out->size;
+    uint32_t next = reader->next;
+    assert(size_max >= 4 * (size_t)TEXT_PAGE_ELEMENTS); // so every stretch fits
+    for (; next < reader->count; next++) {
+        struct stretch stretch = reader->stretches[next];
+        struct span view = text_view(text, stretch.iv, stretch.length);
+        if (out->size - before + view.size > size_max)
+            break;
+        enum weft_status status = text_lacks(text, stretch.iv, stretch.length)
+                                      ? WEFT_COLLECTED
+                                      : weft_buffer_append(out, view.data, view.size);
+        if (status != WEFT_OK) {
+            out->size = before;
+            return status;
+        }
+    }
+    reader->next = next;
+    return WEFT_OK;
+}
+
+void weft_text_reader_destroy(struct weft_text_reader *reader)
+{
+    if (reader != NULL)
+        memory_free(&doc_rga(reader->doc)->allocator, reader, size_of(reader->capacity));
+}

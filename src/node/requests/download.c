@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: MIT
+// Implements node/requests/download.h.
+#include "node/requests/download.h"
+
+#include "node/rooms/room.h"
+
+#define SPAN_BYTES 8U // what a text reader needs for each span
+
+bool download_suits(const struct node_ask *ask, const struct weft_doc *doc)
+{
+    uint64_t size = weft_doc_length(doc, WEFT_UTF8);
+    // If the spans are very short, copying the text is cheaper than noting where they are.
+    return ask->verb == NODE_ASK_TEXT && ask->limit == 0 && size > DOWNLOAD_BYTES_MIN &&
+           weft_doc_stats(doc).spans * SPAN_BYTES < size;
+}
+
+void download_begin(struct node *node, struct request_id id, const struct node_ask *ask,
+                    struct room *room, const struct request_head *head)
+{
+    struct request *request = request_create(node, id, ask);
+    if (!request)
+        return;
+    if (room_read_text(room, &request->reader)) {
+        request_refuse_memory(node, id);
+        request_destroy(node, request);
+        return;
+    }
+    request->state = REQUEST_DOWNLOADING;
+    request->room = room;
+    room_pin(node, room);
+    struct node_response response = {.status = 200,
+                                     .content_type = "text/plain; charset=utf-8",
+                                     .etag = span_of_text(head->etag),
+                                     .epoch = span_of_text(head->epoch),
+                                     .durability = room_on_disk(room) ? "durable" : NULL,
+                                     .stream = true,
+                                     .length = weft_doc_length(room->doc, WEFT_UTF8)};
+    node->links->respond(node->links, id, &response);
+    download_continue(node, request);
+}
+
+void download_continue(struct node *node, struct request *request)
+{
+    struct weft_buffer piece;
+    bool more = true;
+    bool writable = true;
+    weft_buffer_init(&piece, &node->allocator);
+    while (more && writable) {
+        piece.size = 0;
+        more = request->reader.text &&
+               !weft_text_reader_next(&piece, request->reader.text, DOWNLOAD_PIECE_BYTES) &&
+               piece.size > 0;
+        writable = more && node->links->stream(node->links, request->id, span_of_buffer(&piece));
+    }
+    weft_buffer_finish(&piece);
+    if (!more) {
+        node->links->stream_end(node->links, request->id);
+        download_end(node, request);
+    }
+}
+
+void download_end(struct node *node, struct request *request)
+{
+    room_read_end(&request->reader);
+    request_destroy(node, request);
+}
