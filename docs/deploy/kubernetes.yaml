@@ -43,6 +43,8 @@ spec:
     spec:
       terminationGracePeriodSeconds: 15
       automountServiceAccountToken: false
+      # Otherwise Kubernetes sets variables such as WEFT_PORT for the services above, and weft refuses unknown variables.
+      enableServiceLinks: false
       securityContext:
         runAsUser: 10001
         runAsGroup: 10001
