@@ -2,6 +2,7 @@
 #
 #   kubectl create secret generic weft --from-literal=cluster="$(openssl rand -hex 32)"
 #   kubectl apply -f kubernetes.yaml
+#   kubectl rollout status statefulset/weft
 #   kubectl exec weft-0 -- weft link /data          # the manager's link
 apiVersion: v1
 kind: Service
