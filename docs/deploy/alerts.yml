@@ -46,7 +46,7 @@ groups:
       summary: "Two processes run from the same data as {{ $labels.instance }}"
       runbook: >-
         Somebody copied a data directory. Find the other process with `weft cluster members` and stop it; start it
-        again with --new-cluster or an empty directory.
+        again with an empty directory, or with --new-cluster and another cluster key.
 
   # Nobody notices yet.
   - alert: WeftQuarantined
