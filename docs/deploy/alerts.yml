@@ -37,8 +37,8 @@ groups:
       summary: >-
         {{ $labels.instance }} has a document that differs from another node's, although both have the same edits
       runbook: >-
-        This must never happen. Run `weft verify --all --nodes ...` to find the document, keep `weft dump DIR DOC`
-        of each node, and report it.
+        This must never happen. Run `WEFT_TOKEN=$(weft link DIR) weft verify --all --nodes URL,URL` to find the
+        document, keep `weft dump DIR DOC` of each node, and report it.
   - alert: WeftFenced
     expr: increase(weft_fences_total[1h]) > 0
     labels: {severity: page}
