@@ -1,4 +1,5 @@
 # Alerts for weft, and what to do about them. `severity: page` means now, `ticket` means today.
+# DIR is the node's data directory, /var/lib/weft in the Debian package.
 groups:
 - name: weft
   rules:
@@ -11,7 +12,7 @@ groups:
       summary: "{{ $labels.instance }} does not answer"
       runbook: >-
         People continue on the other nodes. Look at `journalctl -u weft -n 50` there. If the machine is gone for
-        good, start a new node with --join and run `weft cluster forget`.
+        good, start a new node with --join and run `weft cluster forget DIR NODE`.
   - alert: WeftCannotStore
     expr: weft_store_health{state="writable"} == 0
     for: 10s
@@ -45,7 +46,7 @@ groups:
     annotations:
       summary: "Two processes run from the same data as {{ $labels.instance }}"
       runbook: >-
-        Somebody copied a data directory. Find the other process with `weft cluster members` and stop it; start it
+        Somebody copied a data directory. Find the other process with `weft cluster members DIR` and stop it; start it
         again with an empty directory, or with --new-cluster and another cluster key.
 
   # Nobody notices yet.
@@ -71,7 +72,7 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} is not linked to all other nodes"
       runbook: >-
-        Compare `weft cluster members` on all nodes. Check the network between their gossip and pull ports (9339,
+        Compare `weft cluster members DIR` on all nodes. Check the network between their gossip and pull ports (9339,
         9341). If the log says `peer-refused`, the cluster keys differ.
   - alert: WeftLags
     expr: weft_peer_lag_ops > 0
@@ -98,14 +99,16 @@ groups:
       summary: "{{ $labels.instance }} keeps people waiting for more than a second"
       runbook: >-
         The node needs a faster processor, fewer people or smaller documents. Add a node, and look at the largest
-        documents with `weft ls`.
+        documents with `weft ls DIR`.
   - alert: WeftDataNearlyFull
     expr: weft_lmdb_used_bytes / weft_lmdb_limit_bytes > 0.8
     for: 10m
     labels: {severity: ticket}
     annotations:
       summary: "{{ $labels.instance }} has used 80 % of max_data_bytes"
-      runbook: "Restart the node with a higher max_data_bytes, or remove old recovery copies with `weft recovery rm`."
+      runbook: >-
+        Restart the node with a higher max_data_bytes, or remove old recovery copies with
+        `weft recovery rm DIR --before DATE`.
   - alert: WeftAuditLost
     expr: increase(weft_audit_lost_total[1h]) > 0
     labels: {severity: ticket}
