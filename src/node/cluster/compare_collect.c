@@ -50,11 +50,9 @@ static bool holds(const struct page *page, struct span name)
 }
 
 /// @return false: the page is full, and the name belongs to the next one.
-static bool add(struct page *page, struct span name)
+static bool append(struct page *page, struct span name)
 {
     uint32_t size = (uint32_t)name.size;
-    if (holds(page, name))
-        return true;
     if (page->count == page->count_max) {
         page->full = true;
         return false;
@@ -68,10 +66,16 @@ static bool add(struct page *page, struct span name)
     return true;
 }
 
+/// The same for a name that the page may have already.
+static bool add(struct page *page, struct span name)
+{
+    return holds(page, name) || append(page, name);
+}
+
 static bool visit_name(void *context, struct span name, const struct archive_head *head)
 {
     (void)head;
-    return record_name_valid(name) ? add(context, name) : true;
+    return record_name_valid(name) ? append(context, name) : true;
 }
 
 static bool visit_change(void *context, struct span key, struct span value)
