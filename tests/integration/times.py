@@ -135,13 +135,15 @@ def after_an_accident():
         weft("put", node.url, "changed", stdin=b"rubbish")
         weft("put", node.url, "emptied", stdin=b"")
         weft("put", node.url, "new", stdin=b"new")
-        for name in ("deleted", "replaced"):
+        weft("put", node.url, "brief", stdin=b"created and deleted since then")
+        for name in ("deleted", "replaced", "brief"):
             weft("rm", node.url, name)
         weft("put", node.url, "replaced", stdin=b"rubbish")
         result = weft("restore", node.url, "--all", "--at", before, "-o", "json")
         expect({row["document"]: row["result"] for row in json.loads(result.stdout)},
                {"changed": "restored", "deleted": "undeleted", "emptied": "restored", "new": "new since then",
-                "replaced": "undeleted"}, "what it says")
+                "replaced": "undeleted", "brief": "new since then"}, "what it says")
+        expect(b"brief" in weft("ls", node.url).stdout, False, "whether a document that was deleted is back")
         wanted = {name: f"the {name} one" for name in names} | {"new": "new"}
         wait_until(lambda: texts(wanted) == wanted, 10, lambda: f"all are back: {texts(wanted)}")
         weft("restore", node.url, "--all", "--at", result.stderr.decode().split("--at ")[1].strip())

@@ -73,6 +73,16 @@ static int restore_copy(struct restoring *all, const struct place_recovery *copy
     return remote_expect(&all->remote, &ask);
 }
 
+/// Takes back restore_copy(). @param asked Found the document as the copy has left it.
+static int delete_again(struct restoring *all, const char *name, const struct asked *asked)
+{
+    struct remote_ask ask = {.method = "DELETE",
+                             .path = {"/v1/docs/", name},
+                             .subject = name,
+                             .fields = {asked->if_match}};
+    return remote_expect(&all->remote, &ask);
+}
+
 // -------------------------------------------------------------------------------------- documents
 
 /// Restores a document. Uses its recovery copy when the document itself has nothing from that time.
@@ -94,12 +104,17 @@ static void restore_named(struct restoring *all, const char *name, const struct 
         return; // nothing has changed since then
     }
     if (code == EXIT_FINE && !asked.begun && copy != NULL) {
+        bool was_deleted = !exists;
         if (exists)
             asked_finish(&asked);
         result = "undeleted";
         code = restore_copy(all, &copy->recovery);
         exists = code == EXIT_FINE;
         code = exists ? restore_document(&all->remote, &asked, &arguments) : code;
+        if (code == EXIT_FINE && !asked.begun && was_deleted) {
+            result = "new since then"; // which only the restored history could tell
+            code = delete_again(all, name, &asked);
+        }
     } else if (code == EXIT_FINE && !asked.begun) {
         result = "new since then";
     }
