@@ -198,6 +198,8 @@ def links_and_revocations():
         berta = key_of(weft("link", near.data, "*", "write", "--name", "Berta").stdout.decode())
         wait_until(lambda: near.request("PUT", near.document("plan"), body="x", headers=bearer(berta)).status == 201,
                    10, near.tail)
+        if weft("verify", "--all", "--nodes", f"{near.url},{far.url}", check=False).returncode == 0:
+            raise Failed("verify says that all is well to someone who may read nothing")
         wait_until(lambda: far.get(far.document("plan"), headers=bearer(berta)).status == 200, 10, far.tail)
 
         def share(node, credential):

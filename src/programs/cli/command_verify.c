@@ -268,6 +268,11 @@ static int verify_all(struct verification *verification)
     weft_buffer_init(&said.strings, NULL);
     for (size_t i = 0; code == EXIT_FINE && i < verification->count; i++)
         code = place_list(&verification->nodes[i], "", note_said, &said);
+    // A list is also empty for someone who may read nothing. Asking for a document tells them so.
+    for (size_t i = 0; code == EXIT_FINE && said.count == 0 && i < verification->count; i++) {
+        char digest[HEX_DIGEST_BYTES];
+        code = fetch_digest(&verification->nodes[i], "*", digest);
+    }
     if (code == EXIT_FINE)
         code = verify_sorted(verification, &said);
     weft_buffer_finish(&said.strings);
