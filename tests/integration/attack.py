@@ -7,6 +7,7 @@ those of a run in which something else burns as much processor time. WEFT_SECOND
 WEFT_ROUNDS how often the two runs repeat, and WEFT_ATTACKS, as delete_again,crowd, picks some of the attacks.
 """
 import json
+import math
 import os
 import random
 import resource
@@ -239,9 +240,9 @@ def memory_mb(pid):
 
 def people_write(cluster, others):
     """People write for a while beside some other processes. The worst p99 of their acks in ms, the most memory of a
-    node in MB, and the processor time of the nodes and of the others."""
+    node in MB, and the share of a core that each node and each other process used."""
     def used():
-        return sum(processor_time(process.pid) for process in [*others, *(node.process for node in cluster)])
+        return [processor_time(process.pid) for process in [*(node.process for node in cluster), *others]]
 
     before, memory = used(), 0
     writers = [subprocess.Popen([BINARY, "bench", "serve", "-c", str(PEOPLE // 3), "-d", str(PEOPLE // 12), "-r", "2",
@@ -254,7 +255,8 @@ def people_write(cluster, others):
     results = [json.loads(writer.stdout.read()) for writer in writers]
     if any(writer.returncode for writer in writers):
         raise Failed(f"somebody was disconnected or missed an edit: {results}")
-    return max(result["people_ack_ms"]["p99"] for result in results), memory, used() - before
+    shares = [(after - first) / SECONDS for first, after in zip(before, used())]
+    return max(result["people_ack_ms"]["p99"] for result in results), memory, shares
 
 
 def burn(share):
@@ -266,15 +268,19 @@ def burn(share):
         time.sleep(0.01 * (1 - share))
 
 
-def start(*arguments):
-    """Starts the attacker or a busy program. They only get time that the nodes leave: a real attacker has a machine of
-    its own, and here its 30 threads would get 30 shares of the processor."""
-    return subprocess.Popen(["chrt", "--idle", "0", sys.executable, __file__, *map(str, arguments)])
+def command(*arguments, idle=False):
+    """Runs this file as the attacker or as a busy program. With `idle` it only gets time that others leave: a real
+    attacker has a machine of its own, and here its 30 threads would get 30 shares of the processor."""
+    return [*(["chrt", "--idle", "0"] if idle else []), sys.executable, __file__, *map(str, arguments)]
+
+
+def burners(cores, idle=False):
+    return [command("burn", min(1.0, cores - whole), idle=idle) for whole in range(math.ceil(cores))]
 
 
 def beside(cluster, *commands):
     """What people_write() says while such processes run beside it."""
-    others = [start(*command) for command in commands]
+    others = [subprocess.Popen(words) for words in commands]
     try:
         result = people_write(cluster, others)
         if any(other.poll() is not None for other in others):
@@ -296,14 +302,17 @@ def an_attacker_harms_nobody_else():
         os.sync()  # or the first run waits for what other programs wrote
         alone, _, quiet = people_write(cluster, [])
         for _ in range(ROUNDS):  # in turns, since a machine is not always as fast
-            p99, most, busy = beside(cluster, ["attack", *(node.address for node in cluster)])
-            cores = max(0.0, busy - quiet) / SECONDS
+            p99, most, (*busy, own) = beside(cluster, command("attack", *(node.address for node in cluster), idle=True))
+            caused = [max(0.0, more - less) for more, less in zip(busy, quiet)]
+            cores = own + sum(caused)
             if cores < 0.5:
                 raise Failed(f"the attacker caused only {cores:.2f} cores of work: is the machine busy?")
             attacked.append(p99)
             memory = max(memory, most)
-            burdened.append(beside(cluster, *(["burn", min(1.0, cores - whole)] for whole in range(int(cores) + 1)))[0])
-            say(f"p99 of acks: {p99} ms attacked, {burdened[-1]} ms beside a program that uses {cores:.2f} cores")
+            # The same time, at the same priorities: the attacker's own, and what it took from each node.
+            instead = burners(own, idle=True) + [burner for share in caused for burner in burners(share)]
+            burdened.append(beside(cluster, *instead)[0])
+            say(f"p99 of acks: {p99} ms attacked, {burdened[-1]} ms beside programs that use {cores:.2f} cores")
     say(f"{alone} ms alone; a node took up to {memory} MB")
     if median(attacked) > 2 * median(burdened) + 10:
         raise Failed(f"acks took {median(attacked)} ms instead of {median(burdened)} ms")
