@@ -176,7 +176,7 @@
 #define LIST_RECOVERY_BYTES (64U << 20)  // recovery copies read for one page
 #define CHANGES_MS 1000U                 // between two rounds for one follower of all documents
 #define CHANGES_PAGES 64U                // sent in one tick to all followers
-#define CHANGES_TICK_MS 3U               // time for that; pages take longer when edits are large
+#define CHANGES_TICK_MS 1U               // time for that; pages take longer when edits are large
 #define WATCH_TEXT_BYTES_MAX (1U << 20)  // longer texts are not part of the first event
 #define WATCH_PATCH_BYTES_MAX (1U << 20) // per room and turn; beyond it the event has no patches
 

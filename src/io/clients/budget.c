@@ -8,7 +8,7 @@
 #define MS UINT64_C(1000000)
 
 #define TURN_NS (10 * MS)       // of work, before anybody rests
-#define TURN_SHARED_NS (2 * MS) // the same while others edit
+#define TURN_SHARED_NS (1 * MS) // the same while others edit
 #define WORK_BYTE_NS 50U        // a message may be handled later, so its size counts as work
 
 #define QUICK_NS (1 * MS)       // for shorter messages, the clock is as good as processor time
