@@ -136,15 +136,17 @@ def after_an_accident():
         weft("put", node.url, "emptied", stdin=b"")
         weft("put", node.url, "new", stdin=b"new")
         weft("put", node.url, "brief", stdin=b"created and deleted since then")
-        for name in ("deleted", "replaced", "brief"):
+        weft("put", node.url, "second", stdin=b"first try")
+        for name in ("deleted", "replaced", "brief", "second"):
             weft("rm", node.url, name)
+        weft("put", node.url, "second", stdin=b"second try")
         weft("put", node.url, "replaced", stdin=b"rubbish")
         result = weft("restore", node.url, "--all", "--at", before, "-o", "json")
         expect({row["document"]: row["result"] for row in json.loads(result.stdout)},
                {"changed": "restored", "deleted": "undeleted", "emptied": "restored", "new": "new since then",
-                "replaced": "undeleted", "brief": "new since then"}, "what it says")
+                "replaced": "undeleted", "brief": "new since then", "second": "new since then"}, "what it says")
         expect(b"brief" in weft("ls", node.url).stdout, False, "whether a document that was deleted is back")
-        wanted = {name: f"the {name} one" for name in names} | {"new": "new"}
+        wanted = {name: f"the {name} one" for name in names} | {"new": "new", "second": "second try"}
         wait_until(lambda: texts(wanted) == wanted, 10, lambda: f"all are back: {texts(wanted)}")
         weft("restore", node.url, "--all", "--at", result.stderr.decode().split("--at ")[1].strip())
         wait_until(lambda: texts(["changed", "emptied"]) == {"changed": "rubbish", "emptied": ""}, 10, "that is undone")

@@ -30,6 +30,8 @@ static enum weft_status note_present(struct asked *asked, struct weft_doc *doc,
     if (status == WEFT_OK)
         status = weft_doc_version(vector, doc);
     if (status == WEFT_OK)
+        status = put_words(&asked->present, epoch, vector);
+    if (status == WEFT_OK)
         status = version_format(&asked->now, epoch, span_of_buffer(vector));
     if (status == WEFT_OK) {
         hex_format(hex, digest.bytes, sizeof(digest.bytes));
@@ -46,6 +48,7 @@ static int find(struct asked *asked, const struct arguments *arguments, const ch
     struct times times;
     *asked = (struct asked){.if_match = ""};
     weft_buffer_init(&asked->version, NULL);
+    weft_buffer_init(&asked->present, NULL);
     weft_buffer_init(&asked->now, NULL);
     weft_buffer_init(&vector, NULL);
     times_init(&times, NULL);
@@ -84,5 +87,6 @@ int asked_find(struct asked *asked, const struct arguments *arguments, const cha
 void asked_finish(struct asked *asked)
 {
     weft_buffer_finish(&asked->version);
+    weft_buffer_finish(&asked->present);
     weft_buffer_finish(&asked->now);
 }

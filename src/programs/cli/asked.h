@@ -11,7 +11,8 @@
 
 struct asked {
     struct weft_buffer version; // in the form of the HTTP API
-    struct weft_buffer now;     // the document's current version, in the form of command lines
+    struct weft_buffer present; // the document's current version, in the same form
+    struct weft_buffer now;     // the same in the form of command lines
     // A header line, so that the request fails if the document has changed since.
     char if_match[HEX_DIGEST_BYTES + 16];
     bool begun; // the document existed in that version

@@ -73,13 +73,25 @@ static int restore_copy(struct restoring *all, const struct place_recovery *copy
     return remote_expect(&all->remote, &ask);
 }
 
-/// Takes back restore_copy(). @param asked Found the document as the copy has left it.
-static int delete_again(struct restoring *all, const char *name, const struct asked *asked)
+/// Takes back restore_copy() for a document that was deleted. @param after Found it after that.
+static int delete_again(struct restoring *all, const char *name, const struct asked *after)
 {
     struct remote_ask ask = {.method = "DELETE",
                              .path = {"/v1/docs/", name},
                              .subject = name,
-                             .fields = {asked->if_match}};
+                             .fields = {after->if_match}};
+    return remote_expect(&all->remote, &ask);
+}
+
+/// Takes back restore_copy() for a document that existed. @param before Found it before that.
+static int revert(struct restoring *all, const char *name, const struct asked *before,
+                  const struct asked *after)
+{
+    struct remote_ask ask = {.method = "POST",
+                             .path = {"/v1/docs/", name, "/restore"},
+                             .subject = name,
+                             .body = span_of_buffer(&before->present),
+                             .fields = {"Content-Type: text/plain", after->if_match}};
     return remote_expect(&all->remote, &ask);
 }
 
@@ -104,17 +116,18 @@ static void restore_named(struct restoring *all, const char *name, const struct 
         return; // nothing has changed since then
     }
     if (code == EXIT_FINE && !asked.begun && copy != NULL) {
-        bool was_deleted = !exists;
-        if (exists)
-            asked_finish(&asked);
+        struct asked before = asked;
+        bool existed = exists;
         result = "undeleted";
         code = restore_copy(all, &copy->recovery);
         exists = code == EXIT_FINE;
         code = exists ? restore_document(&all->remote, &asked, &arguments) : code;
-        if (code == EXIT_FINE && !asked.begun && was_deleted) {
+        if (code == EXIT_FINE && !asked.begun) {
             result = "new since then"; // which only the restored history could tell
-            code = delete_again(all, name, &asked);
+            code = existed ? revert(all, name, &before, &asked) : delete_again(all, name, &asked);
         }
+        if (existed)
+            asked_finish(&before);
     } else if (code == EXIT_FINE && !asked.begun) {
         result = "new since then";
     }
