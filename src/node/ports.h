@@ -162,6 +162,7 @@ struct node_response {
     // The size of a stream's whole body, which starts empty; 0: not known. If stream_end() comes
     // earlier, the requester must be able to tell.
     uint64_t length;
+    uint64_t held_bytes; // memory that the node needs for such a stream until it ends
 };
 
 struct links {

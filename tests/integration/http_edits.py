@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 """Editing over plain HTTP (PATCH with If-Match and X-Weft-Id, plus the change feed), and serving the pages' files."""
 import base64
+import contextlib
 import hashlib
 import http.client
 import json
@@ -251,6 +252,34 @@ def large_texts_are_sent_in_pieces():
             expect(len(got) < size and text.startswith(got), f"{len(got)} of {size} bytes arrived")
 
 
-run(large_texts_are_sent_in_pieces, the_example_finds_what_was_just_written,
+def many_requests_at_once():
+    """forty large downloads at once are all complete, and endless pipelined requests take little memory"""
+    with Cluster(1, ["--max-document-bytes", "4MiB"]) as cluster:
+        cluster.start()
+        node = cluster[0]
+        node.request("PUT", node.document("large"), body=b"x" * 2_000_000)
+        downloads = [http.client.HTTPConnection(node.address, 9338, timeout=20 * slow()) for _ in range(40)]
+        for download in downloads:
+            download.request("GET", node.document("large"))
+        for download in downloads:
+            expect(len(download.getresponse().read()) == 2_000_000, "a download is incomplete")
+            download.close()
+
+        requests = f"HEAD {node.document('large')} HTTP/1.1\r\nHost: {node.address}\r\n\r\n".encode() * 200_000
+        with socket.create_connection((node.address, 9338), 20 * slow()) as connection:
+            def send():
+                with contextlib.suppress(OSError):
+                    connection.sendall(requests)
+
+            threading.Thread(target=send, daemon=True).start()
+            for _ in range(40):
+                for _ in range(10):
+                    expect(connection.recv(65536, socket.MSG_WAITALL), "the connection was closed")
+                held = int(re.search(rb"\nweft_http_held_bytes (\d+)", node.get("/metrics", port=9340).body)[1])
+                expect(held < 500_000, f"the node holds {held} bytes of later requests")
+            connection.shutdown(socket.SHUT_RDWR)
+
+
+run(large_texts_are_sent_in_pieces, many_requests_at_once, the_example_finds_what_was_just_written,
     the_node_serves_the_page_and_all_its_assets, editors_at_two_nodes_agree,
     an_unanswered_edit_is_retried_on_another_node)

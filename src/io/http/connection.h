@@ -58,11 +58,11 @@ struct http_connection {
     bool shared;      // a page of another origin may read the answer
     bool trusted;     // from the control socket
     uint64_t tag;
-    uint64_t deadline_ms; // depends on the state what happens then; 0: nothing
-    uint64_t comment_ms;  // when to send a comment on a quiet stream
-    size_t queue_seen;    // unsent bytes when last checked
-    size_t length;        // of the download in progress; counts as held
-    size_t unsent;        // of that length
+    uint64_t deadline_ms;  // depends on the state what happens then; 0: nothing
+    uint64_t comment_ms;   // when to send a comment on a quiet stream
+    size_t queue_seen;     // unsent bytes when last checked
+    size_t download_bytes; // held for the download in progress
+    size_t unsent;         // bytes of that download
     struct http_head head;
     struct http_chunks chunks;
     struct http_bytes in; // the head

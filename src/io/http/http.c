@@ -163,7 +163,7 @@ static void connection_closed(uv_handle_t *handle)
     list_remove(&http->connections, &connection->all);
     list_remove(&http->resuming, &connection->resume);
     http->counts.connections--;
-    http_let_go(connection, connection->length);
+    http_let_go(connection, connection->download_bytes);
     http_bytes_free(connection, &connection->in);
     http_bytes_free(connection, &connection->body);
     http_bytes_free(connection, &connection->ahead);
@@ -199,6 +199,17 @@ static void give_scratch(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer
     *buffer = uv_buf_init(connection->http->scratch, sizeof(connection->http->scratch));
 }
 
+/// Keeps bytes of later requests. Stops reading once there are enough of them.
+static void keep_ahead(struct http_connection *connection, struct span bytes)
+{
+    if (!http_bytes_add(connection, &connection->ahead, bytes)) {
+        http_close(connection);
+    } else if (connection->ahead.size >= HTTP_AHEAD_BYTES_MAX && !connection->stopped) {
+        connection->stopped = true;
+        uv_read_stop((uv_stream_t *)&connection->tcp);
+    }
+}
+
 static void received(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
 {
     struct http_connection *connection = stream->data;
@@ -206,8 +217,8 @@ static void received(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
         struct span bytes = {(const uint8_t *)buffer->base, (size_t)size};
         if (!is_resuming(connection))
             http_feed(connection, bytes);
-        else if (!http_bytes_add(connection, &connection->ahead, bytes))
-            http_close(connection); // an earlier request has not been parsed yet
+        else
+            keep_ahead(connection, bytes); // an earlier request has not been parsed yet
         return;
     }
     if (size == 0)
@@ -227,14 +238,6 @@ void http_read_on(struct http_connection *connection)
     if (connection->stopped && !connection->ended) {
         connection->stopped = false;
         uv_read_start((uv_stream_t *)&connection->tcp, give_scratch, received);
-    }
-}
-
-static void stop_reading(struct http_connection *connection)
-{
-    if (!connection->stopped) {
-        connection->stopped = true;
-        uv_read_stop((uv_stream_t *)&connection->tcp);
     }
 }
 
@@ -428,10 +431,7 @@ void http_feed(struct http_connection *connection, struct span bytes)
         } else if (connection->state == HTTP_BODY) {
             bytes = feed_body(connection, bytes);
         } else if (is_asking(connection) || connection->state == HTTP_WRITING) {
-            if (!http_bytes_add(connection, &connection->ahead, bytes))
-                http_close(connection);
-            else if (connection->ahead.size >= HTTP_AHEAD_BYTES_MAX)
-                stop_reading(connection);
+            keep_ahead(connection, bytes);
             break;
         } else {
             break; // lingering or closing: ignore the rest
@@ -458,7 +458,7 @@ static void resume(struct http *http)
         http_bytes_free(connection, &ahead);
         if (connection->state == HTTP_READING && connection->ended && !is_resuming(connection))
             http_close(connection);
-        else if (connection->state != HTTP_CLOSING)
+        else if (connection->state != HTTP_CLOSING && connection->ahead.size < HTTP_AHEAD_BYTES_MAX)
             http_read_on(connection);
     }
 }

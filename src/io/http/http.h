@@ -72,10 +72,11 @@ struct http_response {
     struct weft_buffer *buffer;
     const char *fields; // more header lines, each with its CR LF, or NULL
     bool stream;        // `body` is only the beginning; more follows
-    // The size of a stream's whole body, which starts empty; 0: not known. It counts as held until
-    // the end. Such a download waits for its turn before each piece, as a request does.
+    // The size of a stream's whole body, which starts empty; 0: not known. Such a download waits
+    // for its turn before each piece, as a request does.
     uint64_t length;
-    bool close; // close the connection afterwards
+    uint64_t held_bytes; // memory that the owner needs for a download; counts towards the limit
+    bool close;          // close the connection afterwards
 };
 
 struct http_counts {

@@ -173,7 +173,8 @@ void http_requests_respond(struct http_requests *requests, struct request_id id,
                                                      .buffer = response->buffer,
                                                      .fields = fields,
                                                      .stream = response->stream,
-                                                     .length = response->length});
+                                                     .length = response->length,
+                                                     .held_bytes = response->held_bytes});
 }
 
 bool http_requests_stream(struct http_requests *requests, struct request_id id, struct span piece)

@@ -296,12 +296,12 @@ static void begin_download(struct http_connection *connection, const struct http
     connection->keep_alive &= !response->close && !connection->http->draining;
     connection->deadline_ms = loop_now_ms(connection->http->config.loop) + HTTP_STALL_MS;
     http_bytes_free(connection, &connection->body);
-    if (!http_hold(connection, (size_t)response->length)) {
+    if (!http_hold(connection, (size_t)response->held_bytes)) {
         http_close(connection);
         return;
     }
-    connection->length = (size_t)response->length;
-    connection->unsent = connection->length;
+    connection->download_bytes = (size_t)response->held_bytes;
+    connection->unsent = (size_t)response->length;
     uv_buf_t buffer = uv_buf_init(head, (unsigned)write_head(head, connection, response));
     write_all(connection, &buffer, 1, NULL);
 }
@@ -368,8 +368,8 @@ static void continue_download(struct http_connection *connection, struct span pi
 static void end_download(struct http_connection *connection)
 {
     http_unqueue(connection);
-    http_let_go(connection, connection->length);
-    connection->length = 0;
+    http_let_go(connection, connection->download_bytes);
+    connection->download_bytes = 0;
     connection->state = HTTP_WRITING;
     if (connection->unsent > 0)
         http_close(connection);

@@ -34,7 +34,8 @@ void download_begin(struct node *node, struct request_id id, const struct node_a
                                      .epoch = span_of_text(head->epoch),
                                      .durability = room_on_disk(room) ? "durable" : NULL,
                                      .stream = true,
-                                     .length = weft_doc_length(room->doc, WEFT_UTF8)};
+                                     .length = weft_doc_length(room->doc, WEFT_UTF8),
+                                     .held_bytes = weft_doc_stats(room->doc).spans * SPAN_BYTES};
     node->links->respond(node->links, id, &response);
     download_continue(node, request);
 }
