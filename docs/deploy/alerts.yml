@@ -39,7 +39,7 @@ groups:
         {{ $labels.instance }} has a document that differs from another node's, although both have the same edits
       runbook: >-
         This must never happen. Run `WEFT_TOKEN=$(weft link DIR) weft verify --all --nodes URL,URL` to find the
-        document, keep `weft dump DIR DOC` of each node, and report it.
+        document. Save the output of `weft dump DIR DOC` from each node, and report the problem.
   - alert: WeftFenced
     expr: increase(weft_fences_total[1h]) > 0
     labels: {severity: page}

@@ -44,7 +44,7 @@ spec:
     spec:
       terminationGracePeriodSeconds: 15
       automountServiceAccountToken: false
-      # Otherwise Kubernetes sets variables such as WEFT_PORT for the services above, and weft refuses unknown variables.
+      # Without the next line, Kubernetes sets variables such as WEFT_PORT, and weft refuses unknown variables.
       enableServiceLinks: false
       securityContext:
         runAsUser: 10001
