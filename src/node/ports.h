@@ -158,10 +158,8 @@ struct node_response {
     struct span etag;       // digest in hex without quotes, or empty
     struct span epoch;      // of the document, 24 bytes in hex, or empty
     const char *durability; // "durable", "replicated:2", or NULL; static or borrowed for the call
-    bool stream; // the body is only the beginning: stream() adds to it until stream_end()
-    // The size of a stream's whole body, which starts empty; 0: not known. If stream_end() comes
-    // earlier, the requester must be able to tell.
-    uint64_t length;
+    bool stream;         // the body is only the beginning: stream() adds to it until stream_end()
+    uint64_t length;     // of a stream's whole body, which then starts empty; 0: not known
     uint64_t held_bytes; // memory that the node needs for such a stream until it ends
 };
 
