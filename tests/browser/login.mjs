@@ -6,7 +6,7 @@ import { launch, there } from "./support/browser.mjs";
 import { Cluster, HOST, sleep, until } from "./support/cluster.mjs";
 import { expect, run } from "./support/tap.mjs";
 
-const LIFE_S = 6; // of a token
+const LIFE_S = 6; // of a token, until the test has seen one renewed
 
 // Signs in whoever comes, as the person of `who`.
 class Issuer {
@@ -28,7 +28,7 @@ class Issuer {
   token() {
     const now = Math.floor(Date.now() / 1000);
     const encode = (part) => Buffer.from(JSON.stringify(part)).toString("base64url");
-    const text = [{ alg: "RS256", kid: "one" }, { iss: this.url, aud: "weft", iat: now, exp: now + LIFE_S,
+    const text = [{ alg: "RS256", kid: "one" }, { iss: this.url, aud: "weft", iat: now, exp: now + (this.renewed > 0 ? 3600 : LIFE_S),
       weft: { "*": "manage" }, ...this.who }].map(encode).join(".");
     return `${text}.${sign("sha256", Buffer.from(text), this.keys.privateKey).toString("base64url")}`;
   }
@@ -131,7 +131,7 @@ async function people_sign_in_with_their_account_and_stay_signed_in() {
     issuer.who = null;
     await page.goto(address);
     await page.waitForSelector("text=Your account is locked.");
-    expect(issuer.asked === 3, "the page goes in circles");
+    expect(issuer.asked === 3, `the login was opened ${issuer.asked} times instead of 3`);
     expect(!/Ship it/.test(await page.textContent("body")), "the text is still there");
   } finally {
     await browser.close();
