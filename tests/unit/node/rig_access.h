@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: MIT
+// Requests and joins with credentials, for tests of a rig with access control. May include: rig.h.
+#ifndef WEFT_TESTS_RIG_ACCESS_H
+#define WEFT_TESTS_RIG_ACCESS_H
+
+#include <criterion/criterion.h>
+
+#include "rig.h"
+
+#define MANAGER "anna manage:*"
+
+static inline uint16_t ask_as(struct rig *rig, const char *credential, struct node_ask ask)
+{
+    ask.credential = rig_text(credential);
+    rig_ask(rig, &ask);
+    return rig->response.status;
+}
+
+static inline uint16_t verb_as(struct rig *rig, const char *credential, enum node_verb verb,
+                               const char *name)
+{
+    return ask_as(rig, credential,
+                  (struct node_ask){.verb = verb,
+                                    .document = rig_text(name),
+                                    .body = rig_text("text"),
+                                    .right = RIGHT_READ,
+                                    .grantee = rig_text("eve")});
+}
+
+static inline uint16_t grant(struct rig *rig, const char *who, enum right right,
+                             const char *pattern)
+{
+    return ask_as(rig, MANAGER,
+                  (struct node_ask){.verb = NODE_ASK_GRANT,
+                                    .grantee = rig_text(who),
+                                    .right = right,
+                                    .prefix = rig_text(pattern)});
+}
+
+static inline uint16_t revoke(struct rig *rig, const char *who)
+{
+    return ask_as(rig, MANAGER,
+                  (struct node_ask){.verb = NODE_ASK_REVOKE, .grantee = rig_text(who)});
+}
+
+static inline void join(struct rig *rig, uint32_t slot, const char *name)
+{
+    rig_send(rig, slot,
+             &(struct wire_message){
+                 .type = WIRE_JOIN, .ref = 1, .name = rig_text(name), .vector = rig_text("")});
+    rig_settle(rig);
+}
+
+static inline void expect_error(struct rig *rig, uint32_t slot, uint32_t code)
+{
+    const struct wire_message *error = rig_find(rig, slot, WIRE_ERROR);
+    cr_assert_not_null(error);
+    cr_assert_eq(error->code, code, "%u", error->code);
+}
+
+#endif
