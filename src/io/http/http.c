@@ -181,9 +181,12 @@ void http_close(struct http_connection *connection)
 {
     if (connection->state == HTTP_CLOSING)
         return;
-    bool unasked =
-        is_asking(connection) && http_unqueue(connection) && connection->state == HTTP_WAITING;
-    connection->responded = !is_asking(connection) || unasked; // otherwise left() is called
+    connection->responded = !is_asking(connection); // otherwise left() is called
+    if (is_asking(connection)) {
+        bool was_queued = http_unqueue(connection);
+        if (was_queued && connection->state == HTTP_WAITING)
+            connection->responded = true; // nobody has seen its request
+    }
     connection->state = HTTP_CLOSING;
     owners_set(&connection->http->places, &connection->place, 0);
     owners_set(&connection->http->holdings, &connection->holding, 0);
