@@ -26,9 +26,9 @@ class Issuer {
   }
 
   token() {
-    const now = Math.floor(Date.now() / 1000);
+    const now = Math.floor(Date.now() / 1000), life = this.renewed > 0 ? 3600 : LIFE_S;
     const encode = (part) => Buffer.from(JSON.stringify(part)).toString("base64url");
-    const text = [{ alg: "RS256", kid: "one" }, { iss: this.url, aud: "weft", iat: now, exp: now + (this.renewed > 0 ? 3600 : LIFE_S),
+    const text = [{ alg: "RS256", kid: "one" }, { iss: this.url, aud: "weft", iat: now, exp: now + life,
       weft: { "*": "manage" }, ...this.who }].map(encode).join(".");
     return `${text}.${sign("sha256", Buffer.from(text), this.keys.privateKey).toString("base64url")}`;
   }
