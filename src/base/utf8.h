@@ -25,8 +25,21 @@ bool utf8_is_valid(struct span text);
 /// they are not UTF-8, or if there are fewer characters.
 bool utf8_take(uint64_t *size_out, struct span text, uint64_t scalars);
 
-/// Returns the size of the first `scalars` characters of valid UTF-8, which must have that many.
-size_t utf8_size(const uint8_t *text, uint64_t scalars);
+/// The space that some characters take.
+struct utf8_extent {
+    size_t size;   // bytes
+    size_t astral; // characters beyond U+FFFF, which take two units in UTF-16
+};
+
+/// Measures the first `scalars` characters of valid UTF-8, which must have that many. Reads nothing
+/// beyond them.
+struct utf8_extent utf8_measure(const uint8_t *text, uint64_t scalars);
+
+/// Returns only the size from utf8_measure().
+static inline size_t utf8_size(const uint8_t *text, uint64_t scalars)
+{
+    return utf8_measure(text, scalars).size;
+}
 
 /// Returns the number of bytes before the first one that is not ASCII.
 size_t utf8_ascii_size(struct span text);

@@ -7,6 +7,7 @@ enum {
     PAGE_CAPACITY_MIN = 64, // bytes
     CHARACTER_SIZE_MAX = 4, // bytes
     SAMPLE_MASK = (1 << TEXT_SAMPLE_SHIFT) - 1,
+    WALK_ELEMENTS_MAX = 32, // reading this many costs about as much as a search from a sample
 };
 
 void text_init(struct text *text, const struct weft_allocator *allocator)
@@ -136,12 +137,15 @@ void text_index(struct text *text, uint32_t elements, uint32_t size)
         return;
     }
     uint32_t astral = page->astral;
-    for (; element < end; element++) {
+    while (element < end) {
         if ((element & SAMPLE_MASK) == 0)
             page_set_sample(page, element, offset);
-        uint32_t lead_size = utf8_lead_size(page->data[offset]);
-        page->astral += lead_size == 4;
-        offset += lead_size;
+        uint32_t next = (element | SAMPLE_MASK) + 1;
+        uint32_t count = (next < end ? next : end) - element;
+        struct utf8_extent extent = utf8_measure(page->data + offset, count);
+        page->astral += (uint32_t)extent.astral;
+        offset += (uint32_t)extent.size;
+        element += count;
     }
     text->astral += page->astral - astral;
 }
@@ -173,29 +177,33 @@ static struct text_sample page_seek(const struct text_page *page, uint32_t eleme
         *offset_out = offset + (element - first);
         return at;
     }
-    for (uint32_t i = element & SAMPLE_MASK; i > 0; i--) {
-        uint32_t size = utf8_lead_size(page->data[offset]);
-        at.astral += size == 4;
-        offset += size;
-    }
-    *offset_out = offset;
+    struct utf8_extent before = utf8_measure(page->data + offset, element - first);
+    *offset_out = offset + (uint32_t)before.size;
+    at.astral += (uint16_t)before.astral;
     return at;
+}
+
+// Measures the elements [first, first + length) of a page, and finds their byte offset.
+static struct utf8_extent page_measure(const struct text_page *page, uint32_t first,
+                                       uint32_t length, uint32_t *offset_out)
+{
+    struct text_sample from = page_seek(page, first, offset_out);
+    if (!SIZE_FIRST && length <= WALK_ELEMENTS_MAX && page->gone == NULL)
+        return utf8_measure(page->data + *offset_out, length);
+    uint32_t end;
+    struct text_sample to = page_seek(page, first + length, &end);
+    return (struct utf8_extent){end - *offset_out, (uint16_t)(to.astral - from.astral)};
 }
 
 struct span text_view(const struct text *text, uint32_t iv, uint32_t length)
 {
     const struct text_page *page = text_page(text, iv);
     uint32_t first = iv & ELEMENT_MASK;
-    uint32_t start;
-    uint32_t end;
     if (!SIZE_FIRST && text_page_is_ascii(page))
         return (struct span){.data = page->data + first, .size = length};
-    page_seek(page, first, &start);
-    if (!SIZE_FIRST && length == 1 && page->gone == NULL)
-        end = start + utf8_lead_size(page->data[start]);
-    else
-        page_seek(page, first + length, &end);
-    return (struct span){.data = page->data + start, .size = end - start};
+    uint32_t offset;
+    size_t size = page_measure(page, first, length, &offset).size;
+    return (struct span){.data = page->data + offset, .size = size};
 }
 
 // Returns whether the samples show that elements [first, first + length) are all ASCII.
@@ -212,14 +220,12 @@ struct weight text_weigh_indexed(const struct text_page *page, uint32_t first, u
 {
     if (!SIZE_FIRST && is_plainly_ascii(page, first, length))
         return (struct weight){{length, length, length}};
-    uint32_t start;
-    uint32_t end;
-    struct text_sample from = page_seek(page, first, &start);
-    struct text_sample to = page_seek(page, first + length, &end);
+    uint32_t offset;
+    struct utf8_extent extent = page_measure(page, first, length, &offset);
     struct weight weight;
     weight.units[WEFT_SCALARS] = length;
-    weight.units[WEFT_UTF8] = end - start;
-    weight.units[WEFT_UTF16] = length + (uint16_t)(to.astral - from.astral);
+    weight.units[WEFT_UTF8] = (uint32_t)extent.size;
+    weight.units[WEFT_UTF16] = length + (uint32_t)extent.astral;
     if (page->gone != NULL)
         weight.units[WEFT_UTF16] -= text_count_gone(page, first, length);
     return weight;

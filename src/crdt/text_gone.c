@@ -34,12 +34,9 @@ struct text_sample text_seek_gone(const struct text_page *page, uint32_t element
         *offset_out = offset + before;
         return at;
     }
-    for (; before > 0; before--) {
-        uint32_t size = utf8_lead_size(page->data[offset]);
-        at.astral += size == 4;
-        offset += size;
-    }
-    *offset_out = offset;
+    struct utf8_extent extent = utf8_measure(page->data + offset, before);
+    *offset_out = offset + (uint32_t)extent.size;
+    at.astral += (uint16_t)extent.astral;
     return at;
 }
 

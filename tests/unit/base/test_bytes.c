@@ -131,7 +131,30 @@ Test(utf8, an_invalid_byte_is_found_anywhere_in_a_long_text)
     memset(text, 'a', sizeof text);
     cr_assert(is_utf8(&counts, text, sizeof text));
     cr_assert(utf8_is_ascii((struct span){text, sizeof text}));
-    cr_assert_eq(utf8_size((const uint8_t *)"a\xc3\xa9\xf0\x9f\x98\x80z", 3), 7);
+}
+
+Test(utf8, any_mix_of_sizes_is_measured_without_reading_past_its_end)
+{
+    static const uint32_t samples[] = {0, 'a', 0xff, 0xffff, 0x10ffff}; // by size
+    // Each pattern is the sizes of four characters, which repeat after a run of ASCII.
+    for (unsigned pattern = 0; pattern < 256; pattern++) {
+        for (unsigned ascii = 0; ascii < 10; ascii++) {
+            uint8_t text[4 * 30];
+            struct utf8_extent expected = {0};
+            for (unsigned count = 1; count <= 30; count++) {
+                unsigned size = count <= ascii ? 1 : 1 + (pattern >> count % 4 * 2) % 4;
+                spell(text + expected.size, samples[size], size);
+                expected.size += size;
+                expected.astral += size == 4;
+                uint8_t *exact = malloc(expected.size); // so that the sanitizer sees its end
+                memcpy(exact, text, expected.size);
+                struct utf8_extent extent = utf8_measure(exact, count);
+                free(exact);
+                if (extent.size != expected.size || extent.astral != expected.astral)
+                    cr_assert_fail("pattern %u after %u, %u characters", pattern, ascii, count);
+            }
+        }
+    }
 }
 
 Test(endian, is_little_endian_at_any_alignment)
