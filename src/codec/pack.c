@@ -7,6 +7,7 @@
 
 #include <msgpack/pack.h>
 
+#include "base/endian.h"
 #include "base/utf8.h"
 
 enum marker {
@@ -41,11 +42,15 @@ static uint64_t fail(struct pack_reader *reader)
 }
 
 /// Reads a big-endian integer of `size` bytes at offset `from`. Fails when it extends past the end.
-static bool load_uint(uint64_t *value_out, const struct pack_reader *reader, size_t from,
-                      size_t size)
+static inline bool load_uint(uint64_t *value_out, const struct pack_reader *reader, size_t from,
+                             size_t size)
 {
     if (reader->failed || pack_left(reader) < from + size)
         return false;
+    if (!SIZE_FIRST && size == 8) { // random ids, of which a heartbeat is full
+        *value_out = endian_get_be64(reader->at + from);
+        return true;
+    }
     uint64_t value = 0;
     for (size_t i = 0; i < size; i++)
         value = value << 8 | reader->at[from + i];
