@@ -67,10 +67,10 @@ void cluster_id_load(struct node *node, const struct node_config *config)
 void cluster_id_stage(struct node *node)
 {
     struct cluster_identity *cluster = &node->cluster.identity;
-    struct record_cluster record = {cluster->ids, cluster->renewed};
     if (!cluster->due || node->storage.open->failed ||
         node->store->health(node->store) != STORE_WRITABLE)
         return;
+    struct record_cluster record = {cluster->ids, cluster->renewed};
     node->scratch.size = 0;
     if (record_cluster_encode(&node->scratch, &record) ||
         node->store->put(node->store, STORE_META, span_of_text(RECORD_META_CLUSTER),

@@ -140,12 +140,7 @@ static void finish(struct node *node, struct comparison *comparison, struct memb
 {
     struct peer_list list = {pack_reader_of(span_of_buffer(&comparison->feeds)),
                              comparison->feed_count};
-    struct peer_list again = list;
-    struct peer_feed item;
-    while (peer_next_feed(&item, &again)) {
-        struct feed *feed = feeds_get(node, &item);
-        (void)feed;
-    }
+    feeds_declare(node, list);
     feeds_read_list(node, list, NULL);
     for (uint32_t i = 0; i < node->storage.feed_count; i++)
         feeds_adopt(node, node->storage.feeds[i], node->storage.feeds[i]->asked);

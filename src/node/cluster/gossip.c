@@ -210,14 +210,9 @@ static void take_fresh(struct node *node, const struct peer_message *message)
 /// Notes how much a member has on its disk, for all feeds in a list.
 static void take_list(struct node *node, struct member *member, struct peer_list list)
 {
-    struct peer_list again = list;
-    struct peer_feed item;
     uint64_t unknown = 0;
     uint64_t lag = 0;
-    while (peer_next_feed(&item, &again)) {
-        struct feed *feed = feeds_get(node, &item); // NULL: too many feeds, which was logged
-        (void)feed;
-    }
+    feeds_declare(node, list);
     feeds_read_list(node, list, &unknown);
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
         const struct feed *feed = node->storage.feeds[i];

@@ -95,13 +95,9 @@ static uint32_t admit_entries(struct node *node, struct peer_list entries, struc
                               bool *stuck_out)
 {
     uint32_t admitted = 0;
-    struct peer_feed item;
     struct span value;
     *stuck_out = false;
-    while (peer_next_feed(&item, &feeds)) {
-        struct feed *feed = feeds_get(node, &item); // declares what each feed continues
-        (void)feed;
-    }
+    feeds_declare(node, feeds);
     while (peer_next_bytes(&value, &entries) && !*stuck_out) {
         struct record_entry entry;
         if (record_entry_decode(&entry, value)) {

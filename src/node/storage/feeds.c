@@ -118,6 +118,13 @@ struct feed *feeds_get(struct node *node, const struct peer_feed *declared)
     return feed;
 }
 
+void feeds_declare(struct node *node, struct peer_list list)
+{
+    struct peer_feed item;
+    while (peer_next_feed(&item, &list))
+        feeds_get(node, &item);
+}
+
 void feeds_free(struct node *node, struct feed *feed)
 {
     node_free(node, feed->marks, feed->mark_capacity * sizeof *feed->marks);

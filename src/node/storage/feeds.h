@@ -17,6 +17,8 @@ struct feed *feeds_find(struct node *node, uint64_t incarnation);
 /// Finds a feed, or creates it as declared. @return NULL if memory runs out, if there are
 /// FEEDS_MAX, or if the feed is retired and held as far as declared.
 struct feed *feeds_get(struct node *node, const struct peer_feed *declared);
+/// Calls feeds_get() for all feeds in a list. Those that it cannot create stay unknown.
+void feeds_declare(struct node *node, struct peer_list list);
 /// Creates a feed from its record. @return NULL if memory runs out.
 struct feed *feeds_load(struct node *node, uint64_t incarnation, const struct record_feed *record);
 /// Returns how far a feed is held, retired or not; 0 if it is unknown.
