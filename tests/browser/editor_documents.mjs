@@ -241,7 +241,7 @@ async function undo_reverts_a_whole_offline_restore() {
   await node.put("apart", "Old.");
   await open(page, node, "apart");
   expect((await fetch(`${node.origin}/v1/docs/apart`, { method: "DELETE" })).ok, "it is not deleted");
-  await page.click("#gone_anew");
+  await page.click("#gone_start");
   await page.keyboard.type("New.");
   await saying(page, /^Saved. Your changes/);
   await offline(page, true);
@@ -261,7 +261,7 @@ async function a_phone_can_type_immediately_after_starting_over() {
   await node.put("by-thumb", "Some text");
   await open(page, node, "by-thumb");
   expect((await fetch(`${node.origin}/v1/docs/by-thumb`, { method: "DELETE" })).ok, "it is not deleted");
-  await page.tap("#gone_anew");
+  await page.tap("#gone_start");
   await page.keyboard.type("Anew");
   await until("it begins anew", async () => await node.text("by-thumb") === "Anew");
   await leave(page);
@@ -293,7 +293,7 @@ async function the_offline_editor_promises_only_what_it_can_do() {
   expect((await fetch(`${node.origin}/v1/docs/far-away`, { method: "DELETE" })).ok, "it is not deleted");
   await page.waitForSelector("#gone_text >> text=for everyone, with its history");
   await offline(page, true);
-  await page.waitForSelector("#gone_text >> text=restore the text now");
+  await page.waitForSelector("#gone_text >> text=you get only the text");
   await page.click("#gone_back");
   await showing(page, "Some text");
   await offline(page, false);

@@ -220,7 +220,7 @@ export class Keeper {
       while (this.#due) {
         this.#due = false;
         while (this.#lost.length > 0) await this.#write_copy(this.#lost[0]);
-        if (this.#broken || this.#doubted || this.#count > ROWS_MAX || this.#has_long_tail) await this.#write_anew();
+        if (this.#broken || this.#doubted || this.#count > ROWS_MAX || this.#has_long_tail) await this.#rewrite();
         else if (this.#rows.length > 0 || this.#meta_due) await this.#append();
       }
       this.#retry_ms = RETRY_MS;
@@ -279,7 +279,7 @@ export class Keeper {
 
   // Replaces the stored rows with one row, or with two if the first still holds most of the data. Rows that another tab
   // saved and this tab has not seen are applied first.
-  async #write_anew() {
+  async #rewrite() {
     let made;
     await in_time(this.#store.replace(this.#name, ({ rows }) => hold(() => {
       const ours = this.#document.ours(rows), epoch = this.#document.epoch(ours);

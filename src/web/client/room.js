@@ -44,7 +44,7 @@ const WINDOW_BYTES = 128 * 1024; // of deltas that are not durable yet
 const RETRY_MS = 500; // before retrying after a temporary error; doubles
 const RETRY_MAX_MS = 8000; // up to this
 const SENT_MAX = 1024; // deltas whose acks are tracked separately
-const ANEW_MAX = 3; // how often in a row a replica may start over without ever matching the node's
+const RESTARTS_MAX = 3; // how often in a row a replica may start over without ever matching the node's
 const SOON_MS = 1000; // before asking whether the node has the edits that came from another tab
 
 const EMPTY = new Uint8Array();
@@ -63,7 +63,7 @@ export class Room {
     this.link = null; // of the connection; see open()
     this.presence = null; // the number by which others know this client
     this.retry_ms = RETRY_MS;
-    this.anew = 0; // times in a row that the replica has started over
+    this.restarts = 0; // times in a row that the replica has started over
   }
 
   /** The state to save for the next JOIN, even after a restart. */
@@ -366,7 +366,7 @@ export class Room {
     this.host.keep();
     this.host.synced(equal);
     if (equal) {
-      this.anew = 0;
+      this.restarts = 0;
       this.astray = 0;
       this.refused = false;
       return;
@@ -433,7 +433,7 @@ export class Room {
 
   // The local content is a different branch from the node's, so the node may lack any part of it.
   give_up_branch(reason) {
-    if (++this.anew <= ANEW_MAX) return this.lose(reason, new Map(), this.host.replica().epoch);
+    if (++this.restarts <= RESTARTS_MAX) return this.lose(reason, new Map(), this.host.replica().epoch);
     this.unsubscribe();
     return this.end({ code: 0, reason: "broken", detail: `never equal to the node's document: ${reason}` });
   }

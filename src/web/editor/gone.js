@@ -16,22 +16,22 @@ export function tellWhoDeleted(who) {
 /** Explains what restoring brings back. Offline, that is only the text. */
 export function tellWhatComesBack(connected) {
   $("gone_way").textContent = connected ? "Restoring it brings it back for everyone, with its history."
-    : "You're offline. You can restore the text now, or wait until you're online to restore it with its history and " +
-      "authors.";
+    : "You're offline. If you restore it now, you get only the text. Wait until you're online to get its history " +
+      "back too.";
 }
 
-/** Shows the choice. Calls putBack() for "Restore" and awaits it, or beginAnew() for "Start over". */
-export function showGone(who, { putBack, beginAnew }) {
+/** Shows the choice. Calls restoreCopy() for "Restore" and awaits it, or startOver() for "Start over". */
+export function showGone(who, { restoreCopy, startOver }) {
   const writing = document.querySelector("dialog[open]:not(.beside)") === null;
   tellWhoDeleted(who);
-  const disable = (way) => ($("gone_back").disabled = $("gone_anew").disabled = way);
+  const disable = (way) => ($("gone_back").disabled = $("gone_start").disabled = way);
   disable(false);
   $("gone_back").onclick = async () => {
     disable(true);
-    await putBack();
+    await restoreCopy();
     disable(false);
   };
-  $("gone_anew").onclick = beginAnew;
+  $("gone_start").onclick = startOver;
   change(true);
   if (writing) $("gone_title").focus(); // not a button: the user may still be typing
   else speak($("gone_title").textContent);

@@ -34,7 +34,7 @@ function putHere(here) {
 // Programs that give no name are named after their node, which is no help here. Neither are guests' numbers.
 function whenOf({ name, damaged, changed_ms: changed = 0, changed_by: by = "" }) {
   if (remembered("unsent", []).includes(name)) return UNSENT;
-  if (damaged) return "Can't be opened here";
+  if (damaged) return "Damaged on this server";
   if (changed === 0) return "";
   const time = ago(changed);
   if (by === "" || by.startsWith("HTTP via ")) return time[0].toUpperCase() + time.slice(1);

@@ -87,11 +87,11 @@ export class Recovery {
     this.asked = true;
     tellWhatComesBack(this.doc.status === "connected");
     showGone(Date.now() - this.deleter.at < TOLD_MS ? this.deleter.name : "", {
-      putBack: () => {
+      restoreCopy: () => {
         this.endOffer();
         return this.restore(recovery, caret);
       },
-      beginAnew: () => {
+      startOver: () => {
         this.endOffer();
         this.comeBack().focus(); // the user chose to write, so open a phone's keyboard too
       },

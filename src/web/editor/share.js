@@ -61,7 +61,7 @@ export function offerShare(current) {
       const open = links.write === null;
       if (!open && doc.name.endsWith("*")) { // in a link, that is a pattern
         $("share_wrong").textContent = "You can't share a document whose name ends in an asterisk (*). " +
-          "The link would also open other documents.";
+          "In a link, * is a wildcard, so the link would also give access to other documents.";
         return;
       }
       if (open) links.write = location.origin + addressOf(doc.name);

@@ -18,7 +18,7 @@ import { clearNotices, notice, unnotice } from "./notices.js";
 import { Past } from "./past.js";
 import { credentialsFor, onlyViews } from "./passes.js";
 import { personOf, showPeople } from "./people.js";
-import { putBack } from "./putting_back.js";
+import { restoreCopy } from "./restore_copy.js";
 import { readable } from "./reading.js";
 import { Recovery } from "./recovery.js";
 import { Restored } from "./restored.js";
@@ -47,7 +47,7 @@ export class Sheet {
     this.recovery = new Recovery(doc, {
       begin: () => this.begin(),
       end: () => this.end(),
-      restore: (copy, caret) => this.putBack(copy, caret),
+      restore: (copy, caret) => this.restoreCopy(copy, caret),
       replaced: () => {
         for (const kind of ["restored", "gone_back", "merged", "there"]) unnotice(kind); // they refer to the old text
         this.showPast(false); // it shows the old document's history
@@ -200,7 +200,7 @@ export class Sheet {
     if (status === "connecting" || looked || view === null || this.shut) return;
     this.looked = true;
     if (status !== "connected" && read_version(doc.version()).size === 0)
-      notice("unseen", "This document isn't on this device yet. You'll see what others wrote when you're online.");
+      notice("unseen", "This document isn't on this device yet. Once you're online, you'll see what others wrote.");
   }
 
   onPresence(others) {
@@ -240,9 +240,9 @@ export class Sheet {
   }
 
   // caret: its position when that text was last shown. Default: the end of the text.
-  async putBack(copy, caret = Infinity) {
+  async restoreCopy(copy, caret = Infinity) {
     const place = Math.min(new LineEnds(copy.text).toDocument(caret), copy.text.length);
-    this.goTo(await putBack(this.doc, copy) + place);
+    this.goTo(await restoreCopy(this.doc, copy) + place);
   }
 
   /** The text on screen. In the history, that is the selected version. */

@@ -7,7 +7,7 @@ import { expect, run } from "../../browser/support/tap.mjs";
 import { Patience, savedWord } from "../../../src/web/client/saved.js";
 import { changesOf } from "../../../src/web/editor/changes.js";
 import { colorOf, COLORS, colorsOf } from "../../../src/web/editor/colors.js";
-import { putBack } from "../../../src/web/editor/putting_back.js";
+import { restoreCopy } from "../../../src/web/editor/restore_copy.js";
 import {
   adviceOn, ago, clock, day, mergedWords, moment, whereEdits, wrongWithName,
 } from "../../../src/web/editor/words.js";
@@ -136,7 +136,7 @@ function an_author_has_the_same_colour_for_everybody() {
 }
 
 // Puts a copy back into a text; answer(arrive) is what the node does. Returns the text a moment later.
-async function putBackInto(text, answer) {
+async function restoreInto(text, answer) {
   let changed = () => {};
   const insert = (at, more) => (text = text.slice(0, at) + more + text.slice(at)) && changed();
   const doc = { name: "notes", status: "connected", synced: true, http: () => "http://node/v1/docs/notes",
@@ -145,14 +145,14 @@ async function putBackInto(text, answer) {
     text: { insert, toString: () => text, get length() { return text.length; } } };
   const copy = { epoch: new Uint8Array(24), delta: new Uint8Array(1), text: "All of it" }, { fetch } = globalThis;
   globalThis.fetch = async () => answer(() => insert(0, copy.text));
-  await putBack(doc, copy);
+  await restoreCopy(doc, copy);
   await new Promise((done) => setTimeout(done, 40));
   globalThis.fetch = fetch;
   return text;
 }
 
 async function a_restore_whose_answer_was_lost_is_not_applied_twice() {
-  assert.equal(await putBackInto("", (arrive) => {
+  assert.equal(await restoreInto("", (arrive) => {
     setTimeout(arrive, 20); // by way of the room
     throw new TypeError("the connection broke");
   }), "All of it");
@@ -160,7 +160,7 @@ async function a_restore_whose_answer_was_lost_is_not_applied_twice() {
 
 async function text_from_a_copy_that_a_renewed_document_lacks_is_added_at_once() {
   const before = Date.now();
-  assert.equal(await putBackInto("All of", () => ({ ok: false, status: 412 })), "All of\n\nAll of it");
+  assert.equal(await restoreInto("All of", () => ({ ok: false, status: 412 })), "All of\n\nAll of it");
   expect(Date.now() - before < 2000, "it waits for what does not come");
 }
 

@@ -49,7 +49,7 @@ function setApart(text, at, length) {
 }
 
 /** Restores a copy, unless someone else already has. Returns the index at which its text starts. */
-export async function putBack(doc, copy) {
+export async function restoreCopy(doc, copy) {
   const place = () => doc.text.toString().indexOf(copy.text);
   if (place() >= 0) return place();
   const isThere = () => doc.destroyed || place() >= 0;
