@@ -66,14 +66,13 @@ static inline bool scan(struct utf8_counts *counts_out, struct span text, uint64
             i += size;
             left--;
             astral += size == 4;
-        } else if (left >= 8 && text.size - i >= 8 && eight_ascii(text.data + i)) {
-            i += 8;
-            left -= 8;
         } else {
-            do {
-                i++;
-                left--;
-            } while (i < text.size && left > 0 && text.data[i] < 0x80); // at most 7 times
+            size_t rest = text.size - i < left ? text.size - i : (size_t)left;
+            size_t size = 1;
+            if (rest >= 8 && eight_ascii(text.data + i))
+                size = utf8_ascii_size((struct span){text.data + i, rest});
+            i += size;
+            left -= size;
         }
     }
     uint64_t scalars = scalars_max - left;
@@ -83,10 +82,7 @@ static inline bool scan(struct utf8_counts *counts_out, struct span text, uint64
 
 bool utf8_count(struct utf8_counts *counts_out, struct span text)
 {
-    if (!utf8_is_ascii(text))
-        return scan(counts_out, text, text.size);
-    *counts_out = (struct utf8_counts){text.size, text.size, text.size};
-    return true;
+    return scan(counts_out, text, text.size);
 }
 
 bool utf8_is_valid(struct span text)
