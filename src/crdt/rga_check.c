@@ -55,9 +55,9 @@ static const char *check_slot(struct check *check, uint32_t leaf_index, uint32_t
     if (slot > 0 && !leaf_visible(leaf, slot) && !leaf_visible(leaf, slot - 1) &&
         leaf->op[slot - 1] == leaf->op[slot] &&
         leaf->iv[slot - 1] + leaf_length(leaf, slot - 1) == iv)
-        return "T4: touching tombstones of one row are one slot";
+        return "T4: in a leaf, adjacent tombstones of one row share a slot";
     if (!check_ranges(&rga->tree, op, iv, iv + length, leaf_index))
-        return "T5: a row and its ranges name the leaf of each element";
+        return "T5: a row and its ranges point to the leaf of each element";
     return NULL;
 }
 
@@ -84,7 +84,7 @@ static const char *check_fold(const struct tree_node *node, uint32_t slot, struc
 {
     for (int unit = 0; unit < 3; unit++)
         if (node->units[unit][slot] != weight.units[unit])
-            return "T7: a node counts what its children show";
+            return "T7: a node's counts match the visible text below it";
     if (node->right_min[slot].order != minima.right.order ||
         node->left_min[slot].order != minima.left.order)
         return "T8: a node's minima are those of its children";
@@ -99,7 +99,7 @@ static const char *check_subtree(struct check *check, uint32_t index, uint32_t l
         return check_leaf(check, index);
     const struct tree_node *node = tree_node(tree, index);
     if (node->count == 0 || node->count > TREE_FANOUT)
-        return "T9: parents and children name each other";
+        return "T9: parents and children point to each other";
     for (uint32_t slot = 0; slot < node->count; slot++) {
         uint32_t child = node->child[slot];
         struct weight weight;
@@ -119,7 +119,7 @@ static const char *check_subtree(struct check *check, uint32_t index, uint32_t l
             parent = tree_node(tree, child)->parent;
         }
         if (parent != index)
-            return "T9: parents and children name each other";
+            return "T9: parents and children point to each other";
         broken = check_fold(node, slot, weight, minima);
         if (broken != NULL)
             return broken;
@@ -138,7 +138,7 @@ static const char *check_total(struct check *check)
             sum.units[unit] += weight.units[unit];
     }
     if (memcmp(sum.units, tree->total.units, sizeof sum.units) != 0 || tree->slots != check->slots)
-        return "T7: a node counts what its children show";
+        return "T7: a node's counts match the visible text below it";
     if (check->previous_leaf != tree->last)
         return "T6: leaves are linked in document order";
     for (uint32_t i = 0; i < check->rga->text.length; i++)
@@ -165,16 +165,16 @@ static const char *check_insert_row(struct rga *rga, const struct op *op)
         struct weft_id id = {agents_id(&rga->agents, op->target_agent), op->target_seq};
         uint32_t row = rga_find_element(rga, id);
         if (row == OP_NONE)
-            return "L3: a row names elements that are here";
+            return "L3: a row refers only to elements that exist";
         parent = oplog_at(&rga->log, row);
         offset = op->target_seq - parent->seq;
         if (parent->lamport + offset >= op->lamport)
-            return "L4: an atom has a greater Lamport time than what it names";
+            return "L4: an atom's Lamport time is greater than that of its target";
     }
     struct op_key id = op_key(op->lamport, op->agent);
     struct op_keys keys = rga_keys(id, op->bits, parent, offset);
     if (keys.right.order != op->keys.right.order || keys.left.order != op->keys.left.order)
-        return "L5: a row has the keys that its parent and its side give it";
+        return "L5: a row's keys follow from its parent and its side";
     return NULL;
 }
 
@@ -183,7 +183,7 @@ static const char *check_undelete_row(struct rga *rga, const struct op *op)
     struct rga_named named = rga_named_make(op, 0, op_length(op));
     for (uint32_t iv, length; rga_named_next(rga, &named, &iv, &length);)
         if (text_lacks(&rga->text, iv, length))
-            return "L9: what an undelete names has its text";
+            return "L9: every undeleted element has its text";
     return NULL;
 }
 
@@ -211,7 +211,7 @@ static const char *check_row(struct rga *rga, uint32_t row, uint32_t *iv)
         return "L6: insert rows hold the text in arrival order";
     *iv += op_length(op);
     return rga_gone_is_hashed(rga, op) ? check_insert_row(rga, op)
-                                       : "L8: the hash is kept of a part that lacks text";
+                                       : "L8: every part with missing text has a hash";
 }
 
 static const char *check_log(struct rga *rga)
@@ -228,7 +228,7 @@ static const char *check_log(struct rga *rga)
     for (uint32_t i = 0; i < rga->agents.pool.count; i++)
         next += agents_at(&rga->agents, i)->next;
     if (atoms != next || atoms != rga->log.atoms)
-        return "L7: an agent's next seq is the count of its atoms";
+        return "L7: an agent's next seq equals its number of atoms";
     if (iv != rga->text.length)
         return "L6: insert rows hold the text in arrival order";
     return NULL;

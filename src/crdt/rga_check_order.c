@@ -160,7 +160,7 @@ static void emit(struct walk *walk, uint32_t iv)
             if (leaf->iv[at->slot] + at->offset++ != iv)
                 walk->broken = "O1: the sequence is the walk of the tree of elements";
             else if (leaf_visible(leaf, at->slot) == hidden)
-                walk->broken = "O2: hidden is exactly what a delete is left of or lacks text";
+                walk->broken = "O2: exactly the deleted and textless elements are hidden";
             return;
         }
     }
@@ -256,7 +256,7 @@ const char *rga_check_order(struct rga *rga)
         memset(walk.deleted, 0, deleted_size);
         memset(walk.undeleted, 0, undeleted_size);
         if (!collect_undeletes(&walk) || !collect(&walk))
-            walk.broken = "L3: a row names elements that are here";
+            walk.broken = "L3: a row refers only to elements that exist";
         walk.stack[walk.depth++] =
             (struct frame){.op = NULL, .left = NO_ENTRY, .right = first_head(&walk, 1)};
         while (walk.depth > 0 && walk.broken == NULL)
