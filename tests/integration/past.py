@@ -158,7 +158,9 @@ def bad_versions():
             if result.returncode != code or len(words) != 1 or result.stdout:
                 raise Failed(f"{command} {bad!r}: exit {result.returncode}: {words} {result.stdout!r}")
         expect(weft("diff", node.url, NAME, check=False).returncode, 2, "exit code without --from")
-        expect(weft("show", node.url, "none", check=False).returncode, 1, "exit code without the document")
+        for place in (node.url, node.data):
+            for command in (("show",), ("blame",), ("diff", "--from", ""), ("restore", "--at", "")):
+                expect(weft(*command, place, "none", check=False).returncode, 1, f"{command} without the document")
 
 
 def restored():

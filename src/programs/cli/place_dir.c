@@ -48,6 +48,7 @@ static int load(struct place *place, const char *name, struct weft_doc **doc_out
     if (weft_doc_stats(*doc_out).atoms > 0)
         return EXIT_FINE;
     weft_doc_destroy(*doc_out);
+    *doc_out = NULL;
     return complain(EXIT_DIFFERENT, "%s: no document \"%s\"", place->text, name);
 }
 
