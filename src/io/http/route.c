@@ -96,6 +96,13 @@ static struct http_route find_document(struct span rest)
     return route;
 }
 
+/// Returns a route whose path ends with one name.
+static struct http_route find_named(enum http_route_kind kind, struct span name)
+{
+    bool valid = name.size > 0 && memchr(name.data, '/', name.size) == NULL;
+    return (struct http_route){valid ? kind : HTTP_ROUTE_NONE, name};
+}
+
 /// Paths that contain no name.
 static const struct {
     const char *path;
@@ -128,19 +135,14 @@ struct http_route http_route_find(struct span path)
             return route;
         }
     }
-    if (!is(path, "/v1") && !take_prefix(&below, "/v1/")) {
+    if (!is(path, "/v1") && !take_prefix(&below, "/v1/"))
         route.kind = HTTP_ROUTE_ASSET;
-    } else if (take_prefix(&path, "/v1/docs/")) {
-        route = find_document(path);
-    } else if (take_prefix(&path, "/v1/recovery/") && path.size > 0 &&
-               memchr(path.data, '/', path.size) == NULL) {
-        route.kind = HTTP_ROUTE_RECOVERY;
-        route.id = path;
-    } else if (take_prefix(&path, "/v1/access/") && path.size > 0 &&
-               memchr(path.data, '/', path.size) == NULL) {
-        route.kind = HTTP_ROUTE_ACCESS;
-        route.id = path;
-    }
+    else if (take_prefix(&below, "docs/"))
+        route = find_document(below);
+    else if (take_prefix(&below, "recovery/"))
+        route = find_named(HTTP_ROUTE_RECOVERY, below);
+    else if (take_prefix(&below, "access/"))
+        route = find_named(HTTP_ROUTE_ACCESS, below);
     return route;
 }
 

@@ -401,6 +401,7 @@ Test(http_route, an_encoded_slash_is_part_of_the_id)
         {"/v1/recovery", HTTP_ROUTE_RECOVERIES, ""},
         {"/v1/recovery/a", HTTP_ROUTE_RECOVERY, "a"},
         {"/v1/recovery/a/b", HTTP_ROUTE_NONE, NULL},
+        {"/v1/recovery//v1/access/grant", HTTP_ROUTE_NONE, NULL},
         {"/v1/cluster/members", HTTP_ROUTE_MEMBERS, ""},
         {"/v1/access/a%2Fb", HTTP_ROUTE_ACCESS, "a%2Fb"},
         {"/v1/doc", HTTP_ROUTE_NONE, NULL},
