@@ -79,7 +79,7 @@ static void on_notice(void *context, const struct client_notice *notice)
 /// Returns how many edits, from the first on, a node has confirmed to be on disk.
 static uint64_t count_durable(const struct playing *playing)
 {
-    uint64_t acked = client_acked_seq(playing->client, 1);
+    uint64_t acked = client_acked_seq(playing->client);
     uint64_t edits = 0;
     if (playing->trace.concurrent)
         return playing->edits_quiet; // other agents' edits are not acked by seq
@@ -145,7 +145,7 @@ static int join(struct playing *playing)
 static bool too_far_ahead(const struct playing *playing)
 {
     uint64_t next = weft_doc_next_seq(client_doc(playing->client), playing->agent);
-    return next - client_acked_seq(playing->client, 1) > BACKLOG_ATOMS;
+    return next - client_acked_seq(playing->client) > BACKLOG_ATOMS;
 }
 
 /// Runs after some edits: sends them, switches nodes, keeps the rate, and waits for acks when

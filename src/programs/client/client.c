@@ -175,7 +175,6 @@ enum weft_status client_renew(struct client *client, const struct weft_epoch *ep
     struct weft_doc_options options = {
         .name = (const uint8_t *)client->name,
         .name_size = client->options.document.size,
-        .policy = client->options.policy,
     };
     struct weft_doc *doc;
     if (epoch != NULL)
@@ -188,7 +187,7 @@ enum weft_status client_renew(struct client *client, const struct weft_epoch *ep
     client_send_reset(client); // its reader uses the old document
     weft_doc_destroy(client->doc);
     client->doc = doc;
-    client->acked_seq[0] = client->acked_seq[1] = 0;
+    client->acked_seq = 0;
     return WEFT_OK;
 }
 
@@ -226,10 +225,6 @@ enum weft_status client_create(struct client **client_out, const struct client_o
     }
     client->options = *options;
     client->backoff_ms = CLIENT_BACKOFF_MS;
-    if (client->options.silence_ms == 0)
-        client->options.silence_ms = CLIENT_SILENCE_MS;
-    if (client->options.window_bytes == 0)
-        client->options.window_bytes = CLIENT_WINDOW_BYTES;
     weft_buffer_init(&client->base, NULL);
     weft_buffer_init(&client->node_version, NULL);
     weft_buffer_init(&client->piece, NULL);
@@ -274,7 +269,7 @@ static void connect_next(struct client *client, uint64_t now_us)
 /// Does everything that is due. @return microseconds until the next deadline.
 static uint64_t run_deadlines(struct client *client, uint64_t now_us)
 {
-    uint64_t silence_us = (uint64_t)client->options.silence_ms * 1000;
+    const uint64_t silence_us = UINT64_C(1000) * CLIENT_SILENCE_MS;
     if (client->state == CLIENT_CONNECTING) {
         if (now_us < client->retry_us)
             return client->retry_us - now_us;
@@ -333,9 +328,9 @@ bool client_synced(struct client *client)
     return memcmp(digest.bytes, client->point.bytes, sizeof(digest.bytes)) == 0;
 }
 
-uint64_t client_acked_seq(const struct client *client, uint32_t level)
+uint64_t client_acked_seq(const struct client *client)
 {
-    return client->acked_seq[level >= 2];
+    return client->acked_seq;
 }
 
 uint32_t client_error_code(const struct client *client)

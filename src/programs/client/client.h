@@ -26,11 +26,12 @@
 #include "base/bytes.h"
 
 #define CLIENT_URLS_MAX 64
-#define CLIENT_SILENCE_MS 6000            // if nothing is heard for this long, the node is gone
-#define CLIENT_BACKOFF_MS 100             // before the next attempt; doubles
-#define CLIENT_BACKOFF_MAX_MS 5000        // up to this; varied at random by half
-#define CLIENT_WINDOW_BYTES (128U << 10)  // for deltas that are not durable yet
-#define CLIENT_WINDOW_COUNT 1024          // deltas that wait for their acks
+#define CLIENT_SILENCE_MS 6000     // if nothing is heard for this long, the node is gone
+#define CLIENT_BACKOFF_MS 100      // before the next attempt; doubles
+#define CLIENT_BACKOFF_MAX_MS 5000 // up to this; varied at random by half
+#define CLIENT_WINDOW_BYTES                                                                        \
+    (128U << 10)                 // for deltas that are not durable yet; a node may ask for less
+#define CLIENT_WINDOW_COUNT 1024 // deltas that wait for their acks
 #define CLIENT_FRAME_BYTES_MAX (4U << 20) // for one message, whatever a node announces
 #define CLIENT_ERROR_BYTES 256
 
@@ -44,19 +45,15 @@ enum client_state {
 };
 
 enum client_notice_kind {
-    CLIENT_NOTICE_JOINED,  // text: the URL
-    CLIENT_NOTICE_LOST,    // text: why the connection ended; the client tries again
-    CLIENT_NOTICE_CHANGED, // others have changed the document
-    CLIENT_NOTICE_ACKED,   // level, number
-    CLIENT_NOTICE_POINT,   // client_synced() may have changed
-    CLIENT_NOTICE_EPOCH,   // the document started over: client_doc() returns another one now
+    CLIENT_NOTICE_JOINED, // text: the URL
+    CLIENT_NOTICE_LOST,   // text: why the connection ended; the client tries again
+    CLIENT_NOTICE_POINT,  // client_synced() may have changed
+    CLIENT_NOTICE_EPOCH,  // the document started over: client_doc() returns another one now
 };
 
 struct client_notice {
     enum client_notice_kind kind;
     const char *text; // borrowed for the call
-    uint32_t level;
-    uint32_t number;
 };
 
 struct client_options {
@@ -66,10 +63,6 @@ struct client_options {
     struct span credential;  // a token, a pass or a link's key; borrowed; empty: none
     const char *program;     // the caller's name in the nodes' logs; borrowed
     uint64_t agent;          // for edits of the caller, set on the document; 0: there will be none
-    uint32_t replicas;       // n >= 2 asks for replicated:n acks
-    uint32_t window_bytes;   // 0: CLIENT_WINDOW_BYTES; at most half of what a node announces
-    uint32_t silence_ms;     // 0: CLIENT_SILENCE_MS
-    enum weft_policy policy;
     bool follow_epochs; // continue with an empty replica if the document was deleted or rebuilt
     void (*notice)(void *context, const struct client_notice *notice); // may be NULL
     void *context;
@@ -104,9 +97,8 @@ bool client_sending(const struct client *client);
 
 /// Returns whether the last known digest of the node was the same, and all edits here are durable.
 bool client_synced(struct client *client);
-/// Returns the seq below which all own atoms are acked at `level` (1: durable, n >= 2:
-/// replicated:n).
-uint64_t client_acked_seq(const struct client *client, uint32_t level);
+/// Returns the seq below which all own atoms are durable.
+uint64_t client_acked_seq(const struct client *client);
 
 /// Returns why the client ended: a code of docs/wire-protocol.md (0: none), and one line of text.
 uint32_t client_error_code(const struct client *client);
@@ -115,15 +107,12 @@ const char *client_error(const struct client *client);
 const char *client_url(const struct client *client);
 
 struct client_stats {
-    uint64_t connections; // successful joins
-    uint64_t deltas_sent; // DELTA messages
-    uint64_t bytes_sent;  // in these
-    uint64_t deltas_received;
-    uint64_t bytes_received;   // in these
-    uint64_t acked_durable;    // of deltas_sent
-    uint64_t acked_replicated; // at the requested level
-    uint64_t resent;           // deltas_sent without an ack when the connection was lost
-    uint64_t ack_us_p50;       // from sending to durable
+    uint64_t connections;   // successful joins
+    uint64_t deltas_sent;   // DELTA messages
+    uint64_t bytes_sent;    // in these
+    uint64_t acked_durable; // of deltas_sent
+    uint64_t resent;        // deltas_sent without an ack when the connection was lost
+    uint64_t ack_us_p50;    // from sending to durable
     uint64_t ack_us_p99;
     uint64_t ack_us_max;
 };

@@ -28,7 +28,6 @@ struct client_sent {
     uint32_t bytes;
     uint64_t own_end; // own atoms below this seq were sent with it or earlier
     uint64_t sent_us;
-    bool durable;
 };
 
 struct client {
@@ -69,7 +68,7 @@ struct client {
     uint64_t in_flight_bytes; // not durable
 
     // Results.
-    uint64_t acked_seq[2]; // durable, replicated
+    uint64_t acked_seq; // own atoms below this are durable
     bool point_known;
     struct weft_digest point; // from the last POINT on this connection
     struct client_stats stats;
@@ -97,7 +96,8 @@ void client_send_lacking(struct client *client, struct span version);
 bool client_send_next(struct client *client, struct weft_buffer *out);
 /// Returns whether client_send_next() has something.
 bool client_send_ready(const struct client *client);
-void client_send_acked(struct client *client, uint32_t level, uint32_t number);
+/// Handles the ack that all DELTA messages up to `number` are durable.
+void client_send_acked(struct client *client, uint32_t number);
 /// Handles the refusal of a DELTA. Continues with what the next POINT says.
 void client_send_refused(struct client *client);
 

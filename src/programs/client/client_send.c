@@ -24,12 +24,6 @@ static struct client_sent *sent_at(struct client *client, uint32_t index)
     return &client->sent[(client->sent_first + index) % CLIENT_WINDOW_COUNT];
 }
 
-static void sent_pop(struct client *client)
-{
-    client->sent_first = (client->sent_first + 1) % CLIENT_WINDOW_COUNT;
-    client->sent_count--;
-}
-
 /// Returns the bucket of a duration. There are eight per power of two, so it is accurate to 12 %.
 static uint32_t bucket_of(uint64_t us)
 {
@@ -48,10 +42,9 @@ static uint64_t bucket_us(uint32_t bucket)
     return (uint64_t)(bucket - power * 8) << power;
 }
 
-static void note_durable(struct client *client, struct client_sent *sent)
+static void note_durable(struct client *client, const struct client_sent *sent)
 {
     uint64_t us = client_now_us() - sent->sent_us;
-    sent->durable = true;
     client->in_flight_bytes -= sent->bytes;
     client->stats.acked_durable++;
     client->latency[bucket_of(us)]++;
@@ -65,33 +58,19 @@ static void raise_to(uint64_t *seq, uint64_t value)
         *seq = value;
 }
 
-void client_send_acked(struct client *client, uint32_t level, uint32_t number)
+void client_send_acked(struct client *client, uint32_t number)
 {
-    uint32_t count = 0;
-    if (level == 0)
-        return;
-    while (count < client->sent_count && sent_at(client, count)->number <= number)
-        count++;
-    for (uint32_t i = 0; i < count; i++) {
-        struct client_sent *sent = sent_at(client, i);
-        if (!sent->durable)
-            note_durable(client, sent);
-        raise_to(&client->acked_seq[0], sent->own_end);
-        if (level >= 2) {
-            client->stats.acked_replicated++;
-            raise_to(&client->acked_seq[1], sent->own_end);
-        }
+    while (client->sent_count > 0 && sent_at(client, 0)->number <= number) {
+        note_durable(client, sent_at(client, 0));
+        raise_to(&client->acked_seq, sent_at(client, 0)->own_end);
+        client->sent_first = (client->sent_first + 1) % CLIENT_WINDOW_COUNT;
+        client->sent_count--;
     }
-    // Entries stay until they reach the highest requested level.
-    if (level >= 2 || client->options.replicas < 2)
-        while (count-- > 0)
-            sent_pop(client);
 }
 
 static void forget_sent(struct client *client)
 {
-    for (uint32_t i = 0; i < client->sent_count; i++)
-        client->stats.resent += !sent_at(client, i)->durable;
+    client->stats.resent += client->sent_count;
     weft_delta_reader_destroy(client->reader);
     client->reader = NULL;
     client->sent_first = client->sent_count = 0;
@@ -150,7 +129,7 @@ void client_send_lacking(struct client *client, struct span version)
 {
     struct own_entry own = {.agent = client->options.agent};
     if (weft_version_visit(version.data, version.size, find_own, &own) == WEFT_OK)
-        raise_to(&client->acked_seq[0], own.next);
+        raise_to(&client->acked_seq, own.next);
     weft_delta_reader_destroy(client->reader);
     client->reader = NULL;
     client->piece.size = 0;
@@ -160,7 +139,7 @@ void client_send_lacking(struct client *client, struct span version)
                          version.size) != WEFT_OK ||
         weft_delta_reader_create(&client->reader, client->doc, client->base.data,
                                  client->base.size) != WEFT_OK)
-        client_lose(client, "sent a version that is none, or memory is short");
+        client_lose(client, "sent an invalid version, or memory ran out");
 }
 
 void client_flush(struct client *client)
@@ -175,7 +154,8 @@ void client_flush_all(struct client *client)
 
 static bool window_open(const struct client *client)
 {
-    return client->in_flight_bytes < client->window_bytes;
+    return client->in_flight_bytes < client->window_bytes &&
+           client->sent_count < CLIENT_WINDOW_COUNT;
 }
 
 static bool has_edits(const struct client *client)
@@ -213,7 +193,7 @@ static enum weft_status reached_end(struct client *client)
     if (client->sent_count > 0)
         sent_at(client, client->sent_count - 1)->own_end = client->sent_seq;
     if (client->in_flight_bytes == 0)
-        raise_to(&client->acked_seq[0], client->sent_seq);
+        raise_to(&client->acked_seq, client->sent_seq);
     client->base.size = 0;
     return weft_doc_version(&client->base, client->doc);
 }
@@ -266,8 +246,6 @@ static uint64_t own_end(const struct client *client)
 
 static void note_sent(struct client *client)
 {
-    if (client->sent_count == CLIENT_WINDOW_COUNT)
-        sent_pop(client); // durable, but not replicated; later acks will cover it
     struct client_sent *sent = sent_at(client, client->sent_count++);
     *sent = (struct client_sent){.number = client->number,
                                  .bytes = (uint32_t)client->piece.size,
@@ -352,9 +330,7 @@ static enum weft_status fill_control(struct client *client, struct wire_message 
         client->want_hello = false;
         message->type = WIRE_HELLO;
         message->version = WIRE_VERSION;
-        message->replicas = client->options.replicas;
-        message->name = (struct span){(const uint8_t *)client->options.program,
-                                      strlen(client->options.program)};
+        message->name = span_of_text(client->options.program);
         message->credentials[0] = client->options.credential;
         message->credential_count = client->options.credential.size > 0;
     } else if (client->want_join) {

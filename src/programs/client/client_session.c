@@ -66,7 +66,7 @@ static void on_hello(struct client *client, const struct wire_message *message)
     uint64_t frame = message->limits.frame_bytes;
     uint64_t window = message->limits.gather_bytes / 2;
     client->frame_bytes = frame < CLIENT_FRAME_BYTES_MAX ? frame : CLIENT_FRAME_BYTES_MAX;
-    client->window_bytes = client->options.window_bytes;
+    client->window_bytes = CLIENT_WINDOW_BYTES;
     if (window > 0 && window < client->window_bytes)
         client->window_bytes = (uint32_t)window;
     if (client->frame_bytes < (32U << 10) + ENVELOPE_BYTES)
@@ -83,7 +83,7 @@ static void on_joined(struct client *client, const struct wire_message *message)
     }
     if (weft_epoch_compare(&epoch, &message->epoch) != 0) {
         if (!holds_nothing(client)) {
-            client_lose(client, "joined in another epoch than was asked for");
+            client_lose(client, "joined in a different epoch than requested");
             return;
         }
         if (client_renew(client, &message->epoch) != WEFT_OK) {
@@ -106,7 +106,6 @@ static void on_joined(struct client *client, const struct wire_message *message)
 
 static void on_deltas(struct client *client, const struct wire_message *message)
 {
-    uint64_t applied = 0;
     for (uint32_t i = 0; i < message->delta_count; i++) {
         struct weft_apply_result result;
         struct span delta = message->deltas[i];
@@ -117,15 +116,10 @@ static void on_deltas(struct client *client, const struct wire_message *message)
             return;
         }
         if (status != WEFT_OK) {
-            client_lose(client, "sent a delta that is none");
+            client_lose(client, "sent an invalid delta");
             return;
         }
-        client->stats.deltas_received++;
-        client->stats.bytes_received += delta.size;
-        applied += result.atoms_applied;
     }
-    if (applied > 0)
-        client_notify(client, CLIENT_NOTICE_CHANGED, "");
 }
 
 /// Returns whether this replica and the node have equally many edits of each author, but different
@@ -163,18 +157,6 @@ static void on_point(struct client *client, const struct wire_message *message)
     client_notify(client, CLIENT_NOTICE_POINT, "");
 }
 
-static void on_ack(struct client *client, const struct wire_message *message)
-{
-    client_send_acked(client, message->level, message->number);
-    if (client->options.notice == NULL || message->level == 0)
-        return;
-    struct client_notice notice = {.kind = CLIENT_NOTICE_ACKED,
-                                   .text = "",
-                                   .level = message->level,
-                                   .number = message->number};
-    client->options.notice(client->options.context, &notice);
-}
-
 // ------------------------------------------------------------------------------------------ errors
 
 static void on_error(struct client *client, const struct wire_message *message)
@@ -210,7 +192,7 @@ void client_receive(struct client *client, struct span bytes)
     if (status == WEFT_UNSUPPORTED)
         return; // a message of a later protocol version
     if (status != WEFT_OK) {
-        client_lose(client, "sent bytes that are no message");
+        client_lose(client, "sent an invalid message");
         return;
     }
     switch (message.type) {
@@ -242,7 +224,8 @@ void client_receive(struct client *client, struct span bytes)
         on_deltas(client, &message);
         break;
     case WIRE_ACK:
-        on_ack(client, &message);
+        if (message.level > 0) // 0 only says that the node has received them
+            client_send_acked(client, message.number);
         break;
     case WIRE_POINT:
         on_point(client, &message);
