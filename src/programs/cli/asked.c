@@ -65,8 +65,7 @@ static int find(struct asked *asked, const struct arguments *arguments, const ch
         enum weft_status status = put_words(&asked->version, &epoch, &vector);
         if (status == WEFT_OK)
             status = note_present(asked, doc, &epoch, &vector);
-        if (status != WEFT_OK)
-            code = complain(EXIT_REFUSED, "%s", weft_status_text(status));
+        code = complain_status(status);
     }
     times_finish(&times);
     weft_buffer_finish(&vector);

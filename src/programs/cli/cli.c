@@ -16,12 +16,8 @@ static void print_overview(FILE *stream)
 {
     fprintf(stream, "weft: edit documents together, without a central server\n\n"
                     "usage: weft COMMAND [ARGUMENTS]      weft COMMAND --help\n\n");
-    for (size_t i = 0; commands[i] != NULL; i++) {
-        const struct command *command = commands[i];
-        char left[40];
-        snprintf(left, sizeof(left), "%s", command->name);
-        fprintf(stream, "  %-17s %s\n", left, command->summary);
-    }
+    for (size_t i = 0; commands[i] != NULL; i++)
+        fprintf(stream, "  %-17s %s\n", commands[i]->name, commands[i]->summary);
     fprintf(stream, "\nURL is the address of a node, http://HOST:PORT. DIR is a data directory; "
                     "its node may be running.\nExit codes: 0 success, 1 different or not found, 2 "
                     "wrong usage, 3 cannot connect, 4 refused, 5 damaged data.\n");

@@ -4,6 +4,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "io/log.h"
@@ -25,6 +26,18 @@ int complain(enum exit_code code, const char *format, ...)
     fputc('\n', stderr);
     va_end(arguments);
     return code;
+}
+
+int complain_about(enum exit_code code, const char *path, const char *error)
+{
+    if (strstr(error, path) != NULL)
+        return complain(code, "%s", error);
+    return complain(code, "%s: %s", path, error);
+}
+
+int complain_status(enum weft_status status)
+{
+    return status == WEFT_OK ? EXIT_FINE : complain(EXIT_REFUSED, "%s", weft_status_text(status));
 }
 
 void remark(const char *format, ...)

@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <weft/status.h>
+
 enum exit_code {
     EXIT_FINE = 0,
     EXIT_DIFFERENT = 1,   // a negative answer: not equal, or does not exist
@@ -48,6 +50,10 @@ extern const struct command *const commands[];
 
 /// Prints an error as one line on stderr: "weft COMMAND: ...". @return `code`.
 int complain(enum exit_code code, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/// The same for an error about a file. Adds the path unless `error` already names it.
+int complain_about(enum exit_code code, const char *path, const char *error);
+/// Prints a status unless it is WEFT_OK. @return EXIT_FINE or EXIT_REFUSED.
+int complain_status(enum weft_status status);
 /// Prints a line on stderr that is not an error.
 void remark(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /// Sets the command's name for complain().

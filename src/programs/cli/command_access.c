@@ -40,6 +40,22 @@ static int check_right(const char *name)
     return complain(EXIT_USAGE, "\"%.40s\" is not a right: view, read, write or manage", name);
 }
 
+/// Posts JSON to the node that the first word names. @param body Taken. @param answer_out Owned by
+/// the caller.
+static int post(json_t **answer_out, const struct arguments *arguments, const char *path,
+                const char *subject, json_t *body)
+{
+    char *text = json_dumps(body, JSON_COMPACT);
+    json_decref(body);
+    if (text == NULL)
+        return complain(EXIT_USAGE, "names must be UTF-8");
+    struct remote_ask ask = {
+        .method = "POST", .path = {path}, .subject = subject, .body = span_of_text(text)};
+    int code = remote_once(arguments_word(arguments, 0), &ask, answer_out);
+    free(text);
+    return code;
+}
+
 static int run_link(const struct arguments *arguments)
 {
     const char *document = arguments_word(arguments, 1);
@@ -59,15 +75,7 @@ static int run_link(const struct arguments *arguments)
             : json_pack("{s:s, s:s, s:s*, s:o*}", "document", document, "right", right, "name",
                         arguments_value(arguments, "name"), "for",
                         seconds > 0 ? json_integer((json_int_t)seconds) : NULL);
-    char *text = json_dumps(body, JSON_COMPACT);
-    json_decref(body);
-    if (text == NULL)
-        return complain(EXIT_USAGE, "names must be UTF-8");
-    code = remote_once(
-        arguments_word(arguments, 0),
-        &(struct remote_ask){
-            .method = "POST", .path = {"/v1/links"}, .subject = "link", .body = span_of_text(text)},
-        &answer);
+    code = post(&answer, arguments, "/v1/links", "link", body);
     const char *url = json_string_value(json_object_get(answer, "url"));
     if (code == EXIT_FINE)
         printf("%s\n", url != NULL ? url : "");
@@ -75,7 +83,6 @@ static int run_link(const struct arguments *arguments)
         remark("Open it within %u minutes. It makes you the manager in that browser.",
                ACCESS_OPEN_S / 60);
     json_decref(answer);
-    free(text);
     return code;
 }
 
@@ -114,7 +121,7 @@ static int run_access_ls(const struct arguments *arguments)
         output_begin(&output, arguments, columns);
         for (size_t i = 0; i < json_array_size(lines); i++)
             output_row(&output, json_pack("{s:O}", "line", json_array_get(lines, i)));
-        code = output_end(&output);
+        code = output_end(&output, EXIT_FINE);
     }
     json_decref(answer);
     return code;
@@ -133,19 +140,11 @@ const struct command access_ls_command = {
 };
 
 /// Changes the access list and prints on how many nodes the change is in force. @param body
-/// Consumed.
+/// Taken.
 static int change_access(const struct arguments *arguments, const char *path, json_t *body)
 {
     json_t *answer = NULL;
-    char *text = json_dumps(body, JSON_COMPACT);
-    json_decref(body);
-    if (text == NULL)
-        return complain(EXIT_USAGE, "names must be UTF-8");
-    int code = remote_once(
-        arguments_word(arguments, 0),
-        &(struct remote_ask){
-            .method = "POST", .path = {path}, .subject = "access list", .body = span_of_text(text)},
-        &answer);
+    int code = post(&answer, arguments, path, "access list", body);
     if (code == EXIT_FINE) {
         long long reached = json_integer_value(json_object_get(answer, "in_force"));
         long long all = json_integer_value(json_object_get(answer, "of"));
@@ -153,7 +152,6 @@ static int change_access(const struct arguments *arguments, const char *path, js
         code = reached < all ? EXIT_DIFFERENT : EXIT_FINE;
     }
     json_decref(answer);
-    free(text);
     return code;
 }
 

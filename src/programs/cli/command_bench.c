@@ -128,7 +128,7 @@ static int show_figures(const struct scenarios *scenarios, const struct argument
     for (int kind = 0; kind < SERVER_KINDS; kind++)
         if (figures_any(&scenarios->figures[kind]))
             output_row(&output, figures_object(&scenarios->figures[kind], (enum server_kind)kind));
-    return output_end(&output);
+    return output_end(&output, EXIT_FINE);
 }
 
 static int run_bench_serve(const struct arguments *arguments)

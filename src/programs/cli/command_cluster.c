@@ -31,7 +31,7 @@ static int run_members(const struct arguments *arguments)
                 json_object_set_new(row, "up", json_boolean(is_up(row)));
             output_row(&output, row);
         }
-        code = output_end(&output);
+        code = output_end(&output, EXIT_FINE);
     }
     json_decref(answer);
     return code;

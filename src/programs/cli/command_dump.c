@@ -3,7 +3,7 @@
 // result, over the network and from a directory.
 #include <stdio.h>
 
-#include "codec/wire.h"
+#include "node/basics/epoch_hex.h"
 #include "programs/cli/history.h"
 #include "programs/cli/place.h"
 #include "programs/cli/runs.h"
@@ -29,7 +29,6 @@ static json_t *head_of(const char *name, struct weft_doc *doc, const struct hist
     struct weft_epoch epoch = weft_doc_epoch(doc);
     struct weft_doc_stats stats = weft_doc_stats(doc);
     struct weft_digest digest;
-    uint8_t epoch_bytes[WIRE_EPOCH_SIZE];
     char epoch_text[HEX_EPOCH_BYTES];
     char digest_text[HEX_DIGEST_BYTES];
     json_t *version = version_of(doc, words);
@@ -37,8 +36,7 @@ static json_t *head_of(const char *name, struct weft_doc *doc, const struct hist
         json_decref(version);
         return NULL;
     }
-    wire_epoch_encode(epoch_bytes, &epoch);
-    hex_format(epoch_text, epoch_bytes, sizeof(epoch_bytes));
+    epoch_hex(epoch_text, &epoch);
     hex_format(digest_text, digest.bytes, sizeof(digest.bytes));
     return json_pack("{s:s, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "document", name,
                      "epoch", epoch_text, "digest", digest_text, "length", (json_int_t)stats.length,
@@ -63,7 +61,7 @@ static int print_runs(const struct arguments *arguments, const struct history *h
     output_begin(&output, arguments, run_columns);
     for (size_t i = 0; i < history->count; i++)
         output_row(&output, run_cells(history, &history->runs[i]));
-    return output_end(&output);
+    return output_end(&output, EXIT_FINE);
 }
 
 static int dump(const struct arguments *arguments, struct weft_doc *doc)

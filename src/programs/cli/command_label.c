@@ -18,7 +18,6 @@ struct listing {
     struct output output;
     struct weft_doc *doc;
     struct people people;
-    enum weft_status status;
 };
 
 static bool show_label(void *context, const struct weft_label *label)
@@ -41,7 +40,7 @@ static bool show_label(void *context, const struct weft_label *label)
 static int list_labels(const struct arguments *arguments)
 {
     static const char *const columns[] = {"label", "time", "author", "version", NULL};
-    struct listing listing = {.status = WEFT_OK};
+    struct listing listing = {.doc = NULL};
     int code = place_fetch(&listing.doc, arguments);
     if (code != EXIT_FINE)
         return code;
@@ -49,23 +48,22 @@ static int list_labels(const struct arguments *arguments)
     output_begin(&listing.output, arguments, columns);
     if (status == WEFT_OK)
         status = weft_doc_visit_labels(listing.doc, show_label, &listing);
-    code = output_end(&listing.output);
     people_finish(&listing.people);
     weft_doc_destroy(listing.doc);
-    return status == WEFT_OK ? code : complain(EXIT_REFUSED, "%s", weft_status_text(status));
+    return output_end(&listing.output, complain_status(status));
 }
 
 // ---------------------------------------------------------------------------------------- setting
 
 static int send_label(const struct arguments *arguments, const struct weft_buffer *version)
 {
-    bool takes = arguments_has(arguments, "delete");
+    bool deletes = arguments_has(arguments, "delete");
     const char *name = arguments_word(arguments, 1);
     const char *label = arguments_word(arguments, 2);
     char subject[400];
     snprintf(subject, sizeof(subject), "%s \"%.100s\" of document \"%.200s\"",
-             takes ? "no label" : "label", label, name);
-    struct remote_ask ask = {.method = takes ? "DELETE" : "POST",
+             deletes ? "no label" : "label", label, name);
+    struct remote_ask ask = {.method = deletes ? "DELETE" : "POST",
                              .path = {"/v1/docs/", name, "/versions?label=", label},
                              .subject = subject,
                              .author = arguments_value(arguments, "author"),
@@ -92,12 +90,12 @@ static int run_label(const struct arguments *arguments)
 {
     struct asked asked = {.if_match = ""}; // without --at: the version at that time
     const char *label = arguments_word(arguments, 2);
-    bool takes = arguments_has(arguments, "delete");
-    if (label == NULL && (takes || arguments_has(arguments, "at")))
+    bool deletes = arguments_has(arguments, "delete");
+    if (label == NULL && (deletes || arguments_has(arguments, "at")))
         return complain(EXIT_USAGE, "name the label: weft label URL DOC NAME");
     if (label == NULL)
         return list_labels(arguments);
-    if (takes && arguments_has(arguments, "at"))
+    if (deletes && arguments_has(arguments, "at"))
         return complain(EXIT_USAGE, "--at and --delete cannot be used together");
     int code = check_label(label);
     if (code == EXIT_FINE && arguments_has(arguments, "at"))

@@ -98,7 +98,7 @@ static int print_log(struct log *log, const struct arguments *arguments, uint64_
         if (i >= from && status == WEFT_OK)
             status = show_edit(log, &log->history.runs[i]);
     }
-    int code = output_end(&log->output);
+    int code = output_end(&log->output, EXIT_FINE);
     return status == WEFT_OK ? code : complain(EXIT_REFUSED, "out of memory");
 }
 

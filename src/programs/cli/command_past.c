@@ -9,7 +9,7 @@
 #include <weft/history.h>
 
 #include "base/moment.h"
-#include "codec/wire.h"
+#include "node/basics/epoch_hex.h"
 #include "programs/cli/diff_text.h"
 #include "programs/cli/ids.h"
 #include "programs/cli/people.h"
@@ -47,24 +47,14 @@ static void look_close(struct look *look)
     weft_buffer_finish(&look->version);
 }
 
-/// Returns `code`, or prints the error of a status and returns its exit code.
-static int judge(int code, enum weft_status status)
-{
-    if (status == WEFT_OK)
-        return code;
-    return complain(EXIT_REFUSED, "%s", weft_status_text(status));
-}
-
 // ------------------------------------------------------------------------------------------- show
 
 static json_t *text_json(const struct look *look, const struct weft_buffer *text)
 {
     uint64_t length = 0;
     struct weft_epoch epoch = weft_doc_epoch(look->doc);
-    uint8_t epoch_bytes[WIRE_EPOCH_SIZE];
     char epoch_text[HEX_EPOCH_BYTES];
-    wire_epoch_encode(epoch_bytes, &epoch);
-    hex_format(epoch_text, epoch_bytes, sizeof(epoch_bytes));
+    epoch_hex(epoch_text, &epoch);
     json_t *version = version_json(span_of_buffer(&look->version));
     if (version == NULL || weft_doc_length_at(&length, look->doc, WEFT_SCALARS, look->version.data,
                                               look->version.size) != WEFT_OK) {
@@ -83,8 +73,8 @@ static int look_at(struct look *look, struct weft_buffer *text, const struct arg
     if (code == EXIT_FINE)
         code = version_check_begun(look->doc, &look->version, look->name, "at",
                                    arguments_value(arguments, "at"));
-    return code == EXIT_FINE ? judge(code, weft_doc_text_at(text, look->doc, look->version.data,
-                                                            look->version.size))
+    return code == EXIT_FINE ? complain_status(weft_doc_text_at(text, look->doc, look->version.data,
+                                                                look->version.size))
                              : code;
 }
 
@@ -162,10 +152,8 @@ static int blame(const struct look *look, const struct weft_buffer *text)
     if (status == WEFT_OK)
         status = weft_doc_visit_blame_at(look->doc, look->version.data, look->version.size,
                                          WEFT_UTF8, 0, text->size, show_run, &blame);
-    int code = judge(EXIT_FINE, status);
-    int end = output_end(&blame.output);
     people_finish(&blame.people);
-    return code != EXIT_FINE ? code : end;
+    return output_end(&blame.output, complain_status(status));
 }
 
 static int run_blame(const struct arguments *arguments)
@@ -235,17 +223,14 @@ static int diff(const struct look *look, const struct weft_buffer *after)
                                            .colour = *output_colour(COLOUR_NONE) != '\0'});
     else
         output_begin(&diff.output, look->arguments, NULL);
-    int code = judge(EXIT_FINE, weft_doc_visit_diff(look->doc, WEFT_SCALARS, look->version.data,
-                                                    look->version.size, after->data, after->size,
-                                                    show_span, &diff));
-    int end = EXIT_FINE;
+    int code = complain_status(weft_doc_visit_diff(look->doc, WEFT_SCALARS, look->version.data,
+                                                   look->version.size, after->data, after->size,
+                                                   show_span, &diff));
     if (!diff.table)
-        end = output_end(&diff.output);
+        code = output_end(&diff.output, code);
     else if (!diff_text_finish(&diff.text))
-        end = complain(EXIT_REFUSED, "out of memory");
-    if (code == EXIT_FINE && end == EXIT_FINE)
-        return diff.different ? EXIT_DIFFERENT : EXIT_FINE;
-    return code != EXIT_FINE ? code : end;
+        code = complain(EXIT_REFUSED, "out of memory");
+    return code == EXIT_FINE && diff.different ? EXIT_DIFFERENT : code;
 }
 
 static int run_diff(const struct arguments *arguments)

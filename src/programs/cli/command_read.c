@@ -37,8 +37,7 @@ static int run_ls(const struct arguments *arguments)
     if (code == EXIT_FINE) {
         output_begin(&output, arguments, columns);
         code = place_list(&place, prefix != NULL ? prefix : "", list_row, &output);
-        int end = output_end(&output);
-        code = code != EXIT_FINE ? code : end;
+        code = output_end(&output, code);
     }
     place_close(&place);
     return code;
@@ -71,7 +70,7 @@ static int run_cat(const struct arguments *arguments)
     int code = place_open(&place, arguments_word(arguments, 0));
     if (code == EXIT_FINE)
         code = place_text(&place, arguments_word(arguments, 1), &text);
-    if (code == EXIT_FINE && text.size > 0)
+    if (code == EXIT_FINE)
         print_text(&text);
     place_close(&place);
     weft_buffer_finish(&text);
@@ -251,8 +250,7 @@ static int run_recovery_ls(const struct arguments *arguments)
     if (code == EXIT_FINE) {
         output_begin(&output, arguments, columns);
         code = place_recoveries(&place, arguments_word(arguments, 1), recovery_row, &output);
-        int end = output_end(&output);
-        code = code != EXIT_FINE ? code : end;
+        code = output_end(&output, code);
     }
     place_close(&place);
     return code;
@@ -290,7 +288,7 @@ static int cat_recovery(struct place *place, const char *name, const char *epoch
     struct weft_buffer text;
     weft_buffer_init(&text, NULL);
     int code = place_recovery_text(place, name, epoch, &text);
-    if (code == EXIT_FINE && text.size > 0)
+    if (code == EXIT_FINE)
         print_text(&text);
     weft_buffer_finish(&text);
     return code;

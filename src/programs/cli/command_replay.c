@@ -274,9 +274,7 @@ static int load(struct playing *playing, const char *path)
     char error[TRACE_ERROR_SIZE];
     enum weft_status status = trace_load(&playing->trace, path, error);
     if (status != WEFT_OK)
-        return complain(status == WEFT_MALFORMED ? EXIT_DAMAGED : EXIT_USAGE, "%s%s%s",
-                        strstr(error, path) != NULL ? "" : path,
-                        strstr(error, path) != NULL ? "" : ": ", error);
+        return complain_about(status == WEFT_MALFORMED ? EXIT_DAMAGED : EXIT_USAGE, path, error);
     if (!playing->trace.concurrent)
         return EXIT_FINE;
     status = replay_run(&playing->merged, &playing->trace, NULL);

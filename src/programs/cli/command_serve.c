@@ -4,9 +4,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "programs/cli/arguments.h"
 #include "programs/cli/build.h"
-#include "programs/cli/configure.h"
 #include "programs/cli/output.h"
+#include "programs/config/config.h"
 #include "programs/serve/serve.h"
 
 static const struct command_option options[] = {
@@ -31,7 +32,9 @@ static int set_flags(struct config *config, const struct arguments *arguments, c
     return EXIT_FINE;
 }
 
-int configure(struct config **config_out, const struct arguments *arguments)
+/// Reads the configuration from the command line, the environment and a file. @param config_out
+/// Owned by the caller. @return EXIT_FINE, or another code after printing the reason.
+static int configure(struct config **config_out, const struct arguments *arguments)
 {
     struct config *config = config_create();
     char error[CONFIG_ERROR_BYTES] = "out of memory";
@@ -109,7 +112,7 @@ static int run_print(const struct arguments *arguments)
     output_begin(&output, arguments, columns);
     config_visit(config, print_setting, &output);
     config_destroy(config);
-    return output_end(&output);
+    return output_end(&output, EXIT_FINE);
 }
 
 const struct command config_print_command = {

@@ -51,7 +51,7 @@ static void check_document(void *context, const struct place_document *document)
     struct weft_doc *doc = NULL;
     struct weft_digest digest;
     char hex[HEX_DIGEST_BYTES] = "";
-    struct span name = {(const uint8_t *)document->name, strlen(document->name)};
+    struct span name = span_of_text(document->name);
     checking->documents++;
     enum weft_status status = archive_load(&doc, &head, &checking->place->archive, name,
                                            document->numbers, document->number_count, NULL);
@@ -92,12 +92,9 @@ static int run_check(const struct arguments *arguments)
                         "%s is not a directory; to compare running nodes, use weft verify", path);
     memset(&report, 0, sizeof(report));
     enum weft_status status = store_lmdb_verify(path, &visitor, &report, error);
-    if (status != WEFT_OK && status != WEFT_MALFORMED) {
-        bool named = strstr(error, path) != NULL;
-        return complain(status == WEFT_NOT_FOUND ? EXIT_REFUSED : place_code(status), "%s%s%s",
-                        named ? "" : path, named ? "" : ": ",
-                        error[0] != '\0' ? error : weft_status_text(status));
-    }
+    if (status != WEFT_OK && status != WEFT_MALFORMED)
+        return complain_about(status == WEFT_NOT_FOUND ? EXIT_REFUSED : place_code(status), path,
+                              error[0] != '\0' ? error : weft_status_text(status));
     if (report.damages == 0 && report.pages > 0) {
         int code = check_documents(path, &checking);
         if (code != EXIT_FINE)
@@ -109,8 +106,7 @@ static int run_check(const struct arguments *arguments)
                         " damaged records; so its documents were not checked",
                         path, report.damages, report.records_bad);
     if (status != WEFT_OK && report.records_bad == 0)
-        return complain(EXIT_DAMAGED, "%s%s%s", strstr(error, path) != NULL ? "" : path,
-                        strstr(error, path) != NULL ? "" : ": ", error);
+        return complain_about(EXIT_DAMAGED, path, error);
     if (status != WEFT_OK || checking.damaged > 0)
         return complain(EXIT_DAMAGED,
                         "%s: %" PRIu64 " damaged records, %" PRIu64 " of %" PRIu64

@@ -18,7 +18,6 @@
 #define RETRY_MS 100
 
 struct verification {
-    const struct arguments *arguments;
     struct place nodes[NODES_MAX];
     char *urls[NODES_MAX]; // owned
     size_t count;
@@ -158,7 +157,7 @@ static int compare_texts(struct verification *verification, const char *name, co
         // It was edited in the meantime.
         if (strcmp(verification->nodes[i].remote.etag, digest) != 0)
             break;
-        if (i > 0 && (other.size != first.size || memcmp(other.data, first.data, first.size) != 0))
+        if (i > 0 && !span_equal(span_of_buffer(&other), span_of_buffer(&first)))
             *odd_out = i;
     }
     weft_buffer_finish(&first);
@@ -317,7 +316,6 @@ static int run_verify(const struct arguments *arguments)
     struct verification *verification = calloc(1, sizeof(*verification));
     if (verification == NULL)
         return complain(EXIT_REFUSED, "out of memory");
-    verification->arguments = arguments;
     verification->wait_ms = WAIT_MS_DEFAULT;
     int code = arguments_number(&verification->wait_ms, arguments, "wait", CONFIG_TIME, 0, 3600000);
     if (code == EXIT_FINE)
@@ -325,8 +323,7 @@ static int run_verify(const struct arguments *arguments)
     if (code == EXIT_FINE) {
         output_begin(&verification->output, arguments, columns);
         code = all ? verify_all(verification) : verify_document(verification, name, true);
-        int end = output_end(&verification->output);
-        code = code != EXIT_FINE ? code : end;
+        code = output_end(&verification->output, code);
     }
     if (code == EXIT_FINE && verification->different)
         code = EXIT_DIFFERENT;

@@ -373,7 +373,7 @@ static int explain(const struct asked *asked, const char *word)
         return code;
     enum weft_status status = why_init(&why, &asked->history, asked->doc, id);
     if (status != WEFT_OK)
-        code = complain(EXIT_REFUSED, "%s", weft_status_text(status));
+        code = complain_status(status);
     else if (asked->arguments->format == FORMAT_TABLE)
         say(asked, &why);
     else

@@ -24,7 +24,7 @@ int follow_create(struct client **client_out, struct client_options *options, co
         list[options->url_count++] = url;
     options->urls = list;
     options->credential = credential();
-    options->document = (struct span){(const uint8_t *)name, strlen(name)};
+    options->document = span_of_text(name);
     if (options->url_count == 0) {
         free(copy);
         return complain(EXIT_USAGE, "\"%s\" names no node", urls);

@@ -181,7 +181,7 @@ static void print_table(const struct output *output)
         print_row(output, json_array_get(output->rows, r), widths);
 }
 
-int output_end(struct output *output)
+int output_end(struct output *output, int code)
 {
     bool rows = output->rows != NULL && json_array_size(output->rows) > 0;
     if (!output->failed && output->format == FORMAT_TABLE && !output->streams && rows)
@@ -193,9 +193,8 @@ int output_end(struct output *output)
     }
     json_decref(output->rows);
     output->rows = NULL;
-    if (output->failed)
-        return complain(EXIT_REFUSED, "cannot write the output");
-    return EXIT_FINE;
+    int own = output->failed ? complain(EXIT_REFUSED, "cannot write the output") : EXIT_FINE;
+    return code != EXIT_FINE ? code : own;
 }
 
 int output_object(const struct arguments *arguments, json_t *object)
@@ -318,9 +317,4 @@ void print_text(const struct weft_buffer *text)
 {
     if (text->size > 0)
         fwrite(text->data, 1, text->size, stdout);
-}
-
-bool hex_parse(uint8_t *bytes_out, size_t size, const char *text)
-{
-    return strlen(text) == 2 * size && hex_decode(bytes_out, text, size);
 }

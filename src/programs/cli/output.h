@@ -41,8 +41,9 @@ void output_begin(struct output *output, const struct arguments *arguments,
                   const char *const *columns);
 /// Adds a row. @param row An object, taken. NULL: memory ran out when it was created.
 void output_row(struct output *output, json_t *row);
-/// Writes everything that remains. @return EXIT_FINE, or EXIT_REFUSED after printing the reason.
-int output_end(struct output *output);
+/// Writes everything that remains. @param code The command's exit code so far. @return `code` if
+/// that is an error; otherwise EXIT_FINE, or EXIT_REFUSED after printing the reason.
+int output_end(struct output *output, int code);
 
 /// Prints one object: lines of `name  value`, or JSON. @param object Taken.
 int output_object(const struct arguments *arguments, json_t *object);
@@ -59,7 +60,5 @@ json_t *output_excerpt(struct span text, size_t width);
 void print_excerpt(const uint8_t *text, size_t size, size_t width);
 /// Writes hexadecimal digits and a NUL.
 void hex_format(char *text_out, const uint8_t *bytes, size_t size);
-/// Reads hexadecimal digits. @return whether `text` has exactly 2 * size of them.
-bool hex_parse(uint8_t *bytes_out, size_t size, const char *text);
 
 #endif

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "codec/wire.h"
+#include "node/basics/epoch_hex.h"
 
 bool place_is_url(const char *text)
 {
@@ -126,8 +126,8 @@ int place_recoveries(struct place *place, const char *document,
 
 int place_check_epoch(const char *epoch)
 {
-    uint8_t bytes[WIRE_EPOCH_SIZE];
-    if (hex_parse(bytes, sizeof(bytes), epoch))
+    struct weft_epoch parsed;
+    if (epoch_from_hex(&parsed, span_of_text(epoch)))
         return EXIT_FINE;
     return complain(EXIT_USAGE, "\"%.60s\" is not an epoch, which has 48 hex digits", epoch);
 }

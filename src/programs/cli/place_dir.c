@@ -6,7 +6,7 @@
 
 #include <xxhash.h>
 
-#include "codec/wire.h"
+#include "node/basics/epoch_hex.h"
 #include "programs/cli/place.h"
 
 int place_dir_open(struct place *place)
@@ -16,8 +16,7 @@ int place_dir_open(struct place *place)
     enum weft_status status = store_lmdb_open(&place->store, &options, error);
     if (status != WEFT_OK) {
         enum exit_code code = status == WEFT_NOT_FOUND ? EXIT_REFUSED : place_code(status);
-        bool named = strstr(error, place->text) != NULL;
-        return complain(code, "%s%s%s", named ? "" : place->text, named ? "" : ": ", error);
+        return complain_about(code, place->text, error);
     }
     place->archive.store = store_lmdb_port(place->store);
     place->archive.allocator = weft_allocator_libc();
@@ -27,13 +26,6 @@ int place_dir_open(struct place *place)
 static void release(struct place *place)
 {
     place->archive.store->release(place->archive.store);
-}
-
-static void format_epoch(char *text_out, const struct weft_epoch *epoch)
-{
-    uint8_t bytes[WIRE_EPOCH_SIZE];
-    wire_epoch_encode(bytes, epoch);
-    hex_format(text_out, bytes, sizeof(bytes));
 }
 
 static int load(struct place *place, const char *name, struct weft_doc **doc_out,
@@ -85,7 +77,6 @@ struct tail {
 struct listing {
     struct place *place;
     struct weft_buffer tails; // struct tail, sorted
-    const char *prefix;
     void (*visit)(void *context, const struct place_document *document);
     void *context;
     enum weft_status status;
@@ -158,7 +149,7 @@ static bool look_at(struct place_document *row, const struct listing *listing, s
         return true;
     bool there = weft_doc_stats(doc).atoms > 0 && weft_doc_digest(&digest, doc) == WEFT_OK;
     if (there) {
-        format_epoch(row->epoch, &head.epoch);
+        epoch_hex(row->epoch, &head.epoch);
         hex_format(row->digest, digest.bytes, sizeof(digest.bytes));
         row->length = weft_doc_length(doc, WEFT_SCALARS);
     }
@@ -182,7 +173,7 @@ static bool list_one(void *context, struct span name, const struct archive_head 
         head != NULL && head->current && (count == 0 || numbers[count - 1] <= head->through);
     if (merged) {
         there = head->atoms > 0;
-        format_epoch(row.epoch, &head->epoch);
+        epoch_hex(row.epoch, &head->epoch);
         hex_format(row.digest, head->digest.bytes, sizeof(head->digest.bytes));
         row.length = head->length;
     } else if (head != NULL) {
@@ -201,7 +192,7 @@ int place_dir_list(struct place *place, const char *prefix,
                    void *context)
 {
     struct listing listing = {
-        .place = place, .prefix = prefix, .visit = visit, .context = context, .status = WEFT_OK};
+        .place = place, .visit = visit, .context = context, .status = WEFT_OK};
     weft_buffer_init(&listing.tails, NULL);
     enum weft_status status = archive_journal(&place->archive, 0, add_tail, &listing);
     if (status == WEFT_OK && listing.status == WEFT_OK) {
@@ -233,7 +224,7 @@ static bool visit_recovery(void *context, const struct archive_recovery *copy)
         .parts = copy->parts, .bytes = copy->bytes, .wall_ms = copy->wall_ms};
     snprintf(recovery.document, sizeof(recovery.document), "%.*s", (int)copy->document.size,
              (const char *)copy->document.data);
-    format_epoch(recovery.epoch, &copy->epoch);
+    epoch_hex(recovery.epoch, &copy->epoch);
     visit->visit(visit->context, &recovery);
     return true;
 }
@@ -255,10 +246,8 @@ int place_dir_recoveries(struct place *place, const char *document,
 int place_dir_recovery_text(struct place *place, const char *document, const char *epoch,
                             struct weft_buffer *text_out)
 {
-    uint8_t bytes[WIRE_EPOCH_SIZE];
-    // Place_recovery_text() has checked that it is hex.
-    (void)hex_parse(bytes, sizeof(bytes), epoch);
-    struct weft_epoch lost = wire_epoch_decode(bytes);
+    struct weft_epoch lost = {0};
+    (void)epoch_from_hex(&lost, span_of_text(epoch)); // place_recovery_text() has checked it
     enum weft_status status =
         archive_recovery_text(text_out, &place->archive, span_of_text(document), &lost, UINT64_MAX);
     release(place);

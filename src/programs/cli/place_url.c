@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "codec/wire.h"
+#include "node/basics/epoch_hex.h"
 #include "programs/cli/place.h"
 
 static void copy_text(char *text_out, size_t room, const json_t *value)
@@ -99,15 +99,13 @@ int place_url_text(struct place *place, const char *name, struct weft_buffer *te
 /// Creates a document from the delta in the last answer. @return NULL after printing the error.
 static struct weft_doc *doc_of_delta(struct place *place, const char *name)
 {
-    uint8_t bytes[WIRE_EPOCH_SIZE];
     struct weft_doc_options options = {.name = (const uint8_t *)name, .name_size = strlen(name)};
     struct weft_doc *doc = NULL;
     struct weft_apply_result result = {0};
-    if (!hex_parse(bytes, sizeof(bytes), place->remote.epoch)) {
-        complain(EXIT_REFUSED, "%s did not say the epoch of \"%s\"", place->text, name);
+    if (!epoch_from_hex(&options.epoch, span_of_text(place->remote.epoch))) {
+        complain(EXIT_REFUSED, "%s did not send the epoch of \"%s\"", place->text, name);
         return NULL;
     }
-    options.epoch = wire_epoch_decode(bytes);
     enum weft_status status = weft_doc_create(&doc, &options);
     if (status == WEFT_OK)
         status = weft_doc_apply(&result, doc, WEFT_APPLY_STRICT, place->remote.body.data,

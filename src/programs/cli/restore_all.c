@@ -203,8 +203,7 @@ int restore_all(const struct arguments *arguments)
         code = place_list(&all.place, "", visit, &all);
         if (code == EXIT_FINE)
             restore_deleted(&all);
-        int end = output_end(&all.output);
-        code = code != EXIT_FINE ? code : all.code != EXIT_FINE ? all.code : end;
+        code = output_end(&all.output, code != EXIT_FINE ? code : all.code);
         remark("%zu document%s restored, %zu failed; to undo this, restore --all --at %s",
                all.changed, all.changed == 1 ? "" : "s", all.failed, before);
     }

@@ -8,9 +8,10 @@
 
 #include <weft/version.h>
 
+#include "base/hex.h"
 #include "codec/version.h"
-#include "codec/wire.h"
 #include "doc/past.h"
+#include "node/basics/epoch_hex.h"
 #include "programs/cli/command.h"
 #include "programs/cli/ids.h"
 #include "programs/cli/output.h"
@@ -20,12 +21,10 @@
 enum weft_status version_format_epoch(struct weft_buffer *out, const struct weft_epoch *epoch)
 {
     static const struct weft_epoch first = {0};
-    uint8_t bytes[WIRE_EPOCH_SIZE];
     char text[1 + HEX_EPOCH_BYTES] = "@";
     if (weft_epoch_compare(epoch, &first) == 0)
         return WEFT_OK;
-    wire_epoch_encode(bytes, epoch);
-    hex_format(text + 1, bytes, sizeof(bytes));
+    epoch_hex(text + 1, epoch);
     return weft_buffer_append(out, text, strlen(text));
 }
 
@@ -78,14 +77,12 @@ json_t *version_words(const struct weft_doc *doc, struct span vector)
 /// Removes `@EPOCH` from the end of a word. @return false when that is not a valid epoch.
 static bool split_epoch(struct weft_epoch *epoch_out, char *word)
 {
-    uint8_t bytes[WIRE_EPOCH_SIZE] = {0};
     char *at = strrchr(word, '@');
-    if (at != NULL && !hex_parse(bytes, sizeof(bytes), at + 1))
-        return false;
-    if (at != NULL)
-        *at = '\0';
-    *epoch_out = wire_epoch_decode(bytes);
-    return true;
+    *epoch_out = (struct weft_epoch){0};
+    if (at == NULL)
+        return true;
+    *at = '\0';
+    return epoch_from_hex(epoch_out, span_of_text(at + 1));
 }
 
 /// Parses a word without an epoch as a version vector.
@@ -98,7 +95,7 @@ static enum weft_status parse_vector(struct weft_buffer *out, const char *word)
     enum weft_status status = weft_buffer_reserve(out, size / 2);
     if (status != WEFT_OK)
         return status;
-    if (!hex_parse(out->data + before, size / 2, word))
+    if (!hex_decode(out->data + before, word, size / 2))
         return WEFT_MALFORMED;
     struct span vector = {out->data + before, size / 2};
     status = version_check(vector);
@@ -193,16 +190,13 @@ static int check_version(const struct weft_doc *doc, const char *name, struct sp
 static int check_epoch(const struct weft_doc *doc, const char *name, const struct weft_epoch *epoch)
 {
     struct weft_epoch now = weft_doc_epoch(doc);
-    uint8_t bytes[WIRE_EPOCH_SIZE];
     char said[HEX_EPOCH_BYTES];
     char is[HEX_EPOCH_BYTES];
     int order = weft_epoch_compare(epoch, &now);
     if (order == 0)
         return EXIT_FINE;
-    wire_epoch_encode(bytes, epoch);
-    hex_format(said, bytes, sizeof(bytes));
-    wire_epoch_encode(bytes, &now);
-    hex_format(is, bytes, sizeof(bytes));
+    epoch_hex(said, epoch);
+    epoch_hex(is, &now);
     return complain(EXIT_REFUSED,
                     "that version is of epoch %s%s, document \"%s\" is in epoch %s: %s", said,
                     epoch->counter == 0 ? " (the first; no @EPOCH was named)" : "", name, is,
@@ -259,7 +253,7 @@ int version_read(struct weft_buffer *out, const struct weft_doc *doc, const stru
             "--%s \"%.80s\" is not a version, a time or a label of \"%s\"; " VERSION_HELP, option,
             text, name);
     if (status != WEFT_OK)
-        return complain(EXIT_REFUSED, "%s", weft_status_text(status));
+        return complain_status(status);
     bool empty = *text == '\0'; // the empty version is the same in every epoch
     int code = spelled && !empty ? check_epoch(doc, name, &epoch) : EXIT_FINE;
     if (code == EXIT_FINE && spelled)
