@@ -14,7 +14,6 @@
 
 #include <weft/memory.h>
 
-#include "codec/wire.h"
 #include "node/basics/json.h"
 
 #define AUDIT_WAIT_MS 200                 // for a line to be written, before the answer is sent
@@ -56,15 +55,6 @@ static void put_time(struct json *json)
     json_raw(json, text);
 }
 
-/// Adds a field to an object, unless its value is empty.
-static void put_member(struct json *json, const char *name, struct span value)
-{
-    if (value.size > 0) {
-        json_name(json, name);
-        json_put_string(json, value);
-    }
-}
-
 static void put_who(struct json *json, const struct claims *who)
 {
     json_name(json, "who");
@@ -73,12 +63,11 @@ static void put_who(struct json *json, const struct claims *who)
         return;
     }
     json_raw(json, "{");
-    put_member(json, "sub", who->subject);
-    put_member(json, "name", who->name);
-    put_member(json, "issuer", who->issuer);
-    put_member(json, "link_by", who->creator);
-    json_name(json, "id");
-    json_hex(json, who->person, sizeof(who->person));
+    json_add_optional(json, "sub", who->subject);
+    json_add_optional(json, "name", who->name);
+    json_add_optional(json, "issuer", who->issuer);
+    json_add_optional(json, "link_by", who->creator);
+    json_add_hex(json, "id", who->person, sizeof(who->person));
     json_raw(json, "}");
 }
 
@@ -172,20 +161,16 @@ bool audit_write(struct audit *audit, const char *node, const char *from,
     struct json json = {.out = &audit->line};
     audit->line.size = 0;
     put_time(&json);
-    put_member(&json, "node", span_of_text(node));
-    put_member(&json, "event", span_of_text(event->event));
+    json_add_optional(&json, "node", span_of_text(node));
+    json_add_optional(&json, "event", span_of_text(event->event));
     put_who(&json, event->who);
-    put_member(&json, "from", span_of_text(from));
-    put_member(&json, "document", event->document);
-    if (event->epoch != NULL) {
-        uint8_t epoch[WIRE_EPOCH_SIZE];
-        wire_epoch_encode(epoch, event->epoch);
-        json_name(&json, "epoch");
-        json_hex(&json, epoch, sizeof(epoch));
-    }
-    put_member(&json, "right", span_of_text(event->right != NULL ? event->right : ""));
-    put_member(&json, "result", span_of_text(event->result != NULL ? event->result : ""));
-    put_member(&json, "detail", event->detail);
+    json_add_optional(&json, "from", span_of_text(from));
+    json_add_optional(&json, "document", event->document);
+    if (event->epoch != NULL)
+        json_add_epoch(&json, "epoch", event->epoch);
+    json_add_optional(&json, "right", span_of_text(event->right != NULL ? event->right : ""));
+    json_add_optional(&json, "result", span_of_text(event->result != NULL ? event->result : ""));
+    json_add_optional(&json, "detail", event->detail);
     json_raw(&json, "}\n");
     pthread_mutex_lock(&audit->mutex);
     bool fits = !json.failed && audit->waiting.size + audit->line.size <= AUDIT_BYTES_MAX &&

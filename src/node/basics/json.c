@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/hex.h"
+#include "node/basics/epoch_hex.h"
 static void append(struct json *json, const void *bytes, size_t size)
 {
     if (!json->failed && weft_buffer_append(json->out, bytes, size))
@@ -75,6 +76,37 @@ void json_name(struct json *json, const char *name)
     append(json, "\"", 1);
     append(json, name, strlen(name));
     append(json, "\":", 2);
+}
+
+void json_add_string(struct json *json, const char *name, struct span text)
+{
+    json_name(json, name);
+    json_put_string(json, text);
+}
+
+void json_add_optional(struct json *json, const char *name, struct span text)
+{
+    if (text.size > 0)
+        json_add_string(json, name, text);
+}
+
+void json_add_u64(struct json *json, const char *name, uint64_t value)
+{
+    json_name(json, name);
+    json_u64(json, value);
+}
+
+void json_add_hex(struct json *json, const char *name, const void *bytes, size_t size)
+{
+    json_name(json, name);
+    json_hex(json, bytes, size);
+}
+
+void json_add_epoch(struct json *json, const char *name, const struct weft_epoch *epoch)
+{
+    char hex[2 * WIRE_EPOCH_SIZE + 1];
+    epoch_hex(hex, epoch);
+    json_add_string(json, name, span_of_text(hex));
 }
 
 // ----------------------------------------------------------------------------------------- reading

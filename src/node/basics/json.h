@@ -11,6 +11,8 @@
 
 #include "base/bytes.h"
 
+struct weft_epoch;
+
 struct json {
     struct weft_buffer *out;
     bool failed;
@@ -26,6 +28,14 @@ void json_raw_hex(struct json *json, const void *bytes, size_t size);
 void json_hex(struct json *json, const void *bytes, size_t size);
 /// Writes `,"name":`, or `"name":` after an opening brace.
 void json_name(struct json *json, const char *name);
+
+// These add a member to an object: json_name() and a value.
+void json_add_string(struct json *json, const char *name, struct span text);
+/// Adds nothing if the text is empty.
+void json_add_optional(struct json *json, const char *name, struct span text);
+void json_add_u64(struct json *json, const char *name, uint64_t value);
+void json_add_hex(struct json *json, const char *name, const void *bytes, size_t size);
+void json_add_epoch(struct json *json, const char *name, const struct weft_epoch *epoch);
 
 /// Copies a string member of an object, if it fits and has no escapes other than \" and \\. If
 /// several have the same name, takes the last one. @param object Untrusted. @return its size; 0:

@@ -49,14 +49,8 @@ static void put_visitor(struct json *json, const struct visitor *visitor, bool f
     if (first)
         json_name(json, "here");
     json_raw(json, first ? "[{" : ",{");
-    if (visitor->name_size > 0) {
-        json_name(json, "name");
-        json_put_string(json, (struct span){visitor->name, visitor->name_size});
-    }
-    if (visitor->color_size > 0) {
-        json_name(json, "color");
-        json_put_string(json, (struct span){visitor->color, visitor->color_size});
-    }
+    json_add_optional(json, "name", (struct span){visitor->name, visitor->name_size});
+    json_add_optional(json, "color", (struct span){visitor->color, visitor->color_size});
     json_raw(json, "}");
 }
 

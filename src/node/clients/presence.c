@@ -137,8 +137,7 @@ static const char *put_name(struct node *node, const struct subscription *subscr
         node->scratch.size = 0;
         struct json json = {.out = &node->scratch};
         json.failed = weft_buffer_append(&node->scratch, state->data, end) != WEFT_OK;
-        json_name(&json, "name");
-        json_put_string(&json, name);
+        json_add_string(&json, "name", name);
         json_raw(&json, "}");
         if (json.failed)
             return "out of memory";

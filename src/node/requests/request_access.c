@@ -200,10 +200,8 @@ bool request_answer_spread(struct node *node, struct request *request)
     weft_buffer_init(&body, &node->allocator);
     struct json json = {&body, false};
     json_raw(&json, "{");
-    json_name(&json, "in_force");
-    json_u64(&json, spread_count(node, request->list_edits));
-    json_name(&json, "of");
-    json_u64(&json, members_count(node) + 1);
+    json_add_u64(&json, "in_force", spread_count(node, request->list_edits));
+    json_add_u64(&json, "of", members_count(node) + 1);
     json_raw(&json, "}");
     if (request->gone)
         weft_buffer_finish(&body);

@@ -181,38 +181,27 @@ void request_put_version(struct json *json, const struct weft_epoch *epoch, stru
 static bool put_state(struct node *node, struct json *json, struct room *room, uint32_t agents_max,
                       struct weft_digest *digest_out)
 {
-    uint8_t epoch[WIRE_EPOCH_SIZE];
     struct weft_doc_stats stats = weft_doc_stats(room->doc);
     bool version = stats.agents <= agents_max;
     node->version.size = 0;
     if (weft_doc_digest(digest_out, room->doc) ||
         (version && weft_doc_version(&node->version, room->doc)))
         return false;
-    wire_epoch_encode(epoch, &room->head.epoch);
     json_raw(json, "{");
-    json_name(json, "document");
-    json_put_string(json, document_name(room->document));
-    json_name(json, "epoch");
-    json_hex(json, epoch, sizeof epoch);
-    json_name(json, "digest");
-    json_hex(json, digest_out->bytes, sizeof digest_out->bytes);
+    json_add_string(json, "document", document_name(room->document));
+    json_add_epoch(json, "epoch", &room->head.epoch);
+    json_add_hex(json, "digest", digest_out->bytes, sizeof digest_out->bytes);
     json_name(json, "version");
     if (version)
         request_put_version(json, &room->head.epoch, span_of_buffer(&node->version));
     else
         json_raw(json, "null");
-    json_name(json, "length");
-    json_u64(json, stats.length);
-    json_name(json, "bytes");
-    json_u64(json, weft_doc_length(room->doc, WEFT_UTF8));
-    json_name(json, "atoms");
-    json_u64(json, stats.atoms);
-    json_name(json, "tombstones");
-    json_u64(json, stats.tombstones);
-    json_name(json, "collected");
-    json_u64(json, stats.collected);
-    json_name(json, "agents");
-    json_u64(json, stats.agents);
+    json_add_u64(json, "length", stats.length);
+    json_add_u64(json, "bytes", weft_doc_length(room->doc, WEFT_UTF8));
+    json_add_u64(json, "atoms", stats.atoms);
+    json_add_u64(json, "tombstones", stats.tombstones);
+    json_add_u64(json, "collected", stats.collected);
+    json_add_u64(json, "agents", stats.agents);
     json_raw(json, "}");
     return true;
 }

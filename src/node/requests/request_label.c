@@ -46,10 +46,8 @@ static void put_author(struct label_list *list, uint64_t agent)
         found->size == 0 ? NULL
                          : bsearch(&agent, found->data, found->size / sizeof(struct weft_author),
                                    sizeof(struct weft_author), compare_agents);
-    if (author) {
-        json_name(list->json, "author");
-        json_put_string(list->json, (struct span){author->name, author->name_size});
-    }
+    if (author)
+        json_add_string(list->json, "author", (struct span){author->name, author->name_size});
 }
 
 static bool put_label(void *context, const struct weft_label *label)
@@ -59,15 +57,12 @@ static bool put_label(void *context, const struct weft_label *label)
     char agent[17];
     snprintf(agent, sizeof agent, "%016llx", (unsigned long long)label->id.agent);
     json_raw(json, list->count++ ? ",\n{" : "\n{");
-    json_name(json, "label");
-    json_put_string(json, (struct span){label->name, label->name_size});
+    json_add_string(json, "label", (struct span){label->name, label->name_size});
     json_name(json, "version");
     request_put_version(json, &list->room->head.epoch,
                         (struct span){label->version, label->version_size});
-    json_name(json, "wall_ms");
-    json_u64(json, label->wall_ms);
-    json_name(json, "agent");
-    json_put_string(json, span_of_text(agent));
+    json_add_u64(json, "wall_ms", label->wall_ms);
+    json_add_string(json, "agent", span_of_text(agent));
     put_author(list, label->id.agent);
     json_raw(json, "}");
     return !json->failed;

@@ -76,18 +76,8 @@ static void put_state(struct json *json, const struct row *row)
     } else {
         return;
     }
-    json_name(json, "length");
-    json_u64(json, length);
-    json_name(json, "digest");
-    json_hex(json, digest.bytes, sizeof digest.bytes);
-}
-
-static void put_text(struct json *json, const char *name, struct span text)
-{
-    if (text.size > 0) {
-        json_name(json, name);
-        json_put_string(json, text);
-    }
+    json_add_u64(json, "length", length);
+    json_add_hex(json, "digest", digest.bytes, sizeof digest.bytes);
 }
 
 /// Writes who changed the document last, and its first line. Uses the catalog, or the room if the
@@ -105,18 +95,16 @@ static void put_summary(struct json *json, const struct row *row, uint64_t entry
         return; // the node was killed before it updated the catalog
     }
     if (people)
-        put_text(json, "changed_by", changed_by);
-    put_text(json, "first_line", first_line);
+        json_add_optional(json, "changed_by", changed_by);
+    json_add_optional(json, "first_line", first_line);
 }
 
 static void put_row(struct listing *listing, const struct row *row)
 {
     struct json *json = listing->json;
     const struct archive_head *head = row->head;
-    uint8_t epoch[WIRE_EPOCH_SIZE];
     json_raw(json, listing->count++ ? ",\n{" : "\n{");
-    json_name(json, "name");
-    json_put_string(json, row->name);
+    json_add_string(json, "name", row->name);
     if (!head) {
         json_raw(json, ",\"damaged\":true}");
         return;
@@ -124,12 +112,9 @@ static void put_row(struct listing *listing, const struct row *row)
     enum right right = principal_right(listing->node, listing->ask->who, row->name);
     uint64_t entry_ms =
         row->late ? archive_entry_ms(&listing->node->storage.archive, row->late) : 0;
-    wire_epoch_encode(epoch, &head->epoch);
-    json_name(json, "epoch");
-    json_hex(json, epoch, sizeof epoch);
+    json_add_epoch(json, "epoch", &head->epoch);
     put_state(json, row);
-    json_name(json, "changed_ms");
-    json_u64(json, entry_ms ? entry_ms : head->wall_ms);
+    json_add_u64(json, "changed_ms", entry_ms ? entry_ms : head->wall_ms);
     put_summary(json, row, entry_ms, right >= RIGHT_READ);
     if (right >= RIGHT_READ)
         here_put(listing->node, json, row->name);

@@ -9,23 +9,11 @@
 #include "node/cluster/spread.h"
 #include "node/requests/request.h"
 
-static void put_text(struct json *json, const char *name, const char *text)
-{
-    json_name(json, name);
-    json_put_string(json, span_of_text(text));
-}
-
-static void put_number(struct json *json, const char *name, uint64_t number)
-{
-    json_name(json, name);
-    json_u64(json, number);
-}
-
 static void put_incarnation(struct json *json, uint64_t incarnation)
 {
     char hex[17];
     snprintf(hex, sizeof hex, "%016llx", (unsigned long long)incarnation);
-    put_text(json, "incarnation", hex);
+    json_add_string(json, "incarnation", span_of_text(hex));
 }
 
 // ----------------------------------------------------------------------------------------- members
@@ -45,40 +33,40 @@ static const char *state_of(const struct member *member)
 static void put_self(struct json *json, const struct node *node, bool all)
 {
     json_raw(json, "{");
-    put_text(json, "name", node->name);
+    json_add_string(json, "name", span_of_text(node->name));
     if (all)
         put_incarnation(json, node->storage.incarnation);
-    put_text(json, "state", "self");
+    json_add_string(json, "state", span_of_text("self"));
     if (all)
-        put_text(json, "gossip", node->gossip_address);
-    put_text(json, "client", node->client_address);
+        json_add_string(json, "gossip", span_of_text(node->gossip_address));
+    json_add_string(json, "client", span_of_text(node->client_address));
     if (!all)
         return;
-    put_text(json, "version", node->build);
-    put_number(json, "lag", 0);
+    json_add_string(json, "version", span_of_text(node->build));
+    json_add_u64(json, "lag", 0);
 }
 
 static void put_member(struct json *json, const struct node *node, const struct member *member,
                        bool all)
 {
     json_raw(json, ",\n{");
-    put_text(json, "name", member->name);
+    json_add_string(json, "name", span_of_text(member->name));
     if (all)
         put_incarnation(json, member->incarnation);
-    put_text(json, "state", state_of(member));
+    json_add_string(json, "state", span_of_text(state_of(member)));
     if (all)
-        put_text(json, "gossip", member->gossip_address);
-    put_text(json, "client", member->client_address);
+        json_add_string(json, "gossip", span_of_text(member->gossip_address));
+    json_add_string(json, "client", span_of_text(member->client_address));
     if (!all) {
         json_raw(json, "}");
         return;
     }
-    put_text(json, "version", member->build);
-    put_number(json, "lag", member->lag);
+    json_add_string(json, "version", span_of_text(member->build));
+    json_add_u64(json, "lag", member->lag);
     if (member->lag > 0 && member->lag_ms > 0)
-        put_number(json, "lag_ms", node->now_ms - member->lag_ms);
+        json_add_u64(json, "lag_ms", node->now_ms - member->lag_ms);
     if (member->heard_ms > 0)
-        put_number(json, "heard_ms", node->now_ms - member->heard_ms);
+        json_add_u64(json, "heard_ms", node->now_ms - member->heard_ms);
     json_raw(json, "}");
 }
 
@@ -129,15 +117,15 @@ static void put_unready(struct json *json, const struct node *node)
 static void put_status(struct json *json, const struct node *node)
 {
     const struct node_metrics *metrics = &node->metrics;
-    put_number(json, "up_ms", node->now_ms - node->started_ms);
+    json_add_u64(json, "up_ms", node->now_ms - node->started_ms);
     put_unready(json, node);
-    put_number(json, "clients", metrics->clients);
-    put_number(json, "documents_open", metrics->documents_loaded);
-    put_number(json, "documents_damaged", metrics->documents_quarantined);
-    put_number(json, "edits", metrics->deltas_received);
-    put_number(json, "edits_of_others", metrics->entries_received);
-    put_number(json, "commits", metrics->commit_ms.count);
-    put_number(json, "commits_ms", metrics->commit_ms.sum_ms);
+    json_add_u64(json, "clients", metrics->clients);
+    json_add_u64(json, "documents_open", metrics->documents_loaded);
+    json_add_u64(json, "documents_damaged", metrics->documents_quarantined);
+    json_add_u64(json, "edits", metrics->deltas_received);
+    json_add_u64(json, "edits_of_others", metrics->entries_received);
+    json_add_u64(json, "commits", metrics->commit_ms.count);
+    json_add_u64(json, "commits_ms", metrics->commit_ms.sum_ms);
 }
 
 /// Writes the first line of the answer.

@@ -205,19 +205,12 @@ static bool recovery_visit(void *context, const struct archive_recovery *copy)
 {
     struct listing *listing = context;
     struct json *json = listing->json;
-    uint8_t epoch[WIRE_EPOCH_SIZE];
-    wire_epoch_encode(epoch, &copy->epoch);
     json_raw(json, listing->count++ ? ",\n{" : "\n{");
-    json_name(json, "document");
-    json_put_string(json, copy->document);
-    json_name(json, "epoch");
-    json_hex(json, epoch, sizeof epoch);
-    json_name(json, "parts");
-    json_u64(json, copy->parts);
-    json_name(json, "bytes");
-    json_u64(json, copy->bytes);
-    json_name(json, "wall_ms");
-    json_u64(json, copy->wall_ms);
+    json_add_string(json, "document", copy->document);
+    json_add_epoch(json, "epoch", &copy->epoch);
+    json_add_u64(json, "parts", copy->parts);
+    json_add_u64(json, "bytes", copy->bytes);
+    json_add_u64(json, "wall_ms", copy->wall_ms);
     json_raw(json, "}");
     epoch_hex((char *)listing->last, &copy->epoch); // the name overwrites the NUL
     memcpy(listing->last + RECOVERY_EPOCH_DIGITS, copy->document.data, copy->document.size);

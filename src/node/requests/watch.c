@@ -29,19 +29,13 @@ static bool put_text(struct node *node, struct weft_buffer *out, struct room *ro
     struct json json = {out, false};
     struct weft_digest digest;
     struct weft_buffer text;
-    uint8_t epoch[WIRE_EPOCH_SIZE];
     if (weft_doc_digest(&digest, room->doc))
         return false;
     put_head(node, &json, room, &digest, "text");
-    wire_epoch_encode(epoch, &room->head.epoch);
-    json_name(&json, "document");
-    json_put_string(&json, document_name(room->document));
-    json_name(&json, "epoch");
-    json_hex(&json, epoch, sizeof epoch);
-    json_name(&json, "digest");
-    json_hex(&json, digest.bytes, sizeof digest.bytes);
-    json_name(&json, "length");
-    json_u64(&json, weft_doc_length(room->doc, WEFT_SCALARS));
+    json_add_string(&json, "document", document_name(room->document));
+    json_add_epoch(&json, "epoch", &room->head.epoch);
+    json_add_hex(&json, "digest", digest.bytes, sizeof digest.bytes);
+    json_add_u64(&json, "length", weft_doc_length(room->doc, WEFT_SCALARS));
     json_name(&json, "text");
     weft_buffer_init(&text, &node->allocator);
     if (!with_text || weft_doc_length(room->doc, WEFT_UTF8) > WATCH_TEXT_BYTES_MAX)
@@ -61,8 +55,7 @@ static bool put_change(struct node *node, struct weft_buffer *out, struct room *
     if (weft_doc_digest(&digest, room->doc))
         return false;
     put_head(node, &json, room, &digest, "change");
-    json_name(&json, "digest");
-    json_hex(&json, digest.bytes, sizeof digest.bytes);
+    json_add_hex(&json, "digest", digest.bytes, sizeof digest.bytes);
     json_raw(&json, ",\"patches\":[");
     json.failed |= weft_buffer_append(out, room->patches.data, room->patches.size) != WEFT_OK;
     json_raw(&json, "]");
@@ -73,10 +66,8 @@ static bool put_change(struct node *node, struct weft_buffer *out, struct room *
 static bool put_end(struct weft_buffer *event, const struct request *request)
 {
     struct json json = {event, false};
-    if (request->ask.agent) {
-        json_name(&json, "next");
-        json_u64(&json, weft_doc_next_seq(request->room->doc, request->ask.agent));
-    }
+    if (request->ask.agent)
+        json_add_u64(&json, "next", weft_doc_next_seq(request->room->doc, request->ask.agent));
     json_raw(&json, "}\n\n");
     return !json.failed;
 }
