@@ -202,8 +202,7 @@ void changes_begin(struct node *node, struct request_id id, const struct node_as
         return;
     request->place = node_alloc(node, sizeof place);
     if (!request->place) {
-        request_refuse_memory(node, id);
-        request_destroy(node, request);
+        request_fail_memory(node, request);
         return;
     }
     *request->place = place;

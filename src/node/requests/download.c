@@ -21,8 +21,7 @@ void download_begin(struct node *node, struct request_id id, const struct node_a
     if (!request)
         return;
     if (room_read_text(room, &request->reader)) {
-        request_refuse_memory(node, id);
-        request_destroy(node, request);
+        request_fail_memory(node, request);
         return;
     }
     request->state = REQUEST_DOWNLOADING;

@@ -84,15 +84,14 @@ bool request_keep_body(struct node *node, struct request *request, struct span b
     size_t waiting = journal_waiting_bytes(node);
     if (waiting > 0 && waiting + body.size > GATHER_BYTES_MAX) {
         node->metrics.limit_hits++;
-        request_failed(node, request, WIRE_TOO_MANY);
+        request_fail(node, request, WIRE_TOO_MANY, NULL);
         return false;
     }
     if (body.size == 0)
         return true;
     request->text = node_alloc(node, body.size);
     if (!request->text) {
-        request_refuse_memory(node, request->id);
-        request_destroy(node, request);
+        request_fail_memory(node, request);
         return false;
     }
     memcpy(request->text, body.data, body.size);
@@ -130,10 +129,8 @@ void request_enqueue(struct node *node, struct request *request, bool edits)
         .kind = QUEUE_REQUEST, .request = request, .arrived_ms = node->now_ms};
     request->state = REQUEST_QUEUED;
     if (edits ? journal_gather(node, &item, (struct span){0})
-              : journal_defer(node, &item, (struct span){0})) {
-        request_refuse_memory(node, request->id);
-        request_destroy(node, request);
-    }
+              : journal_defer(node, &item, (struct span){0}))
+        request_fail_memory(node, request);
 }
 
 // ----------------------------------------------------------------------------------------- waiting
@@ -234,7 +231,7 @@ void request_group_committed(struct node *node, uint64_t sequence, bool fenced)
 static void refuse_all(struct node *node, struct staged_requests *staged, uint32_t code)
 {
     for (uint32_t i = 0; i < staged->count; i++)
-        request_failed(node, staged->items[i], code);
+        request_fail(node, staged->items[i], code, NULL);
     staged->count = 0;
 }
 
@@ -244,10 +241,16 @@ void request_group_failed(struct node *node, uint32_t code)
     refuse_all(node, &node->requests.open, code);
 }
 
-void request_failed(struct node *node, struct request *request, uint32_t code)
+void request_fail(struct node *node, struct request *request, uint32_t code, const char *detail)
 {
     if (!request->gone)
-        request_refuse(node, request->id, code, NULL);
+        request_refuse(node, request->id, code, detail);
+    request_destroy(node, request);
+}
+
+void request_fail_memory(struct node *node, struct request *request)
+{
+    request_refuse_memory(node, request->id);
     request_destroy(node, request);
 }
 
@@ -281,9 +284,7 @@ static bool keep_awaited(void *context, const struct queue_item *item)
     struct request *request = item->request;
     if (item->kind != QUEUE_REQUEST || (!request->gone && node->now_ms < request->deadline_ms))
         return true;
-    if (!request->gone)
-        request_refuse(node, request->id, WIRE_TOO_MANY, "its edits are not on the disk yet");
-    request_destroy(node, request);
+    request_fail(node, request, WIRE_TOO_MANY, "its edits are not on the disk yet");
     return false;
 }
 

@@ -37,7 +37,6 @@ void request_group_closed(struct node *node);
 void request_group_committed(struct node *node, uint64_t sequence, bool fenced);
 /// Refuses the requests of both groups, which failed.
 void request_group_failed(struct node *node, uint32_t code);
-void request_failed(struct node *node, struct request *request, uint32_t code);
 /// Answers requests whose edits are on enough disks now.
 void request_check_replicas(struct node *node);
 /// Lets requests wait for a current entry and barrier, because the own feed ended.
@@ -72,6 +71,10 @@ void request_enqueue(struct node *node, struct request *request, bool edits);
 bool request_keep_body(struct node *node, struct request *request, struct span body);
 /// Frees a request without answering it.
 void request_destroy(struct node *node, struct request *request);
+/// Refuses a request as request_refuse() does, unless its requester has left, and frees it.
+void request_fail(struct node *node, struct request *request, uint32_t code, const char *detail);
+/// Refuses a request as request_refuse_memory() does, and frees it.
+void request_fail_memory(struct node *node, struct request *request);
 /// Sends an answer. @param head Describes the document; NULL: nothing.
 void request_respond(struct node *node, struct request_id id, uint16_t status,
                      const char *content_type, struct span body, const struct request_head *head,

@@ -207,12 +207,6 @@ static enum weft_status apply_edit(struct node *node, struct request *request, s
     }
 }
 
-static void refuse(struct node *node, struct request *request, uint32_t code, const char *detail)
-{
-    request_refuse(node, request->id, code, detail);
-    request_destroy(node, request);
-}
-
 /// Returns whether the edit was already made, here or at another node. An agent's operations arrive
 /// in order, so the edit is known if anything of the agent from `seq` on is here. This works only
 /// for edits with an agent.
@@ -253,7 +247,7 @@ static bool refuse_unfit(struct node *node, struct request *request, struct room
     // The access list has limits of its own, which always leave room to lock somebody out.
     if (grows && !request_edits_list(&request->ask) &&
         !edit_fits(node, room, request->ask.json ? request->ask.body.size : 0, &code)) {
-        refuse(node, request, code, NULL);
+        request_fail(node, request, code, NULL);
         return true;
     }
     if (!matches(room, request->ask.if_match)) {
@@ -265,13 +259,14 @@ static bool refuse_unfit(struct node *node, struct request *request, struct room
         return true;
     }
     if (request->ask.agent && heal_is_cut(room, request->ask.agent)) {
-        refuse(node, request, WIRE_AGENT_CONFLICT,
-               "this X-Weft-Id was used for different edits; choose another");
+        request_fail(node, request, WIRE_AGENT_CONFLICT,
+                     "this X-Weft-Id was used for different edits; choose another");
         return true;
     }
     if (request->ask.agent &&
         weft_doc_next_seq(room->doc, request->ask.agent) != request->ask.seq) {
-        refuse(node, request, WIRE_AGENT_CONFLICT, "the earlier edits with this X-Weft-Id differ");
+        request_fail(node, request, WIRE_AGENT_CONFLICT,
+                     "the earlier edits with this X-Weft-Id differ");
         return true;
     }
     return false;
@@ -344,13 +339,13 @@ void request_edit(struct node *node, struct request *request)
         return;
     }
     if (request_reserve(node)) {
-        request_refuse_memory(node, request->id);
-        request_destroy(node, request);
+        request_fail_memory(node, request);
         return;
     }
     enum weft_status status = room_open(node, request->ask.document, &room);
     if (status) {
-        refuse(node, request, status == WEFT_MALFORMED ? WIRE_QUARANTINED : WIRE_INTERNAL, NULL);
+        request_fail(node, request, status == WEFT_MALFORMED ? WIRE_QUARANTINED : WIRE_INTERNAL,
+                     NULL);
         return;
     }
     request->status = 200;

@@ -305,17 +305,11 @@ void request_refuse_recovery(struct node *node, struct request_id id, enum weft_
 
 // --------------------------------------------------------------------------------- removing copies
 
-static void refuse(struct node *node, struct request *request, uint32_t code, const char *detail)
-{
-    request_refuse(node, request->id, code, detail);
-    request_destroy(node, request);
-}
-
 void request_remove_recovery(struct node *node, struct request *request, struct room *room)
 {
     struct weft_epoch copy;
     if (!epoch_from_hex(&copy, request->ask.after)) {
-        refuse(node, request, WIRE_BAD_REQUEST, "no such epoch");
+        request_fail(node, request, WIRE_BAD_REQUEST, "no such epoch");
         return;
     }
     switch (recovery_remove(&request->unfinished, node, room, &copy)) {
@@ -323,14 +317,14 @@ void request_remove_recovery(struct node *node, struct request *request, struct 
         request_await(node, request, room);
         break;
     case WEFT_NOT_FOUND:
-        refuse(node, request, WIRE_NO_DOCUMENT, "no such recovery copy");
+        request_fail(node, request, WIRE_NO_DOCUMENT, "no such recovery copy");
         break;
     case WEFT_CONFLICT:
-        refuse(node, request, WIRE_AGENT_CONFLICT,
-               "the document still needs this copy; renew or delete the document first");
+        request_fail(node, request, WIRE_AGENT_CONFLICT,
+                     "the document still needs this copy; renew or delete the document first");
         break;
     default:
-        refuse(node, request, WIRE_INTERNAL, NULL);
+        request_fail(node, request, WIRE_INTERNAL, NULL);
         break;
     }
 }

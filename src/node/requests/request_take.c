@@ -57,8 +57,7 @@ static void take_edit(struct node *node, struct request *request)
         }
         return;
     }
-    request_refuse(node, request->id, code, NULL);
-    request_destroy(node, request);
+    request_fail(node, request, code, NULL);
 }
 
 static void take(struct node *node, struct request_id id, const struct node_ask *ask)

@@ -153,8 +153,7 @@ void watch_begin(struct node *node, struct request_id id, const struct node_ask 
     request->room = room;
     room_pin(node, room);
     if (!put_text(node, &text, room, !is_current(room, ask->after)) || !put_end(&text, request)) {
-        request_refuse_memory(node, id);
-        request_destroy(node, request);
+        request_fail_memory(node, request);
         weft_buffer_finish(&text);
         return;
     }
