@@ -10,21 +10,13 @@
 #include <openssl/err.h>
 #include <sodium.h>
 
+#include "node/basics/spans.h"
+
 #define BASE64 sodium_base64_VARIANT_URLSAFE_NO_PADDING
 #define ES256_NUMBER_BYTES 32
 #define ES256_DER_BYTES_MAX 72
 
 // ----------------------------------------------------------------------------------------- reading
-
-/// Removes a part from the front, with the dot after it.
-static struct span take_part(struct span *rest)
-{
-    const uint8_t *dot = rest->size == 0 ? NULL : memchr(rest->data, '.', rest->size);
-    struct span part = {rest->data, dot == NULL ? rest->size : (size_t)(dot - rest->data)};
-    size_t taken = part.size + (dot != NULL);
-    *rest = (struct span){rest->data + taken, rest->size - taken};
-    return part;
-}
 
 static bool decode(uint8_t *out, size_t capacity, size_t *size_out, struct span part)
 {
@@ -56,8 +48,8 @@ bool jwt_read(struct jwt *jwt_out, struct span token, const char **why_out)
         *why_out = "the token is larger than 16 KiB";
         return false;
     }
-    struct span header = take_part(&rest);
-    struct span claims = take_part(&rest);
+    struct span header = span_split(&rest, '.');
+    struct span claims = span_split(&rest, '.');
     struct span signature = rest;
     jwt.signed_part = (struct span){token.data, header.size + 1 + claims.size};
     jwt.header = decode_object(header);

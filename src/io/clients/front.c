@@ -13,13 +13,9 @@
 
 #include "codec/wire.h"
 #include "io/clients/impl.h"
+#include "node/basics/spans.h"
 
 enum look { LOOK_WAIT, LOOK_HTTP, LOOK_WEBSOCKET, LOOK_GONE };
-
-static bool is(struct span text, const char *expected)
-{
-    return text.size == strlen(expected) && memcmp(text.data, expected, text.size) == 0;
-}
 
 /// Returns whether lws gets the connection. HTTP answers everything else, including invalid
 /// upgrades.
@@ -29,7 +25,7 @@ static bool is_welcome(const struct clients *clients, const struct http_head *he
     return head->websocket && head->method == HTTP_GET && !clients->draining &&
            head->content_length == 0 && !head->chunked &&
            head->fields[HTTP_WEBSOCKET_KEY].size == WEBSOCKET_KEY_DIGITS &&
-           is(head->fields[HTTP_WEBSOCKET_VERSION], "13") &&
+           span_is(head->fields[HTTP_WEBSOCKET_VERSION], "13") &&
            http_field_has(head->fields[HTTP_WEBSOCKET_PROTOCOL], WIRE_SUBPROTOCOL) &&
            http_host_allowed(origins, head) && http_origin_allowed(origins, head);
 }

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/hash.h"
+#include "node/basics/spans.h"
 
 #define SOURCES_HASH_BYTES 16
 #define TAG_BYTES (HTTP_ASSET_HASH_DIGITS + 24) // with "-SOURCES-gzip"
@@ -28,11 +29,11 @@ bool http_takes_gzip(struct span accept_encoding)
     struct span rest = accept_encoding;
     bool any = false;
     while (rest.size > 0) {
-        struct span item = http_trim(http_split(&rest, ','));
-        struct span coding = http_trim(http_split(&item, ';'));
+        struct span item = http_trim(span_split(&rest, ','));
+        struct span coding = http_trim(span_split(&item, ';'));
         if (coding.size == 4 && strncasecmp((const char *)coding.data, "gzip", 4) == 0)
             return !is_refused(item);
-        any = any || (span_equal(coding, span_of_text("*")) && !is_refused(item));
+        any = any || (span_is(coding, "*") && !is_refused(item));
     }
     return any;
 }
@@ -42,8 +43,8 @@ static bool http_names_tag(struct span if_none_match, const char *tag)
 {
     struct span rest = if_none_match;
     while (rest.size > 0) {
-        struct span item = http_trim(http_split(&rest, ','));
-        if (span_equal(item, span_of_text("*")))
+        struct span item = http_trim(span_split(&rest, ','));
+        if (span_is(item, "*"))
             return true;
         if (item.size > 2 && memcmp(item.data, "W/", 2) == 0) {
             item.data += 2; // weak ones are good enough here
@@ -59,7 +60,7 @@ static bool http_names_tag(struct span if_none_match, const char *tag)
 const struct http_asset *http_asset_find(const struct http_assets *assets, struct span path)
 {
     for (size_t i = 0; i < assets->count; i++)
-        if (span_equal(path, span_of_text(assets->items[i].path)))
+        if (span_is(path, assets->items[i].path))
             return &assets->items[i];
     return NULL;
 }

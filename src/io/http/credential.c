@@ -12,6 +12,7 @@
 #include "base/hex.h"
 #include "codec/wire.h"
 #include "io/http/problem.h"
+#include "node/basics/spans.h"
 
 #define COOKIE "weft_pass"
 
@@ -30,9 +31,9 @@ static struct span find_bearer(struct span field)
 static struct span find_cookie(struct span cookies)
 {
     while (cookies.size > 0) {
-        struct span value = http_split(&cookies, ';');
-        struct span name = http_trim(http_split(&value, '='));
-        if (span_equal(name, span_of_text(COOKIE)))
+        struct span value = span_split(&cookies, ';');
+        struct span name = http_trim(span_split(&value, '='));
+        if (span_is(name, COOKIE))
             return value;
     }
     return (struct span){NULL, 0};

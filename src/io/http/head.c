@@ -5,6 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "node/basics/spans.h"
+
 #define BAD_REQUEST 400
 #define HEAD_TOO_LARGE 431
 #define NOT_IMPLEMENTED 501
@@ -74,16 +76,6 @@ struct span http_trim(struct span text)
     return text;
 }
 
-struct span http_split(struct span *rest, uint8_t separator)
-{
-    const uint8_t *found = rest->size == 0 ? NULL : memchr(rest->data, separator, rest->size);
-    struct span part = {rest->data, found == NULL ? rest->size : (size_t)(found - rest->data)};
-    size_t taken = found == NULL ? rest->size : part.size + 1;
-    rest->data = rest->data == NULL ? NULL : rest->data + taken;
-    rest->size -= taken;
-    return part;
-}
-
 // ----------------------------------------------------------------------------------- request line
 
 /// Accepts GET http://host/path like GET /path (RFC 9112, 3.2.2).
@@ -108,15 +100,15 @@ static int parse_target(struct http_head *head, struct span target)
     bool asterisk = target.size == 1 && target.data[0] == '*';
     if (target.size == 0 || (target.data[0] != '/' && !asterisk))
         return BAD_REQUEST;
-    head->path = http_split(&target, '?');
+    head->path = span_split(&target, '?');
     head->query = target;
     return HTTP_HEAD_WHOLE;
 }
 
 static int parse_request_line(struct http_head *head, struct span line)
 {
-    struct span method = http_split(&line, ' ');
-    struct span target = http_split(&line, ' ');
+    struct span method = span_split(&line, ' ');
+    struct span target = span_split(&line, ' ');
     struct span version = line;
     head->method = HTTP_OTHER;
     if (method.size == 0 || target.size == 0)
@@ -125,8 +117,7 @@ static int parse_request_line(struct http_head *head, struct span line)
         if (!is_token_char(method.data[i]))
             return BAD_REQUEST;
     for (int i = 0; i < HTTP_OTHER; i++)
-        if (method.size == strlen(method_names[i]) &&
-            memcmp(method.data, method_names[i], method.size) == 0)
+        if (span_is(method, method_names[i]))
             head->method = (enum http_method)i;
     if (version.size != 8 || memcmp(version.data, "HTTP/", 5) != 0)
         return BAD_REQUEST;
@@ -148,7 +139,7 @@ static bool may_repeat(enum http_field field)
 
 static int parse_field(struct http_head *head, struct span line)
 {
-    struct span name = http_split(&line, ':');
+    struct span name = span_split(&line, ':');
     struct span value = http_trim(line);
     if (name.size == 0 || line.data == NULL || name.data + name.size == line.data)
         return BAD_REQUEST; // no name, or no colon
@@ -253,8 +244,8 @@ int http_head_parse(struct http_head *head_out, struct span bytes)
 bool http_field_has(struct span field, const char *token)
 {
     while (field.size > 0) {
-        struct span item = http_split(&field, ',');
-        struct span name = http_trim(http_split(&item, ';'));
+        struct span item = span_split(&field, ',');
+        struct span name = http_trim(span_split(&item, ';'));
         if (equals_ignoring_case(name, token))
             return true;
     }
@@ -296,9 +287,9 @@ bool http_percent_decode(uint8_t *out, size_t *size_out, struct span encoded)
 struct span http_query_get(struct span query, const char *name)
 {
     while (query.size > 0) {
-        struct span value = http_split(&query, '&');
-        struct span key = http_split(&value, '=');
-        if (key.size == strlen(name) && memcmp(key.data, name, key.size) == 0)
+        struct span value = span_split(&query, '&');
+        struct span key = span_split(&value, '=');
+        if (span_is(key, name))
             return value.data == NULL ? (struct span){key.data, 0} : value;
     }
     return (struct span){NULL, 0};

@@ -96,8 +96,6 @@ bool http_field_has(struct span field, const char *token);
 /// sign is not followed by two hex digits.
 bool http_percent_decode(uint8_t *out, size_t *size_out, struct span encoded);
 
-/// Removes the part before `separator` from the front; everything if there is no separator.
-struct span http_split(struct span *rest, uint8_t separator);
 /// Returns a text without the spaces and tabs around it.
 struct span http_trim(struct span text);
 

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "node/basics/spans.h"
+
 #define BIT(method) (1U << (method))
 #define READ (BIT(HTTP_GET) | BIT(HTTP_HEAD))
 
@@ -59,11 +61,6 @@ static const char *const parameters[][PARAMETERS_MAX] = {
     [HTTP_ROUTE_RECOVERIES_REMOVE] = {NULL},
 };
 
-static bool is(struct span path, const char *text)
-{
-    return path.size == strlen(text) && memcmp(path.data, text, path.size) == 0;
-}
-
 /// Removes `prefix` from the front. @return whether it was there.
 static bool take_prefix(struct span *path, const char *prefix)
 {
@@ -82,14 +79,14 @@ static struct http_route find_document(struct span rest)
     if (slash != NULL) {
         route.id.size = (size_t)(slash - rest.data);
         struct span below = {slash + 1, rest.size - route.id.size - 1};
-        route.kind = is(below, "digest")     ? HTTP_ROUTE_DIGEST
-                     : is(below, "changes")  ? HTTP_ROUTE_CHANGES
-                     : is(below, "versions") ? HTTP_ROUTE_VERSIONS
-                     : is(below, "times")    ? HTTP_ROUTE_TIMES
-                     : is(below, "restore")  ? HTTP_ROUTE_RESTORE
-                     : is(below, "renew")    ? HTTP_ROUTE_RENEW
-                     : is(below, "erase")    ? HTTP_ROUTE_ERASE
-                                             : HTTP_ROUTE_NONE;
+        route.kind = span_is(below, "digest")     ? HTTP_ROUTE_DIGEST
+                     : span_is(below, "changes")  ? HTTP_ROUTE_CHANGES
+                     : span_is(below, "versions") ? HTTP_ROUTE_VERSIONS
+                     : span_is(below, "times")    ? HTTP_ROUTE_TIMES
+                     : span_is(below, "restore")  ? HTTP_ROUTE_RESTORE
+                     : span_is(below, "renew")    ? HTTP_ROUTE_RENEW
+                     : span_is(below, "erase")    ? HTTP_ROUTE_ERASE
+                                                  : HTTP_ROUTE_NONE;
     }
     if (route.id.size == 0)
         route.kind = HTTP_ROUTE_NONE;
@@ -130,12 +127,12 @@ struct http_route http_route_find(struct span path)
     struct http_route route = {.kind = HTTP_ROUTE_NONE};
     struct span below = path;
     for (size_t i = 0; i < sizeof(fixed) / sizeof(fixed[0]); i++) {
-        if (is(path, fixed[i].path)) {
+        if (span_is(path, fixed[i].path)) {
             route.kind = fixed[i].kind;
             return route;
         }
     }
-    if (!is(path, "/v1") && !take_prefix(&below, "/v1/"))
+    if (!span_is(path, "/v1") && !take_prefix(&below, "/v1/"))
         route.kind = HTTP_ROUTE_ASSET;
     else if (take_prefix(&below, "docs/"))
         route = find_document(below);
@@ -159,7 +156,7 @@ bool http_route_has(enum http_route_kind kind, enum http_method method)
 static bool has_parameter(enum http_route_kind kind, struct span name)
 {
     for (size_t i = 0; i < PARAMETERS_MAX && parameters[kind][i] != NULL; i++)
-        if (is(name, parameters[kind][i]))
+        if (span_is(name, parameters[kind][i]))
             return true;
     return false;
 }
@@ -167,8 +164,8 @@ static bool has_parameter(enum http_route_kind kind, struct span name)
 struct span http_route_unknown(enum http_route_kind kind, struct span query)
 {
     while (query.size > 0) {
-        struct span value = http_split(&query, '&');
-        struct span name = http_split(&value, '=');
+        struct span value = span_split(&query, '&');
+        struct span name = span_split(&value, '=');
         if (name.size > 0 && !has_parameter(kind, name))
             return name;
     }

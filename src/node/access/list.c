@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "node/basics/basics.h"
+#include "node/basics/spans.h"
 #include "node/rooms/room.h"
 
 #define LIST_BYTES_MAX (1U << 20)
@@ -21,34 +22,6 @@ const char *access_list_right_name(enum right right)
 }
 
 // ----------------------------------------------------------------------------------------- reading
-
-static bool begins(struct span text, const char *beginning)
-{
-    size_t size = strlen(beginning);
-    return text.size >= size && memcmp(text.data, beginning, size) == 0;
-}
-
-/// Removes the first word from a line; the whole line if it has no space.
-static struct span take_word(struct span *line)
-{
-    struct span word = {line->data, 0};
-    while (word.size < line->size && line->data[word.size] != ' ')
-        word.size++;
-    size_t taken = word.size + (word.size < line->size);
-    *line = (struct span){line->data + taken, line->size - taken};
-    return word;
-}
-
-/// Removes the first line from a text.
-static struct span take_line(struct span *text)
-{
-    const uint8_t *end = memchr(text->data, '\n', text->size);
-    size_t size = end ? (size_t)(end - text->data) : text->size;
-    struct span line = {text->data, size};
-    size += end != NULL;
-    *text = (struct span){text->data + size, text->size - size};
-    return line;
-}
 
 /// Decodes %20 and %25 in place, since the text only gets shorter.
 static struct span unescape(struct span word)
@@ -67,7 +40,7 @@ static struct span unescape(struct span word)
 static bool read_time(uint64_t *time_out, struct span *line)
 {
     char digits[24];
-    struct span word = take_word(line);
+    struct span word = span_split(line, ' ');
     if (word.size == 0 || word.size >= sizeof digits ||
         strspn((const char *)memcpy(digits, word.data, word.size), "0123456789") < word.size)
         return false;
@@ -79,10 +52,10 @@ static bool read_time(uint64_t *time_out, struct span *line)
 static void read_whom(struct rule *rule, struct span word)
 {
     rule->whom = WHOM_PERSON;
-    if (span_equal(word, span_of_text(ACCESS_ANYONE))) {
+    if (span_is(word, ACCESS_ANYONE)) {
         rule->whom = WHOM_ANYONE;
         word.size = 0;
-    } else if (begins(word, ACCESS_GROUP)) {
+    } else if (span_begins(word, span_of_text(ACCESS_GROUP))) {
         rule->whom = WHOM_GROUP;
         word.data += strlen(ACCESS_GROUP);
         word.size -= strlen(ACCESS_GROUP);
@@ -92,27 +65,25 @@ static void read_whom(struct rule *rule, struct span word)
 
 static bool read_rule(struct rule *rule, struct span line)
 {
-    struct span verb = take_word(&line);
+    struct span verb = span_split(&line, ' ');
     *rule = (struct rule){0};
-    if (span_equal(verb, span_of_text("grant"))) {
-        read_whom(rule, take_word(&line));
-        struct span word = take_word(&line);
-        while (rule->right < RIGHT_COUNT &&
-               !span_equal(word, span_of_text(right_names[rule->right])))
+    if (span_is(verb, "grant")) {
+        read_whom(rule, span_split(&line, ' '));
+        struct span word = span_split(&line, ' ');
+        while (rule->right < RIGHT_COUNT && !span_is(word, right_names[rule->right]))
             rule->right++;
         rule->pattern = line;
         return rule->right < RIGHT_COUNT && line.size > 0;
     }
-    if (span_equal(verb, span_of_text("revoke"))) {
+    if (span_is(verb, "revoke")) {
         rule->kind = RULE_REVOKE;
-        read_whom(rule, take_word(&line));
-        return span_equal(take_word(&line), span_of_text("before")) &&
-               read_time(&rule->before_ms, &line) && rule->whom == WHOM_PERSON;
+        read_whom(rule, span_split(&line, ' '));
+        return span_is(span_split(&line, ' '), "before") && read_time(&rule->before_ms, &line) &&
+               rule->whom == WHOM_PERSON;
     }
     rule->kind = RULE_LINKS;
     rule->whom = WHOM_LINKS;
-    bool good = span_equal(verb, span_of_text("links")) &&
-                span_equal(take_word(&line), span_of_text("before")) &&
+    bool good = span_is(verb, "links") && span_is(span_split(&line, ' '), "before") &&
                 read_time(&rule->before_ms, &line);
     rule->pattern = line;
     return good && line.size > 0;
@@ -122,9 +93,7 @@ static int compare(enum rule_whom whom, struct span who, const struct rule *rule
 {
     if (whom != rule->whom)
         return whom < rule->whom ? -1 : 1;
-    size_t common = who.size < rule->who.size ? who.size : rule->who.size;
-    int order = common ? memcmp(who.data, rule->who.data, common) : 0;
-    return order ? order : (who.size > rule->who.size) - (who.size < rule->who.size);
+    return span_compare(who, rule->who);
 }
 
 static int compare_rules(const void *a, const void *b)
@@ -163,7 +132,7 @@ static enum weft_status read_rules(struct node *node, struct access *access)
     struct span text = span_of_buffer(&access->text);
     access->rule_count = 0;
     while (text.size > 0) {
-        struct span line = take_line(&text);
+        struct span line = span_split(&text, '\n');
         if (node_grow(node, &access->rules, &access->rule_capacity, access->rule_count,
                       sizeof *access->rules))
             return WEFT_NO_MEMORY;
@@ -251,8 +220,8 @@ static enum weft_status write_line(struct node *node, struct weft_buffer *line,
 {
     char before[48];
     bool grants = ask->verb == NODE_ASK_GRANT;
-    bool person = ask->grantee.size > 0 && !begins(ask->grantee, ACCESS_GROUP) &&
-                  !span_equal(ask->grantee, span_of_text(ACCESS_ANYONE));
+    bool person = ask->grantee.size > 0 && !span_begins(ask->grantee, span_of_text(ACCESS_GROUP)) &&
+                  !span_is(ask->grantee, ACCESS_ANYONE);
     if (grants ? ask->right == RIGHT_NONE : ask->grantee.size > 0 && !person)
         return WEFT_OK;
     snprintf(before, sizeof before, " before %" PRIu64, node->clock->wall_ms(node->clock));
@@ -272,17 +241,17 @@ static enum weft_status write_line(struct node *node, struct weft_buffer *line,
 /// Returns whether the new line replaces an existing one, because both are about the same.
 static bool is_replaced(struct span line, const struct node_ask *ask, struct span who)
 {
-    struct span verb = take_word(&line);
-    bool grant = span_equal(verb, span_of_text("grant"));
+    struct span verb = span_split(&line, ' ');
+    bool grant = span_is(verb, "grant");
     if (ask->grantee.size == 0) { // links
-        (void)take_word(&line);
-        (void)take_word(&line);
-        return span_equal(verb, span_of_text("links")) && span_equal(line, ask->prefix);
+        (void)span_split(&line, ' ');
+        (void)span_split(&line, ' ');
+        return span_is(verb, "links") && span_equal(line, ask->prefix);
     }
     // The second word of a line about links is "before", which may also be a name.
-    if (span_equal(verb, span_of_text("links")) || !span_equal(take_word(&line), who))
+    if (span_is(verb, "links") || !span_equal(span_split(&line, ' '), who))
         return false;
-    (void)take_word(&line);
+    (void)span_split(&line, ' ');
     return ask->verb == NODE_ASK_REVOKE || (grant && span_equal(line, ask->prefix));
 }
 
@@ -308,7 +277,7 @@ static enum weft_status replace(struct weft_doc *doc, const struct node_ask *ask
     enum weft_status status = WEFT_OK;
     while (text.size > 0 && status == WEFT_OK) {
         const uint8_t *at = text.data;
-        struct span each = take_line(&text);
+        struct span each = span_split(&text, '\n');
         if (is_replaced(each, ask, who)) {
             uint64_t size = (uint64_t)(text.data - at);
             status = weft_doc_delete(doc, WEFT_UTF8, (uint64_t)(at - begin) - gone, size);

@@ -7,6 +7,7 @@
 
 #include "node/access/list.h"
 #include "node/basics/basics.h"
+#include "node/basics/spans.h"
 
 // ------------------------------------------------------------------------------------------ memory
 
@@ -196,19 +197,13 @@ static bool is_open(struct span pattern)
     return pattern.size > 0 && pattern.data[pattern.size - 1] == '*';
 }
 
-static bool begins(struct span text, struct span beginning)
-{
-    return text.size >= beginning.size &&
-           (beginning.size == 0 || memcmp(text.data, beginning.data, beginning.size) == 0);
-}
-
 /// @param document A name or a pattern. Its star is no letter, or `a**` would include `a*`.
 static bool matches(struct span pattern, struct span document)
 {
     if (!is_open(pattern))
         return span_equal(pattern, document);
     document.size -= is_open(document);
-    return begins(document, (struct span){pattern.data, pattern.size - 1});
+    return span_begins(document, (struct span){pattern.data, pattern.size - 1});
 }
 
 /// Visits the grants that the list gives somebody. @param link Whether the credential is a link.
@@ -247,13 +242,8 @@ static uint64_t creator_revoked_ms(const struct access *access, struct span crea
                                    uint64_t issued_ms)
 {
     uint64_t last_ms = 0;
-    while (creators.size > 0 && !last_ms) {
-        const uint8_t *end = memchr(creators.data, '\n', creators.size);
-        struct span name = {creators.data, end ? (size_t)(end - creators.data) : creators.size};
-        size_t taken = name.size + (end != NULL);
-        creators = (struct span){creators.data + taken, creators.size - taken};
-        last_ms = revoked_ms(access, name, issued_ms);
-    }
+    while (creators.size > 0 && !last_ms)
+        last_ms = revoked_ms(access, span_split(&creators, '\n'), issued_ms);
     return last_ms;
 }
 
@@ -357,7 +347,7 @@ enum right principal_right(const struct node *node, const struct principal *prin
                            struct span document)
 {
     struct question question = look_up(node, principal, document);
-    if (begins(document, span_of_text(ACCESS_SYSTEM)))
+    if (span_begins(document, span_of_text(ACCESS_SYSTEM)))
         return question.operates ? RIGHT_READ : RIGHT_NONE;
     return question.right;
 }
@@ -408,26 +398,19 @@ struct search {
     bool found;
 };
 
-static int compare(struct span a, struct span b)
-{
-    size_t common = a.size < b.size ? a.size : b.size;
-    int order = common ? memcmp(a.data, b.data, common) : 0;
-    return order ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 static void consider(void *context, struct grant grant)
 {
     struct search *search = context;
     struct span start = {grant.pattern.data, grant.pattern.size - is_open(grant.pattern)};
     struct span after = search->after;
     bool passed = after.size > start.size && after.data[start.size] == 0xff;
-    bool ahead =
-        compare(start, after) > 0 || (is_open(grant.pattern) && begins(after, start) && !passed);
+    bool ahead = span_compare(start, after) > 0 ||
+                 (is_open(grant.pattern) && span_begins(after, start) && !passed);
     if (grant.pattern.size == 0 || grant.right == RIGHT_NONE || grant.right == RIGHT_OPERATE ||
         !ahead)
         return;
     struct span best = {search->pattern.data, search->pattern.size - is_open(search->pattern)};
-    int order = search->found ? compare(start, best) : -1;
+    int order = search->found ? span_compare(start, best) : -1;
     if (order < 0 || (order == 0 && is_open(grant.pattern))) {
         search->pattern = grant.pattern;
         search->found = true;

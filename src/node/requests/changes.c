@@ -8,6 +8,7 @@
 #include "node/access/principal.h"
 #include "node/basics/basics.h"
 #include "node/basics/json.h"
+#include "node/basics/spans.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/pull.h"
 #include "node/requests/request.h"
@@ -61,7 +62,7 @@ static bool read_place(struct changes_place *place, struct node *node, struct sp
         return true;
     place->incarnation = node->storage.incarnation;
     place->number = journal_synced(node);
-    if (span_equal(words, span_of_text("now")))
+    if (span_is(words, "now"))
         return true;
     node->message.size = 0;
     if (words.size % 2 != 0 || weft_buffer_reserve(&node->message, words.size / 2) ||
@@ -85,15 +86,13 @@ static bool read_place(struct changes_place *place, struct node *node, struct sp
 static uint32_t put_names(const struct node *node, struct json *json, const struct request *request,
                           const struct weft_buffer *names)
 {
-    struct span prefix = request->ask.prefix;
     uint32_t count = 0;
     for (size_t at = 0; at < names->size;) {
         uint32_t size;
         memcpy(&size, names->data + at, sizeof size);
         struct span name = {names->data + at + sizeof size, size};
         at += sizeof size + size;
-        if (name.size < prefix.size ||
-            (prefix.size && memcmp(name.data, prefix.data, prefix.size) != 0))
+        if (!span_begins(name, request->ask.prefix))
             continue;
         if (principal_right(node, request->ask.who, name) < RIGHT_VIEW)
             continue;

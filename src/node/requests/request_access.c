@@ -5,6 +5,7 @@
 #include "node/access/principal.h"
 #include "node/access/writers.h"
 #include "node/basics/json.h"
+#include "node/basics/spans.h"
 #include "node/cluster/members.h"
 #include "node/cluster/spread.h"
 #include "node/requests/request.h"
@@ -171,13 +172,8 @@ void request_respond_access(struct node *node, struct request_id id)
     struct span text = span_of_buffer(&lines);
     json_raw(&json, "{\"lines\":[");
     for (const char *before = "\n"; text.size > 0; before = ",\n") {
-        struct span line = {text.data, 0};
-        while (line.size < text.size && text.data[line.size] != '\n')
-            line.size++;
-        size_t taken = line.size + (line.size < text.size);
-        text = (struct span){text.data + taken, text.size - taken};
         json_raw(&json, before);
-        json_put_string(&json, line);
+        json_put_string(&json, span_split(&text, '\n'));
     }
     json_raw(&json, "]}");
     weft_buffer_finish(&lines);

@@ -8,6 +8,7 @@
 #include "node/access/principal.h"
 #include "node/basics/basics.h"
 #include "node/basics/json.h"
+#include "node/basics/spans.h"
 #include "node/clients/here.h"
 #include "node/requests/request.h"
 #include "node/rooms/room.h"
@@ -138,9 +139,7 @@ static bool contains(struct span text, struct span search)
 static bool is_wanted(const struct listing *listing, struct span name,
                       const struct archive_head *head)
 {
-    struct span prefix = listing->ask->prefix;
-    return name.size >= prefix.size &&
-           (prefix.size == 0 || memcmp(name.data, prefix.data, prefix.size) == 0) &&
+    return span_begins(name, listing->ask->prefix) &&
            (contains(name, listing->search) ||
             (head && contains(head->first_line, listing->search)));
 }
@@ -220,13 +219,9 @@ static int compare_places(const void *a, const void *b)
 {
     const struct place *left = a;
     const struct place *right = b;
-    size_t common = left->name.size < right->name.size ? left->name.size : right->name.size;
-    int order = common ? memcmp(left->name.data, right->name.data, common) : 0;
     if (left->wall_ms != right->wall_ms)
         return left->wall_ms > right->wall_ms ? -1 : 1;
-    return order                                ? order
-           : left->name.size < right->name.size ? -1
-                                                : left->name.size > right->name.size;
+    return span_compare(left->name, right->name);
 }
 
 /// Parses the position at which the previous page ended: "MS NAME". @return false when it is
@@ -310,7 +305,7 @@ static enum weft_status list_latest(struct listing *listing, const struct place 
     struct span pattern;
     struct node *node = listing->node;
     bool all = principal_next(node, listing->ask->who, (struct span){0}, &pattern) &&
-               span_equal(pattern, span_of_text("*"));
+               span_is(pattern, "*");
     return all ? archive_recent(&node->storage.archive, after->wall_ms, after->name, list_visit,
                                 listing)
                : list_allowed_latest(listing, after);

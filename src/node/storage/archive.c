@@ -6,6 +6,8 @@
 
 #include <weft/fork.h>
 
+#include "node/basics/spans.h"
+
 /// Reads a table's record of a document, for the caller to decode. @return as store->get().
 static enum weft_status get(struct span *value_out, const struct archive *archive,
                             enum store_table table, struct span name)
@@ -193,8 +195,7 @@ static bool replay_visit(void *context, uint64_t number, const struct record_ent
                          struct span value)
 {
     struct replay *replay = context;
-    if (entry && entry->document.size == replay->name.size &&
-        memcmp(entry->document.data, replay->name.data, replay->name.size) == 0)
+    if (entry && span_equal(entry->document, replay->name))
         replay_entry(replay, number, entry, value.size);
     return replay->status == WEFT_OK;
 }
@@ -295,12 +296,6 @@ struct listing {
     void *context;
 };
 
-static bool begins_with(struct span name, struct span prefix)
-{
-    return name.size >= prefix.size &&
-           (prefix.size == 0 || memcmp(name.data, prefix.data, prefix.size) == 0);
-}
-
 static bool show(const struct listing *listing, struct span name,
                  const struct record_document *record)
 {
@@ -317,7 +312,7 @@ static bool list_visit(void *context, struct span key, struct span value)
     struct record_document record;
     if (listing->after.size > 0 && span_equal(key, listing->after))
         return true;
-    if (!begins_with(key, listing->prefix))
+    if (!span_begins(key, listing->prefix))
         return false;
     if (!value.data || record_document_decode(&record, value))
         return listing->visit(listing->context, key, NULL);
@@ -330,11 +325,7 @@ enum weft_status archive_list(const struct archive *archive, struct span after, 
                               void *context)
 {
     struct listing listing = {archive, after, prefix, visit, context};
-    struct span from = after;
-    size_t common = after.size < prefix.size ? after.size : prefix.size;
-    int order = common ? memcmp(after.data, prefix.data, common) : 0;
-    if (order < 0 || (order == 0 && after.size < prefix.size))
-        from = prefix;
+    struct span from = span_compare(after, prefix) < 0 ? prefix : after;
     if (from.size > RECORD_NAME_BYTES_MAX + 1)
         from.size = RECORD_NAME_BYTES_MAX + 1; // longer than any name, so nothing is skipped
     return archive->store->scan(archive->store, STORE_DOCUMENTS, from, list_visit, &listing);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/utf8.h"
+#include "node/basics/spans.h"
 
 // ------------------------------------------------------------------------------------------ author
 
@@ -74,13 +75,9 @@ static struct span find_line(struct span text, struct span name)
 {
     struct span line = {0};
     while (text.size > 0 && line.size == 0) {
-        const uint8_t *end = memchr(text.data, '\n', text.size);
-        size_t size = end ? (size_t)(end - text.data) : text.size;
-        line = trim((struct span){text.data, size});
+        line = trim(span_split(&text, '\n'));
         if (is_title(line, name))
             line.size = 0;
-        size += end != NULL;
-        text = (struct span){text.data + size, text.size - size};
     }
     return line;
 }

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: MIT
+// Compares and splits spans. May include: base/.
+#ifndef WEFT_NODE_SPANS_H
+#define WEFT_NODE_SPANS_H
+
+#include "base/bytes.h"
+
+/// Returns whether a span has exactly the bytes of a string.
+static inline bool span_is(struct span span, const char *text)
+{
+    return span_equal(span, span_of_text(text));
+}
+
+static inline bool span_begins(struct span span, struct span prefix)
+{
+    return span.size >= prefix.size && span_equal((struct span){span.data, prefix.size}, prefix);
+}
+
+/// Compares like strcmp().
+static inline int span_compare(struct span a, struct span b)
+{
+    size_t common = a.size < b.size ? a.size : b.size;
+    int order = common ? memcmp(a.data, b.data, common) : 0;
+    return order ? order : (a.size > b.size) - (a.size < b.size);
+}
+
+/// Removes everything up to and including the first separator from `rest`; all of it if there is
+/// none. @return the part before the separator.
+static inline struct span span_split(struct span *rest, uint8_t separator)
+{
+    if (rest->size == 0)
+        return *rest;
+    const uint8_t *found = memchr(rest->data, separator, rest->size);
+    struct span part = {rest->data, found ? (size_t)(found - rest->data) : rest->size};
+    size_t taken = part.size + (found != NULL);
+    *rest = (struct span){rest->data + taken, rest->size - taken};
+    return part;
+}
+
+#endif
