@@ -14,6 +14,8 @@
 
 #include <weft/memory.h>
 
+#include "base/moment.h"
+#include "io/system/clock.h"
 #include "node/basics/json.h"
 
 #define AUDIT_WAIT_MS 200                 // for a line to be written, before the answer is sent
@@ -42,18 +44,6 @@ struct audit {
 };
 
 // ------------------------------------------------------------------------------------------- lines
-
-static void put_time(struct json *json)
-{
-    char text[40];
-    struct timespec now;
-    struct tm utc;
-    clock_gettime(CLOCK_REALTIME, &now);
-    gmtime_r(&now.tv_sec, &utc);
-    size_t size = strftime(text, sizeof(text), "{\"time\":\"%Y-%m-%dT%H:%M:%S", &utc);
-    snprintf(text + size, sizeof(text) - size, ".%03dZ\"", (int)(now.tv_nsec / 1000000));
-    json_raw(json, text);
-}
 
 static void put_who(struct json *json, const struct claims *who)
 {
@@ -159,8 +149,11 @@ bool audit_write(struct audit *audit, const char *node, const char *from,
                  const struct audit_event *event)
 {
     struct json json = {.out = &audit->line};
+    char now[TIME_BYTES];
+    time_format(now, clock_wall_ms());
     audit->line.size = 0;
-    put_time(&json);
+    json_raw(&json, "{");
+    json_add_string(&json, "time", span_of_text(now));
     json_add_optional(&json, "node", span_of_text(node));
     json_add_optional(&json, "event", span_of_text(event->event));
     put_who(&json, event->who);

@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/moment.h"
 #include "io/system/clock.h"
 #include "node/node.h"
 
@@ -186,13 +187,8 @@ static void add_details_json(struct line *line, const char *details)
 
 static void add_time(struct line *line)
 {
-    struct timespec now;
-    struct tm utc;
-    char text[40];
-    clock_gettime(CLOCK_REALTIME, &now);
-    gmtime_r(&now.tv_sec, &utc);
-    size_t size = strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%S", &utc);
-    snprintf(text + size, sizeof(text) - size, ".%03dZ", (int)(now.tv_nsec / 1000000));
+    char text[TIME_BYTES];
+    time_format(text, clock_wall_ms());
     add(line, text);
 }
 
@@ -368,6 +364,18 @@ void log_write(void *context, int level, const char *event, const char *details)
 }
 
 // -------------------------------------------------------------------------------- opening, closing
+
+void log_printf(struct log *log, int level, const char *event, const char *format, ...)
+{
+    if (log == NULL)
+        return;
+    char details[LOG_LINE_BYTES_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(details, sizeof(details), format, arguments);
+    va_end(arguments);
+    log_write(log, level, event, details);
+}
 
 bool log_is_journal(int fd)
 {

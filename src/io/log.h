@@ -43,6 +43,9 @@ void log_set_node(struct log *log, const char *name);
 /// peers_config.log. @param context A struct log. @param event A stable name; static.
 /// @param details `key=value` pairs, or NULL.
 void log_write(void *context, int level, const char *event, const char *details);
+/// The same, with details as for printf(). @param log NULL: does nothing.
+void log_printf(struct log *log, int level, const char *event, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
 
 /// Returns how many lines were dropped because the ring was full.
 uint64_t log_dropped(struct log *log);

@@ -332,8 +332,7 @@ static enum weft_status open_login(struct access *access, char *error)
                                .issuer = config->issuer,
                                .kept_path = access->kept_path,
                                .retry_ms = config->retry_ms,
-                               .log = config->log,
-                               .log_context = config->log_context};
+                               .log = config->log};
     access->jwks = jwks_open(&jwks);
     return access->jwks == NULL ? WEFT_NO_MEMORY : WEFT_OK;
 }

@@ -30,6 +30,7 @@
 #define ACCESS_URL_BYTES (TICKET_TEXT_BYTES + 4096U) // with a percent-encoded name
 
 struct access;
+struct log;
 
 /// Texts are borrowed until access_close().
 struct access_config {
@@ -41,9 +42,7 @@ struct access_config {
     const char *client;                  // --auth-client
     struct clock *clock;
     uint32_t retry_ms; // as jwks_config
-    /// Like node_config.log. Called from any thread. May be NULL.
-    void (*log)(void *context, int level, const char *event, const char *details);
-    void *log_context;
+    struct log *log;   // may be NULL
 };
 
 /// Creates a guard. @param error ACCESS_ERROR_BYTES; receives one line. @return WEFT_OK,

@@ -16,6 +16,7 @@
 #include <weft/memory.h>
 
 #include "base/quote.h"
+#include "io/log.h"
 #include "io/system/clock.h"
 #include "node/node.h"
 
@@ -139,12 +140,8 @@ static bool discover(struct jwks *jwks, struct weft_buffer *body, char url_out[U
 static void log_event(const struct jwks *jwks, int level, const char *event, const char *why)
 {
     char quoted[DETAILS_BYTES];
-    char details[DETAILS_BYTES + 8];
-    if (jwks->config.log != NULL) {
-        quote_text(quoted, sizeof(quoted), span_of_text(why));
-        snprintf(details, sizeof(details), "why=%s", quoted);
-        jwks->config.log(jwks->config.log_context, level, event, details);
-    }
+    quote_text(quoted, sizeof(quoted), span_of_text(why));
+    log_printf(jwks->config.log, level, event, "why=%s", quoted);
 }
 
 /// Stores the set atomically, so that a start in the meantime finds the earlier one.

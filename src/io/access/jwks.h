@@ -21,6 +21,7 @@
 #define JWKS_FETCH_S 10L     // for one answer
 
 struct jwks;
+struct log;
 
 /// Texts are borrowed until jwks_close().
 struct jwks_config {
@@ -28,9 +29,7 @@ struct jwks_config {
     const char *issuer;    // URL of an OpenID issuer; used without a source
     const char *kept_path; // where the last set is stored; NULL: nowhere
     uint32_t retry_ms;     // 0: JWKS_RETRY_MS
-    /// Like node_config.log. Called from any thread. May be NULL.
-    void (*log)(void *context, int level, const char *event, const char *details);
-    void *log_context;
+    struct log *log;       // may be NULL
 };
 
 /// Starts to fetch the keys. @return NULL if there is no memory or no thread.

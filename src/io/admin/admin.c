@@ -166,8 +166,7 @@ enum weft_status admin_open(struct admin **admin_out, const struct admin_config 
                                        .listen = config->listen,
                                        .accepted = admin_accepted,
                                        .log = config->log,
-                                       .context = admin,
-                                       .log_context = config->log_context};
+                                       .context = admin};
     enum weft_status status = listener_open(&admin->listener, &listener, error, error_size);
     if (status != WEFT_OK) {
         free(admin);

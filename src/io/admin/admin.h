@@ -41,14 +41,14 @@ struct admin_sample {
     const char *version;
 };
 
+struct log;
+
 struct admin_config {
     struct loop *loop;
     const char *listen; // HOST:PORT
     void (*sample)(void *context, struct admin_sample *sample_out);
     void *context;
-    /// Like node_config.log. May be NULL.
-    void (*log)(void *context, int level, const char *event, const char *details);
-    void *log_context;
+    struct log *log; // may be NULL
 };
 
 struct admin;

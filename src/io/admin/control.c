@@ -41,8 +41,7 @@ enum weft_status control_open(struct control **control_out, const struct control
                                        .socket = fd,
                                        .accepted = control_accepted,
                                        .log = config->log,
-                                       .context = control,
-                                       .log_context = config->log_context};
+                                       .context = control};
     enum weft_status status = WEFT_STORAGE;
     if (fd < 0)
         snprintf(error, error_size, "%s", strerror(errno));

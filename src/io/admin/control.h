@@ -15,13 +15,13 @@
 #include "io/http/api.h"
 #include "io/loop.h"
 
+struct log;
+
 struct control_config {
     struct loop *loop;
     const char *data_path; // borrowed; no other node may use it
     struct http_api *http;
-    /// Like node_config.log. May be NULL.
-    void (*log)(void *context, int level, const char *event, const char *details);
-    void *log_context;
+    struct log *log; // may be NULL
 };
 
 struct control;

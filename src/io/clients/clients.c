@@ -56,8 +56,7 @@ enum weft_status clients_open(struct clients **clients_out, const struct clients
                                        .admit = admit,
                                        .accepted = client_accepted,
                                        .log = config->log,
-                                       .context = clients,
-                                       .log_context = config->log_context};
+                                       .context = clients};
     enum weft_status status = listener_open(&clients->listener, &listener, error, error_size);
     if (status != WEFT_OK) {
         free(clients);

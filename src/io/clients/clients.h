@@ -39,6 +39,7 @@
 #define CLIENTS_PARTIAL_BYTES_MAX (64U << 20) // for incomplete messages of all clients
 
 struct clients;
+struct log;
 
 struct clients_config {
     struct loop *loop;
@@ -54,9 +55,7 @@ struct clients_config {
     uint32_t clients_max;        // WebSocket connections
     uint32_t frame_bytes_max;    // of a message from a client
     uint32_t wait_ms_max; // if somebody has waited this long, others are told to come back later
-    /// Like node_config.log. May be NULL.
-    void (*log)(void *context, int level, const char *event, const char *details);
-    void *log_context;
+    struct log *log;      // may be NULL
 };
 
 struct clients_counts {

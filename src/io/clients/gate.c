@@ -14,15 +14,10 @@
 #include <sodium/randombytes.h>
 
 #include "io/clients/impl.h"
+#include "io/log.h"
 
 #define GATE_BITE 128U
 #define GATE_STORM_MS 1000U // if a client waits this long, it is logged
-
-static void gate_log(struct clients *clients, int level, const char *event, const char *details)
-{
-    if (clients->config.log != NULL)
-        clients->config.log(clients->config.log_context, level, event, details);
-}
 
 void clients_send_away(int fd, uint32_t seconds)
 {
@@ -56,13 +51,12 @@ static struct upgrade take_first(struct gate *gate)
 static void end_queue(struct clients *clients)
 {
     struct gate *gate = &clients->gate;
-    char details[128];
     uv_idle_stop(&gate->idle);
     if (gate->storm) {
-        snprintf(details, sizeof(details), "let_in=%" PRIu64 " sent_away=%" PRIu64 " seconds=%.1f",
-                 gate->let_in, clients->counts.sent_away - gate->sent_away_before,
-                 (double)(uv_now(&clients->config.loop->uv) - gate->since_ms) / 1000);
-        gate_log(clients, NODE_LOG_NOTICE, "storm_over", details);
+        log_printf(clients->config.log, NODE_LOG_NOTICE, "storm_over",
+                   "let_in=%" PRIu64 " sent_away=%" PRIu64 " seconds=%.1f", gate->let_in,
+                   clients->counts.sent_away - gate->sent_away_before,
+                   (double)(uv_now(&clients->config.loop->uv) - gate->since_ms) / 1000);
     }
 }
 
@@ -72,10 +66,9 @@ static void let_in(uv_idle_t *idle)
     struct gate *gate = &clients->gate;
     uint64_t now_ms = uv_now(&clients->config.loop->uv);
     if (!gate->storm && now_ms - gate->first->since_ms >= GATE_STORM_MS) {
-        char details[64];
         gate->storm = true;
-        snprintf(details, sizeof(details), "waiting=%" PRIu32, gate->waiting);
-        gate_log(clients, NODE_LOG_WARNING, "storm", details);
+        log_printf(clients->config.log, NODE_LOG_WARNING, "storm", "waiting=%" PRIu32,
+                   gate->waiting);
     }
     for (uint32_t i = 0; i < GATE_BITE && gate->first != NULL; i++) {
         struct upgrade first = take_first(gate);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "io/clients/peer.h"
+#include "io/log.h"
 
 #define DEFER_SECONDS 5 // then a silent connection is handed over anyway
 // The kernel takes no more for a client that does not read. Otherwise each one could make the node
@@ -37,8 +38,10 @@ static void try_again(uv_timer_t *timer)
     uv_poll_start(&listener->poll, UV_READABLE, become_readable);
 }
 
-static void pause_accepting(struct listener *listener)
+static void pause_accepting(struct listener *listener, const char *why)
 {
+    log_printf(listener->config.log, NODE_LOG_WARNING, "accept_paused", "listen=%s why=%s",
+               listener->config.listen, why);
     uv_poll_stop(&listener->poll);
     uv_timer_start(&listener->retry, try_again, LISTENER_RETRY_MS, 0);
 }
@@ -49,16 +52,6 @@ static bool is_exhausted(int error)
     return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
 }
 
-static void listener_complain(struct listener *listener, int error)
-{
-    char details[ADDRESS_TEXT_BYTES + 128];
-    if (listener->config.log == NULL)
-        return;
-    snprintf(details, sizeof(details), "listen=%s why=%s", listener->config.listen,
-             error == 0 ? "as many connections as this process may hold" : strerror(error));
-    listener->config.log(listener->config.log_context, NODE_LOG_WARNING, "accept_paused", details);
-}
-
 static void become_readable(uv_poll_t *poll, int status, int events)
 {
     struct listener *listener = poll->data;
@@ -66,8 +59,7 @@ static void become_readable(uv_poll_t *poll, int status, int events)
     (void)events;
     for (int i = 0; i < LISTENER_BITE; i++) {
         if (listener->config.admit != NULL && !listener->config.admit(listener->config.context)) {
-            listener_complain(listener, 0);
-            pause_accepting(listener);
+            pause_accepting(listener, "as many connections as this process may hold");
             return;
         }
         int fd = listener->config.tls != NULL
@@ -77,8 +69,7 @@ static void become_readable(uv_poll_t *poll, int status, int events)
             peer_forget(fd);
             listener->config.accepted(listener->config.context, fd);
         } else if (is_exhausted(errno)) {
-            listener_complain(listener, errno);
-            pause_accepting(listener);
+            pause_accepting(listener, strerror(errno));
             return;
         } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
             return;

@@ -26,6 +26,8 @@
 #define LISTENER_RETRY_MS 100  // pause before the next attempt
 #define LISTENER_BACKLOG 65535 // the kernel limits it to net.core.somaxconn
 
+struct log;
+
 struct listener_config {
     struct loop *loop;
     const char *listen; // HOST:PORT; port 0 selects a free one
@@ -38,10 +40,8 @@ struct listener_config {
     bool (*admit)(void *context);
     /// Takes a connected, non-blocking socket.
     void (*accepted)(void *context, int fd);
-    /// Like node_config.log. May be NULL.
-    void (*log)(void *context, int level, const char *event, const char *details);
+    struct log *log; // may be NULL
     void *context;
-    void *log_context;
 };
 
 struct listener;

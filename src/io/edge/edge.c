@@ -11,6 +11,7 @@
 #include "io/edge/link.h"
 #include "io/edge/settings.h"
 #include "io/local.h"
+#include "io/log.h"
 
 #define RETRY_SECONDS 1 // for clients that connect while there is no node
 
@@ -31,11 +32,7 @@ struct edge {
 
 static void edge_log(const struct edge *edge, int level, const char *event)
 {
-    const struct clients_config *config = &edge->config.clients;
-    char details[256];
-    snprintf(details, sizeof(details), "data=\"%.200s\"", edge->config.data_path);
-    if (config->log != NULL)
-        config->log(config->log_context, level, event, details);
+    log_printf(edge->config.clients.log, level, event, "data=\"%.200s\"", edge->config.data_path);
 }
 
 // -------------------------------------------------------------------------------------- to clients

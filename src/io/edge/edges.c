@@ -14,6 +14,7 @@
 #include "io/clients/listener.h"
 #include "io/edge/impl.h"
 #include "io/edge/settings.h"
+#include "io/log.h"
 
 #define SLOTS_FIRST 64
 #define KEPT_BYTES_MAX (256U << 20) // of messages that wait
@@ -23,11 +24,8 @@
 
 static void log_edge(struct edges *edges, int level, const char *event)
 {
-    char details[48];
-    snprintf(details, sizeof(details), "edges=%u clients=%u", edges->counts.edges,
-             edges->counts.clients);
-    if (edges->config.log != NULL)
-        edges->config.log(edges->config.log_context, level, event, details);
+    log_printf(edges->config.log, level, event, "edges=%u clients=%u", edges->counts.edges,
+               edges->counts.clients);
 }
 
 // ------------------------------------------------------------------------------------------- slots
@@ -298,8 +296,7 @@ enum weft_status edges_open(struct edges **edges_out, const struct edges_config 
                                        .socket = fd,
                                        .accepted = accepted,
                                        .log = config->log,
-                                       .context = edges,
-                                       .log_context = config->log_context};
+                                       .context = edges};
     enum weft_status status = WEFT_STORAGE;
     if (fd < 0)
         snprintf(error, error_size, "%s", strerror(errno));

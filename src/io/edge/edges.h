@@ -29,6 +29,8 @@
 #include "node/basics/frame.h"
 #include "node/ports.h"
 
+struct log;
+
 struct edges_config {
     struct loop *loop;
     const char *data_path;       // borrowed; the socket is DATA/edge-1
@@ -37,9 +39,7 @@ struct edges_config {
     uint32_t first_slot;         // of the clients here; the node's own port uses those before it
     uint32_t clients_max;
     uint32_t frame_bytes_max; // of a message from a client
-    /// Like node_config.log. May be NULL.
-    void (*log)(void *context, int level, const char *event, const char *details);
-    void *log_context;
+    struct log *log;          // may be NULL
 };
 
 struct edges_counts {

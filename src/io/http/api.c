@@ -18,6 +18,7 @@
 #include "io/http/removal.h"
 #include "io/http/requests.h"
 #include "io/http/route.h"
+#include "io/log.h"
 #include "node/node.h"
 
 #define PREFLIGHT_SECONDS 600U // how long a browser may remember the answer
@@ -78,9 +79,7 @@ static void log_refused(struct http_api *api, struct span origin)
 {
     char text[ORIGIN_BYTES_MAX];
     char quoted[2 * ORIGIN_BYTES_MAX];
-    char details[3 * ORIGIN_BYTES_MAX];
-    if (api->config.log == NULL || api->refused_count == REFUSED_ORIGINS_MAX ||
-        origin.size >= sizeof(text))
+    if (api->refused_count == REFUSED_ORIGINS_MAX || origin.size >= sizeof(text))
         return;
     snprintf(text, sizeof(text), "%.*s", (int)origin.size, (const char *)origin.data);
     for (uint32_t i = 0; i < api->refused_count; i++)
@@ -92,8 +91,7 @@ static void log_refused(struct http_api *api, struct span origin)
     const char *help =
         strcmp(text, "null") == 0 ? "help=\"serve that page over http\"" : "see=--allow-origin";
     quote_text(quoted, sizeof(quoted), origin);
-    snprintf(details, sizeof(details), "origin=%s %s", quoted, help);
-    api->config.log(api->config.log_context, NODE_LOG_NOTICE, "origin_refused", details);
+    log_printf(api->config.log, NODE_LOG_NOTICE, "origin_refused", "origin=%s %s", quoted, help);
 }
 
 static void answer_ready(const struct http_api *api, struct http_connection *connection)

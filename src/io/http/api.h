@@ -35,6 +35,7 @@
 #define HTTP_API_ERROR_BYTES 512
 
 struct http_api;
+struct log;
 
 struct http_api_config {
     struct loop *loop;
@@ -52,9 +53,7 @@ struct http_api_config {
     /// @param error HTTP_API_ERROR_BYTES; one line on failure.
     enum weft_status (*backup)(void *context, const char *path, char *error);
     void *context;
-    /// Like node_config.log. May be NULL.
-    void (*log)(void *context, int level, const char *event, const char *details);
-    void *log_context;
+    struct log *log; // may be NULL
 };
 
 /// @return WEFT_OK or WEFT_NO_MEMORY.

@@ -16,6 +16,11 @@ uint64_t clock_monotonic_ms(void)
     return read_ms(CLOCK_MONOTONIC);
 }
 
+uint64_t clock_wall_ms(void)
+{
+    return read_ms(CLOCK_REALTIME);
+}
+
 static uint64_t now_ms(struct clock *self)
 {
     (void)self;
@@ -25,7 +30,7 @@ static uint64_t now_ms(struct clock *self)
 static uint64_t wall_ms(struct clock *self)
 {
     (void)self;
-    return read_ms(CLOCK_REALTIME);
+    return clock_wall_ms();
 }
 
 struct clock *clock_system(void)

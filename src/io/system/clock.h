@@ -12,5 +12,7 @@ struct clock *clock_system(void);
 
 /// Returns the time in milliseconds from a clock that never jumps. Any thread.
 uint64_t clock_monotonic_ms(void);
+/// Returns the milliseconds since 1970. Any thread.
+uint64_t clock_wall_ms(void);
 
 #endif

@@ -14,6 +14,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "io/log.h"
 #include "io/system/clock.h"
 #include "io/tls/link.h"
 #include "node/node.h"
@@ -44,33 +45,25 @@ struct tls {
     uint64_t files_ms;
 };
 
-static void tell(const struct tls *tls, int level, const char *event, const char *details)
-{
-    if (tls->config.log != NULL)
-        tls->config.log(tls->config.log_context, level, event, details);
-}
-
 // ------------------------------------------------------------------------------------------- files
 
 /// Loads the files. If they do not fit together, the current ones stay in use.
 static void load(struct tls *tls)
 {
     char error[512];
-    char details[640];
     char end[21];
     tls->loaded = tls->seen = tls_keys_stamp(&tls->config.files);
     SSL_CTX *keys = tls_keys_load(&tls->config.files, error, sizeof(error));
     if (keys == NULL) {
-        snprintf(details, sizeof(details), "why=\"%s\" help=\"the old one stays in use\"", error);
-        tell(tls, NODE_LOG_WARNING, "certificate_refused", details);
+        log_printf(tls->config.log, NODE_LOG_WARNING, "certificate_refused",
+                   "why=\"%s\" help=\"the old one stays in use\"", error);
         return;
     }
     SSL_CTX_free(tls->owner.keys); // existing connections keep it
     tls->owner.keys = keys;
     bool valid = tls_keys_end(end, keys);
-    snprintf(details, sizeof(details), "until=%s", end);
-    tell(tls, valid ? NODE_LOG_NOTICE : NODE_LOG_WARNING,
-         valid ? "certificate_loaded" : "certificate_expired", details);
+    log_printf(tls->config.log, valid ? NODE_LOG_NOTICE : NODE_LOG_WARNING,
+               valid ? "certificate_loaded" : "certificate_expired", "until=%s", end);
 }
 
 /// Reloads changed files. Certificate and key are replaced one after the other, so neither may have

@@ -29,12 +29,12 @@
 #define TLS_FILES_MS 5000U     // how often to check whether the files have changed
 #define TLS_CLOSE_MS 1000U     // for remaining data when the node shuts down
 
+struct log;
+
 struct tls_config {
     struct tls_files files;
     uint32_t connections_max;
-    /// Like node_config.log. Called from another thread. May be NULL.
-    void (*log)(void *context, int level, const char *event, const char *details);
-    void *log_context;
+    struct log *log; // may be NULL
 };
 
 struct tls;

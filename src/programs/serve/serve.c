@@ -119,8 +119,7 @@ static int open_tls(struct serve *serve)
     char error[SERVE_ERROR_BYTES];
     struct tls_config config = {.files = serve->options->tls,
                                 .connections_max = serve_count_connections(serve->options),
-                                .log = log_write,
-                                .log_context = serve->log};
+                                .log = serve->log};
     if (config.files.key == NULL ||
         tls_create(&serve->tls, &config, error, sizeof(error)) == WEFT_OK)
         return SERVE_DONE;
@@ -144,8 +143,7 @@ static int open_clients(struct serve *serve)
                                    .ready = serve_ready,
                                    .backup = serve_back_up,
                                    .context = serve,
-                                   .log = log_write,
-                                   .log_context = serve->log};
+                                   .log = serve->log};
     if (http_api_create(&serve->http, &http) != WEFT_OK)
         return refuse(SERVE_REFUSED, "out of memory", "");
     struct clients_config clients = {.loop = &serve->loop,
@@ -157,8 +155,7 @@ static int open_clients(struct serve *serve)
                                      .clients_max = options->limits.clients_max,
                                      .frame_bytes_max = options->limits.frame_bytes_max,
                                      .wait_ms_max = CLIENTS_WAIT_MS,
-                                     .log = log_write,
-                                     .log_context = serve->log};
+                                     .log = serve->log};
     enum weft_status status = clients_open(&serve->clients, &clients, error, sizeof(error));
     return status == WEFT_OK ? SERVE_DONE : refuse(serve_exit_of(status), "--listen", error);
 }
@@ -170,8 +167,7 @@ static int open_admin(struct serve *serve)
                                   .listen = serve->options->admin,
                                   .sample = serve_sample,
                                   .context = serve,
-                                  .log = log_write,
-                                  .log_context = serve->log};
+                                  .log = serve->log};
     enum weft_status status = admin_open(&serve->admin, &config, error, sizeof(error));
     return status == WEFT_OK ? SERVE_DONE : refuse(serve_exit_of(status), "--admin", error);
 }
@@ -183,13 +179,9 @@ static void open_control(struct serve *serve)
     struct control_config config = {.loop = &serve->loop,
                                     .data_path = serve->options->data_path,
                                     .http = serve->http,
-                                    .log = log_write,
-                                    .log_context = serve->log};
-    if (control_open(&serve->control, &config, error, sizeof(error)) != WEFT_OK) {
-        char details[SERVE_ERROR_BYTES + 16];
-        snprintf(details, sizeof(details), "why=\"%s\"", error);
-        log_write(serve->log, NODE_LOG_WARNING, "no_control_socket", details);
-    }
+                                    .log = serve->log};
+    if (control_open(&serve->control, &config, error, sizeof(error)) != WEFT_OK)
+        log_printf(serve->log, NODE_LOG_WARNING, "no_control_socket", "why=\"%s\"", error);
 }
 
 static int open_peers(struct serve *serve)
@@ -458,9 +450,7 @@ int serve_run(const struct serve_options *options)
     serve_connect(&serve);
     code = open_all(&serve);
     if (code == SERVE_DONE) {
-        char started[64];
-        snprintf(started, sizeof(started), "version=%s", options->version);
-        log_write(serve.log, NODE_LOG_NOTICE, "started", started);
+        log_printf(serve.log, NODE_LOG_NOTICE, "started", "version=%s", options->version);
         run(&serve);
         code = serve.failed ? SERVE_REFUSED : SERVE_DONE;
     }

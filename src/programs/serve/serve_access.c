@@ -103,8 +103,7 @@ enum weft_status serve_open_access(struct serve *serve, char *error)
                                    .issuer = options->auth_issuer,
                                    .client = options->auth_client,
                                    .clock = clock_system(),
-                                   .log = log_write,
-                                   .log_context = serve->log};
+                                   .log = serve->log};
     enum weft_status status = access_open(&serve->access, &config, error);
     explicit_bzero(&keys, sizeof(keys));
     if (status == WEFT_OK) {
@@ -123,22 +122,20 @@ enum weft_status serve_open_access(struct serve *serve, char *error)
 
 void serve_reload_keys(struct serve *serve)
 {
-    char text[SERVE_ERROR_BYTES + 16], error[SERVE_ERROR_BYTES];
+    char error[SERVE_ERROR_BYTES];
     struct seal_keys keys;
     if (serve->options->cluster_key_path == NULL)
         return;
     if (serve_read_keys(&keys, serve->options, error) != SERVE_DONE) {
-        snprintf(text, sizeof(text), "why=\"%s\"", error);
-        log_write(serve->log, NODE_LOG_ERROR, "cluster_keys_not_loaded", text);
+        log_printf(serve->log, NODE_LOG_ERROR, "cluster_keys_not_loaded", "why=\"%s\"", error);
         return;
     }
     peers_rekey(serve->peers, &keys);
     if (serve->access != NULL)
         access_rekey(serve->access, &keys);
-    snprintf(text, sizeof(text), "count=%u only_signatures=%u", keys.count,
-             keys.signing - keys.count);
+    log_printf(serve->log, NODE_LOG_NOTICE, "cluster_keys_loaded", "count=%u only_signatures=%u",
+               keys.count, keys.signing - keys.count);
     explicit_bzero(&keys, sizeof(keys));
-    log_write(serve->log, NODE_LOG_NOTICE, "cluster_keys_loaded", text);
 }
 
 void serve_invite(struct serve *serve)

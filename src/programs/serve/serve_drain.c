@@ -8,11 +8,9 @@
 
 static void drain(struct serve *serve, const char *why)
 {
-    char details[64];
     serve->draining = true;
     serve->drain_end_ms = loop_now_ms(&serve->loop) + SERVE_DRAIN_MS;
-    snprintf(details, sizeof(details), "why=%s limit_ms=%d", why, SERVE_DRAIN_MS);
-    log_write(serve->log, NODE_LOG_NOTICE, "draining", details);
+    log_printf(serve->log, NODE_LOG_NOTICE, "draining", "why=%s limit_ms=%d", why, SERVE_DRAIN_MS);
     node_drain(serve->node);
     clients_drain(serve->clients, true);
     edges_drain(serve->edges);

@@ -21,13 +21,9 @@ void serve_open_edges(struct serve *serve)
                                   .first_slot = serve_count_connections(serve->options),
                                   .clients_max = serve->options->limits.clients_max,
                                   .frame_bytes_max = serve->options->limits.frame_bytes_max,
-                                  .log = log_write,
-                                  .log_context = serve->log};
-    if (edges_open(&serve->edges, &config, error, sizeof(error)) != WEFT_OK) {
-        char details[SERVE_ERROR_BYTES + 16];
-        snprintf(details, sizeof(details), "why=\"%s\"", error);
-        log_write(serve->log, NODE_LOG_WARNING, "no_edge_socket", details);
-    }
+                                  .log = serve->log};
+    if (edges_open(&serve->edges, &config, error, sizeof(error)) != WEFT_OK)
+        log_printf(serve->log, NODE_LOG_WARNING, "no_edge_socket", "why=\"%s\"", error);
 }
 
 /// A process that runs an edge.
@@ -75,10 +71,8 @@ static void ticked(uv_timer_t *timer)
 static int open_port(struct edge_process *process, const struct serve_options *options, char *error)
 {
     uint32_t connections = serve_count_connections(options);
-    struct tls_config tls = {.files = options->tls,
-                             .connections_max = connections,
-                             .log = log_write,
-                             .log_context = process->log};
+    struct tls_config tls = {
+        .files = options->tls, .connections_max = connections, .log = process->log};
     if (options->tls.key != NULL &&
         tls_create(&process->tls, &tls, error, SERVE_ERROR_BYTES) != WEFT_OK)
         return SERVE_REFUSED;
@@ -91,8 +85,7 @@ static int open_port(struct edge_process *process, const struct serve_options *o
                                              .connections_max = connections,
                                              .clients_max = options->limits.clients_max,
                                              .wait_ms_max = CLIENTS_WAIT_MS,
-                                             .log = log_write,
-                                             .log_context = process->log}};
+                                             .log = process->log}};
     return serve_exit_of(edge_open(&process->edge, &config, error, SERVE_ERROR_BYTES));
 }
 
