@@ -12,6 +12,7 @@
 
 #include <weft/status.h>
 
+#include "io/clients/listener.h"
 #include "io/http/api.h"
 #include "io/loop.h"
 
@@ -24,14 +25,11 @@ struct control_config {
     struct log *log; // may be NULL
 };
 
-struct control;
-
-/// Starts to listen. @param error Receives one line about a failure. @return WEFT_OK, WEFT_STORAGE
-/// (the directory allows no sockets) or WEFT_NO_MEMORY.
-WEFT_MUST_USE enum weft_status control_open(struct control **control_out,
+/// Starts to listen. @param listener_out Owned by the caller; its connections belong to the HTTP
+/// API. @param error Receives one line about a failure. @return WEFT_OK, WEFT_STORAGE (the
+/// directory allows no sockets) or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status control_open(struct listener **listener_out,
                                             const struct control_config *config, char *error,
                                             size_t error_size);
-/// Removes the socket. Its connections belong to the HTTP API. NULL is allowed.
-void control_close(struct control *control);
 
 #endif

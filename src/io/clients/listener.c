@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "io/clients/peer.h"
+#include "io/local.h"
 #include "io/log.h"
 
 #define DEFER_SECONDS 5 // then a silent connection is handed over anyway
@@ -23,7 +24,9 @@ struct listener {
     struct listener_config config;
     struct address address;
     int fd;
-    int handles; // still to be closed
+    char path[LOCAL_PATH_BYTES]; // of a Unix socket
+    int directory_fd;            // keeps `path` valid; -1: not needed
+    int handles;                 // still to be closed
     uv_poll_t poll;
     uv_timer_t retry;
 };
@@ -139,8 +142,7 @@ static enum weft_status open_socket(int *fd_out, const struct listener_config *c
                                     size_t error_size)
 {
     struct address address;
-    struct span text = {(const uint8_t *)config->listen, strlen(config->listen)};
-    if (!address_parse(&address, text, -1)) {
+    if (!address_parse(&address, span_of_text(config->listen), -1)) {
         snprintf(error, error_size, "listen address %s: must be HOST:PORT", config->listen);
         return WEFT_MALFORMED;
     }
@@ -169,6 +171,28 @@ static enum weft_status open_socket(int *fd_out, const struct listener_config *c
     return WEFT_OK;
 }
 
+static enum weft_status open_local(struct listener *listener, char *error, size_t error_size)
+{
+    const struct listener_config *config = &listener->config;
+    bool named =
+        local_path(listener->path, &listener->directory_fd, config->directory, config->listen);
+    listener->fd = named ? local_listen(listener->path) : -1;
+    if (listener->fd >= 0)
+        return WEFT_OK;
+    snprintf(error, error_size, "%s", strerror(errno));
+    return WEFT_STORAGE;
+}
+
+static void close_socket(struct listener *listener)
+{
+    if (listener->fd >= 0 && listener->config.directory != NULL)
+        (void)unlink(listener->path);
+    if (listener->fd >= 0)
+        close(listener->fd);
+    if (listener->directory_fd >= 0)
+        close(listener->directory_fd);
+}
+
 enum weft_status listener_open(struct listener **listener_out, const struct listener_config *config,
                                char *error, size_t error_size)
 {
@@ -178,20 +202,22 @@ enum weft_status listener_open(struct listener **listener_out, const struct list
         return WEFT_NO_MEMORY;
     }
     listener->config = *config;
-    listener->fd = config->socket;
-    enum weft_status status =
-        config->socket > 0 ? WEFT_OK : open_socket(&listener->fd, config, error, error_size);
+    listener->fd = listener->directory_fd = -1;
+    bool local = config->directory != NULL;
+    enum weft_status status = local ? open_local(listener, error, error_size)
+                                    : open_socket(&listener->fd, config, error, error_size);
     if (status != WEFT_OK) {
+        close_socket(listener);
         free(listener);
         return status;
     }
-    bool known = config->socket > 0 || address_of_socket(&listener->address, listener->fd);
+    bool known = local || address_of_socket(&listener->address, listener->fd);
     if (known && config->tls != NULL)
         listener->fd = tls_listen(config->tls, listener->fd);
     if (!known || listener->fd < 0 ||
         uv_poll_init(&config->loop->uv, &listener->poll, listener->fd) != 0) {
         snprintf(error, error_size, "listen address %s: cannot be watched", config->listen);
-        close(listener->fd);
+        close_socket(listener);
         free(listener);
         return WEFT_STORAGE;
     }
@@ -215,7 +241,7 @@ void listener_close(struct listener *listener)
     if (listener == NULL)
         return;
     uv_poll_stop(&listener->poll);
-    close(listener->fd);
+    close_socket(listener);
     uv_close((uv_handle_t *)&listener->poll, handle_closed);
     uv_close((uv_handle_t *)&listener->retry, handle_closed);
 }

@@ -3,7 +3,6 @@
 // out of descriptors, it pauses instead of retrying at once.
 //
 //   readable --> accept4() x LISTENER_BITE --> accepted(fd)
-//       ^            | no descriptors left, or admit() says no
 //       ^            | no descriptors left, or admit() returns false
 //       `-- later ---'   (connections wait in the kernel's queue)
 // May include: io/loop.h, io/address.h, io/tls/tls.h, libuv, POSIX.
@@ -30,9 +29,9 @@ struct log;
 
 struct listener_config {
     struct loop *loop;
-    const char *listen; // HOST:PORT; port 0 selects a free one
-    struct tls *tls;    // decrypts TLS in front; NULL: none
-    int socket; // a socket that already listens on `listen`; taken by listener_open(); 0: none
+    const char *listen;    // HOST:PORT, where port 0 selects a free one; or a name in `directory`
+    const char *directory; // for a Unix socket, which listener_close() removes; NULL: TCP
+    struct tls *tls;       // decrypts TLS in front; NULL: none
     /// Clients speak first, so the kernel may wait for their data before it reports a connection.
     bool defer;
     bool shared; // other processes of this user may listen on the same address

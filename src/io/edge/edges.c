@@ -2,7 +2,6 @@
 // Implements io/edge/edges.h.
 #include "io/edge/edges.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -288,20 +287,13 @@ enum weft_status edges_open(struct edges **edges_out, const struct edges_config 
     owners_init(&edges->places, config->clients_max);
     owners_init(&edges->kept, KEPT_BYTES_MAX);
     weft_buffer_init(&edges->settings, NULL);
-    int fd = local_path(edges->path, &edges->directory_fd, config->data_path, EDGE_SOCKET)
-                 ? local_listen(edges->path)
-                 : -1;
     struct listener_config listener = {.loop = config->loop,
-                                       .listen = "edge",
-                                       .socket = fd,
+                                       .listen = EDGE_SOCKET,
+                                       .directory = config->data_path,
                                        .accepted = accepted,
                                        .log = config->log,
                                        .context = edges};
-    enum weft_status status = WEFT_STORAGE;
-    if (fd < 0)
-        snprintf(error, error_size, "%s", strerror(errno));
-    else
-        status = listener_open(&edges->listener, &listener, error, error_size);
+    enum weft_status status = listener_open(&edges->listener, &listener, error, error_size);
     uv_timer_init(&config->loop->uv, &edges->timer);
     uv_timer_init(&config->loop->uv, &edges->resume);
     edges->handles = 2;
@@ -340,11 +332,7 @@ void edges_close(struct edges *edges)
         free(edge->clients);
         free(edge);
     }
-    if (edges->listener != NULL)
-        (void)unlink(edges->path);
     listener_close(edges->listener);
-    if (edges->directory_fd >= 0)
-        close(edges->directory_fd);
     weft_buffer_finish(&edges->settings);
     free(edges->slots);
     uv_close((uv_handle_t *)&edges->resume, handle_closed);

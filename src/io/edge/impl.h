@@ -13,7 +13,6 @@
 #include "io/clients/budget.h"
 #include "io/edge/edges.h"
 #include "io/edge/link.h"
-#include "io/local.h"
 
 /// A message that waits for its turn.
 struct waiting {
@@ -60,8 +59,6 @@ struct slot {
 struct edges {
     struct edges_config config;
     struct listener *listener;
-    int directory_fd;
-    char path[LOCAL_PATH_BYTES];
     struct list connected; // newest first
     struct slot *slots;
     uint32_t slot_count;

@@ -394,7 +394,7 @@ static void close_all(struct serve *serve, int code)
 {
     node_destroy(serve->node);
     admin_close(serve->admin);
-    control_close(serve->control);
+    listener_close(serve->control);
     edges_close(serve->edges);
     clients_close(serve->clients);
     http_api_destroy(serve->http);

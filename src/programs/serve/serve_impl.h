@@ -53,7 +53,7 @@ struct serve {
     struct tls *tls; // NULL: none
     struct clients *clients;
     struct admin *admin;
-    struct control *control;
+    struct listener *control;
     struct edges *edges;
     struct peers *peers;
     struct node *node;
