@@ -15,6 +15,7 @@
 #include "io/http/patch.h"
 #include "io/http/requests.h"
 #include "io/http/route.h"
+#include "node/basics/spans.h"
 
 #define LIST_LIMIT_MAX 1000000U // the node has its own limit
 #define WAIT_LEVEL_MAX 64U
@@ -105,17 +106,6 @@ static bool read_agent(uint64_t *agent_out, struct span digits)
     return digits.size == AGENT_DIGITS && *agent_out != 0;
 }
 
-static bool read_seq(uint64_t *seq_out, struct span digits)
-{
-    *seq_out = 0;
-    for (size_t i = 0; i < digits.size; i++) {
-        if (digits.data[i] < '0' || digits.data[i] > '9')
-            return false;
-        *seq_out = *seq_out * 10 + (uint64_t)(digits.data[i] - '0');
-    }
-    return digits.size > 0 && digits.size <= SEQ_DIGITS_MAX;
-}
-
 /// Reads `X-Weft-Id: AGENT.SEQ`, the id of the edit's first operation. The operations depend on the
 /// text that the edit was made on, so If-Match is required too.
 static void read_id(struct http_ask *asking)
@@ -124,10 +114,9 @@ static void read_id(struct http_ask *asking)
     struct node_ask *ask = &asking->ask;
     if (field.data == NULL)
         return;
-    struct span agent = {field.data, field.size < AGENT_DIGITS ? field.size : AGENT_DIGITS};
-    struct span rest = {field.data + agent.size, field.size - agent.size};
-    if (!read_agent(&ask->agent, agent) || rest.size == 0 || rest.data[0] != '.' ||
-        !read_seq(&ask->seq, (struct span){rest.data + 1, rest.size - 1}))
+    struct span agent = span_split(&field, '.');
+    if (!read_agent(&ask->agent, agent) || field.size > SEQ_DIGITS_MAX ||
+        !http_parse_number(&ask->seq, field))
         fail(asking, 400, WIRE_BAD_REQUEST, "X-Weft-Id must be 16 hex digits, a dot and a number");
     else if (ask->if_match.size == 0)
         fail(asking, 400, WIRE_BAD_REQUEST, "X-Weft-Id can only be used together with If-Match");
@@ -188,7 +177,7 @@ static void read_list(struct http_ask *asking)
     struct span digits = http_query_get(asking->head->query, "limit");
     struct span sort = http_query_get(asking->head->query, "sort");
     asking->ask.verb = NODE_ASK_LIST;
-    asking->ask.latest = span_equal(sort, span_of_text("changed"));
+    asking->ask.latest = span_is(sort, "changed");
     asking->ask.label = decode_parameter(asking, "search");
     if (sort.size > 0 && !asking->ask.latest)
         fail(asking, 400, WIRE_BAD_REQUEST, "sort must be changed, or left out");
@@ -404,11 +393,11 @@ static struct span copy_text(struct http_ask *asking, const json_t *json, const 
 static void read_access(struct http_ask *asking)
 {
     struct node_ask *ask = &asking->ask;
-    bool grant = span_equal(ask->document, span_of_text("grant"));
+    bool grant = span_is(ask->document, "grant");
     if (http_is_safe(asking->head->method))
         return; // io answers it
     ask->verb = grant ? NODE_ASK_GRANT : NODE_ASK_REVOKE;
-    if (!grant && !span_equal(ask->document, span_of_text("revoke"))) {
+    if (!grant && !span_is(ask->document, "revoke")) {
         fail(asking, 404, WIRE_BAD_REQUEST, "no such path");
         return;
     }

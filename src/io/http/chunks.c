@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "base/hex.h"
+
 static enum http_chunks_state end_of_size(struct http_chunks *chunks)
 {
     chunks->line = 0;
@@ -12,21 +14,17 @@ static enum http_chunks_state end_of_size(struct http_chunks *chunks)
 
 static enum http_chunks_state take_size(struct http_chunks *chunks, uint8_t c)
 {
-    unsigned digit;
-    if (c >= '0' && c <= '9')
-        digit = (unsigned)(c - '0');
-    else if ((c | 0x20) >= 'a' && (c | 0x20) <= 'f')
-        digit = (unsigned)((c | 0x20) - 'a' + 10);
-    else if (!chunks->digits)
+    int digit = hex_digit(c);
+    if (digit < 0 && !chunks->digits)
         return HTTP_CHUNKS_BAD;
-    else if (c == '\r')
+    if (c == '\r')
         return HTTP_CHUNKS_SIZE_END;
-    else
+    if (digit < 0)
         return c == ';' || c == ' ' || c == '\t' ? HTTP_CHUNKS_EXTENSION : HTTP_CHUNKS_BAD;
     if (chunks->left >> 56 != 0)
         return HTTP_CHUNKS_BAD; // no body is that large
     chunks->digits = true;
-    chunks->left = chunks->left << 4 | digit;
+    chunks->left = chunks->left << 4 | (unsigned)digit;
     return HTTP_CHUNKS_SIZE;
 }
 

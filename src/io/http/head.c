@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/hex.h"
 #include "node/basics/spans.h"
 
 #define BAD_REQUEST 400
@@ -47,6 +48,11 @@ static const char *const field_names[HTTP_FIELD_COUNT] = {
 };
 
 // ------------------------------------------------------------------------------------- characters
+
+const char *http_method_name(enum http_method method)
+{
+    return method_names[method];
+}
 
 static bool is_token_char(uint8_t c)
 {
@@ -160,17 +166,17 @@ static int parse_field(struct http_head *head, struct span line)
     return HTTP_HEAD_WHOLE;
 }
 
-static bool parse_length(uint64_t *length_out, struct span digits)
+bool http_parse_number(uint64_t *number_out, struct span digits)
 {
-    uint64_t length = 0;
+    uint64_t number = 0;
     if (digits.size == 0 || digits.size > 18)
         return false;
     for (size_t i = 0; i < digits.size; i++) {
         if (digits.data[i] < '0' || digits.data[i] > '9')
             return false;
-        length = length * 10 + (uint64_t)(digits.data[i] - '0');
+        number = number * 10 + (uint64_t)(digits.data[i] - '0');
     }
-    *length_out = length;
+    *number_out = number;
     return true;
 }
 
@@ -187,7 +193,7 @@ static int interpret(struct http_head *head)
             return NOT_IMPLEMENTED;
         head->chunked = true;
     } else if (fields[HTTP_CONTENT_LENGTH].data != NULL &&
-               !parse_length(&head->content_length, fields[HTTP_CONTENT_LENGTH])) {
+               !http_parse_number(&head->content_length, fields[HTTP_CONTENT_LENGTH])) {
         return BAD_REQUEST;
     }
     struct span connection = fields[HTTP_CONNECTION];
@@ -254,28 +260,14 @@ bool http_field_has(struct span field, const char *token)
 
 // ----------------------------------------------------------------------------------------- targets
 
-static int hex_value(uint8_t c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 bool http_percent_decode(uint8_t *out, size_t *size_out, struct span encoded)
 {
     size_t size = 0;
     for (size_t i = 0; i < encoded.size; i++) {
         uint8_t c = encoded.data[i];
         if (c == '%') {
-            if (encoded.size - i < 3)
+            if (encoded.size - i < 3 || !hex_decode(&c, encoded.data + i + 1, 1))
                 return false;
-            int high = hex_value(encoded.data[i + 1]);
-            int low = hex_value(encoded.data[i + 2]);
-            if (high < 0 || low < 0)
-                return false;
-            c = (uint8_t)(high << 4 | low);
             i += 2;
         }
         out[size++] = c;

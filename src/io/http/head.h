@@ -98,6 +98,10 @@ bool http_percent_decode(uint8_t *out, size_t *size_out, struct span encoded);
 
 /// Returns a text without the spaces and tabs around it.
 struct span http_trim(struct span text);
+/// Reads 1 to 18 decimal digits. @return false if `digits` is anything else.
+bool http_parse_number(uint64_t *number_out, struct span digits);
+/// Returns the name of a method other than HTTP_OTHER. Static.
+const char *http_method_name(enum http_method method);
 
 /// Returns the value of a query parameter, still encoded. `data` is NULL if it is missing.
 struct span http_query_get(struct span query, const char *name);

@@ -167,11 +167,8 @@ static void connection_closed(uv_handle_t *handle)
     http_bytes_free(connection, &connection->in);
     http_bytes_free(connection, &connection->body);
     http_bytes_free(connection, &connection->ahead);
-    if (connection->responded || http->destroyed) {
-        // nobody waits for it
-    } else {
+    if (!connection->responded && !http->destroyed)
         http->config.left(http->config.context, connection);
-    }
     free(connection);
     if (http->destroyed && --http->handles == 0)
         free(http);
@@ -501,12 +498,10 @@ void http_next_request(struct http_connection *connection)
 static void watch_queue(struct http_connection *connection, uint64_t now_ms)
 {
     size_t queue = uv_stream_get_write_queue_size((uv_stream_t *)&connection->tcp);
-    if (queue == 0 || queue < connection->queue_seen || connection->queue_seen == 0) {
+    if (queue == 0 || queue < connection->queue_seen || connection->queue_seen == 0)
         connection->deadline_ms = now_ms + HTTP_STALL_MS;
-    } else if (now_ms >= connection->deadline_ms) {
-        connection->http->counts.timeouts++;
+    else if (now_ms >= connection->deadline_ms)
         http_close(connection);
-    }
     connection->queue_seen = queue;
 }
 
@@ -516,12 +511,10 @@ static void scan_one(struct http_connection *connection, uint64_t now_ms)
     switch (connection->state) {
     case HTTP_READING:
     case HTTP_BODY:
-        if (late && connection->in.size > 0) {
-            connection->http->counts.timeouts++;
+        if (late && connection->in.size > 0)
             http_refuse(connection, 408, "the request took too long to arrive");
-        } else if (late) {
+        else if (late)
             http_close(connection);
-        }
         break;
     case HTTP_WRITING:
     case HTTP_DOWNLOADING:

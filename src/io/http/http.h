@@ -83,9 +83,8 @@ struct http_counts {
     uint32_t connections; // current
     uint64_t held_bytes;  // current
     uint64_t requests;
-    uint64_t refused;  // heads that were not HTTP, too large, or too late
-    uint64_t timeouts; // connections closed because they were slow
-    uint64_t dropped;  // connections closed to make room for others
+    uint64_t refused; // heads that were not HTTP, too large, or too late
+    uint64_t dropped; // connections closed to make room for others
 };
 
 /// @return WEFT_OK or WEFT_NO_MEMORY.

@@ -108,7 +108,7 @@ bool http_host_allowed(const struct http_origins *origins, const struct http_hea
     struct span field = head->fields[HTTP_HOST];
     if (http_is_proxied(origins, head))
         return false;
-    if (origins->any_host || field.data == NULL)
+    if (field.data == NULL)
         return true;
     if (!address_parse(&host, field, PORT_HTTP))
         return false;

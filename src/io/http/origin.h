@@ -18,7 +18,6 @@
 struct http_origins {
     const char *const *allowed;
     size_t count;
-    bool any_host; // accepts any host name: the port is for programs, not for browsers
     // Everybody on this machine may do everything, so nobody may come through a proxy.
     bool no_proxy;
     const char *login; // where pages let people sign in, SCHEME://HOST[:PORT]/...; NULL: nowhere

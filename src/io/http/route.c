@@ -2,161 +2,83 @@
 // Implements io/http/route.h.
 #include "io/http/route.h"
 
-#include <string.h>
-
 #include "node/basics/spans.h"
 
-#define BIT(method) (1U << (method))
-#define READ (BIT(HTTP_GET) | BIT(HTTP_HEAD))
-
 static const struct {
-    unsigned methods;
-    const char *allow;
+    const char *path;       // * stands for a name, which is not empty and has no slash
+    const char *methods;    // as in the Allow header
+    const char *parameters; // of the query
 } resources[] = {
-    [HTTP_ROUTE_NONE] = {0, ""},
-    [HTTP_ROUTE_ASSET] = {READ, "GET, HEAD"},
-    [HTTP_ROUTE_DOCUMENTS] = {READ, "GET, HEAD"},
-    [HTTP_ROUTE_DOCUMENT] = {READ | BIT(HTTP_PUT) | BIT(HTTP_PATCH) | BIT(HTTP_DELETE),
-                             "GET, HEAD, PUT, PATCH, DELETE"},
-    [HTTP_ROUTE_DIGEST] = {READ, "GET, HEAD"},
-    [HTTP_ROUTE_CHANGES] = {BIT(HTTP_GET), "GET"},
-    [HTTP_ROUTE_ALL_CHANGES] = {BIT(HTTP_GET), "GET"},
-    [HTTP_ROUTE_TIMES] = {READ, "GET, HEAD"},
-    [HTTP_ROUTE_RESTORE] = {BIT(HTTP_POST), "POST"},
-    [HTTP_ROUTE_RENEW] = {BIT(HTTP_POST), "POST"},
-    [HTTP_ROUTE_ERASE] = {BIT(HTTP_POST), "POST"},
-    [HTTP_ROUTE_VERSIONS] = {READ | BIT(HTTP_POST) | BIT(HTTP_DELETE), "GET, HEAD, POST, DELETE"},
-    [HTTP_ROUTE_RECOVERIES] = {READ, "GET, HEAD"},
-    [HTTP_ROUTE_RECOVERY] = {READ | BIT(HTTP_POST), "GET, HEAD, POST"},
-    [HTTP_ROUTE_MEMBERS] = {READ, "GET, HEAD"},
-    [HTTP_ROUTE_STATUS] = {READ, "GET, HEAD"},
-    [HTTP_ROUTE_ACCESSES] = {READ, "GET, HEAD"},
-    [HTTP_ROUTE_ACCESS] = {READ | BIT(HTTP_POST), "GET, HEAD, POST"},
-    [HTTP_ROUTE_LINKS] = {BIT(HTTP_POST), "POST"},
-    [HTTP_ROUTE_LOGIN] = {READ, "GET, HEAD"},
-    [HTTP_ROUTE_PASS] = {BIT(HTTP_POST) | BIT(HTTP_DELETE), "POST, DELETE"},
-    [HTTP_ROUTE_READY] = {READ, "GET, HEAD"},
-    [HTTP_ROUTE_LEAVE] = {BIT(HTTP_POST), "POST"},
-    [HTTP_ROUTE_FORGET] = {BIT(HTTP_POST), "POST"},
-    [HTTP_ROUTE_BACKUP] = {BIT(HTTP_POST), "POST"},
-    [HTTP_ROUTE_COLLECT] = {BIT(HTTP_POST), "POST"},
-    [HTTP_ROUTE_RECOVERIES_REMOVE] = {BIT(HTTP_POST), "POST"},
+    [HTTP_ROUTE_NONE] = {NULL, "", ""},
+    [HTTP_ROUTE_ASSET] = {NULL, "GET, HEAD", ""},
+    [HTTP_ROUTE_READY] = {"/readyz", "GET, HEAD", ""},
+    [HTTP_ROUTE_DOCUMENTS] = {"/v1/docs", "GET, HEAD", "after limit prefix search sort"},
+    [HTTP_ROUTE_DOCUMENT] = {"/v1/docs/*", "GET, HEAD, PUT, PATCH, DELETE", "at"},
+    [HTTP_ROUTE_DIGEST] = {"/v1/docs/*/digest", "GET, HEAD", ""},
+    [HTTP_ROUTE_CHANGES] = {"/v1/docs/*/changes", "GET", "agent pass since"},
+    [HTTP_ROUTE_VERSIONS] = {"/v1/docs/*/versions", "GET, HEAD, POST, DELETE", "label"},
+    [HTTP_ROUTE_TIMES] = {"/v1/docs/*/times", "GET, HEAD", ""},
+    [HTTP_ROUTE_RESTORE] = {"/v1/docs/*/restore", "POST", ""},
+    [HTTP_ROUTE_RENEW] = {"/v1/docs/*/renew", "POST", ""},
+    [HTTP_ROUTE_ERASE] = {"/v1/docs/*/erase", "POST", ""},
+    [HTTP_ROUTE_ALL_CHANGES] = {"/v1/changes", "GET", "pass prefix since"},
+    [HTTP_ROUTE_RECOVERIES] = {"/v1/recovery", "GET, HEAD", "after limit prefix"},
+    [HTTP_ROUTE_RECOVERY] = {"/v1/recovery/*", "GET, HEAD, POST", "epoch"},
+    [HTTP_ROUTE_RECOVERIES_REMOVE] = {"/v1/recoveries/remove", "POST", ""},
+    [HTTP_ROUTE_ACCESSES] = {"/v1/access", "GET, HEAD", ""},
+    [HTTP_ROUTE_ACCESS] = {"/v1/access/*", "GET, HEAD, POST", ""},
+    [HTTP_ROUTE_LINKS] = {"/v1/links", "POST", ""},
+    [HTTP_ROUTE_LOGIN] = {"/v1/login", "GET, HEAD", ""},
+    [HTTP_ROUTE_PASS] = {"/v1/pass", "POST, DELETE", ""},
+    [HTTP_ROUTE_MEMBERS] = {"/v1/cluster/members", "GET, HEAD", ""},
+    [HTTP_ROUTE_STATUS] = {"/v1/cluster/status", "GET, HEAD", ""},
+    [HTTP_ROUTE_LEAVE] = {"/v1/cluster/leave", "POST", ""},
+    [HTTP_ROUTE_FORGET] = {"/v1/cluster/forget", "POST", "node"},
+    [HTTP_ROUTE_BACKUP] = {"/v1/backup", "POST", "to"},
+    [HTTP_ROUTE_COLLECT] = {"/v1/collect", "POST", "document"},
 };
 
-#define PARAMETERS_MAX 5
-
-/// The query parameters of each resource.
-static const char *const parameters[][PARAMETERS_MAX] = {
-    [HTTP_ROUTE_DOCUMENTS] = {"after", "limit", "prefix", "search", "sort"},
-    [HTTP_ROUTE_DOCUMENT] = {"at"},
-    [HTTP_ROUTE_CHANGES] = {"agent", "pass", "since"},
-    [HTTP_ROUTE_ALL_CHANGES] = {"pass", "prefix", "since"},
-    [HTTP_ROUTE_VERSIONS] = {"label"},
-    [HTTP_ROUTE_RECOVERIES] = {"after", "limit", "prefix"},
-    [HTTP_ROUTE_RECOVERY] = {"epoch"},
-    [HTTP_ROUTE_PASS] = {NULL},
-    [HTTP_ROUTE_FORGET] = {"node"},
-    [HTTP_ROUTE_BACKUP] = {"to"},
-    [HTTP_ROUTE_COLLECT] = {"document"},
-    [HTTP_ROUTE_RECOVERIES_REMOVE] = {NULL},
-};
-
-/// Removes `prefix` from the front. @return whether it was there.
-static bool take_prefix(struct span *path, const char *prefix)
+static bool matches(struct span *name_out, struct span path, const char *pattern)
 {
-    size_t size = strlen(prefix);
-    if (path->size < size || memcmp(path->data, prefix, size) != 0)
-        return false;
-    path->data += size;
-    path->size -= size;
-    return true;
-}
-
-static struct http_route find_document(struct span rest)
-{
-    const uint8_t *slash = rest.size == 0 ? NULL : memchr(rest.data, '/', rest.size);
-    struct http_route route = {.kind = HTTP_ROUTE_DOCUMENT, .id = rest};
-    if (slash != NULL) {
-        route.id.size = (size_t)(slash - rest.data);
-        struct span below = {slash + 1, rest.size - route.id.size - 1};
-        route.kind = span_is(below, "digest")     ? HTTP_ROUTE_DIGEST
-                     : span_is(below, "changes")  ? HTTP_ROUTE_CHANGES
-                     : span_is(below, "versions") ? HTTP_ROUTE_VERSIONS
-                     : span_is(below, "times")    ? HTTP_ROUTE_TIMES
-                     : span_is(below, "restore")  ? HTTP_ROUTE_RESTORE
-                     : span_is(below, "renew")    ? HTTP_ROUTE_RENEW
-                     : span_is(below, "erase")    ? HTTP_ROUTE_ERASE
-                                                  : HTTP_ROUTE_NONE;
+    size_t at = 0;
+    *name_out = (struct span){NULL, 0};
+    for (; *pattern != '\0' && at < path.size; pattern++) {
+        if (*pattern == '*' && path.data[at] != '/') {
+            *name_out = span_split(&(struct span){path.data + at, path.size - at}, '/');
+            at += name_out->size;
+        } else if (path.data[at++] != (uint8_t)*pattern) {
+            return false;
+        }
     }
-    if (route.id.size == 0)
-        route.kind = HTTP_ROUTE_NONE;
-    return route;
+    return *pattern == '\0' && at == path.size;
 }
-
-/// Returns a route whose path ends with one name.
-static struct http_route find_named(enum http_route_kind kind, struct span name)
-{
-    bool valid = name.size > 0 && memchr(name.data, '/', name.size) == NULL;
-    return (struct http_route){valid ? kind : HTTP_ROUTE_NONE, name};
-}
-
-/// Paths that contain no name.
-static const struct {
-    const char *path;
-    enum http_route_kind kind;
-} fixed[] = {
-    {"/readyz", HTTP_ROUTE_READY},
-    {"/v1/docs", HTTP_ROUTE_DOCUMENTS},
-    {"/v1/changes", HTTP_ROUTE_ALL_CHANGES},
-    {"/v1/recovery", HTTP_ROUTE_RECOVERIES},
-    {"/v1/cluster/members", HTTP_ROUTE_MEMBERS},
-    {"/v1/cluster/status", HTTP_ROUTE_STATUS},
-    {"/v1/access", HTTP_ROUTE_ACCESSES},
-    {"/v1/links", HTTP_ROUTE_LINKS},
-    {"/v1/login", HTTP_ROUTE_LOGIN},
-    {"/v1/pass", HTTP_ROUTE_PASS},
-    {"/v1/cluster/leave", HTTP_ROUTE_LEAVE},
-    {"/v1/cluster/forget", HTTP_ROUTE_FORGET},
-    {"/v1/backup", HTTP_ROUTE_BACKUP},
-    {"/v1/collect", HTTP_ROUTE_COLLECT},
-    {"/v1/recoveries/remove", HTTP_ROUTE_RECOVERIES_REMOVE},
-};
 
 struct http_route http_route_find(struct span path)
 {
-    struct http_route route = {.kind = HTTP_ROUTE_NONE};
-    struct span below = path;
-    for (size_t i = 0; i < sizeof(fixed) / sizeof(fixed[0]); i++) {
-        if (span_is(path, fixed[i].path)) {
-            route.kind = fixed[i].kind;
-            return route;
-        }
-    }
-    if (!span_is(path, "/v1") && !take_prefix(&below, "/v1/"))
-        route.kind = HTTP_ROUTE_ASSET;
-    else if (take_prefix(&below, "docs/"))
-        route = find_document(below);
-    else if (take_prefix(&below, "recovery/"))
-        route = find_named(HTTP_ROUTE_RECOVERY, below);
-    else if (take_prefix(&below, "access/"))
-        route = find_named(HTTP_ROUTE_ACCESS, below);
-    return route;
+    struct span name;
+    for (size_t i = 0; i < sizeof(resources) / sizeof(resources[0]); i++)
+        if (resources[i].path != NULL && matches(&name, path, resources[i].path))
+            return (struct http_route){(enum http_route_kind)i, name};
+    bool api = span_is(path, "/v1") || span_begins(path, span_of_text("/v1/"));
+    return (struct http_route){.kind = api ? HTTP_ROUTE_NONE : HTTP_ROUTE_ASSET};
 }
 
 const char *http_route_allow(enum http_route_kind kind)
 {
-    return resources[kind].allow;
+    return resources[kind].methods;
 }
 
 bool http_route_has(enum http_route_kind kind, enum http_method method)
 {
-    return (resources[kind].methods & BIT(method)) != 0;
+    return method != HTTP_OTHER &&
+           http_field_has(span_of_text(resources[kind].methods), http_method_name(method));
 }
 
 static bool has_parameter(enum http_route_kind kind, struct span name)
 {
-    for (size_t i = 0; i < PARAMETERS_MAX && parameters[kind][i] != NULL; i++)
-        if (span_is(name, parameters[kind][i]))
+    struct span known = span_of_text(resources[kind].parameters);
+    while (known.size > 0)
+        if (span_equal(name, span_split(&known, ' ')))
             return true;
     return false;
 }

@@ -282,8 +282,6 @@ Test(http_origin, accepts_only_its_own_allowed_and_local_origins)
             head.fields[HTTP_ORIGIN] = span_of(cases[i].origin);
         cr_assert_eq(http_host_allowed(&origins, &head), cases[i].host_allowed, "case %zu", i);
         cr_assert_eq(http_origin_allowed(&origins, &head), cases[i].origin_allowed, "case %zu", i);
-        origins.any_host = true;
-        cr_assert(http_host_allowed(&origins, &head), "case %zu", i);
     }
     // A program that is no browser may use the name of a container.
     struct http_origins origins = {.allowed = listed, .count = 1, .page = page_of_cluster};
