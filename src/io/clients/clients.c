@@ -101,11 +101,6 @@ void clients_close_port(struct clients *clients)
     clients->listener = NULL;
 }
 
-static void scan_closed(uv_handle_t *handle)
-{
-    clients_handle_closed(handle->data);
-}
-
 void clients_close(struct clients *clients)
 {
     if (clients == NULL)
@@ -116,7 +111,7 @@ void clients_close(struct clients *clients)
     clients_share_close(clients);
     clients_gate_close(clients);
     clients_socket_close(clients);
-    uv_close((uv_handle_t *)&clients->scan, scan_closed);
+    uv_close((uv_handle_t *)&clients->scan, clients_handle_closed);
 }
 
 const struct address *clients_address(const struct clients *clients)

@@ -87,9 +87,8 @@ static void hand_over(struct clients *clients, int fd, enum look verdict,
 static void visitor_closed(uv_handle_t *handle)
 {
     struct visitor *visitor = handle->data;
-    struct clients *clients = visitor->clients;
+    clients_release(visitor->clients);
     free(visitor);
-    clients_handle_closed(clients);
 }
 
 /// Ends the wait, and hands the socket over.

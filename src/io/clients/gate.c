@@ -112,11 +112,6 @@ void clients_gate_enter(struct clients *clients, const struct upgrade *upgrade)
     gate->waiting++;
 }
 
-static void gate_closed(uv_handle_t *handle)
-{
-    clients_handle_closed(handle->data);
-}
-
 void clients_gate_open(struct clients *clients)
 {
     uv_idle_init(&clients->config.loop->uv, &clients->gate.idle);
@@ -128,5 +123,5 @@ void clients_gate_close(struct clients *clients)
 {
     while (clients->gate.first != NULL)
         close(take_first(&clients->gate).fd);
-    uv_close((uv_handle_t *)&clients->gate.idle, gate_closed);
+    uv_close((uv_handle_t *)&clients->gate.idle, clients_handle_closed);
 }

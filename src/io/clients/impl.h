@@ -167,6 +167,8 @@ void clients_front_close(struct clients *clients);
 /// Hands over a connection that is not WebSocket.
 void clients_pass(struct clients *clients, int fd);
 /// Notes that a handle or a visitor is gone. The last one frees the memory.
-void clients_handle_closed(struct clients *clients);
+void clients_release(struct clients *clients);
+/// The same for uv_close(), if the handle's data is the struct clients.
+void clients_handle_closed(uv_handle_t *handle);
 
 #endif

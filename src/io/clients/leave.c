@@ -12,10 +12,15 @@ void clients_pass(struct clients *clients, int fd)
         clients->config.pass(clients->config.context, fd);
 }
 
-void clients_handle_closed(struct clients *clients)
+void clients_release(struct clients *clients)
 {
     if (--clients->handles == 0) {
         free(clients->slots);
         free(clients);
     }
+}
+
+void clients_handle_closed(uv_handle_t *handle)
+{
+    clients_release(handle->data);
 }

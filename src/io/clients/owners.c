@@ -7,28 +7,6 @@
 
 #include <sodium/crypto_shorthash.h>
 
-// For both kinds of rings: `first` is the oldest element, first->previous the newest.
-#define RING_ADD(first, member)                                                                    \
-    do {                                                                                           \
-        if ((first) == NULL) {                                                                     \
-            (first) = (member)->next = (member)->previous = (member);                              \
-        } else {                                                                                   \
-            (member)->next = (first);                                                              \
-            (member)->previous = (first)->previous;                                                \
-            (first)->previous->next = (member);                                                    \
-            (first)->previous = (member);                                                          \
-        }                                                                                          \
-    } while (0)
-
-#define RING_REMOVE(first, member)                                                                 \
-    do {                                                                                           \
-        (member)->next->previous = (member)->previous;                                             \
-        (member)->previous->next = (member)->next;                                                 \
-        if ((first) == (member)) {                                                                 \
-            (first) = (member)->next == (member) ? NULL : (member)->next;                          \
-        }                                                                                          \
-    } while (0)
-
 static uint8_t process_key[crypto_shorthash_KEYBYTES];
 
 static void draw_key(void)
@@ -76,12 +54,12 @@ static void change_amount(struct owners *owners, struct owner *owner, uint64_t a
         return;
     if (before > 0) {
         uint32_t row = row_of(before);
-        RING_REMOVE(owners->rows[row], owner);
-        owners->used &= ~((uint64_t)(owners->rows[row] == NULL) << row);
+        list_remove(&owners->rows[row], &owner->row);
+        owners->used &= ~((uint64_t)list_is_empty(&owners->rows[row]) << row);
     }
     if (amount > 0) {
         uint32_t row = row_of(amount);
-        RING_ADD(owners->rows[row], owner);
+        list_append(&owners->rows[row], &owner->row);
         owners->used |= UINT64_C(1) << row;
     }
 }
@@ -93,9 +71,9 @@ void owners_set(struct owners *owners, struct holding *holding, uint64_t amount)
     if (amount == before)
         return;
     if (before == 0)
-        RING_ADD(owner->first, holding);
+        list_append(&owner->holdings, &holding->link);
     else if (amount == 0)
-        RING_REMOVE(owner->first, holding);
+        list_remove(&owner->holdings, &holding->link);
     holding->amount = amount;
     owners->amount += amount - before;
     change_amount(owners, owner, owner->amount + amount - before);
@@ -104,12 +82,19 @@ void owners_set(struct owners *owners, struct holding *holding, uint64_t amount)
 void owners_renew(struct holding *holding)
 {
     if (holding->amount > 0) {
-        RING_REMOVE(holding->owner->first, holding);
-        RING_ADD(holding->owner->first, holding);
+        list_remove(&holding->owner->holdings, &holding->link);
+        list_append(&holding->owner->holdings, &holding->link);
     }
+}
+
+struct holding *owners_oldest(const struct owner *owner)
+{
+    return LIST_ITEM(owner->holdings.first, struct holding, link);
 }
 
 struct holding *owners_excess(const struct owners *owners)
 {
-    return owners->amount > owners->limit ? owners->rows[row_of(owners->used)]->first : NULL;
+    if (owners->amount <= owners->limit)
+        return NULL;
+    return owners_oldest(LIST_ITEM(owners->rows[row_of(owners->used)].first, struct owner, row));
 }

@@ -18,6 +18,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/list.h"
 #include "io/clients/peer.h"
 
 #define OWNERS_MAX 1024U
@@ -26,15 +27,13 @@
 /// What one connection uses of the limit; a field of the connection. All zero at first.
 struct holding {
     struct owner *owner;
-    struct holding *next; // of the same owner, in a ring
-    struct holding *previous;
+    struct link link; // in owner->holdings, while the amount is not 0
     uint64_t amount;
 };
 
 struct owner {
-    struct owner *next; // owners with a similar amount, in a ring
-    struct owner *previous;
-    struct holding *first;
+    struct link row;      // in owners.rows, while the amount is not 0
+    struct list holdings; // oldest first
     uint64_t amount;
     uint32_t number;   // from 1; the same for an address in all limits of this process
     bool paused;       // rests, because it used so much time (budget.h)
@@ -44,9 +43,9 @@ struct owner {
 /// Initialized in place; must not move.
 struct owners {
     uint64_t limit;
-    uint64_t amount;                 // total of all owners
-    uint64_t used;                   // bit n: rows[n] has owners
-    struct owner *rows[OWNERS_ROWS]; // by the highest bit of their amounts
+    uint64_t amount;               // total of all owners
+    uint64_t used;                 // bit n: rows[n] has owners
+    struct list rows[OWNERS_ROWS]; // by the highest bit of their amounts
     uint8_t key[16];
     struct owner owners[OWNERS_MAX];
 };
@@ -60,6 +59,8 @@ void owners_find(struct owners *owners, struct holding *holding, int fd);
 void owners_set(struct owners *owners, struct holding *holding, uint64_t amount);
 /// Makes a holding its owner's newest, because its connection has just done something useful.
 void owners_renew(struct holding *holding);
+/// Returns the oldest holding of an owner, or NULL.
+struct holding *owners_oldest(const struct owner *owner);
 /// Returns the holding to drop: the oldest one of the owner that uses most (within a factor of
 /// two). @return NULL while the total is within the limit.
 struct holding *owners_excess(const struct owners *owners);

@@ -112,15 +112,10 @@ bool clients_ready_open(struct clients *clients)
     return true;
 }
 
-static void ready_closed(uv_handle_t *handle)
-{
-    clients_handle_closed(handle->data);
-}
-
 void clients_ready_close(struct clients *clients)
 {
     uv_poll_stop(&clients->ready.poll);
     close(clients->ready.set);
     close(clients->ready.bell);
-    uv_close((uv_handle_t *)&clients->ready.poll, ready_closed);
+    uv_close((uv_handle_t *)&clients->ready.poll, clients_handle_closed);
 }

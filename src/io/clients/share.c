@@ -29,12 +29,7 @@ void clients_share_charge(struct clients *clients, struct session *session, stru
         budget_rest(&clients->resume, resume, rest_ms);
 }
 
-static void closed(uv_handle_t *handle)
-{
-    clients_handle_closed(handle->data);
-}
-
 void clients_share_close(struct clients *clients)
 {
-    uv_close((uv_handle_t *)&clients->resume, closed);
+    uv_close((uv_handle_t *)&clients->resume, clients_handle_closed);
 }

@@ -79,7 +79,7 @@ static void go_on(struct edges *edges, uint32_t index)
     struct owner *owner = &edges->places.owners[index];
     struct holding *first;
     owner->paused = false;
-    while (!owner->paused && (first = edges->kept.owners[index].first) != NULL) {
+    while (!owner->paused && (first = owners_oldest(&edges->kept.owners[index])) != NULL) {
         struct client_behind *client = CLIENT_OF(first, kept);
         if (!client->ending)
             handle(client, (struct span){client->waiting->bytes, client->waiting->size});
