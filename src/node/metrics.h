@@ -65,7 +65,6 @@ struct node_metrics {
     uint64_t presence_coalesced; // replaced by a later state before they were sent
     uint64_t deltas_received;    // from clients and requests
     uint64_t entries_received;   // from peers, new ones
-    uint64_t entries_known;      // from peers, already known
     uint64_t atoms_from_clients;
     uint64_t atoms_from_peers;
     uint64_t rejected[METRICS_REJECT_COUNT];

@@ -89,9 +89,7 @@ struct store_lmdb_stats {
     uint64_t map_bytes;         // current address space
     uint64_t limit_bytes;       // greatest address space
     uint64_t groups_committed;  // since open
-    uint64_t groups_failed;     // since open
     uint64_t map_growths;       // since open
-    uint64_t commit_ns_last;    // for the last group: from the first write to the end of the sync
     uint32_t readers;           // slots in use, including this process's view
     uint64_t oldest_reader_lag; // transactions that the oldest reader keeps; 0: none
     uint64_t oldest_reader_ms;  // how long it has been the oldest, at least

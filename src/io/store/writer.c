@@ -24,13 +24,6 @@
 #include "io/store/impl.h"
 #include "io/system/clock.h"
 
-static uint64_t now_ns(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
-}
-
 static void set_health(struct store_lmdb *store, enum store_health health, const char *problem)
 {
     pthread_mutex_lock(&store->mutex);
@@ -168,7 +161,6 @@ static enum weft_status group_commit(struct store_lmdb *store, struct store_lmdb
         return group_failed(store, group, ENOSPC);
     if (group->frees && atomic_load(&store->health) == STORE_FULL)
         store_lmdb_space_release(store);
-    uint64_t began = now_ns();
     uint64_t bound = group->frees ? store->map_bytes_max : store->map_bytes_edits;
     int code = group_write(store, group);
     while (code == MDB_MAP_FULL && store_lmdb_space_grow(store, group->size, bound))
@@ -178,9 +170,6 @@ static enum weft_status group_commit(struct store_lmdb *store, struct store_lmdb
     if (code != 0)
         return group_failed(store, group, code);
 
-    pthread_mutex_lock(&store->mutex);
-    store->stats.commit_ns_last = now_ns() - began;
-    pthread_mutex_unlock(&store->mutex);
     return WEFT_OK;
 }
 
@@ -225,8 +214,6 @@ static void group_complete(struct store_lmdb *store, struct store_lmdb_group *gr
         store->failing = status;
     if (status == WEFT_OK)
         store->stats.groups_committed++;
-    else
-        store->stats.groups_failed++;
     pthread_cond_broadcast(&store->turned);
     pthread_mutex_unlock(&store->mutex);
     if (store->completed != NULL)

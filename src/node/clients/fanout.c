@@ -40,7 +40,8 @@ static bool grow_ring(struct node *node, struct room *room)
     return true;
 }
 
-void fanout_push(struct node *node, struct room *room, struct frame *frame)
+/// Appends a frame (taken) to the ring and sends it to every subscriber that is up to date.
+static void push_frame(struct node *node, struct room *room, struct frame *frame)
 {
     uint64_t count = room->ring_end - room->ring_first;
     if (count == room->ring_capacity &&
@@ -120,7 +121,7 @@ void fanout_flush(struct node *node, struct room *room, struct weft_buffer *delt
         }
         at = next;
         frame->by = by;
-        fanout_push(node, room, frame);
+        push_frame(node, room, frame);
     }
     deltas->size = 0;
 }
@@ -140,7 +141,7 @@ void fanout_tell_quiet(struct node *node)
         catalog_update(node, room);
         struct frame *point = room->subscription_count ? fanout_point(node, room) : NULL;
         if (point)
-            fanout_push(node, room, frame_retain(point));
+            push_frame(node, room, frame_retain(point));
     }
 }
 

@@ -6,8 +6,6 @@
 
 #include "node/state.h"
 
-/// Appends a frame (taken) to the ring and sends it to every subscriber that is up to date.
-void fanout_push(struct node *node, struct room *room, struct frame *frame);
 /// Packs deltas into frames and sends them.
 void fanout_flush(struct node *node, struct room *room, struct weft_buffer *deltas);
 /// Returns the POINT of the current state, borrowed. The room must be clean. @return NULL if memory

@@ -236,7 +236,8 @@ static void keep(struct node *node, struct client_id id, struct client *client, 
     client->backlog_last = last;
 }
 
-void session_send_frame(struct node *node, struct client_id id, struct frame *frame)
+/// Like session_send(). The caller keeps its reference to the frame.
+static void send_frame(struct node *node, struct client_id id, struct frame *frame)
 {
     struct client *client = session_find(node, id);
     if (!client || client->state == CLIENT_CLOSING)
@@ -256,7 +257,7 @@ void session_send(struct node *node, struct client_id id, const struct wire_mess
         session_close(node, id, WIRE_INTERNAL);
         return;
     }
-    session_send_frame(node, id, frame);
+    send_frame(node, id, frame);
     frame_release(frame);
 }
 
@@ -343,7 +344,7 @@ static void tell_move(struct node *node, bool all)
         uint32_t next = client->next;
         if (all || client->move_s <= now_s) {
             client->move_s = now_s + MOVE_AGAIN_S;
-            session_send_frame(node, (struct client_id){slot, client->generation}, frame);
+            send_frame(node, (struct client_id){slot, client->generation}, frame);
         }
         slot = next;
     }

@@ -36,8 +36,6 @@ void session_free(struct node *node, uint32_t slot);
 struct client *session_find(struct node *node, struct client_id client);
 /// Sends a message, or keeps it until the client is writable.
 void session_send(struct node *node, struct client_id client, const struct wire_message *message);
-/// Like session_send(). The caller keeps its reference to the frame.
-void session_send_frame(struct node *node, struct client_id client, struct frame *frame);
 /// Sends a frame to a client that is not blocked, and notes whether it is blocked afterwards.
 void session_push(struct node *node, uint32_t slot, struct frame *frame);
 void session_error(struct node *node, struct client_id client, const struct session_error *error);

@@ -74,7 +74,6 @@ struct seed {
 /// A connection to a peer.
 struct pipe {
     struct pipe_id id;
-    uint64_t up_ms;
     uint64_t heard_ms;
     uint64_t incarnation; // 0: not known yet
 };

@@ -137,7 +137,7 @@ void members_pipe_up(struct node *node, struct pipe_id id)
         return;
     }
     node->cluster.pipes[node->cluster.pipe_count++] =
-        (struct pipe){.id = id, .up_ms = node->now_ms, .heard_ms = node->now_ms};
+        (struct pipe){.id = id, .heard_ms = node->now_ms};
     node->cluster.beat_soon = true; // tells the other node who this is
 }
 

@@ -121,10 +121,8 @@ enum edit_admission edit_admit(struct node *node, const struct peer_feed *declar
     struct feed *feed = feeds_get(node, &reaching);
     if (!feed)
         return entry.sequence <= feeds_prefix(node, entry.incarnation) ? EDIT_KNOWN : EDIT_REFUSED;
-    if (entry.sequence <= feed->prefix) {
-        node->metrics.entries_known++;
+    if (entry.sequence <= feed->prefix)
         return EDIT_KNOWN;
-    }
     if (entry.sequence != feed->prefix + 1)
         return EDIT_GAP;
     if (feed == feeds_own(node))

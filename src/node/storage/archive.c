@@ -187,8 +187,6 @@ static void replay_entry(struct replay *replay, uint64_t number, const struct re
     if (replay->again)
         return;
     replay->head->replayed_bytes += size;
-    replay->head->replayed_entries++;
-    replay->head->replayed_last = number;
 }
 
 static bool replay_visit(void *context, uint64_t number, const struct record_entry *entry,

@@ -45,8 +45,6 @@ struct archive_head {
     struct span changed_by;
     struct span first_line;
     uint64_t replayed_bytes; // archive_load(): journal entries it applied
-    uint64_t replayed_entries;
-    uint64_t replayed_last; // number of the last applied entry, or 0
 };
 
 /// Reads the current epoch; the first one if nothing is recorded. @return WEFT_OK, WEFT_MALFORMED

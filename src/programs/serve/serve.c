@@ -28,7 +28,6 @@
 // leave a quarter. An edge has no peers.
 #define DESCRIPTORS_KEPT 1024U
 #define DESCRIPTORS_KEPT_EDGE 64U
-#define MAP_BYTES_MAX (UINT64_C(1) << 40)
 #define PORTS_APART 10 // between the ports of two nodes on one machine
 #define HELD_BODIES 4  // memory for bodies and answers, in documents of the largest size
 
@@ -42,7 +41,8 @@ static int refuse(int code, const char *what, const char *why)
 
 // ----------------------------------------------------------------------------------------- opening
 
-void serve_allow_descriptors(void)
+/// Lets this process open as many descriptors as it may.
+static void allow_descriptors(void)
 {
     struct rlimit limit;
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
@@ -441,7 +441,7 @@ int serve_run(const struct serve_options *options)
         return refuse(SERVE_REFUSED, "the system provides no random numbers, thread or memory", "");
     signal(SIGPIPE, SIG_IGN);
     keep_memory();
-    serve_allow_descriptors();
+    allow_descriptors();
     if (options->edge) {
         code = serve_run_edge(options, serve.log, error);
         log_close(serve.log);

@@ -71,8 +71,6 @@ struct serve {
 
 // serve.c
 
-/// Lets this process open as many descriptors as it may.
-void serve_allow_descriptors(void);
 /// Returns how many connections the clients' port may hold.
 uint32_t serve_count_connections(const struct serve_options *options);
 

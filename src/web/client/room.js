@@ -38,7 +38,6 @@ import { MalformedError } from "./msgpack.js";
 import { covers, overlap_version, read_version, write_version } from "./versions.js";
 
 const PIECE_BYTES = 32768; // the smallest size that the core can split a delta into
-const ENVELOPE_BYTES = 64; // of a message around its delta, at most
 const AGENT_BYTES = 12; // in a version, at most
 const WINDOW_BYTES = 128 * 1024; // of deltas that are not durable yet
 const RETRY_MS = 500; // before retrying after a temporary error; doubles
