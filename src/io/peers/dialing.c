@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "io/peers/bus.h"
+#include "node/basics/spans.h"
 
 static struct dialing *find_dialing(struct dialings *dialings, int dialer)
 {
@@ -32,11 +33,9 @@ void dialings_pipe_down(struct dialings *dialings, int dialer)
 
 static struct dialing *find_address(struct dialings *dialings, struct span text)
 {
-    for (uint32_t i = 0; i < dialings->count; i++) {
-        const char *known = dialings->items[i].address.text;
-        if (strlen(known) == text.size && memcmp(known, text.data, text.size) == 0)
+    for (uint32_t i = 0; i < dialings->count; i++)
+        if (span_is(text, dialings->items[i].address.text))
             return &dialings->items[i];
-    }
     return NULL;
 }
 

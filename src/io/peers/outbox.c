@@ -2,7 +2,6 @@
 // Implements io/peers/outbox.h.
 #include "io/peers/outbox.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/endian.h"
@@ -23,8 +22,8 @@ static size_t measure(const struct peers_outbox *outbox, uint32_t *count_out)
 {
     size_t size = 0;
     uint32_t count = 0;
-    while (size < outbox->size) {
-        uint32_t next = endian_get_u32(outbox->bytes + size) & ~OUTBOX_HEARD_FLAG;
+    while (size < outbox->waiting.size) {
+        uint32_t next = endian_get_u32(outbox->waiting.data + size) & ~OUTBOX_HEARD_FLAG;
         if (size + OUTBOX_SIZE_BYTES + next > OUTBOX_BODY_BYTES_MAX)
             break;
         size += OUTBOX_SIZE_BYTES + next;
@@ -36,14 +35,11 @@ static size_t measure(const struct peers_outbox *outbox, uint32_t *count_out)
 
 static void remove_front(struct peers_outbox *outbox, size_t size, uint32_t count)
 {
-    outbox->size -= size;
+    outbox->waiting.size -= size;
     outbox->count -= count;
-    memmove(outbox->bytes, outbox->bytes + size, outbox->size);
-    if (outbox->size == 0 && outbox->capacity > BYTES_KEPT) {
-        free(outbox->bytes);
-        outbox->bytes = NULL;
-        outbox->capacity = 0;
-    }
+    memmove(outbox->waiting.data, outbox->waiting.data + size, outbox->waiting.size);
+    if (outbox->waiting.size == 0 && outbox->waiting.capacity > BYTES_KEPT)
+        weft_buffer_finish(&outbox->waiting);
 }
 
 static void paced(uv_timer_t *timer);
@@ -51,7 +47,7 @@ static void paced(uv_timer_t *timer);
 /// Sends waiting broadcasts, as far as the window allows.
 static void flush(struct peers_outbox *outbox)
 {
-    if (outbox->sending || outbox->size == 0)
+    if (outbox->sending || outbox->waiting.size == 0)
         return;
     refill(outbox);
     if (outbox->tokens == 0) {
@@ -63,7 +59,7 @@ static void flush(struct peers_outbox *outbox)
     size_t size = measure(outbox, &count);
     struct peers_tally *tally = &outbox->base->tally;
     nng_msg *message = peers_base_seal(outbox->base, SEAL_BUS, (struct span){NULL, 0},
-                                       (struct span){outbox->bytes, size});
+                                       (struct span){outbox->waiting.data, size});
     remove_front(outbox, size, count);
     if (message == NULL) {
         tally->bus_dropped += count;
@@ -103,50 +99,37 @@ static void deliver_sent(struct mail *mail, bool live)
         flush(outbox);
 }
 
-static bool reserve(struct peers_outbox *outbox, size_t extra)
-{
-    size_t capacity = outbox->capacity > 0 ? outbox->capacity : 4096;
-    while (capacity < outbox->size + extra)
-        capacity *= 2;
-    if (capacity == outbox->capacity)
-        return true;
-    uint8_t *bytes = realloc(outbox->bytes, capacity);
-    if (bytes == NULL)
-        return false;
-    outbox->bytes = bytes;
-    outbox->capacity = capacity;
-    return true;
-}
-
 void outbox_put(struct peers_outbox *outbox, uint32_t flag, struct span message)
 {
     size_t needed = OUTBOX_SIZE_BYTES + message.size;
-    if (message.size > PEERS_MESSAGE_BYTES_MAX || outbox->size + needed > PEERS_WAITING_BYTES_MAX ||
-        !reserve(outbox, needed)) {
+    if (message.size > PEERS_MESSAGE_BYTES_MAX ||
+        outbox->waiting.size + needed > PEERS_WAITING_BYTES_MAX ||
+        weft_buffer_reserve(&outbox->waiting, needed) != WEFT_OK) {
         if (outbox->base->tally.bus_dropped++ == 0) {
             peers_base_log(outbox->base, NODE_LOG_NOTICE, "bus-dropped",
                            "bytes=%zu waiting=%zu reason=\"peers will pull it\"", message.size,
-                           outbox->size);
+                           outbox->waiting.size);
         }
         return;
     }
-    uint8_t *at = outbox->bytes + outbox->size;
+    uint8_t *at = outbox->waiting.data + outbox->waiting.size;
     endian_put_u32(at, (uint32_t)message.size | flag);
     if (message.size > 0)
         memcpy(at + OUTBOX_SIZE_BYTES, message.data, message.size);
-    outbox->size += needed;
+    outbox->waiting.size += needed;
     outbox->count++;
     flush(outbox);
 }
 
 bool outbox_is_empty(const struct peers_outbox *outbox)
 {
-    return outbox->size == 0 && !outbox->sending;
+    return outbox->waiting.size == 0 && !outbox->sending;
 }
 
 void outbox_init(struct peers_outbox *outbox, struct peers_base *base)
 {
     outbox->base = base;
+    weft_buffer_init(&outbox->waiting, NULL);
     outbox->sent.deliver = deliver_sent;
     outbox->tokens = PEERS_BURST;
     outbox->refilled_ms = uv_now(base->config.loop);
@@ -162,5 +145,5 @@ int outbox_open(struct peers_outbox *outbox, nng_socket socket)
 
 void outbox_finish(struct peers_outbox *outbox)
 {
-    free(outbox->bytes);
+    weft_buffer_finish(&outbox->waiting);
 }

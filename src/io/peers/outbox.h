@@ -23,10 +23,8 @@ struct peers_outbox {
     nng_socket socket;
     nng_aio *aio;
     struct mail sent;
-    bool sending; // `aio` is in progress
-    // Broadcasts that wait, each preceded by its size.
-    uint8_t *bytes;
-    size_t size, capacity;
+    bool sending;               // `aio` is in progress
+    struct weft_buffer waiting; // broadcasts, each preceded by its size
     uint32_t count;
     uint32_t tokens; // nng messages that may be sent now
     uint64_t refilled_ms;

@@ -62,9 +62,8 @@ static enum weft_status check_address(struct peers_address *address_out, const c
                                       bool keyed, bool dialed, const char *what, char *error,
                                       size_t error_size)
 {
-    struct span span = {(const uint8_t *)text, strlen(text)};
     struct peers_address address;
-    if (!peers_address_parse(&address, span)) {
+    if (!peers_address_parse(&address, span_of_text(text))) {
         return peers_complain(WEFT_MALFORMED, error, error_size, what, text,
                               "must be tcp://HOST:PORT");
     }
@@ -207,31 +206,15 @@ enum weft_status peers_open(struct peers **peers_out, const struct peers_config 
 
 // ----------------------------------------------------------------------------------------- closing
 
-static void release(struct peers *peers)
+static void handle_closed(uv_handle_t *handle)
 {
+    struct peers *peers = handle->data;
     if (--peers->handles == 0) {
         mailbox_finish(&peers->base.mailbox);
         pthread_mutex_destroy(&peers->base.refusals.lock);
         pthread_mutex_destroy(&peers->base.lock);
         free(peers);
     }
-}
-
-static void tick_closed(uv_handle_t *handle)
-{
-    release(handle->data);
-}
-
-static void pace_closed(uv_handle_t *handle)
-{
-    struct peers_outbox *outbox = handle->data;
-    release((struct peers *)((char *)outbox - offsetof(struct peers, bus.outbox)));
-}
-
-static void async_closed(uv_handle_t *handle)
-{
-    struct mailbox *mailbox = handle->data;
-    release((struct peers *)((char *)mailbox - offsetof(struct peers, base.mailbox)));
 }
 
 void peers_close(struct peers *peers)
@@ -247,9 +230,10 @@ void peers_close(struct peers *peers)
     peers_bus_finish(&peers->bus);
     pull_ask_finish(&peers->ask);
     peers->handles = 3;
-    uv_close((uv_handle_t *)&peers->tick, tick_closed);
-    uv_close((uv_handle_t *)&peers->bus.outbox.pace, pace_closed);
-    uv_close((uv_handle_t *)&peers->base.mailbox.async, async_closed);
+    peers->bus.outbox.pace.data = peers->base.mailbox.async.data = peers; // for handle_closed()
+    uv_close((uv_handle_t *)&peers->tick, handle_closed);
+    uv_close((uv_handle_t *)&peers->bus.outbox.pace, handle_closed);
+    uv_close((uv_handle_t *)&peers->base.mailbox.async, handle_closed);
 }
 
 // ------------------------------------------------------------------------------------------- calls
