@@ -192,7 +192,7 @@ static void apply_item(struct node *node, const struct queue_item *item, struct 
     struct room *room = item->room;
     struct client *client = session_find(node, item->client);
     struct subscription *subscription =
-        client ? subscription_find(node, client, item->room_number) : NULL;
+        client ? subscription_find(client, item->room_number) : NULL;
     struct weft_apply_result result;
     if (room->number != item->room_number) {
         keep_apart(node, item, delta);
@@ -263,7 +263,7 @@ static void gather(struct node *node, struct client *client, struct subscription
 void client_edit_arrived(struct node *node, struct client_id id, const struct wire_message *message)
 {
     struct client *client = session_find(node, id);
-    struct subscription *subscription = subscription_find(node, client, message->room);
+    struct subscription *subscription = subscription_find(client, message->room);
     uint32_t code;
     node->metrics.deltas_received++;
     if (!subscription) {

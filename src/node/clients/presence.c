@@ -170,8 +170,7 @@ static const char *take(struct node *node, struct subscription *subscription, st
 
 void presence_said(struct node *node, struct client_id id, const struct wire_message *message)
 {
-    struct subscription *subscription =
-        subscription_find(node, session_find(node, id), message->room);
+    struct subscription *subscription = subscription_find(session_find(node, id), message->room);
     if (!subscription)
         return; // it left, or an EPOCH is on its way
     if (!message->has_state) {

@@ -202,7 +202,7 @@ static void enter(struct node *node, struct client_id id, struct room *room,
                   const struct wire_message *message, enum right right)
 {
     struct client *client = session_find(node, id);
-    struct subscription *subscription = subscription_find(node, client, room->number);
+    struct subscription *subscription = subscription_find(client, room->number);
     if (!subscription && client->rooms >= node->limits.rooms_per_client_max) {
         node->metrics.limit_hits++;
         refuse_join(node, id, message->ref, WIRE_TOO_MANY, "rooms");
@@ -289,7 +289,7 @@ static void join(struct node *node, struct client_id id, const struct wire_messa
 static void leave(struct node *node, struct client_id id, const struct wire_message *message)
 {
     struct client *client = session_find(node, id);
-    struct subscription *subscription = subscription_find(node, client, message->room);
+    struct subscription *subscription = subscription_find(client, message->room);
     if (subscription)
         subscription_destroy(node, subscription);
 }
@@ -297,7 +297,7 @@ static void leave(struct node *node, struct client_id id, const struct wire_mess
 static void sync_room(struct node *node, struct client_id id, const struct wire_message *message)
 {
     struct client *client = session_find(node, id);
-    struct subscription *subscription = subscription_find(node, client, message->room);
+    struct subscription *subscription = subscription_find(client, message->room);
     if (!subscription)
         return; // it left, or an EPOCH is on its way
     enum weft_status status = subscription_sync(node, subscription, message->vector);

@@ -25,11 +25,9 @@ struct client_id subscription_client(const struct node *node,
     return (struct client_id){subscription->slot, client_of(node, subscription)->generation};
 }
 
-struct subscription *subscription_find(struct node *node, const struct client *client,
-                                       uint32_t room_number)
+struct subscription *subscription_find(const struct client *client, uint32_t room_number)
 {
     struct subscription *subscription = client->subscriptions;
-    (void)node;
     while (subscription && subscription->room_number != room_number)
         subscription = subscription->client_next;
     return subscription;

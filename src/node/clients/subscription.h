@@ -16,8 +16,7 @@
 struct subscription *subscription_create(struct node *node, uint32_t slot, struct room *room);
 /// Removes a subscription from its client, its room and all lists, and frees it.
 void subscription_destroy(struct node *node, struct subscription *subscription);
-struct subscription *subscription_find(struct node *node, const struct client *client,
-                                       uint32_t room_number);
+struct subscription *subscription_find(const struct client *client, uint32_t room_number);
 struct client_id subscription_client(const struct node *node,
                                      const struct subscription *subscription);
 

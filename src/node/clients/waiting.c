@@ -136,7 +136,7 @@ static void refuse_orphan(struct node *node, const struct waiting_orphan *orphan
 {
     struct client *client = session_find(node, orphan->client);
     struct subscription *subscription =
-        client && orphan->ref == WIRE_NONE ? subscription_find(node, client, orphan->room) : NULL;
+        client && orphan->ref == WIRE_NONE ? subscription_find(client, orphan->room) : NULL;
     if (subscription)
         subscription->aside_name = (struct weft_epoch){0}; // the copy was not written
     session_error(

@@ -38,8 +38,7 @@ enum weft_status digests_of(struct node *node, struct span name, struct peer_dig
     enum weft_status status = archive_head(&head, &node->storage.archive, name);
     if (status)
         return status;
-    bool fresh = document && document->tail_count > 0 &&
-                 document_numbers(document)[document->tail_count - 1] > head.through;
+    bool fresh = document_last(document) > head.through;
     if (!fresh && head.current && head.structure_size > 0) {
         *item_out = (struct peer_digest){name, head.epoch, head.digest};
         return WEFT_OK;
@@ -65,8 +64,7 @@ static bool digest_to_say(struct node *node, struct document *document,
     if (room || archive_head(&head, &node->storage.archive, document_name(document)) ||
         !head.current || head.structure_size == 0)
         return false;
-    if (document->tail_count > 0 &&
-        document_numbers(document)[document->tail_count - 1] > head.through)
+    if (document_last(document) > head.through)
         return false;
     *item_out = (struct peer_digest){document_name(document), head.epoch, head.digest};
     return true;

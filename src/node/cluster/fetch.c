@@ -314,11 +314,10 @@ static bool take_pieces(struct node *node, struct fetch *fetch, struct room *roo
 {
     struct peer_list pieces = message->entries;
     struct span delta;
-    uint32_t code;
     int order = weft_epoch_compare(&message->epoch, &room->head.epoch);
     if (order < 0)
         return true; // the peer is behind, and its epoch has ended
-    if (!epoch_is_credible(room, &message->epoch) || !journal_writable(node, &code) ||
+    if (!epoch_is_credible(room, &message->epoch) || !journal_writable(node, NULL) ||
         node->storage.open->failed)
         return false;
     if (order > 0 && (epoch_begin(node, room, &message->epoch, false, (struct span){0}) ||

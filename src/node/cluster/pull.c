@@ -63,9 +63,8 @@ static bool may_ask(const struct node *node, const struct member *member)
 
 void pull_schedule(struct node *node)
 {
-    uint32_t code;
     node->cluster.pull_due = false;
-    if (!node->opened || !journal_writable(node, &code) || node->storage.open->failed)
+    if (!node->opened || !journal_writable(node, NULL) || node->storage.open->failed)
         return;
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         struct member *member = node->cluster.members[i];
@@ -216,12 +215,11 @@ void pull_reply(struct node *node, uint64_t ticket, enum weft_status status, str
 
 void pull_fence(struct node *node)
 {
-    uint32_t code;
     node->metrics.fences++;
     node_log(node, NODE_LOG_ERROR, "fenced",
              "incarnation=%016llx reason=\"another process uses it too\"",
              (unsigned long long)node->storage.incarnation);
-    if (!journal_writable(node, &code) || journal_mint(node)) {
+    if (!journal_writable(node, NULL) || journal_mint(node)) {
         node_log(node, NODE_LOG_ERROR, "fence_failed", "no new incarnation could be stored");
         return;
     }

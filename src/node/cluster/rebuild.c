@@ -27,13 +27,8 @@ static bool count_lacking(struct fetch *fetch)
 static enum weft_status begin(struct node *node, struct fetch *fetch,
                               const struct weft_epoch *epoch)
 {
-    struct weft_doc_options options = {
-        .allocator = &node->storage.archive.allocator,
-        .name = fetch->name,
-        .name_size = fetch->name_size,
-        .epoch = *epoch,
-        .limits = node->storage.archive.limits,
-    };
+    struct span name = {fetch->name, fetch->name_size};
+    struct weft_doc_options options = archive_options(&node->storage.archive, name, epoch);
     weft_doc_destroy(fetch->doc);
     fetch->doc = NULL;
     return weft_doc_create(&fetch->doc, &options);
@@ -278,8 +273,7 @@ static bool has_nothing(const struct weft_doc *doc)
 bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room)
 {
     struct span name = document_name(room->document);
-    uint32_t code;
-    if (!fetch->doc || has_nothing(fetch->doc) || !journal_writable(node, &code) ||
+    if (!fetch->doc || has_nothing(fetch->doc) || !journal_writable(node, NULL) ||
         node->storage.open->failed || !room_on_disk(room) || !replay(node, fetch, room))
         return false; // staged edits cannot be read, and would count as part of the snapshot
     struct weft_epoch epoch = weft_doc_epoch(fetch->doc);

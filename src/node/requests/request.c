@@ -315,13 +315,8 @@ void request_await(struct node *node, struct request *request, struct room *room
 enum weft_status request_was_created_so(struct node *node, struct span name,
                                         const struct weft_doc *in, struct span text)
 {
-    struct weft_doc_options options = {
-        .allocator = &node->storage.archive.allocator,
-        .name = name.data,
-        .name_size = name.size,
-        .epoch = weft_doc_epoch(in),
-        .limits = node->storage.archive.limits,
-    };
+    struct weft_epoch epoch = weft_doc_epoch(in);
+    struct weft_doc_options options = archive_options(&node->storage.archive, name, &epoch);
     struct weft_buffer version;
     struct weft_doc *doc;
     enum weft_order order = WEFT_ORDER_CONCURRENT;

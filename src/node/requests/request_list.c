@@ -51,8 +51,7 @@ static struct row row_of(struct node *node, struct span name, const struct archi
 {
     const struct document *document = documents_find(node, name);
     struct row row = {.name = name, .head = head};
-    uint64_t number =
-        document && document->tail_count ? document_numbers(document)[document->tail_count - 1] : 0;
+    uint64_t number = document_last(document);
     if (document && document->room && document->room->doc)
         row.room = document->room;
     if (head && number > head->through)

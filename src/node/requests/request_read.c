@@ -90,8 +90,7 @@ static bool read_cold_text(struct node *node, struct request_id id, const struct
     if (document && document->room)
         return false;
     if (archive_head(&head, &node->storage.archive, ask->document) || head.structure_size == 0 ||
-        (document && document->tail_count > 0 &&
-         document_numbers(document)[document->tail_count - 1] > head.through))
+        document_last(document) > head.through)
         return false;
     struct request_head said = request_head_of(&head.epoch, &head.digest);
     if (respond_without_body(node, id, ask, head.text_size, &said, "durable"))

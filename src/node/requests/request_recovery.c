@@ -100,13 +100,7 @@ static enum weft_status read_copy(struct put_back *copy_out, struct node *node,
                                   struct span delta)
 {
     struct span name = document_name(room->document);
-    struct weft_doc_options options = {
-        .allocator = &node->storage.archive.allocator,
-        .name = name.data,
-        .name_size = name.size,
-        .epoch = *epoch,
-        .limits = node->storage.archive.limits,
-    };
+    struct weft_doc_options options = archive_options(&node->storage.archive, name, epoch);
     struct weft_doc *kept = NULL;
     struct times times;
     struct weft_buffer renamed;

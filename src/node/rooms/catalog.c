@@ -35,8 +35,7 @@ void catalog_changed(struct node *node, struct room *room)
 
 void catalog_update(struct node *node, struct room *room)
 {
-    uint32_t code;
-    if (room->catalog_due && room->doc && journal_writable(node, &code))
+    if (room->catalog_due && room->doc && journal_writable(node, NULL))
         save(node, room);
 }
 
@@ -53,8 +52,7 @@ void catalog_close(struct node *node)
 static bool is_lacking(struct node *node, struct span name, const struct archive_head *head)
 {
     const struct document *document = documents_find(node, name);
-    uint64_t last =
-        document && document->tail_count ? document_numbers(document)[document->tail_count - 1] : 0;
+    uint64_t last = document_last(document);
     if (!head->listed)
         return head->atoms > 0 || last > head->through;
     return last > head->through &&
@@ -108,8 +106,7 @@ void catalog_tick(struct node *node)
     struct rooms *rooms = &node->rooms;
     uint64_t end_ms = node->clock->now_ms(node->clock) + CATALOG_LOADS_MS;
     struct search search = {.node = node};
-    uint32_t code;
-    if (rooms->catalog_whole || !journal_accepts(node) || !journal_writable(node, &code))
+    if (rooms->catalog_whole || !journal_accepts(node) || !journal_writable(node, NULL))
         return;
     do {
         uint8_t after[RECORD_NAME_BYTES_MAX]; // a copy, since the search moves on meanwhile

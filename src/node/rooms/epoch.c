@@ -32,9 +32,8 @@ struct weft_epoch epoch_next(struct node *node, const struct room *room, bool er
 void epoch_erase_copies(struct node *node, struct room *room)
 {
     uint64_t before = erasure_before(&room->head.epoch);
-    uint32_t code;
     bool any = false;
-    if (before == 0 || !journal_writable(node, &code))
+    if (before == 0 || !journal_writable(node, NULL))
         return;
     if (archive_erase_recoveries(&any, &node->storage.archive, document_name(room->document),
                                  before))

@@ -214,11 +214,10 @@ static enum weft_status enter(struct node *node, struct room *room, struct weft_
 {
     struct weft_rebuilt rebuilt;
     struct weft_doc *doc = NULL;
-    uint32_t code;
     if (!changed && is_within(room, &node->version, cuts))
         return WEFT_OK;
     if (!room_on_disk(room) || room->epoch_notice || node->storage.open->failed ||
-        !journal_writable(node, &code))
+        !journal_writable(node, NULL))
         return WEFT_BEHIND;
     enum weft_status status = weft_doc_rebuild(&doc, &rebuilt, cuts, room->doc);
     if (status)
@@ -332,8 +331,7 @@ bool heal_is_cut(const struct room *room, uint64_t agent)
 void heal_delete_lacking(struct node *node, struct room *room)
 {
     uint64_t lacking;
-    uint32_t code;
-    if (weft_doc_lacking(&lacking, room->doc) || lacking == 0 || !journal_writable(node, &code))
+    if (weft_doc_lacking(&lacking, room->doc) || lacking == 0 || !journal_writable(node, NULL))
         return; // the next comparison tries again
     if (heal_is_cut(room, authors_agent(node, room, (struct span){0})))
         authors_forget(node);

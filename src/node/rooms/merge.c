@@ -40,12 +40,11 @@ void merge_rewrite(struct node *node, struct room *room)
 void merge_room(struct node *node, struct room *room, bool now)
 {
     uint64_t least = (room->head.structure_size + room->head.text_size) / ROOM_MERGE_SHARE;
-    uint32_t code;
     if (least < ROOM_MERGE_BYTES)
         least = ROOM_MERGE_BYTES;
     if (!room->doc || !room_clean(room) || room->changed_number <= room->head.through ||
         (!now && (room->unmerged_bytes <= least || !merge_has_time(node))) ||
-        !journal_writable(node, &code))
+        !journal_writable(node, NULL))
         return;
     save(node, room);
 }
@@ -53,12 +52,11 @@ void merge_room(struct node *node, struct room *room, bool now)
 void merge_drop_kept(struct node *node, struct room *room)
 {
     struct document *document = room->document;
-    uint32_t code;
     uint32_t count = 0;
     while (count < document->tail_count &&
            document_numbers(document)[count] < node->storage.journal_low)
         count++;
-    if (!document->kept || document->through == UINT64_MAX || !journal_writable(node, &code) ||
+    if (!document->kept || document->through == UINT64_MAX || !journal_writable(node, NULL) ||
         (count > 0 && document_numbers(document)[count - 1] > document->through) ||
         journal_list_pruned(node, document))
         return; // including entries that the snapshot does not have yet

@@ -95,11 +95,10 @@ static bool prune_visit(void *context, uint64_t number, const struct record_entr
 
 void merge_prune_journal(struct node *node)
 {
-    uint32_t code;
     bool crowded = feeds_crowded(node); // feeds in the journal cannot be retired
     bool erases = node->storage.journal_low < node->storage.journal_erase;
     if ((node->storage.journal_bytes <= node->limits.journal_bytes_max && !crowded && !erases) ||
-        !journal_writable(node, &code))
+        !journal_writable(node, NULL))
         return;
     struct prune prune = {
         .node = node, .end = node->storage.journal_low, .synced = journal_synced(node)};
@@ -146,8 +145,7 @@ static bool damaged_visit(void *context, uint64_t number, const struct record_en
 void merge_drop_damaged(struct node *node)
 {
     struct damaged damaged = {node, 0, WEFT_OK};
-    uint32_t code;
-    if (!journal_writable(node, &code) || journal_read_low(node, &damaged.low))
+    if (!journal_writable(node, NULL) || journal_read_low(node, &damaged.low))
         return; // try again after the next start
     if ((archive_journal(&node->storage.archive, 0, damaged_visit, &damaged) || damaged.status) &&
         damaged.status == WEFT_NO_MEMORY)

@@ -86,9 +86,7 @@ enum weft_status room_load(struct node *node, struct room *room)
         return status;
     document->through = room->head.current ? room->head.through : 0;
     room->unmerged_bytes = room->head.replayed_bytes;
-    room->changed_number = document->tail_count
-                               ? document_numbers(document)[document->tail_count - 1]
-                               : room->head.through;
+    room->changed_number = document->tail_count ? document_last(document) : room->head.through;
     node->metrics.documents_loads++;
     return room_adopt(node, room, doc);
 }
@@ -137,13 +135,8 @@ void room_unload(struct node *node, struct room *room)
 enum weft_status room_renew(struct node *node, struct room *room, struct weft_doc **former_out)
 {
     struct span name = document_name(room->document);
-    struct weft_doc_options options = {
-        .allocator = &node->storage.archive.allocator,
-        .name = name.data,
-        .name_size = name.size,
-        .epoch = room->head.epoch,
-        .limits = node->storage.archive.limits,
-    };
+    struct weft_doc_options options =
+        archive_options(&node->storage.archive, name, &room->head.epoch);
     struct weft_doc *doc;
     enum weft_status status = weft_doc_create(&doc, &options);
     if (status)

@@ -90,8 +90,8 @@ enum weft_status archive_head(struct archive_head *head_out, const struct archiv
 
 // ----------------------------------------------------------------------------------------- loading
 
-static struct weft_doc_options options_of(const struct archive *archive, struct span name,
-                                          const struct weft_epoch *epoch)
+struct weft_doc_options archive_options(const struct archive *archive, struct span name,
+                                        const struct weft_epoch *epoch)
 {
     return (struct weft_doc_options){
         .allocator = &archive->allocator,
@@ -107,7 +107,7 @@ static enum weft_status load_snapshot(struct weft_doc **doc_out, const struct ar
                                       const struct archive_head *head, struct span name,
                                       struct times *times)
 {
-    struct weft_doc_options options = options_of(archive, name, &head->epoch);
+    struct weft_doc_options options = archive_options(archive, name, &head->epoch);
     struct record_snapshot record;
     struct span value;
     struct span text;

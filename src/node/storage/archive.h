@@ -62,6 +62,10 @@ WEFT_MUST_USE enum weft_status archive_cuts(struct weft_buffer *cuts_out,
 WEFT_MUST_USE enum weft_status archive_head(struct archive_head *head_out,
                                             const struct archive *archive, struct span name);
 
+/// Returns the options for creating a document. They borrow from `archive` and `name`.
+struct weft_doc_options archive_options(const struct archive *archive, struct span name,
+                                        const struct weft_epoch *epoch);
+
 /// Loads a document. One that does not exist is empty. @param doc_out Owned by the caller.
 /// @param numbers The document's journal entries in ascending order. Entries of other documents are
 /// ignored. NULL: search the whole journal. @param times_out Replaced by the times when operations

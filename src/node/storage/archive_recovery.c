@@ -298,13 +298,7 @@ struct reading {
 
 static enum weft_status begin(struct reading *reading, const struct weft_epoch *epoch)
 {
-    struct weft_doc_options options = {
-        .allocator = &reading->archive->allocator,
-        .name = reading->name.data,
-        .name_size = reading->name.size,
-        .epoch = *epoch,
-        .limits = reading->archive->limits,
-    };
+    struct weft_doc_options options = archive_options(reading->archive, reading->name, epoch);
     // Late parts come in any order. Only the copy itself can be parked.
     options.limits.parked_runs_max = UINT32_MAX;
     options.limits.parked_bytes_max = SIZE_MAX;

@@ -7,8 +7,7 @@
 
 bool disk_is_well(const struct node *node)
 {
-    uint32_t code;
-    return journal_writable(node, &code) && !node->storage.hangs;
+    return journal_writable(node, NULL) && !node->storage.hangs;
 }
 
 void disk_note_commit(struct node *node, uint64_t took_ms)
@@ -58,8 +57,7 @@ void disk_tick(struct node *node)
 {
     watch_commit(node);
     watch_space(node);
-    uint32_t code;
-    if (node->storage.hangs && journal_writable(node, &code) && !node->storage.away &&
+    if (node->storage.hangs && journal_writable(node, NULL) && !node->storage.away &&
         node->now_ms - node->storage.probed_ms >= SPACE_PROBE_MS) {
         node->storage.probed_ms = node->now_ms;
         if (journal_put_meta(node, RECORD_META_PROBE, node->now_ms))

@@ -126,8 +126,7 @@ void document_push(struct document *document, uint64_t number)
 
 void document_pop(struct document *document, uint64_t number)
 {
-    while (document->tail_count > 0 &&
-           document_numbers(document)[document->tail_count - 1] >= number)
+    while (document->tail_count > 0 && document_last(document) >= number)
         document->tail_count--;
 }
 

@@ -36,5 +36,11 @@ static inline const uint64_t *document_numbers(const struct document *document)
 {
     return document->tail + document->tail_first;
 }
+/// Returns the number of the document's last journal entry; 0 if it has none, or if it is NULL.
+static inline uint64_t document_last(const struct document *document)
+{
+    return document && document->tail_count ? document_numbers(document)[document->tail_count - 1]
+                                            : 0;
+}
 
 #endif

@@ -284,9 +284,8 @@ void feeds_stage(struct node *node, struct group *group)
     node->storage.dirty_feed_count = 0;
 }
 
-void feeds_committed(struct node *node, const struct group *group)
+void feeds_committed(const struct group *group)
 {
-    (void)node;
     for (uint32_t i = 0; i < group->feed_count; i++)
         group->feeds[i].feed->synced = group->feeds[i].prefix;
 }

@@ -47,7 +47,7 @@ WEFT_MUST_USE enum weft_status feeds_stage_one(struct node *node, const struct f
 /// Stages the records of all marked feeds and lists them in the group that is being closed.
 void feeds_stage(struct node *node, struct group *group);
 /// Notes that the group is on disk.
-void feeds_committed(struct node *node, const struct group *group);
+void feeds_committed(const struct group *group);
 /// Resets the feeds to what is on disk, because the group and everything staged after it are lost.
 void feeds_failed(struct node *node, const struct group *group);
 /// Notes that journal entries below `number` are gone.

@@ -42,16 +42,10 @@ void journal_finish(struct node *node)
 
 bool journal_writable(const struct node *node, uint32_t *code_out)
 {
-    switch (node->store->health(node->store)) {
-    case STORE_WRITABLE:
-        return true;
-    case STORE_FULL:
-        *code_out = WIRE_STORAGE_FULL;
-        return false;
-    default:
-        *code_out = WIRE_INTERNAL;
-        return false;
-    }
+    enum store_health health = node->store->health(node->store);
+    if (health != STORE_WRITABLE && code_out)
+        *code_out = health == STORE_FULL ? WIRE_STORAGE_FULL : WIRE_INTERNAL;
+    return health == STORE_WRITABLE;
 }
 
 bool journal_accepts(const struct node *node)

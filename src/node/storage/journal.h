@@ -44,7 +44,8 @@ void journal_note_body(struct node *node, size_t added, size_t removed);
 /// Returns the size of all waiting edits in bytes.
 size_t journal_waiting_bytes(const struct node *node);
 
-/// Returns whether the store accepts writes. If not, *code_out is the wire code of the reason.
+/// Returns whether the store accepts writes. @param code_out The wire code of the reason if it does
+/// not; may be NULL.
 bool journal_writable(const struct node *node, uint32_t *code_out);
 
 /// Returns the number of the last entry on disk.

@@ -68,7 +68,7 @@ void journal_on_disk(struct node *node)
     const struct group *group = node->storage.away;
     metrics_observe(&node->metrics.commit_ms, node->now_ms - group->started_ms);
     disk_note_commit(node, node->now_ms - group->started_ms);
-    feeds_committed(node, group);
+    feeds_committed(group);
     node->storage.incarnation_due = false; // every group includes it until one is on disk
     for (uint32_t i = 0; i < group->pruned_count; i++)
         if (!group->pruned[i]->kept) // otherwise the entries that stay are still needed
