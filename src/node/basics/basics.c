@@ -98,3 +98,11 @@ struct frame *frame_of(struct node *node, const struct wire_message *message)
         memcpy(frame_payload(frame), node->message.data, node->message.size);
     return frame;
 }
+
+struct pack_writer node_begin_message(struct node *node, const struct peer_message *message)
+{
+    node->message.size = 0;
+    struct pack_writer writer = pack_writer_begin(&node->message);
+    peer_begin(&writer, message);
+    return writer;
+}

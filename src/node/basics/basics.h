@@ -29,5 +29,7 @@ uint64_t node_agent(struct node *node);
 
 /// Encodes a message as a frame, which the caller owns. @return NULL if memory runs out.
 struct frame *frame_of(struct node *node, const struct wire_message *message);
+/// Starts a message to a peer in node->message, replacing what was there.
+struct pack_writer node_begin_message(struct node *node, const struct peer_message *message);
 
 #endif

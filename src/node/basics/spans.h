@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Compares and splits spans. May include: base/.
+// Compares and splits spans, and reads lists of them. May include: base/.
 #ifndef WEFT_NODE_SPANS_H
 #define WEFT_NODE_SPANS_H
 
@@ -35,6 +35,17 @@ static inline struct span span_split(struct span *rest, uint8_t separator)
     size_t taken = part.size + (found != NULL);
     *rest = (struct span){rest->data + taken, rest->size - taken};
     return part;
+}
+
+/// Reads an item of a list in which a uint32_t with the size precedes each item, and moves `*at` to
+/// the next one. The list must be complete.
+static inline struct span span_next(const struct weft_buffer *list, size_t *at)
+{
+    uint32_t size;
+    memcpy(&size, list->data + *at, sizeof size);
+    struct span item = {list->data + *at + sizeof size, size};
+    *at += sizeof size + size;
+    return item;
 }
 
 #endif

@@ -9,6 +9,7 @@
 //   a peer is heard (again) -> PRESENCE all     for every room with clients
 #include "node/clients/presence.h"
 
+#include "node/basics/basics.h"
 #include "node/clients/here.h"
 #include "node/clients/people.h"
 #include "node/cluster/members.h"
@@ -45,9 +46,7 @@ static void broadcast(struct node *node, const struct room *room)
         count++;
     if (count == 0 && !presence->due)
         return;
-    node->message.size = 0;
-    struct pack_writer writer = pack_writer_begin(&node->message);
-    peer_begin(&writer, &message);
+    struct pack_writer writer = node_begin_message(node, &message);
     pack_array(&writer, count);
     for (const struct person *each = first; each; each = next_said(presence, each->link.next)) {
         struct span state = each->gone ? (struct span){0} : span_of_buffer(&each->state);

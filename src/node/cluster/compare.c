@@ -109,9 +109,7 @@ static void ask_page(struct node *node, struct comparison *comparison, struct me
         .count_max = PULL_PAGE_DOCUMENTS,
     };
     question.self.incarnation = node->storage.incarnation;
-    node->message.size = 0;
-    struct pack_writer writer = pack_writer_begin(&node->message);
-    peer_begin(&writer, &question);
+    struct pack_writer writer = node_begin_message(node, &question);
     if (pack_writer_end(&writer) == WEFT_OK) {
         comparison->asked =
             pull_ask(node, PULL_CHANGED, member, NULL, span_of_buffer(&node->message));

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "base/endian.h"
+#include "node/basics/spans.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/digests.h"
 #include "node/storage/archive.h"
@@ -39,13 +40,9 @@ struct page {
 
 static bool holds(const struct page *page, struct span name)
 {
-    for (size_t at = 0; at < page->names.size;) {
-        uint32_t size;
-        memcpy(&size, page->names.data + at, sizeof size);
-        if (span_equal((struct span){page->names.data + at + sizeof size, size}, name))
+    for (size_t at = 0; at < page->names.size;)
+        if (span_equal(span_next(&page->names, &at), name))
             return true;
-        at += sizeof size + size;
-    }
     return false;
 }
 
@@ -150,12 +147,8 @@ static enum weft_status put_since(struct weft_buffer *out, const struct since *s
 static struct span last_name(const struct page *page)
 {
     struct span name = {0};
-    for (size_t at = 0; at < page->names.size;) {
-        uint32_t size;
-        memcpy(&size, page->names.data + at, sizeof size);
-        name = (struct span){page->names.data + at + sizeof size, size};
-        at += sizeof size + size;
-    }
+    for (size_t at = 0; at < page->names.size;)
+        name = span_next(&page->names, &at);
     return name;
 }
 
@@ -262,11 +255,7 @@ static enum weft_status put_item(struct page *page, struct span name, bool *dirt
 size_t compare_next_collected(const struct weft_buffer *page, size_t at,
                               struct peer_digest *item_out)
 {
-    uint32_t size;
-    memcpy(&size, page->data + at, sizeof size);
-    at += sizeof size;
-    item_out->document = (struct span){page->data + at, size};
-    at += size;
+    item_out->document = span_next(page, &at);
     item_out->epoch = wire_epoch_decode(page->data + at);
     at += WIRE_EPOCH_SIZE;
     memcpy(item_out->digest.bytes, page->data + at, sizeof item_out->digest.bytes);
@@ -280,17 +269,13 @@ static uint32_t put_items(struct page *page, uint32_t *count_out, bool *dirty_ou
     uint64_t loads = page->node->metrics.documents_loads + PULL_PAGE_LOADS;
     uint32_t done = 0;
     for (size_t at = 0; at < page->names.size; done++) {
-        uint32_t size;
         size_t before = page->node->scratch.size;
         if (page->node->metrics.documents_loads >= loads)
             break;
-        memcpy(&size, page->names.data + at, sizeof size);
-        page->status =
-            put_item(page, (struct span){page->names.data + at + sizeof size, size}, dirty_out);
+        page->status = put_item(page, span_next(&page->names, &at), dirty_out);
         if (page->status || *dirty_out)
             break;
         *count_out += page->node->scratch.size > before;
-        at += sizeof size + size;
     }
     return done;
 }

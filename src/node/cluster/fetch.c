@@ -203,9 +203,7 @@ static void ask(struct node *node, struct fetch *fetch, struct member *member)
     question.self.incarnation = node->storage.incarnation;
     question.document = name_of(fetch);
     question.version = span_of_buffer(&node->version);
-    node->message.size = 0;
-    struct pack_writer writer = pack_writer_begin(&node->message);
-    peer_begin(&writer, &question);
+    struct pack_writer writer = node_begin_message(node, &question);
     if (pack_writer_end(&writer) == WEFT_OK) {
         fetch->asked = pull_ask(node, PULL_FETCH, member, fetch, span_of_buffer(&node->message));
         fetch->asked_ms = node->now_ms;

@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "node/basics/basics.h"
+#include "node/basics/spans.h"
 #include "node/cluster/cluster_id.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/digests.h"
@@ -39,13 +41,13 @@ static size_t measure(const struct weft_buffer *entries, size_t at, uint32_t *co
     size_t bytes = 0;
     *count_out = 0;
     while (at < entries->size) {
-        uint32_t size;
-        memcpy(&size, entries->data + at, sizeof size);
+        size_t next = at;
+        size_t size = span_next(entries, &next).size;
         if (bytes + size > FRESH_BYTES_MAX && *count_out > 0)
             break;
         bytes += size;
         ++*count_out;
-        at += sizeof size + size;
+        at = next;
         if (bytes > FRESH_BYTES_MAX)
             break; // a single large entry
     }
@@ -57,16 +59,10 @@ static bool send_fresh(struct node *node, const struct weft_buffer *entries, siz
 {
     struct peer_message message = {
         .type = PEER_FRESH, .self = self_of(node), .wants_synced = wants_synced};
-    node->message.size = 0;
-    struct pack_writer writer = pack_writer_begin(&node->message);
-    peer_begin(&writer, &message);
+    struct pack_writer writer = node_begin_message(node, &message);
     pack_array(&writer, count);
-    for (uint32_t i = 0; i < count; i++) {
-        uint32_t size;
-        memcpy(&size, entries->data + at, sizeof size);
-        pack_bin(&writer, (struct span){entries->data + at + sizeof size, size});
-        at += sizeof size + size;
-    }
+    for (uint32_t i = 0; i < count; i++)
+        pack_bin(&writer, span_next(entries, &at));
     return send(node, &writer);
 }
 
@@ -151,9 +147,7 @@ void gossip_beat(struct node *node, bool now)
         (node->draining ? PEER_DRAINING : 0U) | (node->cluster.caught_up ? 0U : PEER_CATCHING_UP) |
         (disk_is_well(node) ? 0U : PEER_READ_ONLY) | (node->leaving ? PEER_LEAVING : 0U) |
         (node->cluster.identity.seeking ? PEER_SEEKING : 0U) | (node->guard ? PEER_GUARDED : 0U);
-    node->message.size = 0;
-    struct pack_writer writer = pack_writer_begin(&node->message);
-    peer_begin(&writer, &message);
+    struct pack_writer writer = node_begin_message(node, &message);
     put_members(node, &writer);
     feeds_put_list(node, &writer, true, FEEDS_NEEDED);
     digests_put(node, &writer);
@@ -174,9 +168,7 @@ void gossip_synced(struct node *node)
         return;
     gossip_flush(node, true);
     struct peer_message message = {.type = PEER_SYNCED, .self = self_of(node)};
-    node->message.size = 0;
-    struct pack_writer writer = pack_writer_begin(&node->message);
-    peer_begin(&writer, &message);
+    struct pack_writer writer = node_begin_message(node, &message);
     feeds_put_list(node, &writer, true, FEEDS_NEEDED);
     if (send(node, &writer)) {
         node->cluster.synced_due = false;

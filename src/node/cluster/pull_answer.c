@@ -4,7 +4,9 @@
 
 #include <weft/fork.h>
 
+#include "node/basics/basics.h"
 #include "node/basics/queue.h"
+#include "node/basics/spans.h"
 #include "node/cluster/chains.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/pull.h"
@@ -96,16 +98,10 @@ static void answer_range(struct node *node, struct answer_id id, const struct pe
         range.count = 0;
     }
     reply.more = range.more;
-    node->message.size = 0;
-    struct pack_writer writer = pack_writer_begin(&node->message);
-    peer_begin(&writer, &reply);
+    struct pack_writer writer = node_begin_message(node, &reply);
     pack_array(&writer, range.count);
-    for (size_t at = 0; range.count > 0 && at < node->scratch.size;) {
-        uint32_t size;
-        memcpy(&size, node->scratch.data + at, sizeof size);
-        pack_bin(&writer, (struct span){node->scratch.data + at + sizeof size, size});
-        at += sizeof size + size;
-    }
+    for (size_t at = 0; range.count > 0 && at < node->scratch.size;)
+        pack_bin(&writer, span_next(&node->scratch, &at));
     feeds_put_list(node, &writer, true, FEEDS_ASKED);
     answer(node, id, &writer);
 }
@@ -190,16 +186,10 @@ static void answer_document(struct node *node, struct answer_id id,
         times.size = 0;
     }
     reply.times = span_of_buffer(&times);
-    node->message.size = 0;
-    struct pack_writer writer = pack_writer_begin(&node->message);
-    peer_begin(&writer, &reply);
+    struct pack_writer writer = node_begin_message(node, &reply);
     pack_array(&writer, count);
-    for (size_t at = 0; count > 0 && at < node->scratch.size;) {
-        uint32_t size;
-        memcpy(&size, node->scratch.data + at, sizeof size);
-        pack_bin(&writer, (struct span){node->scratch.data + at + sizeof size, size});
-        at += sizeof size + size;
-    }
+    for (size_t at = 0; count > 0 && at < node->scratch.size;)
+        pack_bin(&writer, span_next(&node->scratch, &at));
     if (times.size > 0)
         pack_bin(&writer, span_of_buffer(&times)); // only in the last page
     answer(node, id, &writer);
@@ -219,9 +209,7 @@ static void answer_access(struct node *node, struct answer_id id, struct peer_me
         answer_document(node, id, asked, bytes);
         return;
     }
-    node->message.size = 0;
-    struct pack_writer writer = pack_writer_begin(&node->message);
-    peer_begin(&writer, &reply);
+    struct pack_writer writer = node_begin_message(node, &reply);
     pack_array(&writer, 0);
     answer(node, id, &writer);
 }
@@ -251,9 +239,7 @@ static void answer_chains(struct node *node, struct answer_id id, const struct p
         reply.answer = PEER_ANSWER_LATER;
         reply.cuts = (struct span){NULL, 0};
     }
-    node->message.size = 0;
-    struct pack_writer writer = pack_writer_begin(&node->message);
-    peer_begin(&writer, &reply);
+    struct pack_writer writer = node_begin_message(node, &reply);
     chains_put(same && status == WEFT_OK ? room : NULL, &writer, asked->version);
     answer(node, id, &writer);
 }
@@ -278,9 +264,7 @@ static void answer_changed(struct node *node, struct answer_id id, const struct 
     reply.checkpoint_incarnation = node->storage.incarnation;
     reply.checkpoint = journal_synced(node);
     reply.cursor = cursor.size ? span_of_buffer(&cursor) : (struct span){0};
-    node->message.size = 0;
-    struct pack_writer writer = pack_writer_begin(&node->message);
-    peer_begin(&writer, &reply);
+    struct pack_writer writer = node_begin_message(node, &reply);
     pack_array(&writer, status ? 0 : count);
     for (size_t at = 0; status == WEFT_OK && at < node->scratch.size;) {
         struct peer_digest item;

@@ -20,9 +20,7 @@ static enum weft_status write_question(struct node *node, struct room *room)
     bool is_empty = weft_doc_stats(room->doc).atoms == 0;
     question.self.incarnation = node->storage.incarnation;
     question.version = span_of_buffer(&node->version);
-    node->message.size = 0;
-    struct pack_writer writer = pack_writer_begin(&node->message);
-    peer_begin(&writer, &question);
+    struct pack_writer writer = node_begin_message(node, &question);
     pack_array(&writer, !is_empty);
     if (!is_empty)
         pack_bin(&writer, span_of_buffer(&node->scratch));

@@ -34,9 +34,7 @@ static void put_place(struct node *node, struct json *json, uint64_t number)
                                  .answer = PEER_ANSWER_OK,
                                  .checkpoint_incarnation = node->storage.incarnation,
                                  .checkpoint = number};
-    node->message.size = 0;
-    struct pack_writer writer = pack_writer_begin(&node->message);
-    peer_begin(&writer, &place);
+    struct pack_writer writer = node_begin_message(node, &place);
     pack_array(&writer, 0);
     feeds_put_list(node, &writer, true, FEEDS_NEEDED);
     json->failed |= pack_writer_end(&writer) != WEFT_OK;
@@ -88,10 +86,7 @@ static uint32_t put_names(const struct node *node, struct json *json, const stru
 {
     uint32_t count = 0;
     for (size_t at = 0; at < names->size;) {
-        uint32_t size;
-        memcpy(&size, names->data + at, sizeof size);
-        struct span name = {names->data + at + sizeof size, size};
-        at += sizeof size + size;
+        struct span name = span_next(names, &at);
         if (!span_begins(name, request->ask.prefix))
             continue;
         if (principal_right(node, request->ask.who, name) < RIGHT_VIEW)
