@@ -147,11 +147,3 @@ enum weft_status version_merge(const uint8_t *versions, size_t a_size, size_t b_
 {
     return core_give(weft_version_merge(core_part(0), versions, a_size, versions + a_size, b_size));
 }
-
-/// Answer: one English phrase.
-void CORE_EXPORT(status_text)(enum weft_status status);
-void status_text(enum weft_status status)
-{
-    const char *text = weft_status_text(status);
-    core_answer.parts[0] = (struct core_view){(uint32_t)(uintptr_t)text, (uint32_t)strlen(text)};
-}
