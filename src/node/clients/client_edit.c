@@ -40,12 +40,7 @@ static void refuse(struct node *node, struct client_id client, uint32_t room, ui
                    struct refusal refusal)
 {
     node->metrics.rejected[refusal.reason]++;
-    session_error(node, client,
-                  &(struct session_error){.room = room,
-                                          .ref = WIRE_NONE,
-                                          .number = number,
-                                          .code = refusal.code,
-                                          .detail = refusal.detail});
+    session_refuse(node, client, room, number, refusal.code, refusal.detail);
 }
 
 /// Returns what to tell a client about a delta that was not applied completely.

@@ -80,7 +80,7 @@ static struct person *person_of(struct node *node, const struct subscription *su
     return person;
 }
 
-/// Where an object ends without its last brace; 0: it is none.
+/// Returns the position of an object's closing brace; 0: `state` is not an object.
 static size_t end_of_object(struct span state)
 {
     size_t end = state.size;
@@ -178,14 +178,8 @@ void presence_said(struct node *node, struct client_id id, const struct wire_mes
         return;
     }
     const char *problem = take(node, subscription, message->state);
-    if (problem && !subscription->presence_refused) {
-        session_error(node, id,
-                      &(struct session_error){.room = message->room,
-                                              .ref = WIRE_NONE,
-                                              .number = WIRE_NONE,
-                                              .code = WIRE_PRESENCE_REFUSED,
-                                              .detail = problem});
-    }
+    if (problem && !subscription->presence_refused)
+        session_refuse(node, id, message->room, WIRE_NONE, WIRE_PRESENCE_REFUSED, problem);
     subscription->presence_refused = problem != NULL;
 }
 

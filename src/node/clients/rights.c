@@ -58,12 +58,7 @@ static void update_all(struct node *node, struct client_id id)
 
 void rights_tell_expired(struct node *node, struct client_id id)
 {
-    session_error(node, id,
-                  &(struct session_error){.room = WIRE_NONE,
-                                          .ref = WIRE_NONE,
-                                          .number = WIRE_NONE,
-                                          .code = WIRE_UNAUTHORIZED,
-                                          .detail = "expired"});
+    session_refuse(node, id, WIRE_NONE, WIRE_NONE, WIRE_UNAUTHORIZED, "expired");
 }
 
 /// Handles expired credentials: first the client loses its rooms, and later its connection.
@@ -127,11 +122,7 @@ void rights_renew(struct node *node, struct client_id id, const struct wire_mess
     enum verdict verdict =
         principal_verify(node, &principal, message->credentials, message->credential_count);
     if (verdict == VERDICT_LATER) {
-        session_error(node, id,
-                      &(struct session_error){.room = WIRE_NONE,
-                                              .ref = WIRE_NONE,
-                                              .number = WIRE_NONE,
-                                              .code = WIRE_AUTH_UNAVAILABLE});
+        session_refuse(node, id, WIRE_NONE, WIRE_NONE, WIRE_AUTH_UNAVAILABLE, NULL);
         return;
     }
     if (verdict != VERDICT_VALID ||

@@ -159,16 +159,22 @@ void session_touch(struct node *node, uint32_t slot)
     }
 }
 
+/// Removes the first frame from a client's backlog. The caller owns it.
+static struct frame *take_backlog(struct node *node, struct client *client)
+{
+    struct backlog *first = client->backlog;
+    struct frame *frame = first->frame;
+    client->backlog = first->next;
+    client->backlog_last = first->next ? client->backlog_last : NULL;
+    client->backlog_bytes -= frame->size;
+    node_free(node, first, sizeof *first);
+    return frame;
+}
+
 static void drop_backlog(struct node *node, struct client *client)
 {
-    while (client->backlog) {
-        struct backlog *first = client->backlog;
-        client->backlog = first->next;
-        frame_release(first->frame);
-        node_free(node, first, sizeof *first);
-    }
-    client->backlog_last = NULL;
-    client->backlog_bytes = 0;
+    while (client->backlog)
+        frame_release(take_backlog(node, client));
 }
 
 void session_free(struct node *node, uint32_t slot)
@@ -276,18 +282,20 @@ void session_error(struct node *node, struct client_id id, const struct session_
     session_send(node, id, &message);
 }
 
+void session_refuse(struct node *node, struct client_id id, uint32_t room, uint32_t number,
+                    uint32_t code, const char *detail)
+{
+    session_error(node, id, &(struct session_error){room, WIRE_NONE, number, code, detail});
+}
+
 void session_resume(struct node *node, uint32_t slot)
 {
     struct client *client = &node->clients.table[slot];
     unblock(node, slot);
     while (client->backlog && !client->blocked) {
-        struct backlog *first = client->backlog;
-        client->backlog = first->next;
-        client->backlog_last = first->next ? client->backlog_last : NULL;
-        client->backlog_bytes -= first->frame->size;
-        session_push(node, slot, first->frame);
-        frame_release(first->frame);
-        node_free(node, first, sizeof *first);
+        struct frame *frame = take_backlog(node, client);
+        session_push(node, slot, frame);
+        frame_release(frame);
     }
 }
 

@@ -39,6 +39,9 @@ void session_send(struct node *node, struct client_id client, const struct wire_
 /// Sends a frame to a client that is not blocked, and notes whether it is blocked afterwards.
 void session_push(struct node *node, uint32_t slot, struct frame *frame);
 void session_error(struct node *node, struct client_id client, const struct session_error *error);
+/// Sends an error that is not about a JOIN. `room` and `number` may be WIRE_NONE, `detail` NULL.
+void session_refuse(struct node *node, struct client_id client, uint32_t room, uint32_t number,
+                    uint32_t code, const char *detail);
 void session_close(struct node *node, struct client_id client, uint32_t code);
 /// Returns how often a new client has to send something, in milliseconds.
 uint32_t session_heartbeat(struct node *node);

@@ -306,10 +306,7 @@ static void sync_room(struct node *node, struct client_id id, const struct wire_
                             ? WIRE_BAD_REQUEST
                         : subscription->room->health == ROOM_DAMAGED ? WIRE_QUARANTINED
                                                                      : WIRE_INTERNAL;
-        session_error(
-            node, id,
-            &(struct session_error){
-                .room = message->room, .ref = WIRE_NONE, .number = WIRE_NONE, .code = code});
+        session_refuse(node, id, message->room, WIRE_NONE, code, NULL);
     }
 }
 

@@ -85,11 +85,8 @@ static void clear(struct waiting *waiting)
 static void tell_orphan(struct node *node, const struct waiting_orphan *orphan)
 {
     if (orphan->ref == WIRE_NONE) {
-        session_error(node, orphan->client,
-                      &(struct session_error){.room = orphan->room,
-                                              .ref = WIRE_NONE,
-                                              .number = orphan->number,
-                                              .code = WIRE_AGENT_CONFLICT});
+        session_refuse(node, orphan->client, orphan->room, orphan->number, WIRE_AGENT_CONFLICT,
+                       NULL);
         return;
     }
     struct wire_message ack = {
@@ -124,11 +121,8 @@ static void refuse_lost(struct node *node, const struct subscription *subscripti
         return;
     }
     for (uint32_t i = 1; i <= lost; i++) {
-        session_error(node, client,
-                      &(struct session_error){.room = subscription->room_number,
-                                              .ref = WIRE_NONE,
-                                              .number = subscription->durable + i,
-                                              .code = code});
+        session_refuse(node, client, subscription->room_number, subscription->durable + i, code,
+                       NULL);
     }
 }
 
