@@ -26,7 +26,7 @@ const ROWS = [ // what, Markdown, keys
   ["Find and replace", "", ["Mod-f"]],
   ["Print", "", ["Mod-p"]],
   ["Go to the formatting buttons", "", ["Alt-F10"]],
-  ["Announce save status", "", ["Mod-s"]],
+  ["Tell a screen reader the save status", "", ["Mod-s"]],
   ["Move the focus out of the editor", "", ["Escape", "Tab"]],
   ["Shortcuts and Markdown", "", ["Mod-/"]],
 ];

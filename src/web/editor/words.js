@@ -47,7 +47,7 @@ const SAVED = "Everything is saved", OFFLINE = "You're offline";
 
 // Without a server, only this device can save edits.
 function whereOfflineEdits({ status, offline, persisted, full, cutOff, pending: { count, oldestMs, kept } }, now) {
-  const changes = plural(count, "change"), since = `${changes} since ${moment(oldestMs, now)}`;
+  const changes = plural(count, "change"), since = `Your ${changes} since ${moment(oldestMs, now)}`;
   const are = `${count === 1 ? "is" : "are"} ${kept ? "" : "being "}saved on this device`;
   if (persisted === false && count > 0) {
     const why = full ? "this browser's storage is full" : "this browser doesn't allow storage";
@@ -106,8 +106,8 @@ const ADVICE = {
   forbidden: null, // the page shows this in place of the text
   too_large: "This document has reached its size limit. Delete some text, or continue in a new document.",
   storage_full: "The server is full. Your changes are saved on this device and will be sent when there's room.",
-  not_kept: "This browser can't save your changes on this device. Stay online until they are saved, or download the " +
-    "text before you close this page.",
+  not_kept: "This browser can't store your changes. Stay online until they reach the server, or download the text " +
+    "before you close this page.",
   not_loaded: "The copy on this device can't be read. Reload the page.",
   quarantined: "The server can't open this document. Trying another server…",
   too_many: "The server is busy. Trying again…",
