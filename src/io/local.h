@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Unix sockets in a node's data directory. Only the user who runs the node may connect to them.
 //
-//   ./data/control   programs on this machine (io/admin/control.h)
+//   ./data/control   programs on this machine, which get the HTTP API without credentials
 //   ./data/edge-1    processes that hold connections for the node (io/edge/edges.h)
 //
 // May include: POSIX.

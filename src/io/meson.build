@@ -10,7 +10,6 @@ io_sources = files(
   'audit.c',
   'curl.c',
   'admin/admin.c',
-  'admin/control.c',
   'admin/metrics.c',
   'clients/budget.c', 'clients/clients.c',
   'clients/front.c',

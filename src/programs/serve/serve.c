@@ -172,15 +172,26 @@ static int open_admin(struct serve *serve)
     return status == WEFT_OK ? SERVE_DONE : refuse(serve_exit_of(status), "--admin", error);
 }
 
-/// Opens the control socket. The node also works without it, on file systems without sockets.
+static void adopt_trusted(void *http, int fd)
+{
+    http_api_adopt(http, fd, true);
+}
+
+/// Opens DATA/control, which offers the HTTP API to everybody who can write to the data directory.
+/// They need no credentials, because they could change everything anyway. The node also works
+/// without it, on file systems without sockets.
 static void open_control(struct serve *serve)
 {
     char error[SERVE_ERROR_BYTES];
-    struct control_config config = {.loop = &serve->loop,
-                                    .data_path = serve->options->data_path,
-                                    .http = serve->http,
-                                    .log = serve->log};
-    if (control_open(&serve->control, &config, error, sizeof(error)) != WEFT_OK)
+    struct listener_config config = {.loop = &serve->loop,
+                                     .listen = "control",
+                                     .directory = serve->options->data_path,
+                                     .accepted = adopt_trusted,
+                                     .log = serve->log,
+                                     .context = serve->http};
+    if (listener_open(&serve->control, &config, error, sizeof(error)) == WEFT_OK)
+        listener_start(serve->control);
+    else
         log_printf(serve->log, NODE_LOG_WARNING, "no_control_socket", "why=\"%s\"", error);
 }
 

@@ -12,9 +12,9 @@
 
 #include "io/access/access.h"
 #include "io/admin/admin.h"
-#include "io/admin/control.h"
 #include "io/audit.h"
 #include "io/clients/clients.h"
+#include "io/clients/listener.h"
 #include "io/clients/peer.h"
 #include "io/edge/edges.h"
 #include "io/http/api.h"
