@@ -10,7 +10,7 @@
 #include <openssl/err.h>
 #include <sodium.h>
 
-#include "node/basics/spans.h"
+#include "base/spans.h"
 
 #define BASE64 sodium_base64_VARIANT_URLSAFE_NO_PADDING
 #define ES256_NUMBER_BYTES 32

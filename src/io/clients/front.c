@@ -11,9 +11,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/spans.h"
 #include "codec/wire.h"
 #include "io/clients/impl.h"
-#include "node/basics/spans.h"
 
 enum look { LOOK_WAIT, LOOK_HTTP, LOOK_WEBSOCKET, LOOK_GONE };
 

@@ -9,13 +9,13 @@
 
 #include <weft/labels.h>
 
+#include "base/spans.h"
 #include "base/utf8.h"
 #include "codec/wire.h"
 #include "io/http/credential.h"
 #include "io/http/patch.h"
 #include "io/http/requests.h"
 #include "io/http/route.h"
-#include "node/basics/spans.h"
 
 #define LIST_LIMIT_MAX 1000000U // the node has its own limit
 #define WAIT_LEVEL_MAX 64U

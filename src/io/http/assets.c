@@ -7,7 +7,7 @@
 #include <strings.h>
 
 #include "base/hash.h"
-#include "node/basics/spans.h"
+#include "base/spans.h"
 
 #define SOURCES_HASH_BYTES 16
 #define TAG_BYTES (HTTP_ASSET_HASH_DIGITS + 24) // with "-SOURCES-gzip"

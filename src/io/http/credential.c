@@ -10,9 +10,9 @@
 #include <jansson.h>
 
 #include "base/hex.h"
+#include "base/spans.h"
 #include "codec/wire.h"
 #include "io/http/problem.h"
-#include "node/basics/spans.h"
 
 #define COOKIE "weft_pass"
 

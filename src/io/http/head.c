@@ -6,7 +6,7 @@
 #include <strings.h>
 
 #include "base/hex.h"
-#include "node/basics/spans.h"
+#include "base/spans.h"
 
 #define BAD_REQUEST 400
 #define HEAD_TOO_LARGE 431

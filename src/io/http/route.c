@@ -2,7 +2,7 @@
 // Implements io/http/route.h.
 #include "io/http/route.h"
 
-#include "node/basics/spans.h"
+#include "base/spans.h"
 
 static const struct {
     const char *path;       // * stands for a name, which is not empty and has no slash

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
+#include "base/spans.h"
 #include "io/peers/bus.h"
-#include "node/basics/spans.h"
 
 static struct dialing *find_dialing(struct dialings *dialings, int dialer)
 {

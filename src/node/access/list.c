@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/spans.h"
 #include "node/basics/basics.h"
-#include "node/basics/spans.h"
 #include "node/rooms/room.h"
 
 #define LIST_BYTES_MAX (1U << 20)

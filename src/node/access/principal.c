@@ -5,9 +5,9 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/spans.h"
 #include "node/access/list.h"
 #include "node/basics/basics.h"
-#include "node/basics/spans.h"
 
 // ------------------------------------------------------------------------------------------ memory
 

@@ -16,7 +16,7 @@
 #include <string.h>
 
 #include "base/endian.h"
-#include "node/basics/spans.h"
+#include "base/spans.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/digests.h"
 #include "node/storage/archive.h"

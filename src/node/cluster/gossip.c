@@ -5,8 +5,8 @@
 
 #include <string.h>
 
+#include "base/spans.h"
 #include "node/basics/basics.h"
-#include "node/basics/spans.h"
 #include "node/cluster/cluster_id.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/digests.h"

@@ -4,9 +4,9 @@
 
 #include <weft/fork.h>
 
+#include "base/spans.h"
 #include "node/basics/basics.h"
 #include "node/basics/queue.h"
-#include "node/basics/spans.h"
 #include "node/cluster/chains.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/pull.h"

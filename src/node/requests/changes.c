@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "base/hex.h"
+#include "base/spans.h"
 #include "node/access/principal.h"
 #include "node/basics/basics.h"
 #include "node/basics/json.h"
-#include "node/basics/spans.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/pull.h"
 #include "node/requests/request.h"

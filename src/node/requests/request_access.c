@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Decides who may send which request, and implements ACCESS, GRANT and REVOKE.
+#include "base/spans.h"
 #include "node/access/audit.h"
 #include "node/access/list.h"
 #include "node/access/principal.h"
 #include "node/access/writers.h"
 #include "node/basics/json.h"
-#include "node/basics/spans.h"
 #include "node/cluster/members.h"
 #include "node/cluster/spread.h"
 #include "node/requests/request.h"

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "base/fold.h"
+#include "base/spans.h"
 #include "node/access/principal.h"
 #include "node/basics/basics.h"
 #include "node/basics/json.h"
-#include "node/basics/spans.h"
 #include "node/clients/here.h"
 #include "node/requests/request.h"
 #include "node/rooms/room.h"

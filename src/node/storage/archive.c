@@ -6,7 +6,7 @@
 
 #include <weft/fork.h>
 
-#include "node/basics/spans.h"
+#include "base/spans.h"
 
 /// Reads a table's record of a document, for the caller to decode. @return as store->get().
 static enum weft_status get(struct span *value_out, const struct archive *archive,

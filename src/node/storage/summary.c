@@ -4,8 +4,8 @@
 
 #include <string.h>
 
+#include "base/spans.h"
 #include "base/utf8.h"
-#include "node/basics/spans.h"
 
 // ------------------------------------------------------------------------------------------ author
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Compares and splits spans, and reads lists of them. May include: base/.
-#ifndef WEFT_NODE_SPANS_H
-#define WEFT_NODE_SPANS_H
+// Compares and splits spans, and reads lists of them. May include: base/bytes.h.
+#ifndef WEFT_BASE_SPANS_H
+#define WEFT_BASE_SPANS_H
 
 #include "base/bytes.h"
 
