@@ -9,14 +9,14 @@ const PIECE = 16384; // characters: a millisecond of work
 
 // Chinese and Japanese have no spaces between words, so each character counts as one.
 const WORD = /[\u3040-\u30ff\u3400-\u9fff]|[\p{L}\p{N}](?:(?![\u3040-\u30ff\u3400-\u9fff])[\p{L}\p{N}\p{M}'’.,-])*/gu;
-const TICK = /\[x\] /gi; // of a task that is done
+const TICK = /^([> \t]*(?:[-*+]|\d+[.)]) )\[x\]/gim; // of a task that is done
 
 // Counts the words in a range of a CodeMirror text, and yields after each piece.
 function* countWords(text, from = 0, to = text.length) {
   let words = 0;
   while (from < to) {
     const end = Math.min(to, text.lineAt(Math.min(from + PIECE, to)).to);
-    words += text.sliceString(from, end).replace(TICK, "").match(WORD)?.length ?? 0;
+    words += text.sliceString(from, end).replace(TICK, "$1").match(WORD)?.length ?? 0;
     from = end + 1;
     yield;
   }
