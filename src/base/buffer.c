@@ -9,13 +9,13 @@ enum { BUFFER_CAPACITY_MIN = 64 };
 void weft_buffer_init(struct weft_buffer *buffer, const struct weft_allocator *allocator)
 {
     *buffer = (struct weft_buffer){
-        .allocator = allocator != NULL ? *allocator : weft_allocator_libc(),
+        .allocator = allocator ? *allocator : weft_allocator_libc(),
     };
 }
 
 void weft_buffer_finish(struct weft_buffer *buffer)
 {
-    if (buffer->data != NULL)
+    if (buffer->data)
         buffer->allocator.resize(buffer->allocator.context, buffer->data, buffer->capacity, 0);
     buffer->data = NULL;
     buffer->size = 0;
@@ -36,7 +36,7 @@ enum weft_status weft_buffer_reserve(struct weft_buffer *buffer, size_t extra)
         wanted = BUFFER_CAPACITY_MIN;
     uint8_t *data =
         buffer->allocator.resize(buffer->allocator.context, buffer->data, buffer->capacity, wanted);
-    if (data == NULL)
+    if (!data)
         return WEFT_NO_MEMORY;
     buffer->data = data;
     buffer->capacity = wanted;

@@ -19,7 +19,7 @@ void hash_update_u64(struct hash *hash, uint64_t value)
 {
     uint8_t bytes[8];
     endian_put_u64(bytes, value);
-    hash_update(hash, bytes, sizeof bytes);
+    hash_update(hash, bytes, sizeof(bytes));
 }
 
 void hash_finish(struct hash *hash, uint8_t *out, size_t size)

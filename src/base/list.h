@@ -26,7 +26,7 @@ struct list {
 
 static inline void *list_item(struct link *link, size_t offset)
 {
-    return link == NULL ? NULL : (char *)link - offset;
+    return !link ? NULL : (char *)link - offset;
 }
 
 /// Returns the item of `type` whose field `member` is `link`; NULL if `link` is NULL.
@@ -34,13 +34,13 @@ static inline void *list_item(struct link *link, size_t offset)
 
 static inline bool list_is_empty(const struct list *list)
 {
-    return list->first == NULL;
+    return !list->first;
 }
 
 /// Returns whether a link is in the list. It must not be in any other list.
 static inline bool list_has(const struct list *list, const struct link *link)
 {
-    return link->previous != NULL || list->first == link;
+    return link->previous || list->first == link;
 }
 
 /// Adds a link that is in no list at the end.
@@ -48,7 +48,7 @@ static inline void list_append(struct list *list, struct link *link)
 {
     assert(!list_has(list, link));
     *link = (struct link){.previous = list->last};
-    *(list->last == NULL ? &list->first : &list->last->next) = link;
+    *(!list->last ? &list->first : &list->last->next) = link;
     list->last = link;
 }
 
@@ -57,7 +57,7 @@ static inline void list_prepend(struct list *list, struct link *link)
 {
     assert(!list_has(list, link));
     *link = (struct link){.next = list->first};
-    *(list->first == NULL ? &list->last : &list->first->previous) = link;
+    *(!list->first ? &list->last : &list->first->previous) = link;
     list->first = link;
 }
 
@@ -66,8 +66,8 @@ static inline void list_remove(struct list *list, struct link *link)
 {
     if (!list_has(list, link))
         return;
-    *(link->previous == NULL ? &list->first : &link->previous->next) = link->next;
-    *(link->next == NULL ? &list->last : &link->next->previous) = link->previous;
+    *(!link->previous ? &list->first : &link->previous->next) = link->next;
+    *(!link->next ? &list->last : &link->next->previous) = link->previous;
     *link = (struct link){NULL, NULL};
 }
 
@@ -75,7 +75,7 @@ static inline void list_remove(struct list *list, struct link *link)
 static inline struct link *list_pop(struct list *list)
 {
     struct link *link = list->first;
-    if (link != NULL)
+    if (link)
         list_remove(list, link);
     return link;
 }

@@ -25,7 +25,7 @@ void map_init(struct map *map, const struct weft_allocator *allocator)
 
 void map_finish(struct map *map)
 {
-    memory_free(&map->allocator, map->entries, map->capacity * sizeof map->entries[0]);
+    memory_free(&map->allocator, map->entries, map->capacity * sizeof(map->entries[0]));
     map_init(map, &map->allocator);
 }
 
@@ -60,19 +60,19 @@ bool map_reserve(struct map *map, uint32_t extra)
     uint64_t capacity = 16;
     while (capacity < wanted * 2)
         capacity *= 2;
-    if (capacity > UINT32_MAX / sizeof map->entries[0])
+    if (capacity > UINT32_MAX / sizeof(map->entries[0]))
         return false;
     struct map larger = *map;
     larger.capacity = (uint32_t)capacity;
-    larger.entries = memory_alloc(&map->allocator, larger.capacity * sizeof map->entries[0]);
-    if (larger.entries == NULL)
+    larger.entries = memory_alloc(&map->allocator, larger.capacity * sizeof(map->entries[0]));
+    if (!larger.entries)
         return false;
     for (uint32_t i = 0; i < larger.capacity; i++)
         larger.entries[i].value = MAP_NONE;
     for (uint32_t i = 0; i < map->capacity; i++)
         if (map->entries[i].value != MAP_NONE)
             larger.entries[probe(&larger, map->entries[i].key)] = map->entries[i];
-    memory_free(&map->allocator, map->entries, map->capacity * sizeof map->entries[0]);
+    memory_free(&map->allocator, map->entries, map->capacity * sizeof(map->entries[0]));
     *map = larger;
     return true;
 }

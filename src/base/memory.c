@@ -24,14 +24,14 @@ static void *counting_resize(void *context, void *old, size_t old_size, size_t n
 {
     struct memory *memory = context;
     void *result = memory->parent.resize(memory->parent.context, old, old_size, new_size);
-    if (result != NULL || new_size == 0)
+    if (result || new_size == 0)
         memory->used += new_size - old_size;
     return result;
 }
 
 void memory_init(struct memory *memory, const struct weft_allocator *parent)
 {
-    memory->parent = parent != NULL ? *parent : weft_allocator_libc();
+    memory->parent = parent ? *parent : weft_allocator_libc();
     memory->used = 0;
 }
 
@@ -52,7 +52,7 @@ bool memory_grow(const struct weft_allocator *allocator, void **array, uint32_t 
         return false;
     void *grown = allocator->resize(allocator->context, *array, *capacity * element_size,
                                     (size_t)wanted * element_size);
-    if (grown == NULL)
+    if (!grown)
         return false;
     *array = grown;
     *capacity = (uint32_t)wanted;

@@ -30,7 +30,7 @@ static inline void *memory_alloc(const struct weft_allocator *allocator, size_t 
 /// Frees memory. NULL is allowed, with a size of 0.
 static inline void memory_free(const struct weft_allocator *allocator, void *old, size_t old_size)
 {
-    if (old != NULL)
+    if (old)
         allocator->resize(allocator->context, old, old_size, 0);
 }
 

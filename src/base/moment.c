@@ -15,7 +15,7 @@ void time_format(char text_out[TIME_BYTES], uint64_t wall_ms)
     time_t seconds = (time_t)(wall_ms / SECOND_MS);
     struct tm parts;
     char day[24];
-    if (wall_ms == 0 || gmtime_r(&seconds, &parts) == NULL || parts.tm_year > 8099 ||
+    if (wall_ms == 0 || !gmtime_r(&seconds, &parts) || parts.tm_year > 8099 ||
         strftime(day, sizeof(day), "%Y-%m-%dT%H:%M:%S", &parts) == 0) {
         snprintf(text_out, TIME_BYTES, "-");
         return;

@@ -113,8 +113,8 @@ static uint32_t node_create(struct ordmap *map)
 static void node_insert(struct ordmap_node *node, uint32_t slot, uint64_t key, uint32_t value)
 {
     uint32_t moved = node->count - slot;
-    memmove(&node->key[slot + 1], &node->key[slot], moved * sizeof node->key[0]);
-    memmove(&node->value[slot + 1], &node->value[slot], moved * sizeof node->value[0]);
+    memmove(&node->key[slot + 1], &node->key[slot], moved * sizeof(node->key[0]));
+    memmove(&node->value[slot + 1], &node->value[slot], moved * sizeof(node->value[0]));
     node->key[slot] = key;
     node->value[slot] = value;
     node->count++;
@@ -135,8 +135,8 @@ static uint32_t node_split_insert(struct ordmap *map, uint32_t index, uint32_t s
     uint32_t kept =
         slot == ORDMAP_FANOUT && right->next == ORDMAP_NONE ? ORDMAP_FANOUT : ORDMAP_FANOUT / 2;
     right->count = left->count - kept;
-    memcpy(right->key, &left->key[kept], right->count * sizeof left->key[0]);
-    memcpy(right->value, &left->value[kept], right->count * sizeof left->value[0]);
+    memcpy(right->key, &left->key[kept], right->count * sizeof(left->key[0]));
+    memcpy(right->value, &left->value[kept], right->count * sizeof(left->value[0]));
     left->count = kept;
     if (slot <= kept && kept < ORDMAP_FANOUT)
         node_insert(left, slot, key, value);

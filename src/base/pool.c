@@ -29,8 +29,8 @@ void pool_finish(struct pool *pool)
 {
     for (uint32_t i = 0; i < pool->block_count; i++)
         memory_free(&pool->allocator, pool->blocks[i].data, block_size(pool, &pool->blocks[i]));
-    memory_free(&pool->allocator, pool->blocks, pool->blocks_capacity * sizeof pool->blocks[0]);
-    memory_free(&pool->allocator, pool->pages, pool->pages_capacity * sizeof pool->pages[0]);
+    memory_free(&pool->allocator, pool->blocks, pool->blocks_capacity * sizeof(pool->blocks[0]));
+    memory_free(&pool->allocator, pool->pages, pool->pages_capacity * sizeof(pool->pages[0]));
     pool_init(pool, &pool->allocator, pool->element_size, pool->shift);
 }
 
@@ -40,7 +40,7 @@ static bool resize_block(struct pool *pool, struct pool_block *block, size_t old
 {
     uint8_t *data =
         pool->allocator.resize(pool->allocator.context, block->data, old_size, new_size);
-    if (data == NULL)
+    if (!data)
         return false;
     block->data = data;
     for (uint32_t i = 0; i < block->pages; i++)
@@ -89,9 +89,9 @@ bool pool_grow(struct pool *pool, uint64_t extra)
     uint64_t pages = (wanted + whole - 1) >> pool->shift;
     // At most two more blocks are needed: the first page and the rest.
     if (!memory_grow(&pool->allocator, (void **)&pool->pages, &pool->pages_capacity, pages,
-                     sizeof pool->pages[0]) ||
+                     sizeof(pool->pages[0])) ||
         !memory_grow(&pool->allocator, (void **)&pool->blocks, &pool->blocks_capacity,
-                     pool->block_count + UINT64_C(2), sizeof pool->blocks[0]))
+                     pool->block_count + UINT64_C(2), sizeof(pool->blocks[0])))
         return false;
     if (pool->capacity < whole && (pool->capacity > 0 || wanted < whole) &&
         !grow_first_page(pool, wanted))

@@ -42,9 +42,9 @@ static inline struct span span_split(struct span *rest, uint8_t separator)
 static inline struct span span_next(const struct weft_buffer *list, size_t *at)
 {
     uint32_t size;
-    memcpy(&size, list->data + *at, sizeof size);
-    struct span item = {list->data + *at + sizeof size, size};
-    *at += sizeof size + size;
+    memcpy(&size, list->data + *at, sizeof(size));
+    struct span item = {list->data + *at + sizeof(size), size};
+    *at += sizeof(size) + size;
     return item;
 }
 

@@ -9,7 +9,7 @@ static const uint64_t high_bits = UINT64_C(0x8080808080808080);
 static bool eight_ascii(const uint8_t *bytes)
 {
     uint64_t word;
-    memcpy(&word, bytes, sizeof word);
+    memcpy(&word, bytes, sizeof(word));
     return (word & high_bits) == 0;
 }
 
@@ -18,7 +18,7 @@ size_t utf8_ascii_size(struct span text)
     size_t i = 0;
     for (; !SIZE_FIRST && i + 32 <= text.size; i += 32) {
         uint64_t words[4];
-        memcpy(words, text.data + i, sizeof words);
+        memcpy(words, text.data + i, sizeof(words));
         if (((words[0] | words[1] | words[2] | words[3]) & high_bits) != 0)
             break;
     }
@@ -115,7 +115,7 @@ struct utf8_extent utf8_measure(const uint8_t *text, uint64_t scalars)
         // nothing beyond the last character is read.
         for (; scalars > 8; at += 8) {
             uint64_t word;
-            memcpy(&word, at, sizeof word);
+            memcpy(&word, at, sizeof(word));
             scalars -= 8;
             if ((word & high_bits) == 0)
                 continue;

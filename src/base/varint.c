@@ -32,7 +32,7 @@ const uint8_t *varint_go_on_near(struct varint_input *input, const uint8_t *at)
     if (at > input->end)
         return NULL;
     size_t size = (size_t)(input->end - at);
-    memset(input->rest, 0, sizeof input->rest);
+    memset(input->rest, 0, sizeof(input->rest));
     memcpy(input->rest, at, size);
     input->end = input->rest + size;
     input->near = input->end;

@@ -16,7 +16,7 @@ void cluster_ids_add(struct cluster_ids *ids, const uint8_t id[CLUSTER_ID_SIZE])
         return;
     if (ids->count < CLUSTER_IDS_MAX)
         ids->count++;
-    memmove(ids->items[at + 1], ids->items[at], (ids->count - 1 - at) * sizeof *ids->items);
+    memmove(ids->items[at + 1], ids->items[at], (ids->count - 1 - at) * sizeof(*ids->items));
     memcpy(ids->items[at], id, CLUSTER_ID_SIZE);
 }
 
@@ -30,7 +30,7 @@ bool cluster_ids_merge(struct cluster_ids *ids, const struct cluster_ids *others
 
 bool cluster_ids_equal(const struct cluster_ids *a, const struct cluster_ids *b)
 {
-    return a->count == b->count && memcmp(a->items, b->items, a->count * sizeof *a->items) == 0;
+    return a->count == b->count && memcmp(a->items, b->items, a->count * sizeof(*a->items)) == 0;
 }
 
 void cluster_ids_put(struct pack_writer *writer, const struct cluster_ids *ids)

@@ -66,7 +66,7 @@ static enum weft_status insert(struct weft_buffer *cuts, size_t place, const str
     uint8_t bytes[WEFT_CUT_SIZE] = {0};
     if (cuts->size / WEFT_CUT_SIZE >= WEFT_CUTS_MAX)
         return WEFT_LIMIT;
-    enum weft_status status = weft_buffer_append(cuts, bytes, sizeof bytes);
+    enum weft_status status = weft_buffer_append(cuts, bytes, sizeof(bytes));
     if (status != WEFT_OK)
         return status;
     uint8_t *at = cuts->data + place * WEFT_CUT_SIZE;

@@ -130,10 +130,10 @@ enum weft_status delta_reader_init(struct delta_reader *reader,
     } else {
         reader->ascii = utf8_is_ascii(reader->text);
     }
-    size_t size = reader->agent_count * sizeof reader->states[0];
+    size_t size = reader->agent_count * sizeof(reader->states[0]);
     if (reader->agent_count > DELTA_AGENTS_INLINE) {
         reader->states = memory_alloc(allocator, size);
-        if (reader->states == NULL)
+        if (!reader->states)
             return WEFT_NO_MEMORY;
     }
     memset(reader->states, 0, size);
@@ -155,7 +155,7 @@ void delta_reader_finish(struct delta_reader *reader)
 {
     if (reader->states != reader->inline_states)
         memory_free(&reader->allocator, reader->states,
-                    reader->agent_count * sizeof reader->states[0]);
+                    reader->agent_count * sizeof(reader->states[0]));
     reader->states = reader->inline_states;
 }
 

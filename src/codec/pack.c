@@ -296,7 +296,7 @@ static void skip_one(struct pack_reader *reader, uint32_t *inside)
             fail(reader);
         else if (!reader->failed)
             reader->at++; // the type byte between size and data
-    } else if (marker - 0xc0u < sizeof fixed_sizes && fixed_sizes[marker - 0xc0] &&
+    } else if (marker - 0xc0u < sizeof(fixed_sizes) && fixed_sizes[marker - 0xc0] &&
                fixed_sizes[marker - 0xc0] <= pack_left(reader)) {
         reader->at += fixed_sizes[marker - 0xc0];
     } else {

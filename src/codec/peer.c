@@ -323,7 +323,7 @@ static const struct layout {
 /// Returns NULL for an unknown type.
 static const struct layout *layout_of(uint32_t type)
 {
-    for (size_t i = 0; i < sizeof layouts / sizeof *layouts; i++)
+    for (size_t i = 0; i < sizeof(layouts) / sizeof(*layouts); i++)
         if (layouts[i].type == type)
             return &layouts[i];
     return NULL;
@@ -342,7 +342,7 @@ enum weft_status peer_decode(struct peer_message *message_out, struct span bytes
         return WEFT_UNSUPPORTED;
     if (elements - 2 < layout->least)
         return WEFT_MALFORMED;
-    memset(message_out, 0, sizeof *message_out);
+    memset(message_out, 0, sizeof(*message_out));
     message_out->type = (enum peer_type)type;
     pack_read_fields(&reader, message_out, layout->fields, elements - 2);
     return reader.failed || pack_left(&reader) > 0 ? WEFT_MALFORMED : WEFT_OK;

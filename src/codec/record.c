@@ -27,7 +27,7 @@ bool record_name_valid(struct span name)
 
 static void key_append(struct record_key *key, const void *bytes, size_t size)
 {
-    assert(size <= sizeof key->bytes - key->size);
+    assert(size <= sizeof(key->bytes) - key->size);
     if (size)
         memcpy(key->bytes + key->size, bytes, size);
     key->size += size;
@@ -37,7 +37,7 @@ static void key_append_u64(struct record_key *key, uint64_t number)
 {
     uint8_t bytes[8];
     endian_put_be64(bytes, number);
-    key_append(key, bytes, sizeof bytes);
+    key_append(key, bytes, sizeof(bytes));
 }
 
 struct record_key record_key_u64(uint64_t number)
@@ -63,7 +63,7 @@ struct record_key record_key_recovery(struct span document, const struct weft_ep
     key.size = 0;
     wire_epoch_encode(bytes + 1, epoch);
     key_append(&key, document.data, document.size);
-    key_append(&key, bytes, sizeof bytes);
+    key_append(&key, bytes, sizeof(bytes));
     key_append_u64(&key, part);
     return key;
 }
@@ -114,8 +114,8 @@ bool record_key_recent_decode(uint64_t *wall_ms_out, struct span *document_out, 
 
 static bool is_first_epoch(const struct weft_epoch *epoch)
 {
-    static const uint8_t zeros[sizeof epoch->random];
-    return epoch->counter == 0 && memcmp(epoch->random, zeros, sizeof zeros) == 0;
+    static const uint8_t zeros[sizeof(epoch->random)];
+    return epoch->counter == 0 && memcmp(epoch->random, zeros, sizeof(zeros)) == 0;
 }
 
 /// Reads an epoch; nil stands for the first one.

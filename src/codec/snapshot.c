@@ -25,7 +25,7 @@ enum weft_status snapshot_epoch(struct weft_epoch *epoch_out, const struct weft_
     if (bytes[0] < SNAPSHOT_VERSION || snapshot->structure_size < KEPT_HEAD_SIZE)
         return WEFT_MALFORMED;
     epoch_out->counter = endian_get_u64(bytes + 1);
-    memcpy(epoch_out->random, bytes + 9, sizeof epoch_out->random);
+    memcpy(epoch_out->random, bytes + 9, sizeof(epoch_out->random));
     return WEFT_OK;
 }
 
@@ -188,7 +188,7 @@ static enum weft_status decode_rows(struct rga_load *load, const struct decoder 
             count = RGA_LOAD_ROWS;
         for (struct op *end = op + count; op < end; op++) {
             at = varint_go_on(&input, at);
-            if (at == NULL || !take_row(op, &reader, at, &at))
+            if (!at || !take_row(op, &reader, at, &at))
                 return WEFT_MALFORMED;
             if (!op_kind_names(op_kind(op))) {
                 status = take_payload(load, op, &at, input.end);
@@ -236,7 +236,7 @@ static enum weft_status decode_slots(struct rga_load *load, const struct decoder
         struct tree_leaf *leaf = rga_load_leaf(load, count);
         for (uint32_t i = 0; i < count; i++) {
             at = varint_go_on(&input, at);
-            if (at == NULL || !take_slot(leaf, i, &row, at, &at))
+            if (!at || !take_slot(leaf, i, &row, at, &at))
                 return WEFT_MALFORMED;
         }
         status = rga_load_slots(load, leaf);

@@ -38,7 +38,7 @@ static enum weft_status put_parts(struct weft_buffer *out, const struct rga *rga
         count++;
     uint8_t id[8];
     endian_put_u64(id, agents_id(&rga->agents, agent));
-    enum weft_status status = weft_buffer_append(out, id, sizeof id);
+    enum weft_status status = weft_buffer_append(out, id, sizeof(id));
     if (status == WEFT_OK)
         status = put_varint(out, count);
     for (uint64_t before = 0; count > 0 && status == WEFT_OK; count--) {
@@ -256,7 +256,7 @@ static enum weft_status take_lacking(struct snapshot_gone *gone, struct span *in
             return WEFT_MALFORMED;
         struct rga_load_range range = {(uint32_t)(end + step), (uint32_t)length};
         end = end + step + length;
-        if (weft_buffer_append(&gone->lacking, &range, sizeof range) != WEFT_OK)
+        if (weft_buffer_append(&gone->lacking, &range, sizeof(range)) != WEFT_OK)
             return WEFT_NO_MEMORY;
     }
     return WEFT_OK;
@@ -377,7 +377,7 @@ enum weft_status snapshot_gone_drop(const struct snapshot_gone *gone, struct rga
     if (!sums_reserve(&rga->sums, gone->sums_count))
         return WEFT_NO_MEMORY;
     uint64_t *bits = memory_alloc(&rga->allocator, size);
-    if (bits == NULL)
+    if (!bits)
         return WEFT_NO_MEMORY;
     memset(bits, 0, size);
     enum weft_status status = WEFT_MALFORMED;

@@ -79,8 +79,8 @@ static bool index_rows(struct encoder *encoder)
         encoder->first[i] = (uint32_t)count;
         count += (agents_at(&rga->agents, i)->next >> encoder->shift) + 1;
     }
-    encoder->places = memory_alloc(&rga->allocator, (size_t)count * sizeof encoder->places[0]);
-    if (encoder->places == NULL)
+    encoder->places = memory_alloc(&rga->allocator, (size_t)count * sizeof(encoder->places[0]));
+    if (!encoder->places)
         return false;
     encoder->places_count = (size_t)count;
     for (uint32_t row = 0; row < log->ops.count; row++) {
@@ -136,8 +136,8 @@ static enum weft_status encode_row(struct encoder *encoder, uint32_t row, const 
     enum weft_status status = weft_buffer_reserve(&encoder->rows, ROW_SIZE_MAX + payload.size);
     if (status != WEFT_OK)
         return status;
-    uint32_t lamport = before != NULL ? before->lamport + op_length(before) : 1;
-    bool other = before == NULL ? encoder->numbers[op->agent] != 0 : op->agent != before->agent;
+    uint32_t lamport = before ? before->lamport + op_length(before) : 1;
+    bool other = !before ? encoder->numbers[op->agent] != 0 : op->agent != before->agent;
     struct weft_buffer *out = &encoder->rows;
     out->data[out->size++] =
         (uint8_t)((told ? KEPT_KIND : kind) | (op_flag(op) ? KEPT_FLAG : 0u) |
@@ -244,8 +244,8 @@ static enum weft_status put_structure(struct encoder *encoder, struct weft_buffe
 {
     uint8_t head[KEPT_HEAD_SIZE + 1] = {SNAPSHOT_VERSION}; // no flags
     endian_put_u64(head + 1, encoder->rga->epoch.counter);
-    memcpy(head + 9, encoder->rga->epoch.random, sizeof encoder->rga->epoch.random);
-    enum weft_status status = weft_buffer_append(out, head, sizeof head);
+    memcpy(head + 9, encoder->rga->epoch.random, sizeof(encoder->rga->epoch.random));
+    enum weft_status status = weft_buffer_append(out, head, sizeof(head));
     if (status == WEFT_OK)
         status = put_agents(encoder, out);
     if (status == WEFT_OK)
@@ -299,12 +299,12 @@ enum weft_status snapshot_encode(struct weft_buffer *structure, struct weft_buff
 {
     struct encoder encoder = {.rga = rga, .text = text, .tombs = tombs};
     size_t sizes[3] = {structure->size, text->size, tombs->size};
-    size_t size = agent_count(&encoder) * 2 * sizeof encoder.numbers[0];
+    size_t size = agent_count(&encoder) * 2 * sizeof(encoder.numbers[0]);
     weft_buffer_init(&encoder.rows, &rga->allocator);
     weft_buffer_init(&encoder.slots, &rga->allocator);
     if (size > 0) {
         encoder.numbers = memory_alloc(&rga->allocator, size);
-        if (encoder.numbers == NULL)
+        if (!encoder.numbers)
             return WEFT_NO_MEMORY;
         encoder.first = encoder.numbers + agent_count(&encoder);
     }
@@ -314,7 +314,7 @@ enum weft_status snapshot_encode(struct weft_buffer *structure, struct weft_buff
         text->size = sizes[1];
         tombs->size = sizes[2];
     }
-    memory_free(&rga->allocator, encoder.places, encoder.places_count * sizeof encoder.places[0]);
+    memory_free(&rga->allocator, encoder.places, encoder.places_count * sizeof(encoder.places[0]));
     memory_free(&rga->allocator, encoder.numbers, size);
     weft_buffer_finish(&encoder.slots);
     weft_buffer_finish(&encoder.rows);

@@ -85,7 +85,7 @@ static void coarsen(struct times *times, uint64_t before, uint64_t width)
         struct times_mark *mark = mark_at(times, i);
         struct times_mark *last = kept > 0 ? mark_at(times, kept - 1) : NULL;
         bool old = mark->second < before && mark->second > 0;
-        if (last != NULL && last->agent == mark->agent && last->second > 0 && old &&
+        if (last && last->agent == mark->agent && last->second > 0 && old &&
             last->second / width == mark->second / width) {
             last->next = mark->next;
             last->second = mark->second > last->second ? mark->second : last->second;
@@ -176,8 +176,7 @@ enum weft_status times_note(struct times *times, uint64_t agent, uint64_t from, 
     size_t at = find(times, agent, from);
     struct times_mark *last = at > 0 ? mark_at(times, at - 1) : NULL;
     bool fresh = at == times_count(times) || times_at(times, at)->agent != agent;
-    if (fresh && last != NULL && last->agent == agent && last->next == from &&
-        last->second == second) {
+    if (fresh && last && last->agent == agent && last->next == from && last->second == second) {
         last->next = next; // the last step continues
         return WEFT_OK;
     }

@@ -152,7 +152,7 @@ static enum weft_status walk(struct weft_buffer *out, uint64_t *count_out, struc
         if (combination == EXCEEDED && !more)
             continue;
         count++;
-        if (out != NULL)
+        if (out)
             status = version_put(
                 out, (struct version_entry){agent, nexts[more && combination == GREATER ? 0 : 1]});
     }

@@ -35,7 +35,7 @@ const char *wire_code_reason(uint32_t code)
         {WIRE_QUARANTINED, "quarantined"},
         {WIRE_TOO_MANY, "too_many"},
     };
-    for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
+    for (size_t i = 0; i < sizeof(reasons) / sizeof(*reasons); i++)
         if (reasons[i].code == code)
             return reasons[i].reason;
     return "unknown";
@@ -44,13 +44,13 @@ const char *wire_code_reason(uint32_t code)
 void wire_epoch_encode(uint8_t bytes_out[WIRE_EPOCH_SIZE], const struct weft_epoch *epoch)
 {
     endian_put_be64(bytes_out, epoch->counter);
-    memcpy(bytes_out + 8, epoch->random, sizeof epoch->random);
+    memcpy(bytes_out + 8, epoch->random, sizeof(epoch->random));
 }
 
 struct weft_epoch wire_epoch_decode(const uint8_t bytes[WIRE_EPOCH_SIZE])
 {
     struct weft_epoch epoch = {.counter = endian_get_be64(bytes)};
-    memcpy(epoch.random, bytes + 8, sizeof epoch.random);
+    memcpy(epoch.random, bytes + 8, sizeof(epoch.random));
     return epoch;
 }
 
@@ -58,7 +58,7 @@ void wire_put_epoch(struct pack_writer *writer, const struct weft_epoch *epoch)
 {
     uint8_t bytes[WIRE_EPOCH_SIZE];
     wire_epoch_encode(bytes, epoch);
-    pack_bin(writer, (struct span){bytes, sizeof bytes});
+    pack_bin(writer, (struct span){bytes, sizeof(bytes)});
 }
 
 void wire_read_epoch(struct pack_reader *reader, struct weft_epoch *epoch_out)
@@ -110,14 +110,14 @@ static const struct {
     {"gather_bytes", offsetof(struct wire_limits, gather_bytes)},
     {"presence_bytes", offsetof(struct wire_limits, presence_bytes)},
 };
-#define LIMIT_FIELD_COUNT (sizeof limit_fields / sizeof limit_fields[0])
+#define LIMIT_FIELD_COUNT (sizeof(limit_fields) / sizeof(limit_fields[0]))
 
 /// Skips unknown names.
 static void read_limits(struct pack_reader *reader, void *value)
 {
     struct wire_limits *limits_out = value;
     uint32_t pairs = pack_read_map(reader);
-    memset(limits_out, 0, sizeof *limits_out);
+    memset(limits_out, 0, sizeof(*limits_out));
     for (uint32_t i = 0; i < pairs && !reader->failed; i++) {
         struct span name = pack_read_str(reader);
         size_t field = 0;
@@ -127,7 +127,7 @@ static void read_limits(struct pack_reader *reader, void *value)
             field++;
         if (field < LIMIT_FIELD_COUNT) {
             uint64_t limit = pack_read_u64(reader);
-            memcpy((uint8_t *)limits_out + limit_fields[field].offset, &limit, sizeof limit);
+            memcpy((uint8_t *)limits_out + limit_fields[field].offset, &limit, sizeof(limit));
         } else {
             pack_skip(reader, 1);
         }
@@ -139,7 +139,7 @@ static void write_limits(struct pack_writer *writer, const void *value)
     pack_map(writer, LIMIT_FIELD_COUNT);
     for (size_t i = 0; i < LIMIT_FIELD_COUNT; i++) {
         uint64_t limit;
-        memcpy(&limit, (const uint8_t *)value + limit_fields[i].offset, sizeof limit);
+        memcpy(&limit, (const uint8_t *)value + limit_fields[i].offset, sizeof(limit));
         pack_literal(writer, limit_fields[i].name);
         pack_u64(writer, limit);
     }
@@ -415,7 +415,7 @@ static const struct layout layouts[] = {
 /// Returns NULL for an unknown type.
 static const struct layout *layout_of(uint32_t type)
 {
-    for (size_t i = 0; i < sizeof layouts / sizeof *layouts; i++)
+    for (size_t i = 0; i < sizeof(layouts) / sizeof(*layouts); i++)
         if (layouts[i].type == type)
             return &layouts[i];
     return NULL;

@@ -9,14 +9,14 @@ void agents_init(struct agents *agents, const struct weft_allocator *allocator)
 {
     pool_init(&agents->pool, allocator, sizeof(struct agent), AGENTS_PAGE_SHIFT);
     ordmap_init(&agents->by_id, allocator);
-    memset(agents->cached, 0, sizeof agents->cached);
+    memset(agents->cached, 0, sizeof(agents->cached));
 }
 
 void agents_finish(struct agents *agents)
 {
     pool_finish(&agents->pool);
     ordmap_finish(&agents->by_id);
-    memset(agents->cached, 0, sizeof agents->cached);
+    memset(agents->cached, 0, sizeof(agents->cached));
 }
 
 bool agents_reserve(struct agents *agents, uint64_t extra)

@@ -103,7 +103,7 @@ static void end_block(struct chunk *chunk)
 static const uint8_t *given_hash(struct rga *rga, struct sums_part part)
 {
     const uint8_t *hash = sums_find(&rga->sums, part);
-    return hash != NULL && rga_part_lacks(rga, part) ? hash : NULL;
+    return hash && rga_part_lacks(rga, part) ? hash : NULL;
 }
 
 static void begin_block(struct rga *rga, struct chunk *chunk, uint32_t agent, uint32_t block)
@@ -115,7 +115,7 @@ static void begin_block(struct rga *rga, struct chunk *chunk, uint32_t agent, ui
         given = given_hash(rga, part);
     chunk->block = block;
     chunk->block_given = given != NULL;
-    if (gaps_are_read && given != NULL)
+    if (gaps_are_read && given)
         memcpy(chunk->blocks[block], given, HASH_SIZE);
     else
         hash_init(&chunk->text, HASH_SIZE);
@@ -129,7 +129,7 @@ static void put_careful(const struct rga *rga, struct chunk *chunk, uint32_t iv,
         bool gone;
         uint32_t here = text_alike(&rga->text, iv, length, &gone);
         if (gone) {
-            here = here < sizeof gone_bytes ? here : sizeof gone_bytes;
+            here = here < sizeof(gone_bytes) ? here : sizeof(gone_bytes);
             hash_update(&chunk->text, gone_bytes, here);
             chunk->text_known = false;
         } else {
@@ -173,7 +173,7 @@ static uint32_t delete_target(const struct op *op, uint32_t i)
 static bool follows(const struct chunk *chunk, const struct op *op)
 {
     const struct op *before = chunk->before;
-    return before != NULL && op_kind(before) == op_kind(op) &&
+    return before && op_kind(before) == op_kind(op) &&
            before->lamport + op_length(before) == op->lamport;
 }
 
@@ -280,7 +280,7 @@ static void chunk_init(const struct rga *rga, struct chunk *chunk, uint32_t seq,
     chunk->text_known = true;
     chunk->block_given = false;
     chunk->block = CHAIN_BLOCKS;
-    memset(chunk->blocks, 0, sizeof chunk->blocks);
+    memset(chunk->blocks, 0, sizeof(chunk->blocks));
 }
 
 // Hashes the hashes of the blocks of text. 32 zero bytes stand for no text.
@@ -291,7 +291,7 @@ static void hash_text(struct chunk *chunk, uint8_t *out)
         return;
     end_block(chunk);
     hash_init(&chunk->text, HASH_SIZE);
-    hash_update(&chunk->text, chunk->blocks, sizeof chunk->blocks);
+    hash_update(&chunk->text, chunk->blocks, sizeof(chunk->blocks));
     hash_finish(&chunk->text, out, HASH_SIZE);
 }
 
@@ -333,9 +333,9 @@ static bool hash_chunk(struct rga *rga, uint32_t agent, uint32_t seq, uint32_t e
     end_row(&chunk);
     hash_update(&chunk.hash, chunk.forms, chunk.forms_size);
     hash_text(&chunk, text);
-    hash_update(&chunk.hash, given != NULL ? given : text, sizeof text);
+    hash_update(&chunk.hash, given ? given : text, sizeof(text));
     hash_finish(&chunk.hash, out, HASH_SIZE);
-    return given != NULL || chunk.text_known;
+    return given || chunk.text_known;
 }
 
 // Sets `out` to H(chain, hash of [seq, end)). @return the same as hash_chunk().
@@ -347,7 +347,7 @@ static bool link_chunk(struct rga *rga, uint32_t agent, uint32_t seq, uint32_t e
     memcpy(bytes, chain, HASH_SIZE);
     bool known = hash_chunk(rga, agent, seq, end, bytes + HASH_SIZE);
     hash_init(&hash, HASH_SIZE);
-    hash_update(&hash, bytes, sizeof bytes);
+    hash_update(&hash, bytes, sizeof(bytes));
     hash_finish(&hash, out, HASH_SIZE);
     return known;
 }
@@ -419,9 +419,9 @@ bool chain_digest(struct weft_digest *digest_out, struct rga *rga)
     if (rga->digest_atoms != rga->log.atoms) {
         struct weft_digest digest;
         struct hash hash;
-        hash_init(&hash, sizeof digest.bytes);
+        hash_init(&hash, sizeof(digest.bytes));
         hash_update_u64(&hash, rga->epoch.counter);
-        hash_update(&hash, rga->epoch.random, sizeof rga->epoch.random);
+        hash_update(&hash, rga->epoch.random, sizeof(rga->epoch.random));
         const struct ordmap *by_id = &rga->agents.by_id;
         for (struct ordmap_at at = ordmap_first(by_id); at.node != ORDMAP_NONE;
              at = ordmap_next(by_id, at)) {
@@ -430,7 +430,7 @@ bool chain_digest(struct weft_digest *digest_out, struct rga *rga)
             if (agent->next == 0)
                 continue;
             const struct chain *chain = chain_update(rga, index);
-            if (chain == NULL)
+            if (!chain)
                 return false;
             hash_update_u64(&hash, agent->id);
             hash_update_u64(&hash, agent->next);
@@ -438,7 +438,7 @@ bool chain_digest(struct weft_digest *digest_out, struct rga *rga)
         }
         if (gaps_are_read && rga->text.gone > 0 && !put_lacking(&hash, rga))
             return false;
-        hash_finish(&hash, digest.bytes, sizeof digest.bytes);
+        hash_finish(&hash, digest.bytes, sizeof(digest.bytes));
         rga->digest = digest;
         rga->digest_atoms = rga->log.atoms;
     }

@@ -20,9 +20,9 @@ bool filter_init(struct filter *filter, struct rga *rga)
     made.now = false;
     made.agents = rga->agents.pool.count;
     if (made.agents > 0) {
-        size_t size = (size_t)made.agents * sizeof made.next[0];
+        size_t size = (size_t)made.agents * sizeof(made.next[0]);
         made.next = memory_alloc(&rga->allocator, size);
-        if (made.next == NULL)
+        if (!made.next)
             return false;
         memset(made.next, 0, size);
     }
@@ -33,7 +33,7 @@ bool filter_init(struct filter *filter, struct rga *rga)
 void filter_finish(struct filter *filter)
 {
     const struct weft_allocator *allocator = &filter->rga->allocator;
-    memory_free(allocator, filter->next, (size_t)filter->agents * sizeof filter->next[0]);
+    memory_free(allocator, filter->next, (size_t)filter->agents * sizeof(filter->next[0]));
     memory_free(allocator, filter->hidden, bits_size(filter->elements));
     ordmap_finish(&filter->cancelled);
 }
@@ -128,7 +128,7 @@ bool filter_build(struct filter *filter)
         return true;
     size_t size = bits_size(rga->text.length);
     uint64_t *hidden = memory_alloc(&rga->allocator, size);
-    if (hidden == NULL)
+    if (!hidden)
         return false;
     memset(hidden, 0, size);
     filter->hidden = hidden;
@@ -174,7 +174,7 @@ bool filter_walk_next(struct filter_walk *walk, struct filter_piece *piece_out)
         .length = leaf_length(leaf, at->slot) - at->offset,
         .present = leaf_visible(leaf, at->slot),
     };
-    for (int i = 0; i < 2 && walk->filters[i] != NULL; i++)
+    for (int i = 0; i < 2 && walk->filters[i]; i++)
         piece.length = filter_see(walk->filters[i], piece.op, piece.iv, piece.length, piece.present,
                                   &piece.visible[i]);
     at->offset += piece.length;

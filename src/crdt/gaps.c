@@ -120,7 +120,7 @@ enum weft_status gaps_slice(struct weft_buffer *out, struct gaps_reader reader, 
             sum = token;
         if (token.kind == GAPS_SUM || reader.seq <= from)
             continue;
-        if (token.kind == GAPS_GONE && sum.hash != NULL)
+        if (token.kind == GAPS_GONE && sum.hash)
             status = put_token(out, &sum);
         if (token.kind == GAPS_GONE)
             sum.hash = NULL;
@@ -149,6 +149,6 @@ void gaps_skip(struct gaps_reader *reader, uint32_t length,
     struct gaps_token token;
     uint64_t to = reader->seq + length;
     while (reader->seq < to && gaps_take(reader, (uint32_t)(to - reader->seq), &token))
-        if (token.kind == GAPS_SUM && sum != NULL)
+        if (token.kind == GAPS_SUM && sum)
             sum(context, &token);
 }

@@ -105,7 +105,7 @@ static inline uint32_t oplog_append(struct oplog *log)
     uint32_t row = log->ops.count++;
     const struct op *op = oplog_at(log, row);
     log->atoms += op_length(op);
-    if (last == NULL || last->agent != op->agent || (RGA_BUILDS && log->many.rows != NULL))
+    if (!last || last->agent != op->agent || (RGA_BUILDS && log->many.rows))
         oplog_note(log, row);
     return row;
 }

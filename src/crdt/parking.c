@@ -103,7 +103,7 @@ enum weft_status parking_add(struct parking *parking, const struct weft_run *run
     uint8_t *text = NULL;
     if (run->text_size > 0) {
         text = memory_alloc(&parking->allocator, run->text_size);
-        if (text == NULL)
+        if (!text)
             return WEFT_NO_MEMORY;
         memcpy(text, run->text, run->text_size);
     }

@@ -32,19 +32,19 @@ static void init_initial(struct rga *rga, const struct weft_doc_options *options
 {
     struct hash hash; // on the stack, because libsodium wants it aligned to 64 bytes
     hash_init(&hash, HASH_SIZE);
-    hash_update(&hash, initial_domain, sizeof initial_domain);
+    hash_update(&hash, initial_domain, sizeof(initial_domain));
     hash_update_u64(&hash, options->name_size);
     hash_update(&hash, options->name, options->name_size);
     hash_update_u64(&hash, rga->epoch.counter);
-    hash_update(&hash, rga->epoch.random, sizeof rga->epoch.random);
-    hash_finish(&hash, rga->initial, sizeof rga->initial);
+    hash_update(&hash, rga->epoch.random, sizeof(rga->epoch.random));
+    hash_finish(&hash, rga->initial, sizeof(rga->initial));
 }
 
 void rga_init(struct rga *rga, const struct weft_doc_options *options,
               const struct weft_allocator *allocator)
 {
     static const struct weft_doc_options defaults = {0};
-    if (options == NULL)
+    if (!options)
         options = &defaults;
     *rga = (struct rga){
         .allocator = *allocator,
@@ -224,7 +224,7 @@ void rga_settle_strokes(struct rga *rga)
     bool noted = strokes->count > 0;
     if (RGA_BUILDS && noted && strokes->deleted.agent != 0)
         rga_settle_heard_deletes(rga);
-    else if (noted && strokes->text != NULL)
+    else if (noted && strokes->text)
         rga_settle_typing(rga);
     else if (noted)
         rga_settle_deletes(rga);
@@ -240,7 +240,7 @@ static struct hash initial_begin(const struct rga *rga, struct weft_id parent, u
 {
     struct hash hash;
     hash_init(&hash, HASH_SIZE);
-    hash_update(&hash, rga->initial, sizeof rga->initial);
+    hash_update(&hash, rga->initial, sizeof(rga->initial));
     hash_update_u64(&hash, parent.agent);
     hash_update_u64(&hash, parent.seq);
     hash_update_u64(&hash, lamport);
@@ -250,7 +250,7 @@ static struct hash initial_begin(const struct rga *rga, struct weft_id parent, u
 static uint64_t initial_end(struct hash *hash)
 {
     uint8_t bytes[HASH_SIZE];
-    hash_finish(hash, bytes, sizeof bytes);
+    hash_finish(hash, bytes, sizeof(bytes));
     return endian_get_u64(bytes) | WEFT_AGENT_RESERVED_BIT;
 }
 
@@ -316,9 +316,9 @@ static bool target_follows(const struct op *last, const struct op *op, bool *fla
 void rga_log_delete(struct rga *rga, const struct op *op)
 {
     struct op *last = oplog_last(&rga->log);
-    uint32_t length = last != NULL ? op_length(last) : 0;
+    uint32_t length = last ? op_length(last) : 0;
     bool flag;
-    if (last != NULL && op_kind(last) == op_kind(op) && last->agent == op->agent &&
+    if (last && op_kind(last) == op_kind(op) && last->agent == op->agent &&
         last->seq + length == op->seq && last->lamport + length == op->lamport &&
         last->target_agent == op->target_agent && length + op_length(op) <= OP_LENGTH_MAX &&
         target_follows(last, op, &flag) && (!flag || op_kind(op) == WEFT_RUN_DELETE)) {

@@ -132,7 +132,7 @@ void rga_finish(struct rga *rga);
 /// Returns whether runs are being applied without the tree, which is built at the end.
 static inline bool rga_is_building(const struct rga *rga)
 {
-    return RGA_BUILDS && rga->build != NULL;
+    return RGA_BUILDS && rga->build;
 }
 
 /// The most that a change can need.
@@ -280,7 +280,7 @@ const char *rga_check(struct rga *rga);
 static inline void rga_observe(const struct rga *rga, uint64_t index, uint64_t deleted,
                                struct span text)
 {
-    if (rga->observer.call != NULL)
+    if (rga->observer.call)
         rga->observer.call(rga->observer.context, index, deleted, text.data, text.size);
 }
 

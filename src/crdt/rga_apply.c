@@ -31,7 +31,7 @@ static inline bool types_on(const struct rga *rga, const struct weft_run *run)
 {
     const struct op *last = oplog_last(&rga->log);
     const struct text *text = &rga->text;
-    if (last == NULL || run->kind != WEFT_RUN_INSERT || run->left || run->behind)
+    if (!last || run->kind != WEFT_RUN_INSERT || run->left || run->behind)
         return false;
     const struct agent *agent = agents_at(&rga->agents, last->agent);
     return agent->id == run->agent && agent->next == run->seq &&
@@ -46,7 +46,7 @@ static inline bool types_on(const struct rga *rga, const struct weft_run *run)
 static void observe_insert(struct rga *rga, struct tree_at last_slot, uint32_t length,
                            struct span text)
 {
-    if (rga->observer.call == NULL)
+    if (!rga->observer.call)
         return;
     uint32_t last = leaf_length(tree_leaf(&rga->tree, last_slot.leaf), last_slot.slot);
     last_slot.offset = last;
@@ -151,7 +151,7 @@ static void delete_elements(struct rga *rga, const struct rga_targets *piece)
         here = here < length ? here : length;
         if (leaf_visible(leaf, at.slot)) {
             uint64_t index = 0;
-            if (rga->observer.call != NULL)
+            if (rga->observer.call)
                 index = tree_index(&rga->tree, WEFT_SCALARS, at);
             tree_delete(&rga->tree, at, here);
             rga_observe(rga, index, here, (struct span){NULL, 0});
@@ -264,7 +264,7 @@ static enum rga_outcome apply_new(struct rga *rga, const struct weft_run *run, u
 static uint32_t find_author(struct rga *rga, uint64_t id)
 {
     const struct op *last = oplog_last(&rga->log);
-    if (!SIZE_FIRST && last != NULL && agents_id(&rga->agents, last->agent) == id)
+    if (!SIZE_FIRST && last && agents_id(&rga->agents, last->agent) == id)
         return last->agent;
     return agents_find(&rga->agents, id);
 }
@@ -388,7 +388,7 @@ enum rga_outcome rga_apply_alone_new(struct rga *rga, const struct weft_run *run
     } else {
         outcome = apply_other(rga, run, atoms_out, missing_out);
     }
-    if (outcome != RGA_APPLIED || rga->observer.call != NULL || rga_is_reserved(run->agent))
+    if (outcome != RGA_APPLIED || rga->observer.call || rga_is_reserved(run->agent))
         return outcome; // an observer needs an index
     strokes->open = true;
     strokes->next = (struct weft_id){run->agent, run->seq + run->length};

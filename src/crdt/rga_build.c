@@ -29,15 +29,15 @@ enum {
 
 bool rga_build_fits(const struct rga *rga, const struct rga_need *need)
 {
-    return rga->log.ops.count == 0 && rga->observer.call == NULL && need->runs >= BUILD_RUNS_MIN &&
+    return rga->log.ops.count == 0 && !rga->observer.call && need->runs >= BUILD_RUNS_MIN &&
            need->gaps == 0 && need->sums == 0;
 }
 
 static void finish(struct rga *rga, struct rga_build *build)
 {
     memory_free(&rga->allocator, build->links,
-                build->links != NULL ? (size_t)build->rows_max * sizeof build->links[0] : 0);
-    memory_free(&rga->allocator, build->deleted, build->deleted != NULL ? build->deleted_size : 0);
+                build->links ? (size_t)build->rows_max * sizeof(build->links[0]) : 0);
+    memory_free(&rga->allocator, build->deleted, build->deleted ? build->deleted_size : 0);
 }
 
 bool rga_build_begin(struct rga *rga, struct rga_build *build, const struct rga_need *need,
@@ -52,12 +52,12 @@ bool rga_build_begin(struct rga *rga, struct rga_build *build, const struct rga_
         .rows_max = rows,
         .deleted_size = bits_size(need->elements),
     };
-    if (rows > SIZE_MAX / sizeof build->links[0] || !tree_load_reserve(&rga->tree, slots) ||
+    if (rows > SIZE_MAX / sizeof(build->links[0]) || !tree_load_reserve(&rga->tree, slots) ||
         !ordmap_reserve(&rga->tree.ranges, slots))
         return false;
-    build->links = memory_alloc(&rga->allocator, (size_t)rows * sizeof build->links[0]);
+    build->links = memory_alloc(&rga->allocator, (size_t)rows * sizeof(build->links[0]));
     build->deleted = memory_alloc(&rga->allocator, build->deleted_size);
-    if (build->links == NULL || build->deleted == NULL) {
+    if (!build->links || !build->deleted) {
         finish(rga, build);
         return false;
     }
@@ -250,10 +250,10 @@ static void flush(struct filling *filling)
     struct tree *tree = &filling->rga->tree;
     uint32_t index = tree_load_leaf(tree, filling->count);
     struct tree_leaf *leaf = tree_leaf(tree, index);
-    size_t size = filling->count * sizeof leaf->op[0];
+    size_t size = filling->count * sizeof(leaf->op[0]);
     memcpy(leaf->op, filling->row, size);
     memcpy(leaf->iv, filling->iv, size);
-    memcpy(leaf->len, filling->len, filling->count * sizeof leaf->len[0]);
+    memcpy(leaf->len, filling->len, filling->count * sizeof(leaf->len[0]));
     for (uint32_t i = 0; i < filling->count; i++)
         tree_assign_leaf(tree, oplog_at(tree->log, leaf->op[i]), leaf->iv[i], index);
     tree_load_minima(tree, index, leaf_minima(tree, leaf, 0, leaf->count));
@@ -329,6 +329,6 @@ void rga_build_end(struct rga *rga)
     finish(rga, build);
     const struct op *last = oplog_last(&rga->log);
     // The last run may continue.
-    if (last != NULL && op_kind(last) == WEFT_RUN_INSERT)
+    if (last && op_kind(last) == WEFT_RUN_INSERT)
         rga->tree.recent = rga_locate(rga, rga->log.ops.count - 1, op_seq_end(last) - 1);
 }

@@ -73,7 +73,7 @@ static const char *check_leaf(struct check *check, uint32_t index)
     check->slots += leaf->count;
     for (uint32_t slot = 0; slot < leaf->count; slot++) {
         const char *broken = check_slot(check, index, slot);
-        if (broken != NULL)
+        if (broken)
             return broken;
     }
     return NULL;
@@ -105,7 +105,7 @@ static const char *check_subtree(struct check *check, uint32_t index, uint32_t l
         struct weight weight;
         struct tree_minima minima;
         const char *broken = check_subtree(check, child, level - 1);
-        if (broken != NULL)
+        if (broken)
             return broken;
         uint32_t parent;
         if (level == 1) {
@@ -121,7 +121,7 @@ static const char *check_subtree(struct check *check, uint32_t index, uint32_t l
         if (parent != index)
             return "T9: parents and children point to each other";
         broken = check_fold(node, slot, weight, minima);
-        if (broken != NULL)
+        if (broken)
             return broken;
     }
     return NULL;
@@ -137,7 +137,7 @@ static const char *check_total(struct check *check)
         for (int unit = 0; unit < 3; unit++)
             sum.units[unit] += weight.units[unit];
     }
-    if (memcmp(sum.units, tree->total.units, sizeof sum.units) != 0 || tree->slots != check->slots)
+    if (memcmp(sum.units, tree->total.units, sizeof(sum.units)) != 0 || tree->slots != check->slots)
         return "T7: a node's counts match the visible text below it";
     if (check->previous_leaf != tree->last)
         return "T6: leaves are linked in document order";
@@ -154,7 +154,7 @@ static const char *check_tree(struct check *check)
     if (tree->root == TREE_NONE)
         return check->rga->text.length == 0 ? NULL : "T2: slots hold each element once";
     const char *broken = check_subtree(check, tree->root, tree->height);
-    return broken != NULL ? broken : check_total(check);
+    return broken ? broken : check_total(check);
 }
 
 static const char *check_insert_row(struct rga *rga, const struct op *op)
@@ -221,7 +221,7 @@ static const char *check_log(struct rga *rga)
     uint64_t next = 0;
     for (uint32_t row = 0; row < rga->log.ops.count; row++) {
         const char *broken = check_row(rga, row, &iv);
-        if (broken != NULL)
+        if (broken)
             return broken;
         atoms += op_length(oplog_at(&rga->log, row));
     }
@@ -239,15 +239,15 @@ const char *rga_check(struct rga *rga)
     struct check check = {.rga = rga, .previous_leaf = TREE_NONE};
     size_t seen_size = rga->text.length / 8 + 1;
     const char *broken = check_log(rga);
-    if (broken != NULL)
+    if (broken)
         return broken;
     check.seen = memory_alloc(&rga->allocator, seen_size);
-    if (check.seen == NULL)
+    if (!check.seen)
         return "there is no memory to check with";
     memset(check.seen, 0, seen_size);
     broken = check_tree(&check);
     memory_free(&rga->allocator, check.seen, seen_size);
-    if (broken == NULL)
+    if (!broken)
         broken = rga_check_order(rga);
     return broken;
 }

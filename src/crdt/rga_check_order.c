@@ -138,7 +138,7 @@ static bool collect(struct walk *walk)
             .outer = op_flag(op) != op_behind(op),
         };
     }
-    qsort(walk->heads, walk->count, sizeof walk->heads[0], compare_heads);
+    qsort(walk->heads, walk->count, sizeof(walk->heads[0]), compare_heads);
     return true;
 }
 
@@ -183,7 +183,7 @@ static bool right_child_first(const struct walk *walk, const struct frame *frame
 {
     if (frame->right == NO_ENTRY)
         return false;
-    if (frame->op == NULL || frame->offset == op_length(frame->op))
+    if (!frame->op || frame->offset == op_length(frame->op))
         return true;
     const struct head *head = &walk->heads[frame->right];
     uint32_t lamport = frame->op->lamport + frame->offset;
@@ -206,7 +206,7 @@ static void step(struct walk *walk)
         enter(walk, head);
         return;
     }
-    if (frame->op == NULL || frame->offset == op_length(frame->op)) {
+    if (!frame->op || frame->offset == op_length(frame->op)) {
         walk->depth--;
         return;
     }
@@ -239,18 +239,17 @@ const char *rga_check_order(struct rga *rga)
     struct walk walk = {.rga = rga, .at = {.leaf = rga->tree.first}};
     // A row needs one frame, and another for each child that separates it from its rest.
     size_t rows = rga->log.ops.count;
-    size_t heads_size = (rows + 1) * sizeof walk.heads[0];
-    size_t stack_size = (2 * rows + 2) * sizeof walk.stack[0];
+    size_t heads_size = (rows + 1) * sizeof(walk.heads[0]);
+    size_t stack_size = (2 * rows + 2) * sizeof(walk.stack[0]);
     size_t deleted_size = rga->text.length / 8 + 1;
-    size_t atoms_size = (rows + 1) * sizeof walk.atoms[0];
+    size_t atoms_size = (rows + 1) * sizeof(walk.atoms[0]);
     size_t undeleted_size = (size_t)(rga->log.atoms / 8 + 1);
     walk.heads = memory_alloc(&rga->allocator, heads_size);
     walk.stack = memory_alloc(&rga->allocator, stack_size);
     walk.deleted = memory_alloc(&rga->allocator, deleted_size);
     walk.atoms = memory_alloc(&rga->allocator, atoms_size);
     walk.undeleted = memory_alloc(&rga->allocator, undeleted_size);
-    if (walk.heads == NULL || walk.stack == NULL || walk.deleted == NULL || walk.atoms == NULL ||
-        walk.undeleted == NULL) {
+    if (!walk.heads || !walk.stack || !walk.deleted || !walk.atoms || !walk.undeleted) {
         walk.broken = "there is no memory to check with";
     } else {
         memset(walk.deleted, 0, deleted_size);
@@ -259,13 +258,13 @@ const char *rga_check_order(struct rga *rga)
             walk.broken = "L3: a row refers only to elements that exist";
         walk.stack[walk.depth++] =
             (struct frame){.op = NULL, .left = NO_ENTRY, .right = first_head(&walk, 1)};
-        while (walk.depth > 0 && walk.broken == NULL)
+        while (walk.depth > 0 && !walk.broken)
             step(&walk);
     }
-    memory_free(&rga->allocator, walk.heads, walk.heads != NULL ? heads_size : 0);
-    memory_free(&rga->allocator, walk.stack, walk.stack != NULL ? stack_size : 0);
-    memory_free(&rga->allocator, walk.deleted, walk.deleted != NULL ? deleted_size : 0);
-    memory_free(&rga->allocator, walk.atoms, walk.atoms != NULL ? atoms_size : 0);
-    memory_free(&rga->allocator, walk.undeleted, walk.undeleted != NULL ? undeleted_size : 0);
+    memory_free(&rga->allocator, walk.heads, walk.heads ? heads_size : 0);
+    memory_free(&rga->allocator, walk.stack, walk.stack ? stack_size : 0);
+    memory_free(&rga->allocator, walk.deleted, walk.deleted ? deleted_size : 0);
+    memory_free(&rga->allocator, walk.atoms, walk.atoms ? atoms_size : 0);
+    memory_free(&rga->allocator, walk.undeleted, walk.undeleted ? undeleted_size : 0);
     return walk.broken;
 }

@@ -117,7 +117,7 @@ static bool take_part(struct collect *collect, struct sums_part part)
     visit_part(collect, part.agent, part.first, end, true);
     bool lacks = rga_part_lacks(collect->rga, part);
     if (collect->collected.elements == before.elements ||
-        (lacks && sums_find(&collect->rga->sums, part) != NULL))
+        (lacks && sums_find(&collect->rga->sums, part)))
         return true;
     struct new_sum sum = {.part = part};
     if (collect->collected.bytes - before.bytes < PART_BYTES_MIN ||
@@ -126,7 +126,7 @@ static bool take_part(struct collect *collect, struct sums_part part)
         collect->collected = before;
         return true;
     }
-    return weft_buffer_append(&collect->sums, &sum, sizeof sum) == WEFT_OK;
+    return weft_buffer_append(&collect->sums, &sum, sizeof(sum)) == WEFT_OK;
 }
 
 static bool take_agent(struct collect *collect, uint32_t agent)
@@ -166,7 +166,7 @@ static bool find(struct collect *collect, const struct filter *filter)
 static bool drop(struct collect *collect)
 {
     const struct new_sum *sums = (const void *)collect->sums.data;
-    size_t count = collect->sums.size / sizeof *sums;
+    size_t count = collect->sums.size / sizeof(*sums);
     if (collect->collected.elements == 0)
         return true;
     if (!sums_reserve(&collect->rga->sums, count) || !text_drop(&collect->rga->text, collect->bits))
@@ -183,7 +183,7 @@ enum weft_status rga_collect(struct rga *rga, const struct filter *filter,
     struct collect collect = {.rga = rga};
     size_t size = bits_size(rga->text.length);
     collect.bits = memory_alloc(&rga->allocator, size);
-    if (collect.bits == NULL)
+    if (!collect.bits)
         return WEFT_NO_MEMORY;
     weft_buffer_init(&collect.sums, &rga->allocator);
     bool done = find(&collect, filter) && drop(&collect);
@@ -222,7 +222,7 @@ bool rga_visit_lacking(struct rga *rga, bool (*visit)(void *context, uint32_t iv
         return true;
     size_t size = bits_size(rga->text.length);
     uint64_t *bits = memory_alloc(&rga->allocator, size);
-    if (bits == NULL)
+    if (!bits)
         return false;
     memset(bits, 0, size);
     // No undelete can name elements without text, so one delete hides them for good.
@@ -256,7 +256,7 @@ bool rga_count_lacking(struct rga *rga, uint64_t *count_out)
 static bool keep_range(void *context, uint32_t iv, uint32_t length)
 {
     struct rga_load_range range = {iv, length};
-    return weft_buffer_append(context, &range, sizeof range) == WEFT_OK;
+    return weft_buffer_append(context, &range, sizeof(range)) == WEFT_OK;
 }
 
 // Converts ascending ranges of iv to elements of their agents.
@@ -264,7 +264,7 @@ static bool name_elements(struct weft_buffer *elements, const struct rga *rga,
                           const struct weft_buffer *ranges)
 {
     const struct rga_load_range *range = (const void *)ranges->data;
-    const struct rga_load_range *end = range + ranges->size / sizeof *range;
+    const struct rga_load_range *end = range + ranges->size / sizeof(*range);
     for (uint32_t row = 0; range < end; row++) {
         const struct op *op = oplog_at(&rga->log, row);
         if (op_kind(op) != WEFT_RUN_INSERT)
@@ -276,7 +276,7 @@ static bool name_elements(struct weft_buffer *elements, const struct rga *rga,
             uint32_t last = range_end < op_end ? range_end : op_end;
             struct covers_range piece = {op->agent, op->seq + (first - op->iv),
                                          op->seq + (last - op->iv)};
-            if (weft_buffer_append(elements, &piece, sizeof piece) != WEFT_OK)
+            if (weft_buffer_append(elements, &piece, sizeof(piece)) != WEFT_OK)
                 return false;
             if (range_end > op_end)
                 break;
@@ -302,7 +302,7 @@ enum weft_status rga_delete_lacking(struct rga *rga)
     bool found =
         rga_visit_lacking(rga, keep_range, &ranges) && name_elements(&elements, rga, &ranges);
     const struct covers_range *element = (const void *)elements.data;
-    struct rga_need need = {.runs = elements.size / sizeof *element, .stretches = 1};
+    struct rga_need need = {.runs = elements.size / sizeof(*element), .stretches = 1};
     found = found && rga_reserve(rga, &need);
     for (uint64_t i = 0; found && i < need.runs; i++) // they are hidden already
         rga_append_inverse(rga, WEFT_RUN_DELETE, element[i]);

@@ -119,7 +119,7 @@ static void set_tombstone(struct rga *rga, struct tree_at at, uint32_t index)
 static bool note_delete(struct rga *rga, uint32_t index, struct tree_at at)
 {
     struct rga_strokes *strokes = &rga->strokes;
-    if (rga->batch || rga->observer.call != NULL ||
+    if (rga->batch || rga->observer.call ||
         OP_LAMPORT_MAX - rga->lamport < rga->tree.total.units[WEFT_SCALARS])
         return false; // near the greatest Lamport time each delete is checked
     rga_expect_strokes(rga, index);

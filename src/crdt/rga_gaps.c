@@ -23,7 +23,7 @@ static void take_sum(void *context, const struct gaps_token *token)
     struct sums_part part = {taking->agent, (uint32_t)token->first,
                              token->part_end - token->first == SUMS_CHUNK_ATOMS};
     if (token->part_end > OP_LAMPORT_MAX || token->part_end <= taking->known ||
-        sums_find(sums, part) != NULL)
+        sums_find(sums, part))
         return;
     sums_put(sums, part, token->hash);
     chain_forget(taking->rga, taking->agent);
@@ -102,7 +102,7 @@ static void hide(struct rga *rga, const struct op *op, uint32_t iv, uint32_t len
 
 static void show(struct rga *rga, const struct op *op, uint32_t iv, uint32_t length)
 {
-    if (rga->observer.call == NULL)
+    if (!rga->observer.call)
         return;
     struct tree_at at = tree_locate(&rga->tree, op, iv);
     rga_observe(rga, tree_index(&rga->tree, WEFT_SCALARS, at), 0,

@@ -18,7 +18,7 @@ struct tree_at rga_insert_run(struct rga *rga, const struct rga_insertion *inser
         size_t size = text.size;
         if (piece > room) {
             piece = room;
-            size = insertion->gaps == NULL ? utf8_size(text.data, piece) : 0;
+            size = !insertion->gaps ? utf8_size(text.data, piece) : 0;
         }
         uint32_t iv = rga->text.length;
         struct op *op = oplog_next(&rga->log);
@@ -32,7 +32,7 @@ struct tree_at rga_insert_run(struct rga *rga, const struct rga_insertion *inser
             .target_seq = place->parent_seq,
             .keys = place->keys,
         };
-        if (insertion->gaps != NULL)
+        if (insertion->gaps)
             rga_append_gaps(rga, insertion->gaps, insertion->agent, piece);
         else
             text_append(&rga->text, (struct span){text.data, size}, piece);
@@ -199,7 +199,7 @@ void rga_expect_strokes(struct rga *rga, uint32_t first)
 // Prepares for more typing.
 static void expect_typing(struct rga *rga)
 {
-    if (rga->observer.call != NULL)
+    if (rga->observer.call)
         return;
     rga_expect_strokes(rga, rga->typing);
     rga->strokes.room.typing = rga_typing_room(rga, &rga->strokes.text);
@@ -210,7 +210,7 @@ static bool note_run(struct rga *rga, uint32_t index, struct tree_at at, struct 
                      bool behind)
 {
     struct rga_strokes *strokes = &rga->strokes;
-    if (!RGA_BUILDS || text.size > 1 || rga->batch || rga->observer.call != NULL)
+    if (!RGA_BUILDS || text.size > 1 || rga->batch || rga->observer.call)
         return false;
     uint32_t room = rga_typing_room(rga, &strokes->text);
     if (room == 0)

@@ -22,10 +22,10 @@ bool rga_load_init(struct rga_load *load, struct rga *rga, const struct rga_need
         load->rows = oplog_at(&rga->log, 0);
     size_t bits = bits_size(need->elements);
     size_t zeros =
-        bits + need->agents * sizeof load->stretches[0] + need->runs * sizeof load->parts[0];
-    load->scratch_size = zeros + need->runs * sizeof load->inserts[0];
+        bits + need->agents * sizeof(load->stretches[0]) + need->runs * sizeof(load->parts[0]);
+    load->scratch_size = zeros + need->runs * sizeof(load->inserts[0]);
     load->scratch = memory_alloc(&rga->allocator, load->scratch_size);
-    if (load->scratch == NULL)
+    if (!load->scratch)
         return false;
     memset(load->scratch, 0, zeros);
     load->deleted = (uint64_t *)(void *)load->scratch;
@@ -39,7 +39,7 @@ void rga_load_finish(struct rga_load *load)
 {
     const struct weft_allocator *allocator = &load->rga->allocator;
     memory_free(allocator, load->scratch, load->scratch_size);
-    memory_free(allocator, load->late, load->late_capacity * sizeof load->late[0]);
+    memory_free(allocator, load->late, load->late_capacity * sizeof(load->late[0]));
     rga_load_finish_slots(load);
 }
 
@@ -98,7 +98,7 @@ static bool load_insert(struct rga_load *load, struct op *op, uint32_t row)
 static bool put_off(struct rga_load *load, uint32_t row, uint32_t target)
 {
     if (!memory_grow(&load->rga->allocator, (void **)&load->late, &load->late_capacity,
-                     load->late_count + UINT64_C(1), sizeof load->late[0]))
+                     load->late_count + UINT64_C(1), sizeof(load->late[0])))
         return false;
     load->late[load->late_count++] = (struct rga_load_late){row, target};
     return true;

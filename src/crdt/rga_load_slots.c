@@ -20,7 +20,7 @@ void rga_load_finish_slots(struct rga_load *load)
 {
     const struct weft_allocator *allocator = &load->rga->allocator;
     memory_free(allocator, load->minima, load->minima_size);
-    memory_free(allocator, load->ranges, load->ranges_capacity * sizeof load->ranges[0]);
+    memory_free(allocator, load->ranges, load->ranges_capacity * sizeof(load->ranges[0]));
     memory_free(allocator, load->wide, load->wide_size);
 }
 
@@ -46,9 +46,9 @@ enum weft_status rga_load_slots_begin(struct rga_load *load, uint32_t slots, str
         return slots == load->elements ? WEFT_OK : WEFT_MALFORMED;
     if (!tree_load_reserve(&rga->tree, slots))
         return WEFT_NO_MEMORY;
-    size_t size = (slots / TREE_LOAD_SLOTS + 1) * sizeof load->minima[0];
+    size_t size = (slots / TREE_LOAD_SLOTS + 1) * sizeof(load->minima[0]);
     load->minima = memory_alloc(&rga->allocator, size);
-    if (load->minima == NULL)
+    if (!load->minima)
         return WEFT_NO_MEMORY;
     load->minima_size = size;
     memset(load->minima, UINT8_MAX, size); // greater than every key
@@ -56,9 +56,9 @@ enum weft_status rga_load_slots_begin(struct rga_load *load, uint32_t slots, str
         text_take_ascii(&rga->text, load->elements);
         return WEFT_OK;
     }
-    size = load->elements * (sizeof load->wide[0] + sizeof load->bytes[0]);
+    size = load->elements * (sizeof(load->wide[0]) + sizeof(load->bytes[0]));
     load->wide = memory_alloc(&rga->allocator, size);
-    if (load->wide == NULL)
+    if (!load->wide)
         return WEFT_NO_MEMORY;
     load->wide_size = size;
     load->bytes = load->wide[load->elements];
@@ -141,7 +141,7 @@ static bool note_slot(struct rga_load *load, const struct tree_leaf *leaf, uint3
     if (before != OP_NONE && load->ranges[before].leaf == index)
         return true;
     if (!memory_grow(&load->rga->allocator, (void **)&load->ranges, &load->ranges_capacity,
-                     load->range_count + UINT64_C(1), sizeof load->ranges[0]))
+                     load->range_count + UINT64_C(1), sizeof(load->ranges[0])))
         return false;
     load->ranges[load->range_count] = (struct rga_load_place){leaf->iv[slot], index, before};
     op->leaf = load->range_count++; // until place_rows()
@@ -184,7 +184,7 @@ enum weft_status rga_load_slots(struct rga_load *load, struct tree_leaf *leaf)
     }
     load->last_row = last_row;
     load->last_state = last_state;
-    return take_texts(load, leaf, load->bytes == NULL) ? WEFT_OK : WEFT_MALFORMED;
+    return take_texts(load, leaf, !load->bytes) ? WEFT_OK : WEFT_MALFORMED;
 }
 
 // ---------------------------------------------------------------------- when all slots are there
@@ -287,7 +287,7 @@ enum weft_status rga_load_slots_end(struct rga_load *load)
     enum weft_status status = place_rows(load);
     if (status != WEFT_OK)
         return status;
-    if (load->bytes != NULL)
+    if (load->bytes)
         join_text(load);
     tree_load_finish(&rga->tree);
     return load->reserved && !initials_are_valid(rga) ? WEFT_MALFORMED : WEFT_OK;

@@ -99,11 +99,10 @@ struct op_keys rga_keys(struct op_key id, uint32_t side, const struct op *parent
     bool left = (side & OP_FLAG) != 0;
     bool outer = left != ((side & OP_BEHIND) != 0);
     if (outer)
-        id = op_key(parent != NULL ? parent->lamport + offset : 0,
-                    (uint32_t)id.order | OP_KEY_OUTER);
+        id = op_key(parent ? parent->lamport + offset : 0, (uint32_t)id.order | OP_KEY_OUTER);
     if (left)
         return (struct op_keys){.right = op_right_key(parent, offset), .left = id};
-    return (struct op_keys){.right = id, .left = parent != NULL ? op_left_key(parent) : OP_KEY_MIN};
+    return (struct op_keys){.right = id, .left = parent ? op_left_key(parent) : OP_KEY_MIN};
 }
 
 // Returns where an element is attached, without its place in the sequence. @param op Row of the
@@ -111,10 +110,10 @@ struct op_keys rga_keys(struct op_key id, uint32_t side, const struct op *parent
 static struct rga_place hang(const struct op *op, uint32_t seq, uint32_t side, struct op_key id)
 {
     return (struct rga_place){
-        .parent_agent = op != NULL ? op->agent : AGENT_NONE,
+        .parent_agent = op ? op->agent : AGENT_NONE,
         .parent_seq = seq,
         .side = side,
-        .keys = rga_keys(id, side, op, op != NULL ? seq - op->seq : 0),
+        .keys = rga_keys(id, side, op, op ? seq - op->seq : 0),
     };
 }
 
@@ -126,7 +125,7 @@ struct rga_place rga_place_child(struct rga *rga, uint32_t row, uint32_t seq, ui
     place.at.leaf = row; // while building
     if (rga_is_building(rga))
         return place;
-    if (op == NULL) {
+    if (!op) {
         if (rga->tree.root != TREE_NONE)
             place.at = skip_right(rga, rga->tree.first, 0, place.keys.right);
     } else {
@@ -191,7 +190,7 @@ struct rga_place rga_place_after(struct rga *rga, struct tree_at at, bool behind
             at = next;
     }
     struct op_key id = op_key(rga->lamport + 1, rga->local);
-    struct rga_place place = hang(parent, parent != NULL ? parent->seq + offset : 0, side, id);
+    struct rga_place place = hang(parent, parent ? parent->seq + offset : 0, side, id);
     place.at = at;
     return place;
 }

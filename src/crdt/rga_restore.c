@@ -18,7 +18,7 @@ struct restore {
 static bool add(struct restore *restore, struct weft_buffer *ranges, struct covers_range range)
 {
     restore->atoms += range.end - range.first;
-    return weft_buffer_append(ranges, &range, sizeof range) == WEFT_OK;
+    return weft_buffer_append(ranges, &range, sizeof(range)) == WEFT_OK;
 }
 
 // Finds visible elements to delete. Each range lies in one slot, so deleting cuts only that slot.

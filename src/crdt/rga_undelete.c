@@ -16,7 +16,7 @@ static void show_elements(struct rga *rga, const struct rga_targets *piece)
         uint32_t here = leaf_length(leaf, at.slot) - at.offset;
         here = here < length ? here : length;
         uint64_t index = 0;
-        if (rga->observer.call != NULL)
+        if (rga->observer.call)
             index = tree_index(&rga->tree, WEFT_SCALARS, at);
         tree_undelete(&rga->tree, at, here);
         rga_observe(rga, index, 0, text_view(&rga->text, iv, here));

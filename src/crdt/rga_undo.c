@@ -31,7 +31,7 @@ void rga_hide(struct rga *rga, struct covers_range elements)
         here = here < piece.end - seq ? here : piece.end - seq;
         if (leaf_visible(leaf, at.slot)) {
             uint64_t index = 0;
-            if (rga->observer.call != NULL)
+            if (rga->observer.call)
                 index = tree_index(&rga->tree, WEFT_SCALARS, at);
             rga_append_inverse(rga, WEFT_RUN_DELETE,
                                (struct covers_range){elements.agent, seq, seq + here});

@@ -47,7 +47,7 @@ const uint8_t *sums_find(const struct sums *sums, struct sums_part part)
 
 void sums_put(struct sums *sums, struct sums_part part, const uint8_t hash[HASH_SIZE])
 {
-    if (sums_find(sums, part) != NULL)
+    if (sums_find(sums, part))
         return;
     assert(pool_has_room(&sums->hashes, 1));
     uint32_t number = sums->hashes.count++;
@@ -78,5 +78,5 @@ bool sums_find_part(const struct sums *sums, uint32_t agent, uint32_t seq,
     struct sums_part block = {agent, seq - seq % SUMS_BLOCK_ATOMS, false};
     bool found = sums_find(sums, chunk) != NULL;
     *part_out = found ? chunk : block;
-    return found || sums_find(sums, block) != NULL;
+    return found || sums_find(sums, block);
 }

@@ -19,7 +19,7 @@ static void page_finish(struct text *text, struct text_page *page)
 {
     memory_free(&text->allocator, page->data, page->capacity);
     memory_free(&text->allocator, page->samples,
-                page->samples != NULL ? TEXT_SAMPLES * sizeof page->samples[0] : 0);
+                page->samples ? TEXT_SAMPLES * sizeof(page->samples[0]) : 0);
     memory_free(&text->allocator, page->gone, TEXT_PAGE_ELEMENTS / 8);
 }
 
@@ -27,7 +27,7 @@ void text_finish(struct text *text)
 {
     for (uint32_t i = 0; i < text->page_count; i++)
         page_finish(text, &text->pages[i]);
-    memory_free(&text->allocator, text->pages, text->pages_capacity * sizeof text->pages[0]);
+    memory_free(&text->allocator, text->pages, text->pages_capacity * sizeof(text->pages[0]));
     text_init(text, &text->allocator);
 }
 
@@ -49,7 +49,7 @@ bool text_page_reserve(struct text *text, struct text_page *page, uint32_t bytes
         wanted = bytes;
     uint8_t *data =
         text->allocator.resize(text->allocator.context, page->data, page->capacity, wanted);
-    if (data == NULL)
+    if (!data)
         return false;
     page->data = data;
     page->capacity = wanted;
@@ -59,10 +59,10 @@ bool text_page_reserve(struct text *text, struct text_page *page, uint32_t bytes
 // Adds samples to a page whose text so far is ASCII.
 bool text_page_add_samples(struct text *text, struct text_page *page)
 {
-    if (page->samples != NULL)
+    if (page->samples)
         return true;
-    page->samples = memory_alloc(&text->allocator, TEXT_SAMPLES * sizeof page->samples[0]);
-    if (page->samples == NULL)
+    page->samples = memory_alloc(&text->allocator, TEXT_SAMPLES * sizeof(page->samples[0]));
+    if (!page->samples)
         return false;
     for (uint32_t i = 0; i << TEXT_SAMPLE_SHIFT < page->elements; i++)
         page->samples[i] = (struct text_sample){.offset = (uint16_t)(i << TEXT_SAMPLE_SHIFT)};
@@ -79,7 +79,7 @@ bool text_grow(struct text *text, uint64_t elements, uint64_t bytes)
     uint32_t index = text->length >> TEXT_PAGE_SHIFT;
     uint64_t pages = ((text->length + elements + ELEMENT_MASK) >> TEXT_PAGE_SHIFT);
     if (!memory_grow(&text->allocator, (void **)&text->pages, &text->pages_capacity, pages,
-                     sizeof text->pages[0]))
+                     sizeof(text->pages[0])))
         return false;
     while (text->page_count < pages)
         text->pages[text->page_count++] = (struct text_page){0};
@@ -106,7 +106,7 @@ void text_take_ascii(struct text *text, uint32_t elements)
     for (uint32_t left = elements; left > 0;) {
         struct text_page *page = text_page(text, text->length);
         uint32_t here = left < TEXT_PAGE_ELEMENTS ? left : TEXT_PAGE_ELEMENTS;
-        assert(here <= page->capacity && page->samples == NULL);
+        assert(here <= page->capacity && !page->samples);
         page->size = here;
         page->elements = here;
         text->length += here;
@@ -163,7 +163,7 @@ static struct text_sample page_seek(const struct text_page *page, uint32_t eleme
         *offset_out = page->size;
         return (struct text_sample){.astral = (uint16_t)page->astral};
     }
-    if (page->gone != NULL)
+    if (page->gone)
         return text_seek_gone(page, element, offset_out);
     uint32_t sample = element >> TEXT_SAMPLE_SHIFT;
     struct text_sample at = page->samples[sample];
@@ -188,7 +188,7 @@ static struct utf8_extent page_measure(const struct text_page *page, uint32_t fi
                                        uint32_t length, uint32_t *offset_out)
 {
     struct text_sample from = page_seek(page, first, offset_out);
-    if (!SIZE_FIRST && length <= WALK_ELEMENTS_MAX && page->gone == NULL)
+    if (!SIZE_FIRST && length <= WALK_ELEMENTS_MAX && !page->gone)
         return utf8_measure(page->data + *offset_out, length);
     uint32_t end;
     struct text_sample to = page_seek(page, first + length, &end);
@@ -211,7 +211,7 @@ static bool is_plainly_ascii(const struct text_page *page, uint32_t first, uint3
 {
     uint32_t before = first >> TEXT_SAMPLE_SHIFT;
     uint32_t after = (first + length + SAMPLE_MASK) >> TEXT_SAMPLE_SHIFT;
-    return after << TEXT_SAMPLE_SHIFT < page->elements && page->gone == NULL &&
+    return after << TEXT_SAMPLE_SHIFT < page->elements && !page->gone &&
            (uint32_t)(page->samples[after].offset - page->samples[before].offset) ==
                (after - before) << TEXT_SAMPLE_SHIFT;
 }
@@ -226,7 +226,7 @@ struct weight text_weigh_indexed(const struct text_page *page, uint32_t first, u
     weight.units[WEFT_SCALARS] = length;
     weight.units[WEFT_UTF8] = (uint32_t)extent.size;
     weight.units[WEFT_UTF16] = length + (uint32_t)extent.astral;
-    if (page->gone != NULL)
+    if (page->gone)
         weight.units[WEFT_UTF16] -= text_count_gone(page, first, length);
     return weight;
 }

@@ -91,7 +91,7 @@ static inline struct text_page *text_page(const struct text *text, uint32_t iv)
 
 static inline bool text_page_is_ascii(const struct text_page *page)
 {
-    return page->size == page->elements && page->gone == NULL;
+    return page->size == page->elements && !page->gone;
 }
 
 /// Returns whether all text is here and ASCII.
@@ -125,7 +125,7 @@ static inline void text_take(struct text *text, uint32_t elements, uint32_t size
     struct text_page *page = text_page(text, text->length);
     assert(elements > 0 && elements <= text_room(text));
     assert(size <= page->capacity - page->size);
-    if (page->samples != NULL)
+    if (page->samples)
         text_index(text, elements, size);
     page->size += size;
     page->elements += elements;

@@ -54,20 +54,20 @@ uint32_t text_alike(const struct text *text, uint32_t iv, uint32_t length, bool 
 {
     const struct text_page *page = text_page(text, iv);
     uint32_t first = iv & ELEMENT_MASK;
-    *gone_out = page->gone != NULL && bits_at(page->gone, first);
-    return page->gone != NULL ? bits_alike(page->gone, first, first + length) : length;
+    *gone_out = page->gone && bits_at(page->gone, first);
+    return page->gone ? bits_alike(page->gone, first, first + length) : length;
 }
 
 // -------------------------------------------------------------------------------------- dropping
 
 static bool page_add_gone(struct text *text, struct text_page *page)
 {
-    if (page->gone != NULL)
+    if (page->gone)
         return true;
     if (!text_page_add_samples(text, page))
         return false;
     page->gone = memory_alloc(&text->allocator, GONE_SIZE);
-    if (page->gone != NULL)
+    if (page->gone)
         memset(page->gone, 0, GONE_SIZE);
     return page->gone != NULL;
 }
@@ -77,7 +77,7 @@ static bool page_is_met(const struct text_page *page, const uint64_t *bits)
 {
     uint64_t met = 0;
     for (uint32_t i = 0; i << TEXT_SAMPLE_SHIFT < page->elements; i++)
-        met |= bits[i] & ~(page->gone != NULL ? page->gone[i] : 0);
+        met |= bits[i] & ~(page->gone ? page->gone[i] : 0);
     return met != 0;
 }
 
@@ -87,7 +87,7 @@ static uint32_t page_kept_size(const struct text_page *page, const uint64_t *bit
     const uint8_t *from = page->data;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < page->elements; i++) {
-        if (page->gone != NULL && bits_at(page->gone, i))
+        if (page->gone && bits_at(page->gone, i))
             continue;
         uint32_t size = utf8_lead_size(*from);
         kept += bits_at(bits, i) ? 0 : size;
@@ -104,7 +104,7 @@ static void page_copy_kept(struct text_page *to, const struct text_page *page, c
         if ((i & SAMPLE_MASK) == 0)
             to->samples[i >> TEXT_SAMPLE_SHIFT] =
                 (struct text_sample){(uint16_t)to->size, (uint16_t)to->astral};
-        bool gone = page->gone != NULL && bits_at(page->gone, i);
+        bool gone = page->gone && bits_at(page->gone, i);
         uint32_t size = gone ? 0 : utf8_lead_size(*from);
         if (gone || bits_at(bits, i)) {
             bits_set(to->gone, i, i + 1);
@@ -125,7 +125,7 @@ static bool page_make_kept(struct text *text, struct text_page *to, const struct
     to->data = memory_alloc(&text->allocator, to->capacity);
     to->samples = memory_alloc(&text->allocator, SAMPLES_SIZE);
     to->gone = memory_alloc(&text->allocator, GONE_SIZE);
-    if (to->data == NULL || to->samples == NULL || to->gone == NULL)
+    if (!to->data || !to->samples || !to->gone)
         return false;
     memset(to->gone, 0, GONE_SIZE);
     page_copy_kept(to, page, bits);
@@ -147,7 +147,7 @@ static void recount(struct text *text)
     text->gone = 0;
     for (uint32_t i = 0; i < text->page_count; i++) {
         const struct text_page *page = &text->pages[i];
-        uint32_t gone = page->gone != NULL ? text_count_gone(page, 0, page->elements) : 0;
+        uint32_t gone = page->gone ? text_count_gone(page, 0, page->elements) : 0;
         text->bytes += page->size + gone;
         text->astral += page->astral;
         text->gone += gone;
@@ -158,7 +158,7 @@ bool text_drop(struct text *text, const uint64_t *bits)
 {
     size_t size = text->page_count * sizeof(struct text_page);
     struct text_page *made = size > 0 ? memory_alloc(&text->allocator, size) : NULL;
-    if (made == NULL)
+    if (!made)
         return size == 0;
     memset(made, 0, size);
     bool ok = true;
@@ -196,7 +196,7 @@ void text_append_gone(struct text *text, uint32_t elements)
 {
     struct text_page *page = text_page(text, text->length);
     uint32_t end = page->elements + elements;
-    assert(elements > 0 && elements <= text_room(text) && page->gone != NULL);
+    assert(elements > 0 && elements <= text_room(text) && page->gone);
     for (uint32_t i = (page->elements + SAMPLE_MASK) & ~(uint32_t)SAMPLE_MASK; i < end;
          i += SAMPLE_MASK + 1)
         page->samples[i >> TEXT_SAMPLE_SHIFT] =
@@ -215,7 +215,7 @@ bool text_reserve_fill(struct text *text, uint64_t bytes, uint64_t appended)
     const uint64_t page_max = UINT64_C(4) * TEXT_PAGE_ELEMENTS;
     for (uint32_t i = 0; i < text->page_count && text->gone > 0; i++) {
         struct text_page *page = &text->pages[i];
-        if (page->gone == NULL)
+        if (!page->gone)
             continue;
         uint64_t most = UINT64_C(4) * text_count_gone(page, 0, page->elements);
         uint64_t wanted = page->size + (bytes < most ? bytes : most);
@@ -267,11 +267,11 @@ void text_trim(struct text *text)
     for (uint32_t i = 0; i < text->page_count; i++) {
         struct text_page *page = &text->pages[i];
         uint32_t size = page->size > 0 ? page->size : 1;
-        if (page->gone == NULL || page->capacity <= size)
+        if (!page->gone || page->capacity <= size)
             continue;
         uint8_t *data =
             text->allocator.resize(text->allocator.context, page->data, page->capacity, size);
-        if (data == NULL)
+        if (!data)
             continue;
         page->data = data;
         page->capacity = size;

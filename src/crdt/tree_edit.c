@@ -58,12 +58,12 @@ static void move_entries(struct tree_node *target, uint32_t to, const struct tre
                          uint32_t from)
 {
     size_t moved = source->count - from;
-    memmove(&target->child[to], &source->child[from], moved * sizeof source->child[0]);
-    memmove(&target->right_min[to], &source->right_min[from], moved * sizeof source->right_min[0]);
-    memmove(&target->left_min[to], &source->left_min[from], moved * sizeof source->left_min[0]);
+    memmove(&target->child[to], &source->child[from], moved * sizeof(source->child[0]));
+    memmove(&target->right_min[to], &source->right_min[from], moved * sizeof(source->right_min[0]));
+    memmove(&target->left_min[to], &source->left_min[from], moved * sizeof(source->left_min[0]));
     for (int unit = 0; unit < 3; unit++)
         memmove(&target->units[unit][to], &source->units[unit][from],
-                moved * sizeof source->units[0][0]);
+                moved * sizeof(source->units[0][0]));
 }
 
 // Moves slots [from, count) of `source` to position `to` of `target`, which may be the same leaf.
@@ -71,9 +71,9 @@ static inline void move_slots(struct tree_leaf *target, uint32_t to, const struc
                               uint32_t from)
 {
     size_t moved = source->count - from;
-    memmove(&target->iv[to], &source->iv[from], moved * sizeof source->iv[0]);
-    memmove(&target->op[to], &source->op[from], moved * sizeof source->op[0]);
-    memmove(&target->len[to], &source->len[from], moved * sizeof source->len[0]);
+    memmove(&target->iv[to], &source->iv[from], moved * sizeof(source->iv[0]));
+    memmove(&target->op[to], &source->op[from], moved * sizeof(source->op[0]));
+    memmove(&target->len[to], &source->len[from], moved * sizeof(source->len[0]));
 }
 
 static uint32_t *parent_of(struct tree *tree, uint32_t child, uint32_t level)

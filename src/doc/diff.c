@@ -124,7 +124,7 @@ static bool push(struct diff *diff, struct diff_boxes *boxes, struct diff_box bo
         struct diff_box *items =
             diff->allocator->resize(diff->allocator->context, boxes->items,
                                     boxes->capacity * sizeof(*items), capacity * sizeof(*items));
-        if (items == NULL)
+        if (!items)
             return false;
         boxes->items = items;
         boxes->capacity = capacity;
@@ -381,7 +381,7 @@ enum weft_status diff_texts(const struct weft_allocator *allocator, struct span 
     size_t scalars = ascii ? 0 : old_count + new_count;
     size_t size = 2 * frontier * sizeof(int32_t) + scalars * sizeof(uint32_t);
     int32_t *memory = allocator->resize(allocator->context, NULL, 0, size);
-    if (memory == NULL)
+    if (!memory)
         return WEFT_NO_MEMORY;
     struct diff diff = {
         .allocator = allocator,
@@ -408,7 +408,7 @@ enum weft_status diff_texts(const struct weft_allocator *allocator, struct span 
     diff_lines_finish(&diff.lines, allocator);
     struct diff_boxes *boxes[] = {&diff.stack, &diff.result};
     for (size_t i = 0; i < 2; i++)
-        if (boxes[i]->items != NULL)
+        if (boxes[i]->items)
             allocator->resize(allocator->context, boxes[i]->items,
                               boxes[i]->capacity * sizeof(struct diff_box), 0);
     return status;

@@ -34,7 +34,7 @@ static int32_t line_end(const uint8_t *text, size_t width, int32_t at, int32_t e
 {
     if (width == 1) {
         const uint8_t *found = memchr(text + at, '\n', (size_t)(end - at));
-        return found != NULL ? (int32_t)(found - text) + 1 : end;
+        return found ? (int32_t)(found - text) + 1 : end;
     }
     const uint32_t *scalars = (const void *)text;
     while (at < end && scalars[at] != '\n')
@@ -63,9 +63,9 @@ static uint64_t hash_line(const uint8_t *bytes, size_t size)
     uint64_t hash = size * odd;
     while (size > 0) {
         uint64_t word = 0;
-        size_t step = size < sizeof word ? size : sizeof word;
-        if (step == sizeof word)
-            memcpy(&word, bytes, sizeof word);
+        size_t step = size < sizeof(word) ? size : sizeof(word);
+        if (step == sizeof(word))
+            memcpy(&word, bytes, sizeof(word));
         else
             memcpy(&word, bytes, step);
         hash = (hash ^ word) * odd;
@@ -191,7 +191,7 @@ bool diff_lines_find(struct diff_lines *lines, const struct weft_allocator *allo
     size_t numbers = (old_count + 1) + (new_count + 1) + 3 * old_count + (new_count + 1);
     size_t size = 2 * count * sizeof(uint64_t) + numbers * sizeof(int32_t);
     finder.keys = memory_alloc(allocator, size);
-    if (finder.keys == NULL)
+    if (!finder.keys)
         return false;
     finder.spare = finder.keys + count;
     finder.old_starts = (int32_t *)(finder.spare + count);

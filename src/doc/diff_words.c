@@ -162,7 +162,7 @@ static enum weft_status collect(void *context, uint64_t index_scalars, uint64_t 
             to->old_at--;
         while ((*to->old_at & 0xC0) == 0x80);
     struct diff_words_edit edit = {to->old_at, old_end, inserted, new_end};
-    return weft_buffer_append(to->edits, &edit, sizeof edit);
+    return weft_buffer_append(to->edits, &edit, sizeof(edit));
 }
 
 enum weft_status diff_words(struct weft_buffer *edits, struct span old_text, struct span new_text)

@@ -16,9 +16,9 @@ struct whole {
 enum weft_status weft_doc_create(struct weft_doc **doc_out, const struct weft_doc_options *options)
 {
     struct memory memory;
-    memory_init(&memory, options != NULL ? options->allocator : NULL);
-    struct whole *whole = memory_alloc(&memory.parent, sizeof *whole);
-    if (whole == NULL)
+    memory_init(&memory, options ? options->allocator : NULL);
+    struct whole *whole = memory_alloc(&memory.parent, sizeof(*whole));
+    if (!whole)
         return WEFT_NO_MEMORY;
     whole->memory = memory;
     struct weft_allocator allocator = memory_allocator(&whole->memory);
@@ -31,13 +31,13 @@ enum weft_status weft_doc_create(struct weft_doc **doc_out, const struct weft_do
 
 void weft_doc_destroy(struct weft_doc *doc)
 {
-    if (doc == NULL)
+    if (!doc)
         return;
     struct whole *whole = (struct whole *)(void *)doc;
     struct weft_allocator parent = whole->memory.parent;
     delta_writer_finish(&whole->writer);
     rga_finish(&whole->rga);
-    memory_free(&parent, whole, sizeof *whole);
+    memory_free(&parent, whole, sizeof(*whole));
 }
 
 struct weft_epoch weft_doc_epoch(const struct weft_doc *doc)
@@ -49,7 +49,7 @@ int weft_epoch_compare(const struct weft_epoch *a, const struct weft_epoch *b)
 {
     if (a->counter != b->counter)
         return a->counter < b->counter ? -1 : 1;
-    return memcmp(a->random, b->random, sizeof a->random);
+    return memcmp(a->random, b->random, sizeof(a->random));
 }
 
 uint64_t weft_doc_next_seq(const struct weft_doc *doc, uint64_t agent)
@@ -75,10 +75,10 @@ enum weft_status weft_doc_chain(uint64_t *next_out, uint8_t chain_out[32], struc
     if (index == AGENT_NONE || agents_at(&doc_rga(doc)->agents, index)->next == 0)
         return WEFT_NOT_FOUND;
     const struct chain *chain = chain_update(doc_rga(doc), index);
-    if (chain == NULL)
+    if (!chain)
         return WEFT_NO_MEMORY;
     *next_out = chain->next;
-    memcpy(chain_out, chain->value, sizeof chain->value);
+    memcpy(chain_out, chain->value, sizeof(chain->value));
     return WEFT_OK;
 }
 

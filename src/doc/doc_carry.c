@@ -45,8 +45,8 @@ static enum weft_status carry(struct carrying *carrying, struct weft_run *run)
         uint64_t id = rga_initial_agent(to, run->target, run->lamport,
                                         (struct span){run->text, run->text_size});
         uint64_t pair[] = {run->agent, id};
-        if (carrying->renamed != NULL &&
-            weft_buffer_append(carrying->renamed, pair, sizeof pair) != WEFT_OK)
+        if (carrying->renamed &&
+            weft_buffer_append(carrying->renamed, pair, sizeof(pair)) != WEFT_OK)
             return WEFT_NO_MEMORY;
         carrying->ids[agents_find(&carrying->from->agents, run->agent)] = id;
         run->agent = id;
@@ -83,7 +83,7 @@ enum weft_status weft_doc_carry_over(struct weft_doc **doc_out, struct weft_buff
     struct rga *from = doc_rga(doc);
     struct carrying carrying = {.from = from, .renamed = renamed_out};
     struct weft_buffer history;
-    size_t size = from->agents.pool.count * sizeof *carrying.ids;
+    size_t size = from->agents.pool.count * sizeof(*carrying.ids);
     enum weft_status status = weft_doc_create(&carrying.to, options);
     if (status != WEFT_OK || size == 0) {
         *doc_out = carrying.to;
@@ -92,7 +92,7 @@ enum weft_status weft_doc_carry_over(struct weft_doc **doc_out, struct weft_buff
     weft_buffer_init(&history, &from->allocator);
     weft_buffer_init(&carrying.payload, &from->allocator);
     carrying.ids = memory_alloc(&from->allocator, size);
-    if (carrying.ids != NULL) {
+    if (carrying.ids) {
         memset(carrying.ids, 0, size);
         status = weft_doc_delta_since(&history, doc, NULL, 0);
     } else {
@@ -100,7 +100,7 @@ enum weft_status weft_doc_carry_over(struct weft_doc **doc_out, struct weft_buff
     }
     if (status == WEFT_OK && history.size > 0)
         status = carry_all(&carrying, span_of_buffer(&history));
-    memory_free(&from->allocator, carrying.ids, carrying.ids != NULL ? size : 0);
+    memory_free(&from->allocator, carrying.ids, carrying.ids ? size : 0);
     weft_buffer_finish(&carrying.payload);
     weft_buffer_finish(&history);
     if (status != WEFT_OK) {

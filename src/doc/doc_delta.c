@@ -325,9 +325,9 @@ static enum weft_status reader_init(struct weft_delta_reader *reader, const stru
     *reader = (struct weft_delta_reader){.doc = doc, .from_count = rga->agents.pool.count};
     if (reader->from_count == 0)
         return version_check(version);
-    size_t size = reader->from_count * sizeof reader->from[0];
+    size_t size = reader->from_count * sizeof(reader->from[0]);
     reader->from = memory_alloc(&rga->allocator, size);
-    if (reader->from == NULL)
+    if (!reader->from)
         return WEFT_NO_MEMORY;
     memset(reader->from, 0, size);
     enum weft_status status = take_version(reader, version);
@@ -339,7 +339,7 @@ static enum weft_status reader_init(struct weft_delta_reader *reader, const stru
 static void reader_finish(struct weft_delta_reader *reader)
 {
     memory_free(&doc_rga(reader->doc)->allocator, reader->from,
-                reader->from != NULL ? reader->from_count * sizeof reader->from[0] : 0);
+                reader->from ? reader->from_count * sizeof(reader->from[0]) : 0);
 }
 
 // Returns how many atoms of a row, from `first` on, have at most `size` bytes of text. For rows
@@ -482,8 +482,8 @@ enum weft_status weft_delta_reader_create(struct weft_delta_reader **reader_out,
                                           const struct weft_doc *doc, const uint8_t *version,
                                           size_t size)
 {
-    struct weft_delta_reader *reader = memory_alloc(&doc_rga(doc)->allocator, sizeof *reader);
-    if (reader == NULL)
+    struct weft_delta_reader *reader = memory_alloc(&doc_rga(doc)->allocator, sizeof(*reader));
+    if (!reader)
         return WEFT_NO_MEMORY;
     enum weft_status status = reader_init(reader, doc, (struct span){version, size});
     if (status != WEFT_OK) {
@@ -502,10 +502,10 @@ enum weft_status weft_delta_reader_next(struct weft_buffer *out, struct weft_del
 
 void weft_delta_reader_destroy(struct weft_delta_reader *reader)
 {
-    if (reader == NULL)
+    if (!reader)
         return;
     reader_finish(reader);
-    memory_free(&doc_rga(reader->doc)->allocator, reader, sizeof *reader);
+    memory_free(&doc_rga(reader->doc)->allocator, reader, sizeof(*reader));
 }
 
 enum weft_status weft_doc_delta_since(struct weft_buffer *out, const struct weft_doc *doc,

@@ -15,8 +15,8 @@ struct weft_doc_stats weft_doc_stats(const struct weft_doc *doc)
         .agents = rga->authors,
         .parked_runs = rga->parking.count,
         .collected = rga->text.gone,
-        .memory = doc->memory->used + sizeof *doc + sizeof *doc->unsettled + sizeof *doc->writer +
-                  sizeof *doc->memory,
+        .memory = doc->memory->used + sizeof(*doc) + sizeof(*doc->unsettled) +
+                  sizeof(*doc->writer) + sizeof(*doc->memory),
     };
 }
 
@@ -132,7 +132,7 @@ void weft_doc_visit_parked(const struct weft_doc *doc,
 {
     const struct parking *parking = &doc_rga(doc)->parking;
     uint32_t index = 0;
-    for (const struct parked *kept; (kept = parking_next(parking, &index)) != NULL;) {
+    for (const struct parked *kept; (kept = parking_next(parking, &index));) {
         struct weft_parked parked = {
             .run = kept->run,
             .reason = kept->agent == 0                 ? WEFT_PARKED_MEMORY

@@ -47,7 +47,7 @@ enum weft_status weft_doc_text(struct weft_buffer *out, const struct weft_doc *d
         i = leaf->next;
         if (i != TREE_NONE) { // the next leaf may be anywhere in memory
             const uint8_t *next = (const uint8_t *)tree_leaf(tree, i);
-            for (size_t offset = 0; offset < sizeof *leaf; offset += CACHE_LINE)
+            for (size_t offset = 0; offset < sizeof(*leaf); offset += CACHE_LINE)
                 __builtin_prefetch(next + offset);
         }
         for (uint32_t slot = 0; slot < leaf->count; slot++)
@@ -158,7 +158,7 @@ enum weft_status weft_doc_index_of(uint64_t *index_out, bool *visible_out,
         return WEFT_NOT_FOUND;
     struct tree_at at = rga_locate(rga, row, (uint32_t)id.seq);
     *index_out = tree_index(&rga->tree, text_unit(&rga->text, unit), at);
-    if (visible_out != NULL)
+    if (visible_out)
         *visible_out = leaf_visible(tree_leaf(&rga->tree, at.leaf), at.slot);
     return WEFT_OK;
 }

@@ -33,7 +33,7 @@ enum weft_status weft_doc_load(struct weft_doc **doc_out, const struct weft_snap
 {
     struct weft_doc_options with_epoch = {0};
     struct weft_doc *doc;
-    if (options != NULL)
+    if (options)
         with_epoch = *options;
     enum weft_status status = snapshot_epoch(&with_epoch.epoch, snapshot);
     if (status == WEFT_OK)

@@ -28,7 +28,7 @@ enum weft_status weft_text_reader_create(struct weft_text_reader **reader_out,
     const struct rga *rga = doc_rga(doc);
     const struct tree *tree = &rga->tree;
     struct weft_text_reader *reader = memory_alloc(&rga->allocator, size_of(tree->slots));
-    if (reader == NULL)
+    if (!reader)
         return WEFT_NO_MEMORY;
     *reader = (struct weft_text_reader){.doc = doc, .capacity = tree->slots};
     for (uint32_t i = tree->first; i != TREE_NONE; i = tree_leaf(tree, i)->next) {
@@ -68,6 +68,6 @@ enum weft_status weft_text_reader_next(struct weft_buffer *out, struct weft_text
 
 void weft_text_reader_destroy(struct weft_text_reader *reader)
 {
-    if (reader != NULL)
+    if (reader)
         memory_free(&doc_rga(reader->doc)->allocator, reader, size_of(reader->capacity));
 }

@@ -92,14 +92,14 @@ uint64_t weft_fork_heir(const struct weft_doc *doc, uint64_t agent, uint64_t seq
     struct weft_epoch epoch = weft_doc_epoch(doc);
     uint8_t bytes[16];
     struct hash hash;
-    hash_init(&hash, sizeof bytes);
+    hash_init(&hash, sizeof(bytes));
     hash_update(&hash, "weft heir", 9);
     hash_update_u64(&hash, epoch.counter);
-    hash_update(&hash, epoch.random, sizeof epoch.random);
+    hash_update(&hash, epoch.random, sizeof(epoch.random));
     hash_update_u64(&hash, agent);
     hash_update_u64(&hash, seq);
     hash_update(&hash, chain, HASH_SIZE);
-    hash_finish(&hash, bytes, sizeof bytes);
+    hash_finish(&hash, bytes, sizeof(bytes));
     uint64_t heir = endian_get_u64(bytes) & ~WEFT_AGENT_RESERVED_BIT;
     return heir != 0 ? heir : 1;
 }
@@ -371,7 +371,7 @@ static enum weft_status apply_within(struct within *within, const struct weft_ru
             struct weft_cut cut = {piece.agent, piece.seq, WEFT_HEIR_UNKNOWN};
             status = weft_cuts_add(&within->changed, within->cuts, &cut);
             within->runs_cut++;
-        } else if (within->rga != NULL) {
+        } else if (within->rga) {
             status = apply_piece(within, &piece);
         }
         first += count;

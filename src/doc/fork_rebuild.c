@@ -65,7 +65,7 @@ static enum named find_named(const struct rebuild *rebuild, struct weft_id id,
                              struct weft_id *moved_out)
 {
     const struct lane *lane = lane_of(rebuild, id.agent);
-    if (lane == NULL || id.seq < lane->cut)
+    if (!lane || id.seq < lane->cut)
         return NAMED_STAYS;
     uint64_t place = id.seq - lane->cut;
     if (lane->state != LANE_STAYS || place >= lane->issued)
@@ -81,9 +81,9 @@ static uint32_t piece_of(const struct rebuild *rebuild, const struct weft_run *r
     const struct lane *own = lane_of(rebuild, run->agent);
     const struct lane *named = lane_of(rebuild, fork_named(run).agent);
     uint32_t count = run->length - first;
-    if (own != NULL && own->cut != UINT64_MAX)
+    if (own && own->cut != UINT64_MAX)
         count = fork_side(run, first, run->agent, own->cut);
-    if (named == NULL || named->cut == UINT64_MAX)
+    if (!named || named->cut == UINT64_MAX)
         return count;
     uint32_t side = fork_side(run, first, run->target.agent, named->cut);
     count = side < count ? side : count;
@@ -105,7 +105,7 @@ static uint64_t heir_of(const struct rebuild *rebuild, struct weft_id atom, uint
     if (weft_doc_chain_at(chain, rebuild->from, atom.agent, atom.seq + 1) != WEFT_OK)
         return 0;
     endian_put_u64(bytes, via);
-    for (size_t i = 0; i < sizeof bytes; i++)
+    for (size_t i = 0; i < sizeof(bytes); i++)
         chain[i] ^= bytes[i];
     return weft_fork_heir(rebuild->from, atom.agent, atom.seq, chain);
 }
@@ -258,7 +258,7 @@ static enum weft_status begin_pass(struct rebuild *rebuild)
         return status;
     struct rga *to = doc_rga(rebuild->to);
     // Both documents have the same name.
-    memcpy(to->initial, from->initial, sizeof to->initial);
+    memcpy(to->initial, from->initial, sizeof(to->initial));
     rebuild->rebuilt = (struct weft_rebuilt){0, 0};
     rebuild->changed = false;
     for (uint32_t i = 0; i < rebuild->lane_count; i++) {
@@ -322,12 +322,12 @@ enum weft_status weft_doc_rebuild(struct weft_doc **doc_out, struct weft_rebuilt
         return WEFT_OK;
     }
     struct rebuild rebuild = {.from = doc, .cuts = cuts, .lane_count = from->agents.pool.count};
-    size_t size = rebuild.lane_count * sizeof *rebuild.lanes;
+    size_t size = rebuild.lane_count * sizeof(*rebuild.lanes);
     weft_buffer_init(&rebuild.text, parent);
     rebuild.lanes = memory_alloc(parent, size);
-    enum weft_status status = rebuild.lanes != NULL ? run_all(&rebuild) : WEFT_NO_MEMORY;
+    enum weft_status status = rebuild.lanes ? run_all(&rebuild) : WEFT_NO_MEMORY;
     weft_buffer_finish(&rebuild.text);
-    memory_free(parent, rebuild.lanes, rebuild.lanes != NULL ? size : 0);
+    memory_free(parent, rebuild.lanes, rebuild.lanes ? size : 0);
     if (status != WEFT_OK) {
         weft_doc_destroy(rebuild.to);
         return status;

@@ -123,7 +123,7 @@ enum weft_status weft_doc_set_author(struct weft_doc *doc, uint64_t agent, const
         return WEFT_INVALID;
     endian_put_u64(bytes, agent);
     weft_buffer_init(&payload, &doc_rga(doc)->allocator);
-    enum weft_status status = weft_buffer_append(&payload, bytes, sizeof bytes);
+    enum weft_status status = weft_buffer_append(&payload, bytes, sizeof(bytes));
     status = status != WEFT_OK ? status : weft_buffer_append(&payload, name, name_size);
     status = status != WEFT_OK ? status : append(doc, WEFT_RUN_AUTHOR, &payload);
     weft_buffer_finish(&payload);
@@ -166,12 +166,12 @@ static enum weft_status rename_version(struct weft_buffer *out, struct span vers
     enum weft_status status = version_reader_init(&reader, version);
     while (status == WEFT_OK && (status = version_reader_next(&reader, &entry)) == WEFT_OK) {
         entry.agent = id_of(context, entry.agent);
-        status = weft_buffer_append(&entries, &entry, sizeof entry);
+        status = weft_buffer_append(&entries, &entry, sizeof(entry));
     }
     struct version_entry *all = (void *)entries.data;
-    size_t count = entries.size / sizeof entry;
+    size_t count = entries.size / sizeof(entry);
     if (count > 1)
-        qsort(all, count, sizeof entry, compare_entries);
+        qsort(all, count, sizeof(entry), compare_entries);
     status = status == WEFT_NOT_FOUND ? version_put_count(out, count) : status;
     for (size_t i = 0; i < count && status == WEFT_OK; i++)
         status = version_put(out, all[i]);
@@ -192,10 +192,10 @@ enum weft_status labels_rename(struct weft_buffer *out, const struct weft_run *r
     if (run->kind == WEFT_RUN_AUTHOR && run->text_size > AUTHOR_AGENT_BYTES) {
         uint8_t bytes[AUTHOR_AGENT_BYTES];
         endian_put_u64(bytes, id_of(context, endian_get_u64(run->text)));
-        enum weft_status status = weft_buffer_append(out, bytes, sizeof bytes);
+        enum weft_status status = weft_buffer_append(out, bytes, sizeof(bytes));
         return status != WEFT_OK ? status
-                                 : weft_buffer_append(out, run->text + sizeof bytes,
-                                                      run->text_size - sizeof bytes);
+                                 : weft_buffer_append(out, run->text + sizeof(bytes),
+                                                      run->text_size - sizeof(bytes));
     }
     return weft_buffer_append(out, run->text, run->text_size);
 }
@@ -220,7 +220,7 @@ static bool gather_label(void *context, const struct weft_run *run)
     struct gathering *gathering = context;
     struct weft_label label;
     if (read_label(&label, run))
-        gathering->status = weft_buffer_append(&gathering->found, &label, sizeof label);
+        gathering->status = weft_buffer_append(&gathering->found, &label, sizeof(label));
     return gathering->status == WEFT_OK;
 }
 
@@ -266,11 +266,11 @@ enum weft_status weft_doc_visit_labels(const struct weft_doc *doc,
     weft_buffer_init(&gathering.found, &doc_rga(doc)->allocator);
     doc_visit_payloads(doc, WEFT_RUN_LABEL, gather_label, &gathering);
     struct weft_label *labels = (void *)gathering.found.data;
-    size_t count = gathering.found.size / sizeof *labels;
+    size_t count = gathering.found.size / sizeof(*labels);
     if (gathering.status == WEFT_OK && count > 0) {
-        qsort(labels, count, sizeof *labels, compare_labels);
+        qsort(labels, count, sizeof(*labels), compare_labels);
         count = keep_last(labels, count);
-        qsort(labels, count, sizeof *labels, compare_set);
+        qsort(labels, count, sizeof(*labels), compare_set);
         for (size_t i = 0; i < count && visit(context, &labels[i]); i++)
             continue;
     }
@@ -291,7 +291,7 @@ static bool gather_author(void *context, const struct weft_run *run)
         .lamport = run->lamport,
         .by = run->agent,
     };
-    gathering->status = weft_buffer_append(&gathering->found, &said, sizeof said);
+    gathering->status = weft_buffer_append(&gathering->found, &said, sizeof(said));
     return gathering->status == WEFT_OK;
 }
 
@@ -317,9 +317,9 @@ enum weft_status weft_doc_visit_authors(const struct weft_doc *doc,
     weft_buffer_init(&gathering.found, &doc_rga(doc)->allocator);
     doc_visit_payloads(doc, WEFT_RUN_AUTHOR, gather_author, &gathering);
     struct said *said = (void *)gathering.found.data;
-    size_t count = gathering.found.size / sizeof *said;
+    size_t count = gathering.found.size / sizeof(*said);
     if (gathering.status == WEFT_OK && count > 0)
-        qsort(said, count, sizeof *said, compare_said);
+        qsort(said, count, sizeof(*said), compare_said);
     for (size_t i = 0; i < count && gathering.status == WEFT_OK; i++) {
         bool first = i == 0 || said[i].author.agent != said[i - 1].author.agent;
         if (first && !visit(context, &said[i].author))

@@ -55,11 +55,11 @@ static bool cut_run(void *context, const struct weft_run *run)
     struct moment *moment = context;
     struct version_entry *own = past_entry_of(moment->entries, moment->count, run->agent);
     bool root = run->kind == WEFT_RUN_INSERT && run->target.agent == 0;
-    if (own == NULL || own->next <= run->seq || run->kind > WEFT_RUN_UNDELETE || root)
+    if (!own || own->next <= run->seq || run->kind > WEFT_RUN_UNDELETE || root)
         return true;
     const struct version_entry *target =
         past_entry_of(moment->entries, moment->count, run->target.agent);
-    uint64_t have = target != NULL ? target->next : 0;
+    uint64_t have = target ? target->next : 0;
     uint64_t count = own->next - run->seq < run->length ? own->next - run->seq : run->length;
     uint64_t good = count;
     if (run->kind == WEFT_RUN_INSERT || run->backward)

@@ -27,11 +27,11 @@ enum weft_status weft_undo_create(struct weft_undo **undo_out, const struct weft
                                   uint64_t agent, const struct weft_undo_options *options)
 {
     static const struct weft_undo_options defaults = {0};
-    options = options != NULL ? options : &defaults;
+    options = options ? options : &defaults;
     struct weft_allocator allocator =
-        options->allocator != NULL ? *options->allocator : weft_allocator_libc();
-    struct weft_undo *undo = memory_alloc(&allocator, sizeof *undo);
-    if (undo == NULL)
+        options->allocator ? *options->allocator : weft_allocator_libc();
+    struct weft_undo *undo = memory_alloc(&allocator, sizeof(*undo));
+    if (!undo)
         return WEFT_NO_MEMORY;
     *undo = (struct weft_undo){
         .allocator = allocator,
@@ -54,11 +54,11 @@ enum weft_status weft_undo_create(struct weft_undo **undo_out, const struct weft
 
 void weft_undo_destroy(struct weft_undo *undo)
 {
-    if (undo == NULL)
+    if (!undo)
         return;
     weft_buffer_finish(&undo->steps);
     struct weft_allocator allocator = undo->allocator;
-    memory_free(&allocator, undo, sizeof *undo);
+    memory_free(&allocator, undo, sizeof(*undo));
 }
 
 // Returns the element that an operation of the agent inserted or deleted.
@@ -102,9 +102,9 @@ static size_t count_of(const struct weft_undo *undo)
 static void forget_step(struct weft_undo *undo, size_t index)
 {
     struct weft_undo_step *step = step_at(undo, index);
-    undo->steps.size -= sizeof *step;
+    undo->steps.size -= sizeof(*step);
     undo->done -= index < undo->done;
-    memmove(step, step + 1, undo->steps.size - index * sizeof *step);
+    memmove(step, step + 1, undo->steps.size - index * sizeof(*step));
 }
 
 struct weft_undo_steps weft_undo_steps(const struct weft_undo *undo)
@@ -122,13 +122,13 @@ enum weft_status weft_undo_note(struct weft_undo *undo, const struct weft_doc *d
     bool on = undo->open && undo->done > 0 && now_ms - undo->time_ms <= undo->pause_ms &&
               is_near(undo, doc, element_of(rga, undo->agent, step.first), last);
     if (!on) {
-        enum weft_status status = weft_buffer_reserve(&undo->steps, sizeof step);
+        enum weft_status status = weft_buffer_reserve(&undo->steps, sizeof(step));
         if (status != WEFT_OK)
             return status;
         *step_at(undo, undo->done++) = step;
     }
     step_at(undo, undo->done - 1)->end = step.end;
-    undo->steps.size = undo->done * sizeof step; // a new edit ends redoing
+    undo->steps.size = undo->done * sizeof(step); // a new edit ends redoing
     if (undo->done > undo->steps_max)
         forget_step(undo, 0);
     undo->noted = step.end;

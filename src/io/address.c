@@ -42,12 +42,12 @@ bool address_parse(struct address *address_out, struct span text, int port_defau
     if (*at == '[') {
         at++;
         host_end = memchr(at, ']', (size_t)(end - at));
-        if (host_end == NULL)
+        if (!host_end)
             return false;
         port = host_end + 1;
     } else {
         const char *colon = memchr(at, ':', text.size);
-        host_end = colon == NULL ? end : colon;
+        host_end = !colon ? end : colon;
         port = host_end;
     }
     size_t size = (size_t)(host_end - at);

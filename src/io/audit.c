@@ -48,7 +48,7 @@ struct audit {
 static void put_who(struct json *json, const struct claims *who)
 {
     json_name(json, "who");
-    if (who == NULL) {
+    if (!who) {
         json_raw(json, "null");
         return;
     }
@@ -159,10 +159,10 @@ bool audit_write(struct audit *audit, const char *node, const char *from,
     put_who(&json, event->who);
     json_add_optional(&json, "from", span_of_text(from));
     json_add_optional(&json, "document", event->document);
-    if (event->epoch != NULL)
+    if (event->epoch)
         json_add_epoch(&json, "epoch", event->epoch);
-    json_add_optional(&json, "right", span_of_text(event->right != NULL ? event->right : ""));
-    json_add_optional(&json, "result", span_of_text(event->result != NULL ? event->result : ""));
+    json_add_optional(&json, "right", span_of_text(event->right ? event->right : ""));
+    json_add_optional(&json, "result", span_of_text(event->result ? event->result : ""));
     json_add_optional(&json, "detail", event->detail);
     json_raw(&json, "}\n");
     pthread_mutex_lock(&audit->mutex);
@@ -177,7 +177,7 @@ bool audit_write(struct audit *audit, const char *node, const char *from,
 
 uint64_t audit_lost(struct audit *audit)
 {
-    if (audit == NULL)
+    if (!audit)
         return 0;
     pthread_mutex_lock(&audit->mutex);
     uint64_t lost = audit->lost;
@@ -191,7 +191,7 @@ enum weft_status audit_open(struct audit **audit_out, const char *path, char *er
                             size_t error_size)
 {
     struct audit *audit = calloc(1, sizeof(*audit));
-    if (audit == NULL) {
+    if (!audit) {
         snprintf(error, error_size, "out of memory");
         return WEFT_NO_MEMORY;
     }
@@ -231,7 +231,7 @@ bool audit_reopen(struct audit *audit)
 
 void audit_close(struct audit *audit)
 {
-    if (audit == NULL)
+    if (!audit)
         return;
     pthread_mutex_lock(&audit->mutex);
     (void)hand_over(audit); // what waits

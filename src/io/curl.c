@@ -37,7 +37,7 @@ static void load(void)
     };
     _Static_assert(sizeof(names) / sizeof(names[0]) == sizeof(curl) / sizeof(void *), "all");
     void *library = dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
-    for (size_t i = 0; library != NULL && i < sizeof(names) / sizeof(names[0]); i++)
+    for (size_t i = 0; library && i < sizeof(names) / sizeof(names[0]); i++)
         ((void **)&curl)[i] = dlsym(library, names[i]); // POSIX allows this cast
 }
 
@@ -110,7 +110,7 @@ char *curl_easy_escape(CURL *handle, const char *text, int size)
 
 void curl_free(void *text)
 {
-    if (text != NULL)
+    if (text)
         curl.free(text);
 }
 

@@ -120,7 +120,7 @@ static bool is_pair(const char *word)
 {
     const char *end = word_end(word);
     const char *equals = memchr(word, '=', (size_t)(end - word));
-    if (equals == NULL || equals == word)
+    if (!equals || equals == word)
         return false;
     for (const char *c = word; c < equals; c++)
         if ((*c < 'a' || *c > 'z') && *c != '_' && (*c < '0' || *c > '9'))
@@ -209,7 +209,7 @@ static void format_line(struct line *line, const struct log *log, int level, con
         add_field(line, "event", 5, event, strlen(event));
         if (log->node[0] != '\0')
             add_field(line, "node", 4, log->node, strlen(log->node));
-        if (details != NULL)
+        if (details)
             add_details_json(line, details);
         line->text[line->size++] = '}';
     } else {
@@ -222,7 +222,7 @@ static void format_line(struct line *line, const struct log *log, int level, con
             add(line, " node=");
             add_escaped(line, LOG_TEXT, log->node, strlen(log->node));
         }
-        if (details != NULL && details[0] != '\0') {
+        if (details && details[0] != '\0') {
             add(line, " ");
             add_escaped(line, LOG_TEXT, details, strlen(details));
         }
@@ -310,7 +310,7 @@ static bool hold_back(struct log *log, const char *event, uint32_t *held_out)
     struct repeat *repeat = &log->repeats[hash % REPEATS_KINDS];
     uint64_t now_ms = clock_monotonic_ms();
     *held_out = 0;
-    if (repeat->event == NULL || now_ms - repeat->since_ms >= LOG_REPEATS_MS) {
+    if (!repeat->event || now_ms - repeat->since_ms >= LOG_REPEATS_MS) {
         *held_out = repeat->held;
         *repeat = (struct repeat){.event = event, .since_ms = now_ms};
     }
@@ -353,7 +353,7 @@ void log_write(void *context, int level, const char *event, const char *details)
     if (!hold_back(log, event, &held)) {
         if (held > 0) {
             snprintf(with_count, sizeof(with_count), "repeated=%u %s", held,
-                     details == NULL ? "" : details);
+                     !details ? "" : details);
             details = with_count;
         }
         tell_dropped(log);
@@ -367,7 +367,7 @@ void log_write(void *context, int level, const char *event, const char *details)
 
 void log_printf(struct log *log, int level, const char *event, const char *format, ...)
 {
-    if (log == NULL)
+    if (!log)
         return;
     char details[LOG_LINE_BYTES_MAX];
     va_list arguments;
@@ -382,7 +382,7 @@ bool log_is_journal(int fd)
     const char *stream = getenv("JOURNAL_STREAM"); // DEVICE:INODE
     struct stat file;
     char text[48];
-    if (stream == NULL || fstat(fd, &file) != 0)
+    if (!stream || fstat(fd, &file) != 0)
         return false;
     snprintf(text, sizeof(text), "%ju:%ju", (uintmax_t)file.st_dev, (uintmax_t)file.st_ino);
     return strcmp(stream, text) == 0;
@@ -391,7 +391,7 @@ bool log_is_journal(int fd)
 enum weft_status log_open(struct log **log_out, int fd, enum log_format format, int level)
 {
     struct log *log = calloc(1, sizeof(*log));
-    if (log == NULL)
+    if (!log)
         return WEFT_NO_MEMORY;
     log->fd = fd;
     log->format = format;
@@ -414,7 +414,7 @@ enum weft_status log_open(struct log **log_out, int fd, enum log_format format, 
 
 void log_close(struct log *log)
 {
-    if (log == NULL)
+    if (!log)
         return;
     struct timespec until;
     clock_gettime(CLOCK_MONOTONIC, &until);

@@ -114,7 +114,7 @@ static uint32_t tell_failure(struct node *node, enum weft_status status)
     char reason[STORE_PROBLEM_BYTES];
     node->store->problem(node->store, reason);
     if (reason[0] == '\0' || status == WEFT_NO_MEMORY)
-        snprintf(reason, sizeof reason, "%s", weft_status_text(status));
+        snprintf(reason, sizeof(reason), "%s", weft_status_text(status));
     if (journal_writable(node, &code) && status == WEFT_LIMIT)
         code = WIRE_STORAGE_FULL;
     node->metrics.commits_failed++;

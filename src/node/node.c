@@ -111,7 +111,7 @@ static enum weft_status set_name(struct node *node, struct span given)
     if (given.size == 0 && stored.size > 0 && !take_name(node->name, stored))
         return WEFT_MALFORMED;
     if (given.size == 0 && stored.size == 0)
-        snprintf(node->name, sizeof node->name, "node-%08x", (unsigned)node_random(node));
+        snprintf(node->name, sizeof(node->name), "node-%08x", (unsigned)node_random(node));
     if (span_equal(stored, span_of_text(node->name)))
         return WEFT_OK;
     node->scratch.size = 0;
@@ -167,10 +167,10 @@ static enum weft_status open_store(struct node *node, const struct node_config *
 enum weft_status node_create(struct node **node_out, const struct node_config *config)
 {
     struct weft_allocator allocator = config->allocator;
-    struct node *node = allocator.resize(allocator.context, NULL, 0, sizeof *node);
+    struct node *node = allocator.resize(allocator.context, NULL, 0, sizeof(*node));
     if (!node)
         return WEFT_NO_MEMORY;
-    memset(node, 0, sizeof *node);
+    memset(node, 0, sizeof(*node));
     init(node, config);
     enum weft_status status = open_store(node, config);
     if (status) {
@@ -225,7 +225,7 @@ void node_destroy(struct node *node)
     weft_buffer_finish(&node->scratch);
     weft_buffer_finish(&node->version);
     weft_buffer_finish(&node->message);
-    allocator.resize(allocator.context, node, sizeof *node, 0);
+    allocator.resize(allocator.context, node, sizeof(*node), 0);
 }
 
 // ---------------------------------------------------------------------------------------- draining

@@ -49,7 +49,7 @@ struct access {
 static void renew_keys(struct access *access)
 {
     struct jwk_set set;
-    if (access->jwks != NULL && jwks_take(access->jwks, &set)) {
+    if (access->jwks && jwks_take(access->jwks, &set)) {
         jwk_set_finish(&access->login);
         access->login = set;
         memset(access->seen, 0, sizeof(access->seen));
@@ -74,7 +74,7 @@ static enum verdict check_signature(struct access *access, struct span token)
         return VERDICT_VALID;
     }
     access->why = "the token is not signed with a key that this node trusts";
-    if (verdict == JWT_KEY_UNKNOWN && access->jwks != NULL && jwks_miss(access->jwks)) {
+    if (verdict == JWT_KEY_UNKNOWN && access->jwks && jwks_miss(access->jwks)) {
         access->why = "the keys of the login are not available yet; try again";
         return VERDICT_LATER;
     }
@@ -86,7 +86,7 @@ static enum verdict check_token(struct access *access, struct claims *claims_out
     struct claims_rules rules = {.issuer = access->config.issuer,
                                  .client = access->config.client,
                                  .now_ms = access->config.clock->wall_ms(access->config.clock)};
-    if (access->secret.count == 0 && access->jwks == NULL) {
+    if (access->secret.count == 0 && !access->jwks) {
         access->why = "this node accepts only links; see --auth-secret and --auth-issuer";
         return VERDICT_INVALID;
     }
@@ -127,7 +127,7 @@ static enum verdict check(struct guard *self, struct claims *claims_out, struct 
 {
     struct access *access = (struct access *)self;
     access->ticket = (struct ticket){.lasting = false};
-    bool token = credential.size > 0 && memchr(credential.data, '.', credential.size) != NULL;
+    bool token = credential.size > 0 && memchr(credential.data, '.', credential.size);
     return token ? check_token(access, claims_out, credential)
                  : check_ticket(access, claims_out, credential);
 }
@@ -175,7 +175,7 @@ static bool put_creators(struct weft_buffer *out, const struct claims *creator)
 /// is still on its way to this node ends the link too. Those that are known here must not.
 static uint64_t issued_ms_of(const struct access_link *link, uint64_t now_ms)
 {
-    if (link->creator == NULL || link->name.size > 0)
+    if (!link->creator || link->name.size > 0)
         return now_ms; // a person who was locked out can be invited again
     uint64_t issued_ms = (link->revoked_ms + 999) / 1000 * 1000; // tickets have whole seconds
     if (issued_ms < link->creator->issued_ms)
@@ -203,7 +203,7 @@ bool access_link(struct access *access, char *text_out, const struct access_link
         uint64_t own_end_ms = link->creator->expires_ms;
         *end_ms = own_end_ms != 0 && (*end_ms == 0 || own_end_ms < *end_ms) ? own_end_ms : *end_ms;
     }
-    bool done = link->creator == NULL || put_creators(&creators, link->creator);
+    bool done = !link->creator || put_creators(&creators, link->creator);
     ticket.claims.creator = span_of_buffer(&creators);
     done = done && ticket_write(text_out, &ticket, access->ticket_keys);
     weft_buffer_finish(&creators);
@@ -220,7 +220,7 @@ void access_url(char *out, const char *url, struct span pattern, const char *key
     size += document ? (size_t)snprintf(out + size, 6, "?doc=") : 0;
     for (size_t i = 0; document && i < pattern.size && size < end; i++) {
         uint8_t c = pattern.data[i];
-        bool kept = c != 0 && strchr(plain, c) != NULL;
+        bool kept = c != 0 && strchr(plain, c);
         size += (size_t)snprintf(out + size, 4, kept ? "%c" : "%%%02X", c);
     }
     snprintf(out + size, ACCESS_URL_BYTES - size, "#k=%s", key);
@@ -298,7 +298,7 @@ static enum weft_status find_key(struct access *access, char *error)
     char path[PATH_BYTES - 8];
     struct stat status;
     struct seal_keys keys;
-    if (access->config.shared_keys != NULL) {
+    if (access->config.shared_keys) {
         access_rekey(access, access->config.shared_keys);
         return WEFT_OK;
     }
@@ -319,9 +319,9 @@ static enum weft_status find_key(struct access *access, char *error)
 static enum weft_status open_login(struct access *access, char *error)
 {
     const struct access_config *config = &access->config;
-    if (config->jwks == NULL && config->issuer == NULL)
+    if (!config->jwks && !config->issuer)
         return WEFT_OK;
-    if (config->jwks != NULL && strstr(config->jwks, "://") == NULL &&
+    if (config->jwks && !strstr(config->jwks, "://") &&
         faccessat(AT_FDCWD, config->jwks, R_OK, 0) != 0) {
         snprintf(error, ACCESS_ERROR_BYTES, "%.500s: %s", config->jwks, strerror(errno));
         return WEFT_MALFORMED;
@@ -334,7 +334,7 @@ static enum weft_status open_login(struct access *access, char *error)
                                .retry_ms = config->retry_ms,
                                .log = config->log};
     access->jwks = jwks_open(&jwks);
-    return access->jwks == NULL ? WEFT_NO_MEMORY : WEFT_OK;
+    return !access->jwks ? WEFT_NO_MEMORY : WEFT_OK;
 }
 
 enum weft_status access_open(struct access **access_out, const struct access_config *config,
@@ -342,14 +342,14 @@ enum weft_status access_open(struct access **access_out, const struct access_con
 {
     struct access *access = calloc(1, sizeof(*access));
     snprintf(error, ACCESS_ERROR_BYTES, "out of memory");
-    if (access == NULL)
+    if (!access)
         return WEFT_NO_MEMORY;
     access->guard.check = check;
     access->config = *config;
     access->why = "";
     weft_buffer_init(&access->bytes, NULL);
     enum weft_status status = find_key(access, error);
-    if (status == WEFT_OK && config->secret_path != NULL)
+    if (status == WEFT_OK && config->secret_path)
         status = access_read_secret(&access->secret, config->secret_path, error);
     status = status == WEFT_OK ? open_login(access, error) : status;
     if (status != WEFT_OK) {
@@ -362,7 +362,7 @@ enum weft_status access_open(struct access **access_out, const struct access_con
 
 void access_close(struct access *access)
 {
-    if (access == NULL)
+    if (!access)
         return;
     jwks_close(access->jwks);
     jwk_set_finish(&access->secret);

@@ -61,8 +61,8 @@ static bool read_time(uint64_t *ms_out, const json_t *json, const char *name)
 static bool is_for_us(const json_t *audience, const char *client)
 {
     const char *text = json_string_value(audience);
-    if (text != NULL)
-        return strcmp(text, CLAIMS_AUDIENCE) == 0 || (client != NULL && strcmp(text, client) == 0);
+    if (text)
+        return strcmp(text, CLAIMS_AUDIENCE) == 0 || (client && strcmp(text, client) == 0);
     for (size_t i = 0; i < json_array_size(audience); i++) {
         const json_t *one = json_array_get(audience, i);
         if (json_is_string(one) && is_for_us(one, client))
@@ -81,12 +81,12 @@ static enum verdict check_conditions(struct claims *claims, const json_t *json,
         *why_out = "the token has no valid \"exp\" (when it expires, in seconds since 1970)";
     } else if (!read_time(&claims->issued_ms, json, "iat")) {
         *why_out = "the token has no valid \"iat\" (when it was issued, in seconds since 1970)";
-    } else if (json_object_get(json, "nbf") != NULL && !read_time(&valid_from_ms, json, "nbf")) {
+    } else if (json_object_get(json, "nbf") && !read_time(&valid_from_ms, json, "nbf")) {
         *why_out = "the token's \"nbf\" is not a time";
     } else if (!is_for_us(json_object_get(json, "aud"), rules->client)) {
         *why_out = "the token is for something else: its \"aud\" must be \"weft\", or the client "
                    "of --auth-client";
-    } else if (rules->issuer != NULL && (issuer == NULL || strcmp(issuer, rules->issuer) != 0)) {
+    } else if (rules->issuer && (!issuer || strcmp(issuer, rules->issuer) != 0)) {
         *why_out = "the token's \"iss\" is not the issuer of --auth-issuer";
     } else if (claims->subject.size == 0) {
         *why_out = "the token has no \"sub\", the text that names a person";
@@ -116,7 +116,7 @@ bool claims_lists_reserve(struct claims_lists *lists, size_t groups, size_t gran
         lists->groups = make_room(lists->groups, groups, sizeof(*lists->groups));
     if (grants > 0)
         lists->grants = make_room(lists->grants, grants, sizeof(*lists->grants));
-    return (groups == 0 || lists->groups != NULL) && (grants == 0 || lists->grants != NULL);
+    return (groups == 0 || lists->groups) && (grants == 0 || lists->grants);
 }
 
 static bool read_groups(struct claims *claims, struct claims_lists *lists, const json_t *json)
@@ -147,7 +147,7 @@ static enum verdict read_grants(struct claims *claims, struct claims_lists *list
         return VERDICT_LATER;
     *why_out = "the token's \"weft\" must look like {\"notes/*\": \"write\"}, with view, read, "
                "write or manage";
-    if (weft != NULL && !json_is_object(weft))
+    if (weft && !json_is_object(weft))
         return VERDICT_INVALID;
     json_object_foreach(weft, pattern, value)
     {

@@ -28,7 +28,7 @@ const char *jwk_algorithm_name(enum jwk_algorithm algorithm)
 static const char *text_of(const json_t *jwk, const char *name)
 {
     const char *text = json_string_value(json_object_get(jwk, name));
-    return text == NULL ? "" : text;
+    return !text ? "" : text;
 }
 
 /// Decodes a base64url field. @return its size; 0: missing, malformed or too long.
@@ -47,7 +47,7 @@ static EVP_PKEY *make_key(const char *type, OSSL_PARAM_BLD *build)
     EVP_PKEY *key = NULL;
     OSSL_PARAM *parameters = OSSL_PARAM_BLD_to_param(build);
     EVP_PKEY_CTX *context = EVP_PKEY_CTX_new_from_name(NULL, type, NULL);
-    if (parameters == NULL || context == NULL || EVP_PKEY_fromdata_init(context) != 1 ||
+    if (!parameters || !context || EVP_PKEY_fromdata_init(context) != 1 ||
         EVP_PKEY_fromdata(context, &key, EVP_PKEY_PUBLIC_KEY, parameters) != 1)
         key = NULL;
     EVP_PKEY_CTX_free(context);
@@ -65,8 +65,8 @@ static EVP_PKEY *read_rsa(const json_t *jwk)
     BIGNUM *n = BN_bin2bn(modulus, (int)modulus_size, NULL);
     BIGNUM *e = BN_bin2bn(exponent, (int)exponent_size, NULL);
     OSSL_PARAM_BLD *build = OSSL_PARAM_BLD_new();
-    if (n != NULL && e != NULL && build != NULL && BN_num_bits(n) >= RSA_BITS_MIN && BN_is_odd(e) &&
-        !BN_is_one(e) && OSSL_PARAM_BLD_push_BN(build, OSSL_PKEY_PARAM_RSA_N, n) &&
+    if (n && e && build && BN_num_bits(n) >= RSA_BITS_MIN && BN_is_odd(e) && !BN_is_one(e) &&
+        OSSL_PARAM_BLD_push_BN(build, OSSL_PKEY_PARAM_RSA_N, n) &&
         OSSL_PARAM_BLD_push_BN(build, OSSL_PKEY_PARAM_RSA_E, e))
         key = make_key("RSA", build);
     OSSL_PARAM_BLD_free(build);
@@ -84,8 +84,7 @@ static EVP_PKEY *read_p256(const json_t *jwk)
         return NULL;
     EVP_PKEY *key = NULL;
     OSSL_PARAM_BLD *build = OSSL_PARAM_BLD_new();
-    if (build != NULL &&
-        OSSL_PARAM_BLD_push_utf8_string(build, OSSL_PKEY_PARAM_GROUP_NAME, "P-256", 0) &&
+    if (build && OSSL_PARAM_BLD_push_utf8_string(build, OSSL_PKEY_PARAM_GROUP_NAME, "P-256", 0) &&
         OSSL_PARAM_BLD_push_octet_string(build, OSSL_PKEY_PARAM_PUB_KEY, point, sizeof(point)))
         key = make_key("EC", build); // fails if the point is not on the curve
     OSSL_PARAM_BLD_free(build);
@@ -123,7 +122,7 @@ static bool read_key(struct jwk *key, const json_t *jwk)
             continue;
         const char *id = text_of(jwk, "kid");
         *key = (struct jwk){.algorithm = kinds[i].algorithm, .public = kinds[i].read(jwk)};
-        if (key->public == NULL)
+        if (!key->public)
             return false;
         key->id = id[0] == '\0' ? NULL : strdup(id);
         return true;
@@ -138,7 +137,7 @@ bool jwk_set_read(struct jwk_set *set_out, struct span json, const char **why_ou
                        ? NULL
                        : json_loadb((const char *)json.data, json.size, 0, NULL);
     const json_t *keys = json_object_get(root, "keys");
-    for (size_t i = 0; set.keys != NULL && i < json_array_size(keys); i++)
+    for (size_t i = 0; set.keys && i < json_array_size(keys); i++)
         if (set.count < JWK_COUNT_MAX && read_key(&set.keys[set.count], json_array_get(keys, i)))
             set.count++;
     *why_out = !json_is_array(keys) ? "not a JSON Web Key set"
@@ -157,7 +156,7 @@ bool jwk_set_of_secret(struct jwk_set *set_out, struct span secret)
 {
     assert(secret.size >= JWK_SECRET_BYTES_MIN && secret.size <= JWK_SECRET_BYTES_MAX);
     struct jwk *key = calloc(1, sizeof(*key));
-    if (key == NULL)
+    if (!key)
         return false;
     key->algorithm = JWK_HS256;
     memcpy(key->secret, secret.data, secret.size);

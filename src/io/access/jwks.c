@@ -64,7 +64,7 @@ static bool read_file(struct weft_buffer *body, const char *path)
 {
     FILE *file = fopen(path, "re");
     body->size = 0;
-    if (file == NULL)
+    if (!file)
         return false;
     if (weft_buffer_reserve(body, JWK_SET_BYTES_MAX) == WEFT_OK)
         body->size = fread(body->data, 1, JWK_SET_BYTES_MAX, file);
@@ -77,13 +77,13 @@ static bool read_file(struct weft_buffer *body, const char *path)
 static bool fetch(struct jwks *jwks, struct weft_buffer *body, const char *url, char *why)
 {
     char error[CURL_ERROR_SIZE] = "";
-    if (strstr(url, "://") == NULL) {
+    if (!strstr(url, "://")) {
         snprintf(why, DETAILS_BYTES, "%.300s: cannot be read, or is empty", url);
         return read_file(body, url);
     }
     CURL *curl = curl_easy_init();
     body->size = 0;
-    if (curl == NULL) {
+    if (!curl) {
         snprintf(why, DETAILS_BYTES, "out of memory");
         return false;
     }
@@ -123,7 +123,7 @@ static bool discover(struct jwks *jwks, struct weft_buffer *body, char url_out[U
     const char *name = json_string_value(json_object_get(answer, "issuer"));
     const char *keys = json_string_value(json_object_get(answer, "jwks_uri"));
     bool found = false;
-    if (name == NULL || keys == NULL || strlen(keys) >= URL_BYTES) {
+    if (!name || !keys || strlen(keys) >= URL_BYTES) {
         snprintf(why, DETAILS_BYTES, "%.300s: not the configuration of an OpenID issuer", url);
     } else if (strcmp(name, issuer) != 0) {
         snprintf(why, DETAILS_BYTES, "the issuer calls itself %.300s: use that for --auth-issuer",
@@ -149,11 +149,11 @@ static void keep(const struct jwks *jwks, const struct weft_buffer *body)
 {
     char path[PATH_BYTES];
     const char *kept = jwks->config.kept_path;
-    if (kept == NULL || (size_t)snprintf(path, sizeof(path), "%s.new", kept) >= sizeof(path))
+    if (!kept || (size_t)snprintf(path, sizeof(path), "%s.new", kept) >= sizeof(path))
         return;
     FILE *file = fopen(path, "we");
-    bool written = file != NULL && fwrite(body->data, 1, body->size, file) == body->size;
-    written = file != NULL && fclose(file) == 0 && written;
+    bool written = file && fwrite(body->data, 1, body->size, file) == body->size;
+    written = file && fclose(file) == 0 && written;
     if (!written || rename(path, kept) != 0)
         log_event(jwks, NODE_LOG_WARNING, "login_keys_not_kept", strerror(errno));
 }
@@ -166,8 +166,8 @@ static bool refresh(struct jwks *jwks, struct jwk_set *set_out)
     const char *reason = why;
     const char *source = jwks->config.source;
     weft_buffer_init(&body, NULL);
-    bool done = source != NULL || discover(jwks, &body, url, why);
-    done = done && fetch(jwks, &body, source != NULL ? source : url, why) &&
+    bool done = source || discover(jwks, &body, url, why);
+    done = done && fetch(jwks, &body, source ? source : url, why) &&
            jwk_set_read(set_out, span_of_buffer(&body), &reason);
     if (done)
         keep(jwks, &body);
@@ -235,7 +235,7 @@ static void read_kept(struct jwks *jwks)
     struct jwk_set set;
     const char *why;
     weft_buffer_init(&body, NULL);
-    if (jwks->config.kept_path != NULL && read_file(&body, jwks->config.kept_path) &&
+    if (jwks->config.kept_path && read_file(&body, jwks->config.kept_path) &&
         jwk_set_read(&set, span_of_buffer(&body), &why))
         replace(jwks, set);
     weft_buffer_finish(&body);
@@ -245,7 +245,7 @@ struct jwks *jwks_open(const struct jwks_config *config)
 {
     pthread_condattr_t monotonic;
     struct jwks *jwks = calloc(1, sizeof(*jwks));
-    if (jwks == NULL || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
+    if (!jwks || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
         free(jwks);
         return NULL;
     }
@@ -266,7 +266,7 @@ struct jwks *jwks_open(const struct jwks_config *config)
 
 void jwks_close(struct jwks *jwks)
 {
-    if (jwks == NULL)
+    if (!jwks)
         return;
     pthread_mutex_lock(&jwks->lock);
     jwks->stopping = true;

@@ -55,9 +55,9 @@ bool jwt_read(struct jwt *jwt_out, struct span token, const char **why_out)
     jwt.header = decode_object(header);
     jwt.claims = decode_object(claims);
     *why_out = "not a signed JSON Web Token";
-    bool valid = jwt.header != NULL && jwt.claims != NULL && signature.size > 0 &&
+    bool valid = jwt.header && jwt.claims && signature.size > 0 &&
                  decode(jwt.signature, sizeof(jwt.signature), &jwt.signature_size, signature);
-    if (valid && json_object_get(jwt.header, "crit") != NULL) {
+    if (valid && json_object_get(jwt.header, "crit")) {
         *why_out = "the token has a \"crit\" header, which weft does not support";
         valid = false;
     }
@@ -99,7 +99,7 @@ static size_t encode_es256(uint8_t der_out[ES256_DER_BYTES_MAX], const struct jw
     BIGNUM *r = BN_bin2bn(jwt->signature, ES256_NUMBER_BYTES, NULL);
     BIGNUM *s = BN_bin2bn(jwt->signature + ES256_NUMBER_BYTES, ES256_NUMBER_BYTES, NULL);
     int size = 0;
-    if (pair != NULL && r != NULL && s != NULL && ECDSA_SIG_set0(pair, r, s) == 1) {
+    if (pair && r && s && ECDSA_SIG_set0(pair, r, s) == 1) {
         size = i2d_ECDSA_SIG(pair, &der_out);
     } else {
         BN_free(r);
@@ -121,7 +121,7 @@ static bool check_public(const struct jwk *key, const struct jwt *jwt)
     EVP_MD_CTX *context = EVP_MD_CTX_new();
     const char *digest = key->algorithm == JWK_EDDSA ? NULL : "SHA256";
     bool valid =
-        context != NULL && size > 0 &&
+        context && size > 0 &&
         EVP_DigestVerifyInit_ex(context, NULL, digest, NULL, NULL, key->public, NULL) == 1 &&
         EVP_DigestVerify(context, signature, size, jwt->signed_part.data, jwt->signed_part.size) ==
             1;
@@ -137,10 +137,10 @@ enum jwt_verdict jwt_check(const struct jwt *jwt, const struct jwk_set *keys)
     bool known = false;
     for (size_t i = 0; i < keys->count; i++) {
         const struct jwk *key = &keys->keys[i];
-        if (id != NULL && key->id != NULL && strcmp(id, key->id) != 0)
+        if (id && key->id && strcmp(id, key->id) != 0)
             continue;
         known = true;
-        if (algorithm != NULL && strcmp(algorithm, jwk_algorithm_name(key->algorithm)) == 0 &&
+        if (algorithm && strcmp(algorithm, jwk_algorithm_name(key->algorithm)) == 0 &&
             (key->algorithm == JWK_HS256 ? check_hmac(key, jwt) : check_public(key, jwt)))
             return JWT_SIGNED;
     }
@@ -154,12 +154,12 @@ char *jwt_make(const json_t *claims, const struct jwk *secret)
     static const char header[] = "{\"alg\":\"HS256\",\"typ\":\"JWT\"}";
     uint8_t signature[crypto_auth_hmacsha256_BYTES];
     char *json = json_dumps(claims, JSON_COMPACT);
-    size_t json_size = json == NULL ? 0 : strlen(json);
+    size_t json_size = !json ? 0 : strlen(json);
     size_t room = sodium_base64_encoded_len(sizeof(header), BASE64) +
                   sodium_base64_encoded_len(json_size, BASE64) +
                   sodium_base64_encoded_len(crypto_auth_hmacsha256_BYTES, BASE64);
-    char *token = json == NULL ? NULL : malloc(room);
-    if (token != NULL) {
+    char *token = !json ? NULL : malloc(room);
+    if (token) {
         sodium_bin2base64(token, room, (const uint8_t *)header, sizeof(header) - 1, BASE64);
         size_t size = strlen(token);
         token[size++] = '.';

@@ -157,7 +157,7 @@ enum weft_status admin_open(struct admin **admin_out, const struct admin_config 
                             char *error, size_t error_size)
 {
     struct admin *admin = calloc(1, sizeof(*admin));
-    if (admin == NULL) {
+    if (!admin) {
         snprintf(error, error_size, "out of memory");
         return WEFT_NO_MEMORY;
     }
@@ -196,7 +196,7 @@ void admin_start(struct admin *admin)
 
 void admin_close(struct admin *admin)
 {
-    if (admin == NULL)
+    if (!admin)
         return;
     listener_close(admin->listener);
     http_destroy(admin->http);

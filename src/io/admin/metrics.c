@@ -272,9 +272,9 @@ static uint64_t count_descriptors(void)
 {
     uint64_t count = 0;
     DIR *directory = opendir("/proc/self/fd");
-    if (directory == NULL)
+    if (!directory)
         return 0;
-    while (readdir(directory) != NULL)
+    while (readdir(directory))
         count++;
     closedir(directory);
     return count > 3 ? count - 3 : 0; // without ., .. and the directory's own
@@ -287,12 +287,12 @@ static double start_seconds(void)
     unsigned long long ticks = 0;
     double boot = 0;
     FILE *file = fopen("/proc/self/stat", "re");
-    if (file != NULL) {
+    if (file) {
         size_t size = fread(text, 1, sizeof(text) - 1, file);
         text[size] = '\0';
         fclose(file);
         const char *after_name = strrchr(text, ')');
-        if (after_name != NULL) { // field 22; the one after the name is the third
+        if (after_name) { // field 22; the one after the name is the third
             sscanf(after_name + 1,
                    " %*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %*u %*u %*d %*d %*d %*d %*d %*d "
                    "%llu",
@@ -300,8 +300,8 @@ static double start_seconds(void)
         }
     }
     file = fopen("/proc/stat", "re");
-    if (file != NULL) {
-        while (fgets(text, sizeof(text), file) != NULL && sscanf(text, "btime %lf", &boot) != 1) {
+    if (file) {
+        while (fgets(text, sizeof(text), file) && sscanf(text, "btime %lf", &boot) != 1) {
         }
         fclose(file);
     }
@@ -315,7 +315,7 @@ static void write_process(struct page *page, const struct admin_sample *sample,
     struct rlimit limit = {0, 0};
     unsigned long pages[2] = {0, 0};
     FILE *file = fopen("/proc/self/statm", "re");
-    if (file != NULL) {
+    if (file) {
         if (fscanf(file, "%lu %lu", &pages[0], &pages[1]) != 2)
             pages[0] = pages[1] = 0;
         fclose(file);

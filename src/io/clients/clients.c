@@ -13,8 +13,7 @@
 static bool admit(void *context)
 {
     struct clients *clients = context;
-    uint32_t http =
-        clients->config.http != NULL ? http_api_count(clients->config.http).connections : 0;
+    uint32_t http = clients->config.http ? http_api_count(clients->config.http).connections : 0;
     uint32_t now = clients->wsis + clients->gate.waiting + clients->counts.visitors + http;
     return now < clients->config.connections_max || clients_front_make_room(clients);
 }
@@ -39,7 +38,7 @@ enum weft_status clients_open(struct clients **clients_out, const struct clients
                               char *error, size_t error_size)
 {
     struct clients *clients = calloc(1, sizeof(*clients));
-    if (clients == NULL) {
+    if (!clients) {
         snprintf(error, error_size, "out of memory");
         return WEFT_NO_MEMORY;
     }
@@ -103,7 +102,7 @@ void clients_close_port(struct clients *clients)
 
 void clients_close(struct clients *clients)
 {
-    if (clients == NULL)
+    if (!clients)
         return;
     clients->closed = true;
     listener_close(clients->listener);

@@ -131,13 +131,13 @@ void clients_front_accept(struct clients *clients, int fd)
     struct visitor *visitor = NULL;
     if (verdict == LOOK_WAIT) {
         visitor = calloc(1, sizeof(*visitor));
-        if (visitor == NULL || uv_poll_init(&clients->config.loop->uv, &visitor->poll, fd) != 0) {
+        if (!visitor || uv_poll_init(&clients->config.loop->uv, &visitor->poll, fd) != 0) {
             free(visitor);
             visitor = NULL;
             verdict = LOOK_GONE;
         }
     }
-    if (visitor == NULL) {
+    if (!visitor) {
         hand_over(clients, fd, verdict, &upgrade);
         return;
     }
@@ -169,12 +169,12 @@ bool clients_front_make_room(struct clients *clients)
 
 void clients_front_scan(struct clients *clients, uint64_t now_ms)
 {
-    while (oldest(clients) != NULL && now_ms >= oldest(clients)->end_ms)
+    while (oldest(clients) && now_ms >= oldest(clients)->end_ms)
         dismiss(oldest(clients), LOOK_GONE, NULL);
 }
 
 void clients_front_close(struct clients *clients)
 {
-    while (oldest(clients) != NULL)
+    while (oldest(clients))
         dismiss(oldest(clients), LOOK_GONE, NULL);
 }

@@ -70,7 +70,7 @@ static void let_in(uv_idle_t *idle)
         log_printf(clients->config.log, NODE_LOG_WARNING, "storm", "waiting=%" PRIu32,
                    gate->waiting);
     }
-    for (uint32_t i = 0; i < GATE_BITE && gate->first != NULL; i++) {
+    for (uint32_t i = 0; i < GATE_BITE && gate->first; i++) {
         struct upgrade first = take_first(gate);
         gate->let_in++;
         if (now_ms - first.since_ms >= GATE_STORM_MS && has_left(first.fd))
@@ -80,7 +80,7 @@ static void let_in(uv_idle_t *idle)
         else
             clients_socket_adopt(clients, &first);
     }
-    if (gate->first == NULL)
+    if (!gate->first)
         end_queue(clients);
 }
 
@@ -88,9 +88,9 @@ void clients_gate_enter(struct clients *clients, const struct upgrade *upgrade)
 {
     struct gate *gate = &clients->gate;
     uint64_t now_ms = uv_now(&clients->config.loop->uv);
-    uint64_t wait_ms = gate->first == NULL ? 0 : now_ms - gate->first->since_ms;
+    uint64_t wait_ms = !gate->first ? 0 : now_ms - gate->first->since_ms;
     struct upgrade *last = wait_ms >= clients->config.wait_ms_max ? NULL : malloc(sizeof(*last));
-    if (last == NULL) {
+    if (!last) {
         // Spread the clients over the time that the queue needs, or they would all return at once.
         clients_send_away(upgrade->fd, 1 + randombytes_uniform(1 + (uint32_t)(wait_ms / 1000)));
         clients->counts.sent_away++;
@@ -98,7 +98,7 @@ void clients_gate_enter(struct clients *clients, const struct upgrade *upgrade)
     }
     *last = *upgrade;
     last->since_ms = now_ms;
-    if (gate->first == NULL) {
+    if (!gate->first) {
         gate->first = last;
         gate->since_ms = now_ms;
         gate->let_in = 0;
@@ -121,7 +121,7 @@ void clients_gate_open(struct clients *clients)
 
 void clients_gate_close(struct clients *clients)
 {
-    while (clients->gate.first != NULL)
+    while (clients->gate.first)
         close(take_first(&clients->gate).fd);
     uv_close((uv_handle_t *)&clients->gate.idle, clients_handle_closed);
 }

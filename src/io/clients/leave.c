@@ -6,7 +6,7 @@
 
 void clients_pass(struct clients *clients, int fd)
 {
-    if (clients->config.http != NULL)
+    if (clients->config.http)
         http_api_adopt(clients->config.http, fd, false);
     else
         clients->config.pass(clients->config.context, fd);

@@ -61,11 +61,11 @@ static void become_readable(uv_poll_t *poll, int status, int events)
     (void)status;
     (void)events;
     for (int i = 0; i < LISTENER_BITE; i++) {
-        if (listener->config.admit != NULL && !listener->config.admit(listener->config.context)) {
+        if (listener->config.admit && !listener->config.admit(listener->config.context)) {
             pause_accepting(listener, "as many connections as this process may hold");
             return;
         }
-        int fd = listener->config.tls != NULL
+        int fd = listener->config.tls
                      ? tls_accept(listener->fd)
                      : accept4(listener->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd >= 0) {
@@ -185,7 +185,7 @@ static enum weft_status open_local(struct listener *listener, char *error, size_
 
 static void close_socket(struct listener *listener)
 {
-    if (listener->fd >= 0 && listener->config.directory != NULL)
+    if (listener->fd >= 0 && listener->config.directory)
         (void)unlink(listener->path);
     if (listener->fd >= 0)
         close(listener->fd);
@@ -197,7 +197,7 @@ enum weft_status listener_open(struct listener **listener_out, const struct list
                                char *error, size_t error_size)
 {
     struct listener *listener = calloc(1, sizeof(*listener));
-    if (listener == NULL) {
+    if (!listener) {
         snprintf(error, error_size, "out of memory");
         return WEFT_NO_MEMORY;
     }
@@ -212,7 +212,7 @@ enum weft_status listener_open(struct listener **listener_out, const struct list
         return status;
     }
     bool known = local || address_of_socket(&listener->address, listener->fd);
-    if (known && config->tls != NULL)
+    if (known && config->tls)
         listener->fd = tls_listen(config->tls, listener->fd);
     if (!known || listener->fd < 0 ||
         uv_poll_init(&config->loop->uv, &listener->poll, listener->fd) != 0) {
@@ -238,7 +238,7 @@ static void handle_closed(uv_handle_t *handle)
 
 void listener_close(struct listener *listener)
 {
-    if (listener == NULL)
+    if (!listener)
         return;
     uv_poll_stop(&listener->poll);
     close_socket(listener);

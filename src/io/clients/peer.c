@@ -59,21 +59,20 @@ static bool parse_ip(struct peer_ip *ip_out, struct span text)
 void peer_format(char text_out[PEER_TEXT_BYTES], const struct peer_ip *ip)
 {
     bool v4 = is_v4(ip);
-    if (inet_ntop(v4 ? AF_INET : AF_INET6, ip->bytes + (v4 ? 12 : 0), text_out, PEER_TEXT_BYTES) ==
-        NULL)
+    if (!inet_ntop(v4 ? AF_INET : AF_INET6, ip->bytes + (v4 ? 12 : 0), text_out, PEER_TEXT_BYTES))
         text_out[0] = '\0';
 }
 
 bool peer_range_parse(struct peer_range *range_out, const char *text)
 {
     const char *slash = strchr(text, '/');
-    size_t size = slash != NULL ? (size_t)(slash - text) : strlen(text);
+    size_t size = slash ? (size_t)(slash - text) : strlen(text);
     char *end = NULL;
     if (!parse_ip(&range_out->ip, (struct span){(const uint8_t *)text, size}))
         return false;
     uint32_t most = is_v4(&range_out->ip) ? 32 : 128;
-    unsigned long bits = slash != NULL ? strtoul(slash + 1, &end, 10) : most;
-    bool valid = slash == NULL || (slash[1] >= '0' && slash[1] <= '9' && *end == '\0');
+    unsigned long bits = slash ? strtoul(slash + 1, &end, 10) : most;
+    bool valid = !slash || (slash[1] >= '0' && slash[1] <= '9' && *end == '\0');
     range_out->bits = 128 - most + (uint32_t)bits;
     return valid && bits <= most;
 }
@@ -131,7 +130,7 @@ static struct peer_ip hop_of(int fd, bool *local_out)
 {
     const struct entry *entry = find(fd);
     *local_out = false;
-    return entry != NULL ? entry->hop : ask_kernel(fd, local_out);
+    return entry ? entry->hop : ask_kernel(fd, local_out);
 }
 
 /// Stores who is connected. Without memory, the proxy counts as the client.
@@ -140,7 +139,7 @@ static void remember(int fd, const struct peer_ip *hop, const struct peer_ip *cl
     if ((size_t)fd >= entry_count) {
         size_t count = 2 * (size_t)fd + 64;
         struct entry *more = realloc(entries, count * sizeof(*more));
-        if (more == NULL)
+        if (!more)
             return;
         memset(more + entry_count, 0, (count - entry_count) * sizeof(*more));
         entries = more;
@@ -163,7 +162,7 @@ void peer_set(int fd, const struct peer_ip *hop)
 void peer_forget(int fd)
 {
     struct entry *entry = find(fd);
-    if (entry != NULL)
+    if (entry)
         entry->known = false;
 }
 
@@ -171,7 +170,7 @@ struct peer_ip peer_of(int fd)
 {
     bool local;
     const struct entry *entry = find(fd);
-    return entry != NULL ? entry->client : ask_kernel(fd, &local);
+    return entry ? entry->client : ask_kernel(fd, &local);
 }
 
 // ----------------------------------------------------------------------------------------- headers
@@ -181,7 +180,7 @@ static int read_v1(struct peer_ip *ip, struct span bytes)
 {
     size_t size = bytes.size < V1_BYTES_MAX ? bytes.size : V1_BYTES_MAX;
     const uint8_t *end = memmem(bytes.data, size, "\r\n", 2);
-    if (end == NULL)
+    if (!end)
         return size == V1_BYTES_MAX ? PEER_HEADER_BAD : PEER_HEADER_PARTIAL;
     int whole = (int)(end + 2 - bytes.data);
     char line[V1_BYTES_MAX + 1];
@@ -258,9 +257,9 @@ bool peer_read_forwarded(int fd, struct span field)
     // Read from the right. Clients can send this field too, but proxies append to it.
     while (field.size > 0 && peer_is_trusted(&client)) {
         const uint8_t *comma = memrchr(field.data, ',', field.size);
-        struct span item = {comma != NULL ? comma + 1 : field.data, 0};
+        struct span item = {comma ? comma + 1 : field.data, 0};
         item.size = field.size - (size_t)(item.data - field.data);
-        field.size = comma != NULL ? (size_t)(comma - field.data) : 0;
+        field.size = comma ? (size_t)(comma - field.data) : 0;
         while (item.size > 0 && *item.data == ' ') {
             item.data++;
             item.size--;

@@ -83,7 +83,7 @@ static void become_ready(uv_poll_t *poll, int status, int events)
         count = epoll_wait(clients->ready.set, ready, READY_MAX, 0);
         for (int i = 0; i < count; i++) {
             struct session *session = ready[i].data.ptr; // only serving it can free it
-            if (session != NULL)
+            if (session)
                 clients_socket_serve(clients, session, ready[i].events);
             else
                 resumed = true;

@@ -13,7 +13,7 @@ static bool grow_slots(struct clients *clients)
         count = clients->config.connections_max;
     struct client_slot *slots =
         count <= clients->slot_count ? NULL : realloc(clients->slots, count * sizeof(*slots));
-    if (slots == NULL)
+    if (!slots)
         return false;
     for (uint32_t i = clients->slot_count; i < count; i++)
         slots[i] = (struct client_slot){.next_free = i + 1};

@@ -104,7 +104,7 @@ static void hang_up(struct clients *clients, struct session *session, uint16_t c
 
 void clients_socket_scan(struct clients *clients, uint64_t now_ms)
 {
-    for (struct link *link = clients->ending.first; link != NULL; link = link->next) {
+    for (struct link *link = clients->ending.first; link; link = link->next) {
         struct session *session = LIST_ITEM(link, struct session, link);
         if (now_ms < session->end_ms)
             break;
@@ -126,12 +126,12 @@ static bool hold_partial(struct clients *clients, struct session *session, size_
 {
     struct holding *excess;
     owners_set(&clients->partials, &session->holding, capacity);
-    while ((excess = owners_excess(&clients->partials)) != NULL && excess != &session->holding) {
+    while ((excess = owners_excess(&clients->partials)) && excess != &session->holding) {
         refuse_message(clients,
                        (struct session *)((char *)excess - offsetof(struct session, holding)),
                        WIRE_TOO_MANY);
     }
-    return excess == NULL;
+    return !excess;
 }
 
 /// Keeps a part of a message. @return false if there is no room for it.
@@ -146,7 +146,7 @@ static bool keep_partial(struct clients *clients, struct session *session, const
             capacity *= 2;
         uint8_t *partial =
             hold_partial(clients, session, capacity) ? realloc(session->partial, capacity) : NULL;
-        if (partial == NULL)
+        if (!partial)
             return false;
         session->partial = partial;
         session->partial_capacity = (uint32_t)capacity;
@@ -224,7 +224,7 @@ static void take_place(struct clients *clients, struct session *session)
 {
     struct holding *excess;
     owners_set(&clients->places, &session->place, 1);
-    while ((excess = owners_excess(&clients->places)) != NULL) {
+    while ((excess = owners_excess(&clients->places))) {
         struct session *other =
             (struct session *)((char *)excess - offsetof(struct session, place));
         hang_up(clients, other, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
@@ -333,7 +333,7 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
     case LWS_CALLBACK_WS_PEER_INITIATED_CLOSE:
         return peer_closes(clients, session, (struct span){in, size});
     case LWS_CALLBACK_CLOSED:
-        if (session != NULL)
+        if (session)
             closed(clients, session);
         return 0;
     case LWS_CALLBACK_HTTP: // the front only lets upgrades through
@@ -369,7 +369,7 @@ static void write_header(struct frame *frame)
 bool clients_send(struct clients *clients, struct client_id client, struct frame *frame)
 {
     struct session *session = clients_slot_find(clients, client);
-    if (session == NULL || session->ending)
+    if (!session || session->ending)
         return false; // NODE_CLIENT_CLOSED follows
     if (frame->header_size == 0)
         write_header(frame);
@@ -394,13 +394,13 @@ bool clients_send(struct clients *clients, struct client_id client, struct frame
 struct peer_ip clients_peer(const struct clients *clients, struct client_id client)
 {
     const struct session *session = clients_slot_find(clients, client);
-    return session != NULL ? peer_of(lws_get_socket_fd(session->wsi)) : (struct peer_ip){{0}};
+    return session ? peer_of(lws_get_socket_fd(session->wsi)) : (struct peer_ip){{0}};
 }
 
 void clients_pause(struct clients *clients, struct client_id client, uint8_t reason, bool paused)
 {
     struct session *session = clients_slot_find(clients, client);
-    if (session == NULL || session->ending)
+    if (!session || session->ending)
         return;
     bool before = session->paused != 0;
     session->paused = (uint8_t)(paused ? session->paused | reason : session->paused & ~reason);
@@ -419,7 +419,7 @@ void clients_hang_up(struct clients *clients, struct client_id client, uint16_t 
                      const char *reason)
 {
     struct session *session = clients_slot_find(clients, client);
-    if (session != NULL)
+    if (session)
         hang_up(clients, session, code, reason);
 }
 
@@ -427,7 +427,7 @@ void clients_hang_up_part(struct clients *clients, uint32_t part, uint32_t parts
                           const char *reason)
 {
     for (uint32_t i = part; i < clients->slot_count; i += parts)
-        if (clients->slots[i].session != NULL)
+        if (clients->slots[i].session)
             hang_up(clients, clients->slots[i].session, code, reason);
 }
 
@@ -460,12 +460,11 @@ bool clients_socket_open(struct clients *clients)
     };
     lws_set_log_level(0, NULL); // lws would log what strangers send; our own log has what matters
     clients->context = lws_create_context(&info);
-    if (clients->context == NULL)
+    if (!clients->context)
         return false;
     clients->vhost = lws_create_vhost(clients->context, &info);
     // The first round of its own loop, which has no connections yet, completes the start.
-    if (clients->vhost == NULL || lws_service(clients->context, -1) < 0 ||
-        !clients_ready_open(clients)) {
+    if (!clients->vhost || lws_service(clients->context, -1) < 0 || !clients_ready_open(clients)) {
         lws_context_destroy(clients->context);
         return false;
     }
@@ -491,8 +490,8 @@ void clients_socket_adopt(struct clients *clients, const struct upgrade *upgrade
                  WEBSOCKET_KEY_DIGITS, upgrade->key);
     struct lws *wsi =
         lws_adopt_socket_vhost_readbuf(clients->vhost, upgrade->fd, head, (size_t)size);
-    const struct session *session = wsi != NULL ? lws_wsi_user(wsi) : NULL;
-    if (wsi != NULL && (session == NULL || session->events == 0)) // nobody watches it
+    const struct session *session = wsi ? lws_wsi_user(wsi) : NULL;
+    if (wsi && (!session || session->events == 0)) // nobody watches it
         lws_set_timeout(wsi, PENDING_TIMEOUT_ESTABLISH_WITH_SERVER, LWS_TO_KILL_SYNC);
 }
 
@@ -503,7 +502,7 @@ static bool service(struct clients *clients, struct session *session, short even
         .fd = lws_get_socket_fd(session->wsi), .events = event, .revents = event};
     clients->ready.served = session;
     int ended = lws_service_fd(clients->context, &poll_fd);
-    if (clients->ready.served == NULL) {
+    if (!clients->ready.served) {
         clients->ready.gathered_size = 0;
         return false;
     }

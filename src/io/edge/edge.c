@@ -57,7 +57,7 @@ static void send_all(struct edge *edge, const struct edge_message *message)
     for (uint32_t i = 0; i < message->number; i++) {
         struct client_id client = edge_client_at(message->clients, i);
         bool sent = false;
-        if (frame == NULL) {
+        if (!frame) {
             clients_hang_up(edge->clients, client, WIRE_INTERNAL, wire_code_reason(WIRE_INTERNAL));
             continue;
         }
@@ -149,7 +149,7 @@ static void connect_node(struct edge *edge)
                                                            .ready = ready,
                                                            .ended = node_ended,
                                                            .context = edge});
-    if (edge->link != NULL)
+    if (edge->link)
         edge_log(edge, NODE_LOG_NOTICE, "node_found");
 }
 
@@ -166,7 +166,7 @@ static void pass(void *context, int fd)
 
 static void ticked(struct edge *edge)
 {
-    if (edge->link == NULL)
+    if (!edge->link)
         connect_node(edge);
     if (edge->draining) {
         clients_hang_up_part(edge->clients, edge->drain_ticks++ % EDGE_DRAIN_TICKS,
@@ -191,13 +191,13 @@ void edge_step(void *context, const struct node_event *event)
                                            [NODE_CLIENT_WRITABLE] = EDGE_WRITABLE,
                                            [NODE_CLIENT_CLOSED] = EDGE_CLOSED};
     struct edge *edge = context;
-    if (edge == NULL) {
+    if (!edge) {
         return;
     } else if (event->kind == NODE_TICK) {
         ticked(edge);
-    } else if (edge->link != NULL && event->kind == NODE_TURN) {
+    } else if (edge->link && event->kind == NODE_TURN) {
         flush(edge);
-    } else if (edge->link != NULL) {
+    } else if (edge->link) {
         struct edge_message message = {
             .kind = kinds[event->kind], .client = event->client, .rest = event->bytes};
         if (event->kind == NODE_CLIENT_OPENED)
@@ -217,7 +217,7 @@ enum weft_status edge_open(struct edge **edge_out, const struct edge_config *con
                            size_t error_size)
 {
     struct edge *edge = calloc(1, sizeof(*edge));
-    if (edge == NULL) {
+    if (!edge) {
         snprintf(error, error_size, "out of memory");
         return WEFT_NO_MEMORY;
     }
@@ -250,7 +250,7 @@ bool edge_drained(const struct edge *edge)
 
 void edge_close(struct edge *edge)
 {
-    if (edge == NULL)
+    if (!edge)
         return;
     clients_close(edge->clients);
     edge_link_close(edge->link);

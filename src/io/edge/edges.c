@@ -33,7 +33,7 @@ static bool grow_slots(struct edges *edges)
 {
     uint32_t count = edges->slot_count == 0 ? SLOTS_FIRST : edges->slot_count * 2;
     struct slot *slots = realloc(edges->slots, count * sizeof(*slots));
-    if (slots == NULL)
+    if (!slots)
         return false;
     for (uint32_t i = edges->slot_count; i < count; i++)
         slots[i] = (struct slot){.next_free = i + 1};
@@ -107,7 +107,7 @@ static void take_place(struct edges *edges, struct client_behind *client)
     client->place.owner = owners_at(&edges->places, &client->ip);
     client->kept.owner = edges->kept.owners + (client->place.owner - edges->places.owners);
     owners_set(&edges->places, &client->place, 1);
-    while ((excess = owners_excess(&edges->places)) != NULL) {
+    while ((excess = owners_excess(&edges->places))) {
         struct client_behind *other = CLIENT_OF(excess, place);
         edges_end(other, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
         if (other == client)
@@ -122,12 +122,12 @@ static bool opened(struct edge *edge, const struct edge_message *message)
 {
     struct edges *edges = edge->edges;
     uint32_t slot = message->client.slot;
-    if (slot >= EDGE_SLOTS_MAX || (slot < edge->slot_count && edge->clients[slot] != NULL))
+    if (slot >= EDGE_SLOTS_MAX || (slot < edge->slot_count && edge->clients[slot]))
         return false;
     if (slot >= edge->slot_count) {
         uint32_t count = slot < SLOTS_FIRST ? SLOTS_FIRST : slot * 2;
         struct client_behind **clients = realloc(edge->clients, count * sizeof(struct client *));
-        if (clients == NULL)
+        if (!clients)
             return false;
         memset(clients + edge->slot_count, 0,
                (count - edge->slot_count) * sizeof(struct client_behind *));
@@ -135,7 +135,7 @@ static bool opened(struct edge *edge, const struct edge_message *message)
         edge->slot_count = count;
     }
     struct client_behind *client = calloc(1, sizeof(*client));
-    if (client == NULL)
+    if (!client)
         return false;
     *client = (struct client_behind){.edge = edge, .id = message->client, .ip = message->ip};
     edge->clients[slot] = client;
@@ -172,7 +172,7 @@ static void lose(struct edge *edge, const char *event)
 {
     struct edges *edges = edge->edges;
     for (uint32_t i = 0; i < edge->slot_count; i++)
-        if (edge->clients[i] != NULL)
+        if (edge->clients[i])
             closed(edge->clients[i]);
     list_remove(&edges->connected, &edge->connected);
     edges->counts.edges--;
@@ -192,7 +192,7 @@ static void edge_said(void *context, const struct edge_message *message, int fd)
     struct edge *edge = context;
     uint32_t slot = message->client.slot;
     struct client_behind *client = slot < edge->slot_count ? edge->clients[slot] : NULL;
-    bool known = client != NULL && client->id.generation == message->client.generation;
+    bool known = client && client->id.generation == message->client.generation;
     if (message->kind == EDGE_HTTP) {
         if (fd >= 0) {
             peer_set(fd, &message->ip);
@@ -220,7 +220,7 @@ static void accepted(void *context, int fd)
 {
     struct edges *edges = context;
     struct edge *edge = calloc(1, sizeof(*edge));
-    if (edge == NULL) {
+    if (!edge) {
         close(fd);
         return;
     }
@@ -232,7 +232,7 @@ static void accepted(void *context, int fd)
                                       .context = edge};
     edge->edges = edges;
     edge->link = edge_link_open(&config);
-    if (edge->link == NULL) {
+    if (!edge->link) {
         free(edge);
         return;
     }
@@ -258,7 +258,7 @@ static void settle(struct edges *edges)
     }
     weft_buffer_finish(&edges->settings);
     edges->settings = settings;
-    for (struct link *each = edges->connected.first; each != NULL; each = each->next) {
+    for (struct link *each = edges->connected.first; each; each = each->next) {
         struct edge *edge = LIST_ITEM(each, struct edge, connected);
         edge_link_put(edge->link, &(struct edge_message){.kind = EDGE_SETTINGS,
                                                          .rest = span_of_buffer(&edges->settings)});
@@ -279,7 +279,7 @@ enum weft_status edges_open(struct edges **edges_out, const struct edges_config 
                             char *error, size_t error_size)
 {
     struct edges *edges = calloc(1, sizeof(*edges));
-    if (edges == NULL) {
+    if (!edges) {
         snprintf(error, error_size, "out of memory");
         return WEFT_NO_MEMORY;
     }
@@ -319,12 +319,12 @@ static void handle_closed(uv_handle_t *handle)
 
 void edges_close(struct edges *edges)
 {
-    if (edges == NULL)
+    if (!edges)
         return;
     while (!list_is_empty(&edges->connected)) {
         struct edge *edge = LIST_ITEM(list_pop(&edges->connected), struct edge, connected);
         for (uint32_t i = 0; i < edge->slot_count; i++) {
-            if (edge->clients[i] != NULL)
+            if (edge->clients[i])
                 edges_drop_waiting(edge->clients[i]);
             free(edge->clients[i]);
         }
@@ -341,7 +341,7 @@ void edges_close(struct edges *edges)
 
 void edges_drain(struct edges *edges)
 {
-    if (edges == NULL)
+    if (!edges)
         return;
     edges->draining = true;
     settle(edges);
@@ -349,9 +349,9 @@ void edges_drain(struct edges *edges)
 
 void edges_flush(struct edges *edges)
 {
-    if (edges == NULL)
+    if (!edges)
         return;
-    for (struct link *each = edges->connected.first; each != NULL; each = each->next)
+    for (struct link *each = edges->connected.first; each; each = each->next)
         edge_link_flush(LIST_ITEM(each, struct edge, connected)->link);
 }
 
@@ -359,24 +359,24 @@ void edges_flush(struct edges *edges)
 
 bool edges_have(const struct edges *edges, struct client_id client)
 {
-    return edges != NULL && client.slot >= edges->config.first_slot;
+    return edges && client.slot >= edges->config.first_slot;
 }
 
 struct peer_ip edges_peer(const struct edges *edges, struct client_id client)
 {
     const struct client_behind *found = find(edges, client);
-    return found != NULL ? found->ip : (struct peer_ip){{0}};
+    return found ? found->ip : (struct peer_ip){{0}};
 }
 
 struct edges_counts edges_count(const struct edges *edges)
 {
-    return edges != NULL ? edges->counts : (struct edges_counts){0};
+    return edges ? edges->counts : (struct edges_counts){0};
 }
 
 bool edges_send(struct edges *edges, struct client_id client, struct frame *frame)
 {
     struct client_behind *found = find(edges, client);
-    if (found == NULL || found->ending)
+    if (!found || found->ending)
         return false; // NODE_CLIENT_CLOSED follows
     struct edge_link *link = found->edge->link;
     found->asked =
@@ -388,6 +388,6 @@ bool edges_send(struct edges *edges, struct client_id client, struct frame *fram
 void edges_hang_up(struct edges *edges, struct client_id client, uint16_t code, const char *reason)
 {
     struct client_behind *found = find(edges, client);
-    if (found != NULL)
+    if (found)
         edges_end(found, code, reason);
 }

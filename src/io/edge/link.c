@@ -76,7 +76,7 @@ static void watch(struct edge_link *link)
 static void end_list(struct edge_link *link)
 {
     struct frame *frame = link->frame;
-    if (frame == NULL)
+    if (!frame)
         return;
     link->frame = NULL;
     if (weft_buffer_append(&link->out, frame_payload(frame), frame->size) == WEFT_OK) {
@@ -198,9 +198,9 @@ static bool keep_descriptor(struct edge_link *link, struct msghdr *message)
 {
     const struct cmsghdr *head = CMSG_FIRSTHDR(message);
     int fd = -1; // the kernel closes it if this process has no descriptors left
-    if (head == NULL && !(message->msg_flags & MSG_CTRUNC))
+    if (!head && !(message->msg_flags & MSG_CTRUNC))
         return true;
-    if (head != NULL)
+    if (head)
         memcpy(&fd, CMSG_DATA(head), sizeof(fd));
     if (link->received_count == EDGE_DESCRIPTORS_MAX) {
         close(fd);
@@ -287,7 +287,7 @@ static void work(struct edge_link *link, enum got got)
         uv_idle_stop(&link->again);
     if (got == GOT_END)
         fail(link);
-    if (link->config.ready != NULL)
+    if (link->config.ready)
         link->config.ready(link->config.context);
     watch(link);
 }
@@ -329,7 +329,7 @@ static void handle_closed(uv_handle_t *handle)
 struct edge_link *edge_link_open(const struct edge_link_config *config)
 {
     struct edge_link *link = calloc(1, sizeof(*link));
-    if (link == NULL || uv_poll_init(&config->loop->uv, &link->poll, config->fd) != 0) {
+    if (!link || uv_poll_init(&config->loop->uv, &link->poll, config->fd) != 0) {
         close(config->fd);
         free(link);
         return NULL;
@@ -348,7 +348,7 @@ struct edge_link *edge_link_open(const struct edge_link_config *config)
 
 void edge_link_close(struct edge_link *link)
 {
-    if (link == NULL)
+    if (!link)
         return;
     link->closed = true;
     frame_release(link->frame);

@@ -92,23 +92,23 @@ int edge_message_decode(struct edge_message *message_out, struct span bytes)
     message.kind = bytes.data[4];
     uint8_t has = fields[message.kind];
     if (has & HAS_CLIENT) {
-        if ((at = take(&message.rest, EDGE_CLIENT_BYTES)) == NULL)
+        if (!(at = take(&message.rest, EDGE_CLIENT_BYTES)))
             return -1;
         message.client = edge_client_at((struct span){at, EDGE_CLIENT_BYTES}, 0);
     }
     if (has & HAS_IP) {
-        if ((at = take(&message.rest, sizeof(message.ip.bytes))) == NULL)
+        if (!(at = take(&message.rest, sizeof(message.ip.bytes))))
             return -1;
         memcpy(message.ip.bytes, at, sizeof(message.ip.bytes));
     }
     if (has & HAS_NUMBER) {
-        if ((at = take(&message.rest, 4)) == NULL)
+        if (!(at = take(&message.rest, 4)))
             return -1;
         message.number = endian_get_u32(at);
     }
     if (has & HAS_LIST) {
         message.clients.size = (size_t)message.number * EDGE_CLIENT_BYTES;
-        if ((message.clients.data = take(&message.rest, message.clients.size)) == NULL)
+        if (!(message.clients.data = take(&message.rest, message.clients.size)))
             return -1;
     }
     if (!(has & HAS_REST) && message.rest.size > 0)

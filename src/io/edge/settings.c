@@ -22,11 +22,11 @@ enum weft_status edge_settings_encode(struct weft_buffer *out, const struct http
     enum weft_status status = weft_buffer_append(out, head, sizeof(head));
     for (size_t i = 0; i < origins->count && status == WEFT_OK; i++)
         status = weft_buffer_append(out, origins->allowed[i], strlen(origins->allowed[i]) + 1);
-    for (uint32_t i = 0; page != NULL && status == WEFT_OK; i++) {
+    for (uint32_t i = 0; page && status == WEFT_OK; i++) {
         if (out->size + strlen(page) < end)
             status = weft_buffer_append(out, page, strlen(page) + 1);
-        page = origins->page != NULL ? origins->page(origins->context, i) : NULL;
-        page = page != NULL && page[0] == '\0' ? NO_PAGE : page;
+        page = origins->page ? origins->page(origins->context, i) : NULL;
+        page = page && page[0] == '\0' ? NO_PAGE : page;
     }
     return status;
 }

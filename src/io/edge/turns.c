@@ -40,7 +40,7 @@ static void drop_first(struct client_behind *client)
 
 void edges_drop_waiting(struct client_behind *client)
 {
-    while (client->waiting != NULL)
+    while (client->waiting)
         drop_first(client);
 }
 
@@ -50,14 +50,14 @@ static void keep(struct client_behind *client, struct span bytes)
     struct owners *kept = &client->edge->edges->kept;
     struct holding *excess;
     struct waiting *last = malloc(sizeof(*last) + bytes.size);
-    if (last == NULL) {
+    if (!last) {
         edges_end(client, WIRE_INTERNAL, wire_code_reason(WIRE_INTERNAL));
         return;
     }
     last->next = NULL;
     last->size = bytes.size;
     memcpy(last->bytes, bytes.data, bytes.size);
-    if (client->waiting == NULL) {
+    if (!client->waiting) {
         pause_client(client, true);
         client->waiting = last;
     } else {
@@ -65,7 +65,7 @@ static void keep(struct client_behind *client, struct span bytes)
     }
     client->last_waiting = last;
     owners_set(kept, &client->kept, client->kept.amount + sizeof(*last) + bytes.size);
-    while ((excess = owners_excess(kept)) != NULL) {
+    while ((excess = owners_excess(kept))) {
         struct client_behind *other = CLIENT_OF(excess, kept);
         edges_end(other, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
         edges_drop_waiting(other);
@@ -79,12 +79,12 @@ static void go_on(struct edges *edges, uint32_t index)
     struct owner *owner = &edges->places.owners[index];
     struct holding *first;
     owner->paused = false;
-    while (!owner->paused && (first = owners_oldest(&edges->kept.owners[index])) != NULL) {
+    while (!owner->paused && (first = owners_oldest(&edges->kept.owners[index]))) {
         struct client_behind *client = CLIENT_OF(first, kept);
         if (!client->ending)
             handle(client, (struct span){client->waiting->bytes, client->waiting->size});
         drop_first(client);
-        if (client->waiting == NULL)
+        if (!client->waiting)
             pause_client(client, false);
         owners_renew(&client->kept);
     }

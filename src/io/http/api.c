@@ -58,7 +58,7 @@ static bool is_there(const struct http_api *api, const struct http_head *head,
 /// Returns whether a browser asks in advance what a page of another origin may do here.
 static bool is_preflight(const struct http_head *head, enum http_route_kind kind)
 {
-    return head->method == HTTP_OPTIONS && head->fields[HTTP_ORIGIN].data != NULL &&
+    return head->method == HTTP_OPTIONS && head->fields[HTTP_ORIGIN].data &&
            kind != HTTP_ROUTE_ASSET && kind != HTTP_ROUTE_NONE;
 }
 
@@ -108,9 +108,9 @@ static const char *find_obstacle(const struct http_api *api,
 {
     if (http_is_trusted(connection))
         return NULL;
-    if (!api->config.operable && api->access.access == NULL)
+    if (!api->config.operable && !api->access.access)
         return "only its own machine may operate this node: give the command its data directory";
-    return head->fields[HTTP_ORIGIN].data != NULL ? "web pages may not operate a node" : NULL;
+    return head->fields[HTTP_ORIGIN].data ? "web pages may not operate a node" : NULL;
 }
 
 /// Handles a complete head: answers everything that does not need the body.
@@ -164,7 +164,7 @@ static void api_began(void *context, struct http_connection *connection,
                (head->chunked || head->content_length > HTTP_CREDENTIAL_BYTES_MAX)) {
         http_problem(connection, 413, WIRE_TOO_LARGE,
                      "a credential has up to 16 KiB, and needs a Content-Length", NULL);
-    } else if (http_route_operates(route.kind) && find_obstacle(api, connection, head) != NULL) {
+    } else if (http_route_operates(route.kind) && find_obstacle(api, connection, head)) {
         http_problem(connection, 403, WIRE_BAD_REQUEST, find_obstacle(api, connection, head), NULL);
     }
 }
@@ -200,9 +200,9 @@ static struct span document_of_page(const struct http_api *api, const struct htt
 {
     static const char unsent[] = HTTP_PAGE_UNSENT_COOKIE;
     struct span cookies = head->fields[HTTP_COOKIE];
-    bool has_text = http_asset_find(&api->config.assets, head->path)->text_at > 0 &&
-                    (cookies.size == 0 ||
-                     memmem(cookies.data, cookies.size, unsent, sizeof(unsent) - 1) == NULL);
+    bool has_text =
+        http_asset_find(&api->config.assets, head->path)->text_at > 0 &&
+        (cookies.size == 0 || !memmem(cookies.data, cookies.size, unsent, sizeof(unsent) - 1));
     return has_text ? http_query_get(head->query, "doc") : (struct span){NULL, 0};
 }
 
@@ -260,7 +260,7 @@ void http_api_backed_up(struct http_api *api, enum weft_status status, const cha
     static const char done[] = "{\"done\":true}\n";
     struct http_connection *connection = api->backup;
     api->backup = NULL;
-    if (connection == NULL)
+    if (!connection)
         return;
     if (status != WEFT_OK) {
         http_problem(connection, 500, WIRE_INTERNAL, text, NULL);
@@ -353,7 +353,7 @@ struct peer_ip http_api_peer(struct http_api *api, struct request_id request)
     const struct http_connection *connection = http_removal_owns(request)
                                                    ? api->removal.connection
                                                    : http_requests_find(&api->requests, request);
-    return connection != NULL ? http_peer(connection) : (struct peer_ip){{0}};
+    return connection ? http_peer(connection) : (struct peer_ip){{0}};
 }
 
 // ------------------------------------------------------------------------------------------- life
@@ -361,7 +361,7 @@ struct peer_ip http_api_peer(struct http_api *api, struct request_id request)
 enum weft_status http_api_create(struct http_api **api_out, const struct http_api_config *config)
 {
     struct http_api *api = calloc(1, sizeof(*api));
-    if (api == NULL)
+    if (!api)
         return WEFT_NO_MEMORY;
     api->config = *config;
     struct http_config http = {.loop = config->loop,
@@ -387,7 +387,7 @@ enum weft_status http_api_create(struct http_api **api_out, const struct http_ap
 
 void http_api_destroy(struct http_api *api)
 {
-    if (api == NULL)
+    if (!api)
         return;
     http_destroy(api->http);
     weft_buffer_finish(&api->buffers.names);

@@ -88,7 +88,7 @@ static bool read_tag(struct span *digest_out, struct span tag)
 static void read_if_match(struct http_ask *asking)
 {
     struct span field = asking->head->fields[HTTP_IF_MATCH];
-    if (field.data != NULL && !read_tag(&asking->ask.if_match, field))
+    if (field.data && !read_tag(&asking->ask.if_match, field))
         fail(asking, 400, WIRE_BAD_REQUEST, "If-Match must be one digest, exactly as ETag gave it");
 }
 
@@ -112,7 +112,7 @@ static void read_id(struct http_ask *asking)
 {
     struct span field = asking->head->fields[HTTP_WEFT_ID];
     struct node_ask *ask = &asking->ask;
-    if (field.data == NULL)
+    if (!field.data)
         return;
     struct span agent = span_split(&field, '.');
     if (!read_agent(&ask->agent, agent) || field.size > SEQ_DIGITS_MAX ||
@@ -161,7 +161,7 @@ static void read_prefer(struct http_ask *asking)
 static void read_author(struct http_ask *asking)
 {
     struct span field = asking->head->fields[HTTP_WEFT_AUTHOR];
-    if (field.data == NULL)
+    if (!field.data)
         return;
     struct span name = decode(asking, field);
     if (asking->status == 0 && !weft_name_is_valid(name.data, name.size)) {
@@ -212,7 +212,7 @@ static void read_get(struct http_ask *asking)
     bool delta = http_field_has(asking->head->fields[HTTP_ACCEPT], "application/octet-stream");
     asking->ask.verb = delta ? NODE_ASK_DELTA : NODE_ASK_TEXT;
     asking->ask.head = asking->head->method == HTTP_HEAD;
-    if (field.data != NULL && read_tag(&digest, field))
+    if (field.data && read_tag(&digest, field))
         asking->ask.has = digest;
 }
 
@@ -221,7 +221,7 @@ static void read_put(struct http_ask *asking)
     struct span field = asking->head->fields[HTTP_IF_NONE_MATCH];
     bool create = field.size == 1 && field.data[0] == '*';
     asking->ask.verb = create ? NODE_ASK_CREATE : NODE_ASK_PUT;
-    if (field.data != NULL && !create)
+    if (field.data && !create)
         fail(asking, 400, WIRE_BAD_REQUEST, "If-None-Match must be *");
     if (!utf8_is_valid(asking->ask.body))
         fail(asking, 400, WIRE_BAD_REQUEST, "the text must be UTF-8");
@@ -279,7 +279,7 @@ static void read_versions(struct http_ask *asking)
 {
     if (http_is_safe(asking->head->method)) {
         asking->ask.verb = NODE_ASK_LABELS;
-        if (http_query_get(asking->head->query, "label").data != NULL)
+        if (http_query_get(asking->head->query, "label").data)
             fail(asking, 400, WIRE_BAD_REQUEST, "label can only be used with POST and DELETE");
         return;
     }
@@ -312,7 +312,7 @@ static void read_document_method(struct http_ask *asking)
         break;
     }
     read_id(asking);
-    if (http_query_get(asking->head->query, "at").data != NULL)
+    if (http_query_get(asking->head->query, "at").data)
         read_past(asking);
 }
 
@@ -340,7 +340,7 @@ static void read_recovery(struct http_ask *asking)
 static struct span need_parameter(struct http_ask *asking, const char *name)
 {
     struct span value = decode_parameter(asking, name);
-    if (value.size == 0 || memchr(value.data, 0, value.size) != NULL) {
+    if (value.size == 0 || memchr(value.data, 0, value.size)) {
         snprintf(asking->text, sizeof(asking->text), "the parameter %s is missing or invalid",
                  name);
         fail(asking, 400, WIRE_BAD_REQUEST, asking->text);
@@ -410,7 +410,7 @@ static void read_access(struct http_ask *asking)
     ask->document = ask->body = (struct span){NULL, 0};
     ask->grantee = copy_text(asking, json, "who");
     ask->prefix = copy_text(asking, json, "pattern");
-    if (grant && (ask->grantee.size == 0 || ask->prefix.size == 0 || right == NULL ||
+    if (grant && (ask->grantee.size == 0 || ask->prefix.size == 0 || !right ||
                   !claims_right_of(&ask->right, right))) {
         fail(asking, 400, WIRE_BAD_REQUEST,
              "the body must look like {\"who\": \"17\", \"right\": \"write\", \"pattern\": "

@@ -71,7 +71,7 @@ static void write_tag(char tag[TAG_BYTES], const struct http_asset *asset, const
                       bool gzip)
 {
     char suffix[10] = "";
-    if (asset->policy != NULL && sources[0] != '\0') {
+    if (asset->policy && sources[0] != '\0') {
         uint8_t digest[SOURCES_HASH_BYTES];
         struct hash hash;
         hash_init(&hash, sizeof(digest));
@@ -87,7 +87,7 @@ static void write_tag(char tag[TAG_BYTES], const struct http_asset *asset, const
 static void write_policy(char *out, size_t size, const struct http_asset *asset,
                          const char *sources)
 {
-    if (asset->policy == NULL) {
+    if (!asset->policy) {
         snprintf(out, size, "Access-Control-Allow-Origin: *\r\n");
     } else {
         snprintf(out, size, "Content-Security-Policy: %s%s\r\nReferrer-Policy: no-referrer\r\n",

@@ -76,10 +76,10 @@ static char *describe(const char *pass, const struct claims *claims)
                              json_string(claims_right_name(grant->right)));
     }
     hex_encode(person, claims->person, sizeof(claims->person));
-    json_t *json = json_pack(
-        "{s:s?, s:o, s:o, s:s?, s:o}", "pass", pass, "expires",
-        pass == NULL ? json_null() : json_integer((json_int_t)(claims->expires_ms / 1000)), "name",
-        text_or_null(claims->name), "person", pass == NULL ? NULL : person, "can", can);
+    json_t *json =
+        json_pack("{s:s?, s:o, s:o, s:s?, s:o}", "pass", pass, "expires",
+                  !pass ? json_null() : json_integer((json_int_t)(claims->expires_ms / 1000)),
+                  "name", text_or_null(claims->name), "person", !pass ? NULL : person, "can", can);
     char *text = json_dumps(json, JSON_COMPACT);
     json_decref(json);
     return text;
@@ -103,7 +103,7 @@ void http_credential_exchange(struct http_connection *connection, struct access 
     struct claims claims = {.grants = &everything, .grant_count = 1};
     while (body.size > 0 && (body.data[body.size - 1] == '\n' || body.data[body.size - 1] == '\r'))
         body.size--; // curl sends files like this
-    if (access != NULL) {
+    if (access) {
         enum verdict verdict = access_pass(access, pass, &claims, body);
         if (verdict != VERDICT_VALID) {
             http_credential_refuse(connection, verdict, access_why(access));
@@ -114,8 +114,8 @@ void http_credential_exchange(struct http_connection *connection, struct access 
                  "Set-Cookie: " COOKIE "=%s; Path=/; HttpOnly; SameSite=Lax; Max-Age=%u%s\r\n",
                  pass, ACCESS_PASS_S, is_secure(http_asked(connection)) ? "; Secure" : "");
     }
-    char *text = describe(access == NULL ? NULL : pass, &claims);
-    if (text == NULL) {
+    char *text = describe(!access ? NULL : pass, &claims);
+    if (!text) {
         http_problem(connection, 503, WIRE_INTERNAL, "this node is out of memory", NULL);
         return;
     }

@@ -58,7 +58,7 @@ static bool is_token_char(uint8_t c)
 {
     if ((c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z'))
         return true;
-    return c != 0 && strchr("!#$%&'*+-.^_`|~", c) != NULL;
+    return c != 0 && strchr("!#$%&'*+-.^_`|~", c);
 }
 
 static bool is_value_char(uint8_t c)
@@ -92,7 +92,7 @@ static struct span strip_authority(struct span target)
     if (target.size < size || strncasecmp((const char *)target.data, scheme, size) != 0)
         return target;
     const uint8_t *slash = memchr(target.data + size, '/', target.size - size);
-    if (slash == NULL)
+    if (!slash)
         return (struct span){(const uint8_t *)"/", 1};
     return (struct span){slash, target.size - (size_t)(slash - target.data)};
 }
@@ -147,7 +147,7 @@ static int parse_field(struct http_head *head, struct span line)
 {
     struct span name = span_split(&line, ':');
     struct span value = http_trim(line);
-    if (name.size == 0 || line.data == NULL || name.data + name.size == line.data)
+    if (name.size == 0 || !line.data || name.data + name.size == line.data)
         return BAD_REQUEST; // no name, or no colon
     for (size_t i = 0; i < name.size; i++)
         if (!is_token_char(name.data[i]))
@@ -158,7 +158,7 @@ static int parse_field(struct http_head *head, struct span line)
     for (int i = 0; i < HTTP_FIELD_COUNT; i++) {
         if (!equals_ignoring_case(name, field_names[i]))
             continue;
-        if (head->fields[i].data == NULL || i == HTTP_FORWARDED_FOR)
+        if (!head->fields[i].data || i == HTTP_FORWARDED_FOR)
             head->fields[i] = value;
         else if (!may_repeat((enum http_field)i))
             return BAD_REQUEST;
@@ -184,15 +184,15 @@ bool http_parse_number(uint64_t *number_out, struct span digits)
 static int interpret(struct http_head *head)
 {
     const struct span *fields = head->fields;
-    if (fields[HTTP_HOST].data == NULL && !head->old)
+    if (!fields[HTTP_HOST].data && !head->old)
         return BAD_REQUEST;
-    if (fields[HTTP_TRANSFER_ENCODING].data != NULL) {
-        if (fields[HTTP_CONTENT_LENGTH].data != NULL || head->old)
+    if (fields[HTTP_TRANSFER_ENCODING].data) {
+        if (fields[HTTP_CONTENT_LENGTH].data || head->old)
             return BAD_REQUEST;
         if (!equals_ignoring_case(fields[HTTP_TRANSFER_ENCODING], "chunked"))
             return NOT_IMPLEMENTED;
         head->chunked = true;
-    } else if (fields[HTTP_CONTENT_LENGTH].data != NULL &&
+    } else if (fields[HTTP_CONTENT_LENGTH].data &&
                !http_parse_number(&head->content_length, fields[HTTP_CONTENT_LENGTH])) {
         return BAD_REQUEST;
     }
@@ -201,7 +201,7 @@ static int interpret(struct http_head *head)
         head->old ? http_field_has(connection, "keep-alive") : !http_field_has(connection, "close");
     head->expects = !head->old && equals_ignoring_case(fields[HTTP_EXPECT], "100-continue");
     head->upgrade =
-        !head->old && fields[HTTP_UPGRADE].data != NULL && http_field_has(connection, "upgrade");
+        !head->old && fields[HTTP_UPGRADE].data && http_field_has(connection, "upgrade");
     head->websocket = head->upgrade && equals_ignoring_case(fields[HTTP_UPGRADE], "websocket");
     return HTTP_HEAD_WHOLE;
 }
@@ -212,7 +212,7 @@ static int interpret(struct http_head *head)
 static bool take_line(struct span *line_out, struct span *rest)
 {
     const uint8_t *end = rest->size < 2 ? NULL : memmem(rest->data, rest->size, "\r\n", 2);
-    if (end == NULL)
+    if (!end)
         return false;
     line_out->data = rest->data;
     line_out->size = (size_t)(end - rest->data);
@@ -282,7 +282,7 @@ struct span http_query_get(struct span query, const char *name)
         struct span value = span_split(&query, '&');
         struct span key = span_split(&value, '=');
         if (span_is(key, name))
-            return value.data == NULL ? (struct span){key.data, 0} : value;
+            return !value.data ? (struct span){key.data, 0} : value;
     }
     return (struct span){NULL, 0};
 }

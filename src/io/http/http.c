@@ -64,12 +64,12 @@ bool http_unqueue(struct http_connection *connection)
 static struct http_connection *next_in_queue(const struct http *http)
 {
     struct http_connection *next = NULL;
-    for (struct link *link = http->waiting.first; link != NULL; link = link->next) {
+    for (struct link *link = http->waiting.first; link; link = link->next) {
         struct http_queue *queue = LIST_ITEM(link, struct http_queue, waiting);
         struct http_connection *oldest =
             LIST_ITEM(queue->connections.first, struct http_connection, queue);
         const struct owner *owner = oldest->place.owner;
-        if (!owner->paused && (next == NULL || owner->spent_ns < next->place.owner->spent_ns))
+        if (!owner->paused && (!next || owner->spent_ns < next->place.owner->spent_ns))
             next = oldest;
     }
     return next;
@@ -102,7 +102,7 @@ bool http_hold(struct http_connection *connection, size_t size)
     http->counts.held_bytes += size;
     connection->held_bytes += size;
     owners_set(&http->holdings, &connection->holding, countable(connection));
-    while ((excess = owners_excess(&http->holdings)) != NULL) {
+    while ((excess = owners_excess(&http->holdings))) {
         if (excess == &connection->holding) {
             http_let_go(connection, size);
             return false;
@@ -129,7 +129,7 @@ static bool http_bytes_add(struct http_connection *connection, struct http_bytes
         if (!http_hold(connection, extra))
             return false;
         uint8_t *data = realloc(bytes->data, capacity);
-        if (data == NULL) {
+        if (!data) {
             http_let_go(connection, extra);
             return false;
         }
@@ -290,7 +290,7 @@ static void ask(struct http_connection *connection)
 static bool work_off_queue(struct http *http)
 {
     http->spent_ns = 0;
-    for (struct http_connection *connection; (connection = next_in_queue(http)) != NULL;) {
+    for (struct http_connection *connection; (connection = next_in_queue(http));) {
         if (http->spent_ns >= HTTP_TURN_NS)
             return true;
         http_unqueue(connection);
@@ -540,7 +540,7 @@ static void close_overdue(uv_timer_t *timer)
 {
     struct http *http = timer->data;
     uint64_t now_ms = loop_now_ms(http->config.loop);
-    for (struct link *link = http->connections.first; link != NULL; link = link->next)
+    for (struct link *link = http->connections.first; link; link = link->next)
         scan_one(connection_at(link), now_ms);
     budget_forget(&http->budget, &http->places);
 }
@@ -556,7 +556,7 @@ static void take_place(struct http_connection *connection, int fd)
     owners_find(&http->places, &connection->place, fd);
     owners_find(&http->holdings, &connection->holding, fd);
     owners_set(&http->places, &connection->place, 1);
-    while ((excess = owners_excess(&http->places)) != NULL) {
+    while ((excess = owners_excess(&http->places))) {
         http->counts.dropped++;
         http_close(CONNECTION_OF(excess, place));
     }
@@ -565,7 +565,7 @@ static void take_place(struct http_connection *connection, int fd)
 void http_adopt(struct http *http, int fd, bool trusted)
 {
     struct http_connection *connection = calloc(1, sizeof(*connection));
-    if (connection == NULL) {
+    if (!connection) {
         close(fd);
         return;
     }
@@ -590,7 +590,7 @@ void http_adopt(struct http *http, int fd, bool trusted)
 void http_drain(struct http *http)
 {
     http->draining = true;
-    for (struct link *link = http->connections.first; link != NULL; link = link->next) {
+    for (struct link *link = http->connections.first; link; link = link->next) {
         struct http_connection *c = connection_at(link);
         c->keep_alive = false;
         if (c->state == HTTP_READING && c->in.size == 0)
@@ -603,7 +603,7 @@ void http_drain(struct http *http)
 enum weft_status http_create(struct http **http_out, const struct http_config *config)
 {
     struct http *http = calloc(1, sizeof(*http));
-    if (http == NULL)
+    if (!http)
         return WEFT_NO_MEMORY;
     http->config = *config;
     owners_init(&http->places, config->connections_max);
@@ -628,11 +628,11 @@ static void handle_closed(uv_handle_t *handle)
 
 void http_destroy(struct http *http)
 {
-    if (http == NULL)
+    if (!http)
         return;
     http->destroyed = true;
     http->handles = 3;
-    for (struct link *link = http->connections.first; link != NULL; link = link->next) {
+    for (struct link *link = http->connections.first; link; link = link->next) {
         http->handles++;
         http_close(connection_at(link));
     }

@@ -30,10 +30,10 @@ static bool read_link(struct access_link *link_out, const json_t *json, const ch
     *why_out =
         "the body must look like {\"document\": \"notes\", \"right\": \"write\"}, with view, "
         "read, write or manage";
-    bool valid = link.pattern.size > 0 && right != NULL && claims_right_of(&link.right, right) &&
+    bool valid = link.pattern.size > 0 && right && claims_right_of(&link.right, right) &&
                  link.right >= RIGHT_VIEW && link.right <= RIGHT_MANAGE &&
                  (link.name.size == 0 || weft_name_is_valid(link.name.data, link.name.size));
-    if (valid && seconds != NULL && !json_is_null(seconds)) {
+    if (valid && seconds && !json_is_null(seconds)) {
         *why_out = "\"for\" must be a number of seconds";
         valid = json_is_integer(seconds) && json_integer_value(seconds) > 0 &&
                 json_integer_value(seconds) <= UINT32_MAX;
@@ -62,7 +62,7 @@ static void respond(struct http_connection *connection, json_t *json)
 {
     char *text = json_dumps(json, JSON_COMPACT);
     json_decref(json);
-    if (text == NULL) {
+    if (!text) {
         http_problem(connection, 503, WIRE_INTERNAL, "this node is out of memory", NULL);
         return;
     }
@@ -76,7 +76,7 @@ static void respond(struct http_connection *connection, json_t *json)
 void http_link_tell_right(struct http_connection *connection, const struct http_access *access,
                           struct span credential, struct span document)
 {
-    enum right right = access->access == NULL || http_is_trusted(connection)
+    enum right right = !access->access || http_is_trusted(connection)
                            ? RIGHT_MANAGE
                            : access->right(access->context, credential, document);
     respond(connection, json_pack("{s:s}", "right", claims_right_name(right)));
@@ -84,7 +84,7 @@ void http_link_tell_right(struct http_connection *connection, const struct http_
 
 void http_link_tell_login(struct http_connection *connection, const struct http_access *access)
 {
-    if (access->issuer == NULL || access->client == NULL) {
+    if (!access->issuer || !access->client) {
         http_problem(connection, 404, WIRE_BAD_REQUEST, "this node has no login", NULL);
     } else {
         respond(connection,
@@ -107,7 +107,7 @@ static void make(struct http_connection *connection, const struct http_access *a
         why = "only the node's own machine can make a link for its manager";
     else if (link->first)
         link->seconds = ACCESS_OPEN_S;
-    if (why != NULL) {
+    if (why) {
         http_problem(connection, 403, WIRE_FORBIDDEN, why, NULL);
         return;
     }
@@ -138,7 +138,7 @@ void http_link_make(struct http_connection *connection, const struct http_access
         return;
     }
     json_t *json = json_loadb((const char *)body.data, body.size, JSON_REJECT_DUPLICATES, NULL);
-    if (access->access != NULL && read_link(&link, json, &why))
+    if (access->access && read_link(&link, json, &why))
         make(connection, access, credential, &link);
     else
         http_problem(connection, 400, WIRE_BAD_REQUEST, why, NULL);

@@ -50,7 +50,7 @@ bool http_origin_is_valid(const char *text)
 /// Returns the address of the index-th page of the cluster, or NULL.
 static const char *page_at(const struct http_origins *origins, uint32_t index)
 {
-    return origins->page == NULL ? NULL : origins->page(origins->context, index);
+    return !origins->page ? NULL : origins->page(origins->context, index);
 }
 
 static bool has_host(const char *text, const struct address *host)
@@ -79,7 +79,7 @@ static bool is_private_name(const char *host)
     static const char local[] = ".local";
     const char *dot = strchr(host, '.');
     size_t size = strlen(host);
-    return dot == NULL ||
+    return !dot ||
            (size > sizeof(local) - 1 && strcasecmp(host + size - (sizeof(local) - 1), local) == 0);
 }
 
@@ -90,7 +90,7 @@ static bool is_from_browser(const struct http_head *head)
 {
     static const char mozilla[] = "Mozilla/";
     struct span agent = head->fields[HTTP_USER_AGENT];
-    return head->fields[HTTP_ORIGIN].data != NULL ||
+    return head->fields[HTTP_ORIGIN].data ||
            (agent.size >= sizeof(mozilla) - 1 &&
             memcmp(agent.data, mozilla, sizeof(mozilla) - 1) == 0);
 }
@@ -98,8 +98,8 @@ static bool is_from_browser(const struct http_head *head)
 bool http_is_proxied(const struct http_origins *origins, const struct http_head *head)
 {
     return origins->no_proxy &&
-           (head->fields[HTTP_FORWARDED].data != NULL ||
-            head->fields[HTTP_FORWARDED_FOR].data != NULL || head->fields[HTTP_VIA].data != NULL);
+           (head->fields[HTTP_FORWARDED].data || head->fields[HTTP_FORWARDED_FOR].data ||
+            head->fields[HTTP_VIA].data);
 }
 
 bool http_host_allowed(const struct http_origins *origins, const struct http_head *head)
@@ -108,7 +108,7 @@ bool http_host_allowed(const struct http_origins *origins, const struct http_hea
     struct span field = head->fields[HTTP_HOST];
     if (http_is_proxied(origins, head))
         return false;
-    if (field.data == NULL)
+    if (!field.data)
         return true;
     if (!address_parse(&host, field, PORT_HTTP))
         return false;
@@ -120,7 +120,7 @@ bool http_host_allowed(const struct http_origins *origins, const struct http_hea
         if (strcmp(origins->allowed[i], "*") == 0 || has_host(origins->allowed[i], &host))
             return true;
     const char *own = page_at(origins, 0);
-    return own != NULL && has_host(own, &host);
+    return own && has_host(own, &host);
 }
 
 static bool allows_all(const struct http_origins *origins)
@@ -138,7 +138,7 @@ static bool is_listed(const struct http_origins *origins, const struct origin *a
     for (size_t i = 0; i < origins->count; i++)
         if (parse_origin(&origin, span_of_text(origins->allowed[i])) && is_same(&origin, asking))
             return true;
-    for (uint32_t i = 0; (page = page_at(origins, i)) != NULL; i++)
+    for (uint32_t i = 0; (page = page_at(origins, i)); i++)
         if (parse_origin(&origin, span_of_text(page)) && is_same(&origin, asking))
             return true;
     return false;
@@ -149,7 +149,7 @@ bool http_origin_allowed(const struct http_origins *origins, const struct http_h
     struct origin origin;
     struct address host;
     struct span field = head->fields[HTTP_ORIGIN];
-    if (field.data == NULL || allows_all(origins))
+    if (!field.data || allows_all(origins))
         return true;
     if (!parse_origin(&origin, field))
         return false;
@@ -168,8 +168,8 @@ bool http_origin_allowed(const struct http_origins *origins, const struct http_h
 static struct span origin_of_url(const char *url)
 {
     const char *host = strstr(url, "://");
-    const char *path = host == NULL ? NULL : strchr(host + 3, '/');
-    return (struct span){(const uint8_t *)url, path == NULL ? strlen(url) : (size_t)(path - url)};
+    const char *path = !host ? NULL : strchr(host + 3, '/');
+    return (struct span){(const uint8_t *)url, !path ? strlen(url) : (size_t)(path - url)};
 }
 
 /// Appends an origin in the form for a policy, if it fits. @return how much of `out` is used now.
@@ -196,8 +196,8 @@ void http_origin_sources(char *out, size_t size, const struct http_origins *orig
     const char *page;
     size_t used = 0;
     out[0] = '\0';
-    if (origins->login != NULL)
+    if (origins->login)
         used = add_source(out, size, used, origin_of_url(origins->login));
-    for (uint32_t i = 0; (page = page_at(origins, i)) != NULL; i++)
+    for (uint32_t i = 0; (page = page_at(origins, i)); i++)
         used = add_source(out, size, used, span_of_text(page));
 }

@@ -30,7 +30,7 @@ static bool put_text(struct weft_buffer *out, struct span text)
         return false;
     for (size_t i = 0; i < text.size; i++) {
         const char *escaped = escape(text.data[i]);
-        if (escaped == NULL) {
+        if (!escaped) {
             out->data[out->size++] = text.data[i];
         } else {
             memcpy(out->data + out->size, escaped, strlen(escaped));

@@ -36,7 +36,7 @@ enum weft_status http_patch_encode(struct weft_buffer *out, struct span json, co
     }
     json_error_t error;
     json_t *changes = json_loadb((const char *)json.data, json.size, JSON_ALLOW_NUL, &error);
-    if (changes == NULL && json_error_code(&error) == json_error_out_of_memory)
+    if (!changes && json_error_code(&error) == json_error_out_of_memory)
         return WEFT_NO_MEMORY;
     bool valid = json_is_array(changes);
     size_t count = valid ? json_array_size(changes) : 0;

@@ -62,7 +62,7 @@ void http_problem(struct http_connection *connection, uint16_t status, uint32_t 
                         "{\"title\":\"%s\",\"status\":%u,\"code\":%u,\"reason\":\"%s\","
                         "\"detail\":\"%s\"}\n",
                         http_status_text(status), status, code, wire_code_reason(code), escaped);
-    if (fields == NULL) {
+    if (!fields) {
         fields = status == 503   ? "Retry-After: 1\r\n"
                  : status == 401 ? "WWW-Authenticate: Bearer\r\n"
                                  : NULL;

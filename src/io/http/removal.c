@@ -19,7 +19,7 @@
 static bool next_copy(struct span *body, struct span *epoch_out, struct span *name_out)
 {
     const uint8_t *end = memchr(body->data, '\n', body->size);
-    size_t size = end != NULL ? (size_t)(end - body->data) : 0;
+    size_t size = end ? (size_t)(end - body->data) : 0;
     if (size <= HTTP_REQUESTS_EPOCH_DIGITS + 1 || body->data[HTTP_REQUESTS_EPOCH_DIGITS] != ' ')
         return false;
     *epoch_out = (struct span){body->data, HTTP_REQUESTS_EPOCH_DIGITS};
@@ -88,7 +88,7 @@ void http_removal_respond(struct http_removal *removal, struct request_id reques
         memcpy(removal->problem, response->body.data, response->body.size);
         removal->problem[response->body.size] = '\0';
     }
-    if (removal->due > 0 || removal->connection == NULL)
+    if (removal->due > 0 || !removal->connection)
         return;
     char text[sizeof(removal->problem) + 96];
     int size = snprintf(text, sizeof(text), "{\"removed\":%u,\"refused\":%u%s%s}\n",

@@ -26,13 +26,13 @@ static struct http_requests_slot *find(struct http_requests *requests, struct re
     if (number >= requests->count)
         return NULL;
     struct http_requests_slot *slot = &requests->slots[number];
-    return slot->connection != NULL && id_of(requests, slot).value == id.value ? slot : NULL;
+    return slot->connection && id_of(requests, slot).value == id.value ? slot : NULL;
 }
 
 struct http_connection *http_requests_find(struct http_requests *requests, struct request_id id)
 {
     struct http_requests_slot *slot = find(requests, id);
-    return slot != NULL ? slot->connection : NULL;
+    return slot ? slot->connection : NULL;
 }
 
 /// Takes a free slot. There is always one, because a connection has one request at a time.
@@ -60,7 +60,7 @@ bool http_requests_init(struct http_requests *requests, struct loop *loop, uint3
 {
     *requests =
         (struct http_requests){.loop = loop, .slots = calloc(count, sizeof(*requests->slots))};
-    if (requests->slots == NULL)
+    if (!requests->slots)
         return false;
     requests->count = count;
     for (uint32_t i = 0; i < count; i++)
@@ -104,7 +104,7 @@ void http_requests_left(struct http_requests *requests, struct http_connection *
 {
     struct request_id id = {http_tag(connection)};
     struct http_requests_slot *slot = find(requests, id);
-    if (slot != NULL) {
+    if (slot) {
         give_back(requests, slot);
         loop_step(requests->loop, &(struct node_event){.kind = NODE_REQUEST_CLOSED, .request = id});
     }
@@ -113,7 +113,7 @@ void http_requests_left(struct http_requests *requests, struct http_connection *
 void http_requests_writable(struct http_requests *requests, struct http_connection *connection)
 {
     struct request_id id = {http_tag(connection)};
-    if (find(requests, id) != NULL) {
+    if (find(requests, id)) {
         loop_step(requests->loop,
                   &(struct node_event){.kind = NODE_REQUEST_WRITABLE, .request = id});
     }
@@ -138,7 +138,7 @@ static void write_fields(char fields[HTTP_FIELDS_BYTES_MAX], const struct node_r
         size += snprintf(fields + size, left - (size_t)size, "X-Weft-Epoch: %.*s\r\n",
                          (int)response->epoch.size, (const char *)response->epoch.data);
     }
-    if (response->durability != NULL) {
+    if (response->durability) {
         size += snprintf(fields + size, left - (size_t)size, "X-Weft-Durability: %.40s\r\n",
                          response->durability);
     }
@@ -153,12 +153,12 @@ void http_requests_respond(struct http_requests *requests, struct request_id id,
 {
     char fields[HTTP_FIELDS_BYTES_MAX];
     struct http_requests_slot *slot = find(requests, id);
-    if (slot == NULL)
+    if (!slot)
         return; // the client has left
     struct http_connection *connection = slot->connection;
     if (!response->stream)
         give_back(requests, slot);
-    if (slot->answer != NULL) {
+    if (slot->answer) {
         slot->answer(slot->context, connection, response);
         return;
     }
@@ -180,13 +180,13 @@ void http_requests_respond(struct http_requests *requests, struct request_id id,
 bool http_requests_stream(struct http_requests *requests, struct request_id id, struct span piece)
 {
     struct http_requests_slot *slot = find(requests, id);
-    return slot != NULL && http_stream(slot->connection, piece);
+    return slot && http_stream(slot->connection, piece);
 }
 
 void http_requests_stream_end(struct http_requests *requests, struct request_id id)
 {
     struct http_requests_slot *slot = find(requests, id);
-    if (slot != NULL) {
+    if (slot) {
         struct http_connection *connection = slot->connection;
         give_back(requests, slot);
         http_stream_end(connection);

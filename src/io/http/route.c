@@ -57,7 +57,7 @@ struct http_route http_route_find(struct span path)
 {
     struct span name;
     for (size_t i = 0; i < sizeof(resources) / sizeof(resources[0]); i++)
-        if (resources[i].path != NULL && matches(&name, path, resources[i].path))
+        if (resources[i].path && matches(&name, path, resources[i].path))
             return (struct http_route){(enum http_route_kind)i, name};
     bool api = span_is(path, "/v1") || span_begins(path, span_of_text("/v1/"));
     return (struct http_route){.kind = api ? HTTP_ROUTE_NONE : HTTP_ROUTE_ASSET};

@@ -103,16 +103,16 @@ static void rest_written(uv_write_t *write, int status)
 static bool write_rest(struct http_connection *connection, const uv_buf_t *buffers, int count,
                        size_t skip, struct weft_buffer *body)
 {
-    int copied = body != NULL ? count - 1 : count;
+    int copied = body ? count - 1 : count;
     size_t size = 0;
     for (int i = 0; i < copied; i++)
         size += buffers[i].len;
     size -= skip < size ? skip : size;
-    size_t held = size + (body != NULL ? body->size : 0);
+    size_t held = size + (body ? body->size : 0);
     if (!http_hold(connection, held))
         return false;
     struct rest *rest = malloc(sizeof(*rest) + size);
-    if (rest == NULL) {
+    if (!rest) {
         http_let_go(connection, held);
         return false;
     }
@@ -126,13 +126,13 @@ static bool write_rest(struct http_connection *connection, const uv_buf_t *buffe
         skip -= skipped;
     }
     uv_buf_t parts[2] = {uv_buf_init((char *)rest->bytes, (unsigned)size)};
-    if (body != NULL) {
+    if (body) {
         parts[1] = uv_buf_init((char *)body->data + skip, (unsigned)(body->size - skip));
         rest->taken = *body;
         weft_buffer_init(body, &rest->taken.allocator);
     }
     uv_stream_t *stream = (uv_stream_t *)&connection->tcp;
-    if (uv_write(&rest->write, stream, parts, body != NULL ? 2 : 1, rest_written) != 0) {
+    if (uv_write(&rest->write, stream, parts, body ? 2 : 1, rest_written) != 0) {
         rest_destroy(rest);
         return false;
     }
@@ -247,7 +247,7 @@ static void write_sharing(char *text, size_t size, const struct http_connection 
 static size_t write_head(char *text, struct http_connection *connection,
                          const struct http_response *response)
 {
-    assert(response->fields == NULL || strlen(response->fields) <= HTTP_FIELDS_BYTES_MAX);
+    assert(!response->fields || strlen(response->fields) <= HTTP_FIELDS_BYTES_MAX);
     char length[64] = "";
     char sharing[ORIGIN_BYTES_MAX + 200];
     write_sharing(sharing, sizeof(sharing), connection);
@@ -262,10 +262,10 @@ static size_t write_head(char *text, struct http_connection *connection,
                  "HTTP/1.1 %u %s\r\nDate: %s\r\n%s%s%s%s%s%s%s"
                  "X-Content-Type-Options: nosniff\r\n\r\n",
                  response->status, http_status_text(response->status), date(connection->http),
-                 response->content_type == NULL ? "" : "Content-Type: ",
-                 response->content_type == NULL ? "" : response->content_type,
-                 response->content_type == NULL ? "" : "\r\n", length,
-                 response->fields == NULL ? "" : response->fields, sharing,
+                 !response->content_type ? "" : "Content-Type: ",
+                 !response->content_type ? "" : response->content_type,
+                 !response->content_type ? "" : "\r\n", length,
+                 !response->fields ? "" : response->fields, sharing,
                  connection->keep_alive ? (connection->head.old ? "Connection: keep-alive\r\n" : "")
                                         : "Connection: close\r\n");
     assert(size > 0 && (size_t)size < HEAD_BYTES_MAX);

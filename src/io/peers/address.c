@@ -8,7 +8,7 @@
 #include <strings.h>
 
 #define SCHEME "tcp://"
-#define SCHEME_SIZE (sizeof SCHEME - 1)
+#define SCHEME_SIZE (sizeof(SCHEME) - 1)
 #define HOST_BYTES_MAX 255
 
 static bool host_is(const struct peers_address *address, const char *host)
@@ -24,7 +24,7 @@ static bool host_is_sane(const char *host, size_t size)
     if (size >= 2 && host[0] == '[' && host[size - 1] == ']') {
         char inner[INET6_ADDRSTRLEN];
         struct in6_addr parsed;
-        if (size - 2 >= sizeof inner)
+        if (size - 2 >= sizeof(inner))
             return false;
         memcpy(inner, host + 1, size - 2);
         inner[size - 2] = '\0';
@@ -73,7 +73,7 @@ struct peers_address peers_address_with_port(const struct peers_address *address
 {
     struct peers_address other = *address;
     size_t host_end = SCHEME_SIZE + address->host_size;
-    snprintf(other.text + host_end, sizeof other.text - host_end, ":%u", port);
+    snprintf(other.text + host_end, sizeof(other.text) - host_end, ":%u", port);
     other.port = port;
     return other;
 }
@@ -84,7 +84,7 @@ bool peers_address_is_loopback(const struct peers_address *address)
     char host[INET_ADDRSTRLEN];
     if (host_is(address, "localhost") || host_is(address, "[::1]"))
         return true;
-    if (address->host_size >= sizeof host)
+    if (address->host_size >= sizeof(host))
         return false;
     memcpy(host, address->text + SCHEME_SIZE, address->host_size);
     host[address->host_size] = '\0';

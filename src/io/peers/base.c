@@ -13,7 +13,7 @@ void peers_base_refuse(struct peers_base *base, nng_pipe pipe, enum seal_verdict
     pthread_mutex_lock(&base->refusals.lock);
     base->refusals.counts[verdict]++;
     peers_relay_show(base->relay, pipe, base->refusals.from[verdict],
-                     sizeof base->refusals.from[verdict]);
+                     sizeof(base->refusals.from[verdict]));
     pthread_mutex_unlock(&base->refusals.lock);
     base->tally.refused++;
     peers_relay_cut(base->relay, pipe);
@@ -22,7 +22,7 @@ void peers_base_refuse(struct peers_base *base, nng_pipe pipe, enum seal_verdict
 void peers_base_tell_refusals(struct peers_base *base)
 {
     for (int i = 0; i < SEAL_VERDICT_COUNT; i++) {
-        char from[sizeof base->refusals.from[i]];
+        char from[sizeof(base->refusals.from[i])];
         if (base->refusals.pause[i] > 0) {
             base->refusals.pause[i]--;
             continue;
@@ -30,7 +30,7 @@ void peers_base_tell_refusals(struct peers_base *base)
         pthread_mutex_lock(&base->refusals.lock);
         uint32_t count = base->refusals.counts[i];
         base->refusals.counts[i] = 0;
-        memcpy(from, base->refusals.from[i], sizeof from);
+        memcpy(from, base->refusals.from[i], sizeof(from));
         pthread_mutex_unlock(&base->refusals.lock);
         if (count > 0) {
             peers_base_log(base, NODE_LOG_WARNING, "peer-refused", "from=%s count=%u reason=\"%s\"",
@@ -42,12 +42,12 @@ void peers_base_tell_refusals(struct peers_base *base)
 
 void peers_base_log(struct peers_base *base, int level, const char *event, const char *format, ...)
 {
-    if (base->config.log == NULL)
+    if (!base->config.log)
         return;
     char details[512];
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(details, sizeof details, format, arguments);
+    vsnprintf(details, sizeof(details), format, arguments);
     va_end(arguments);
     base->config.log(base->config.context, level, event, details);
 }
@@ -88,7 +88,7 @@ bool peers_base_dial(struct peers_base *base, nng_dialer *dialer_out, uint16_t *
     nng_dialer dialer;
     if (*gate == 0 && (*gate = peers_relay_open_gate(base->relay, address)) == 0)
         return false;
-    snprintf(inner, sizeof inner, "tcp://127.0.0.1:%u", *gate);
+    snprintf(inner, sizeof(inner), "tcp://127.0.0.1:%u", *gate);
     if (nng_dialer_create(&dialer, socket, inner) != 0)
         return false;
     nng_dialer_set_ms(dialer, NNG_OPT_RECONNMINT, redial_ms);

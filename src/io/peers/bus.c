@@ -111,10 +111,10 @@ static void pipe_begins(nng_pipe nng, nng_pipe_ev event, void *context)
 {
     (void)event;
     struct peers_bus *bus = context;
-    struct bus_pipe *pipe = calloc(1, sizeof *pipe);
+    struct bus_pipe *pipe = calloc(1, sizeof(*pipe));
     bool brought = peers_relay_brought(bus->base->relay, nng);
     pthread_mutex_lock(&bus->lock);
-    bool room = brought && pipe != NULL && bus->pipe_count < PEERS_PIPES_MAX && !bus->closing;
+    bool room = brought && pipe && bus->pipe_count < PEERS_PIPES_MAX && !bus->closing;
     if (room) {
         pipe->bus = bus;
         pipe->pipe = nng;
@@ -139,7 +139,7 @@ static void pipe_is_up(nng_pipe nng, nng_pipe_ev event, void *context)
     struct peers_bus *bus = context;
     pthread_mutex_lock(&bus->lock);
     struct bus_pipe *pipe = find_pipe(bus, nng);
-    if (pipe != NULL)
+    if (pipe)
         raise_up(pipe);
     pthread_mutex_unlock(&bus->lock);
 }
@@ -292,10 +292,10 @@ static bool take_message(struct peers_bus *bus, nng_msg *message)
         base->tally.bus_lost++;
         return false;
     }
-    struct bus_message *carried = calloc(1, sizeof *carried);
+    struct bus_message *carried = calloc(1, sizeof(*carried));
     pthread_mutex_lock(&bus->lock);
     struct bus_pipe *pipe = find_pipe(bus, from);
-    bool fresh = carried != NULL && pipe != NULL && continues(pipe, &opened);
+    bool fresh = carried && pipe && continues(pipe, &opened);
     if (fresh) {
         raise_up(pipe);
         carried->mail.deliver = deliver_message;
@@ -310,7 +310,7 @@ static bool take_message(struct peers_bus *bus, nng_msg *message)
     pthread_mutex_unlock(&bus->lock);
     if (!fresh) {
         free(carried);
-        if (carried != NULL && pipe != NULL)
+        if (carried && pipe)
             peers_base_refuse(base, from, SEAL_REPEATED);
     }
     return fresh;
@@ -347,7 +347,7 @@ static void say_heard(struct peers_bus *bus, struct bus_pipe *only)
     pthread_mutex_lock(&bus->lock);
     for (uint32_t i = 0; i < bus->pipe_count; i++) {
         const struct bus_pipe *pipe = bus->pipes[i];
-        if (pipe->heard && (only == NULL || only == pipe)) {
+        if (pipe->heard && (!only || only == pipe)) {
             memcpy(heard + size, pipe->sender, SEAL_SENDER_BYTES);
             endian_put_u64(heard + size + SEAL_SENDER_BYTES, pipe->number);
             size += HEARD_BYTES;

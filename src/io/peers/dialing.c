@@ -18,14 +18,14 @@ static struct dialing *find_dialing(struct dialings *dialings, int dialer)
 void dialings_pipe_up(struct dialings *dialings, int dialer)
 {
     struct dialing *dialing = find_dialing(dialings, dialer);
-    if (dialing != NULL)
+    if (dialing)
         dialing->live++;
 }
 
 void dialings_pipe_down(struct dialings *dialings, int dialer)
 {
     struct dialing *dialing = find_dialing(dialings, dialer);
-    if (dialing != NULL && dialing->live > 0) {
+    if (dialing && dialing->live > 0) {
         dialing->live--;
         dialing->since_ms = dialing->lost_ms = uv_now(dialings->bus->base->config.loop);
     }
@@ -66,8 +66,7 @@ static void end_dialing(struct dialings *dialings, struct dialing *dialing)
 void dialings_add(struct dialings *dialings, struct span text)
 {
     struct peers_address address;
-    if (!peers_base_admit(dialings->bus->base, &address, text) ||
-        find_address(dialings, text) != NULL)
+    if (!peers_base_admit(dialings->bus->base, &address, text) || find_address(dialings, text))
         return;
     if (dialings->count == PEERS_ADDRESSES_MAX) {
         peers_base_log(dialings->bus->base, NODE_LOG_WARNING, "address-refused",
@@ -84,7 +83,7 @@ void dialings_add(struct dialings *dialings, struct span text)
 void dialings_remove(struct dialings *dialings, struct span text)
 {
     struct dialing *dialing = find_address(dialings, text);
-    if (dialing == NULL)
+    if (!dialing)
         return;
     end_dialing(dialings, dialing);
     peers_relay_close_gate(dialings->bus->base->relay, dialing->gate);

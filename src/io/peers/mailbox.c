@@ -8,9 +8,9 @@ static struct mail *take(struct mailbox *mailbox, bool *more_out)
 {
     pthread_mutex_lock(&mailbox->lock);
     struct mail *mail = mailbox->first;
-    if (mail != NULL) {
+    if (mail) {
         mailbox->first = mail->next;
-        if (mailbox->first == NULL)
+        if (!mailbox->first)
             mailbox->end = &mailbox->first;
         mail->next = NULL;
     }
@@ -25,7 +25,7 @@ static void wake(uv_async_t *async)
     bool more = true;
     for (int i = 0; i < TURN_MAILS_MAX && more; i++) {
         struct mail *mail = take(mailbox, &more);
-        if (mail != NULL)
+        if (mail)
             mail->deliver(mail, true);
     }
     if (more)
@@ -58,7 +58,7 @@ void mailbox_discard(struct mailbox *mailbox)
     bool more = true;
     while (more) {
         struct mail *mail = take(mailbox, &more);
-        if (mail != NULL)
+        if (mail)
             mail->deliver(mail, false);
     }
 }

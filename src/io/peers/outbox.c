@@ -61,7 +61,7 @@ static void flush(struct peers_outbox *outbox)
     nng_msg *message = peers_base_seal(outbox->base, SEAL_BUS, (struct span){NULL, 0},
                                        (struct span){outbox->waiting.data, size});
     remove_front(outbox, size, count);
-    if (message == NULL) {
+    if (!message) {
         tally->bus_dropped += count;
         return;
     }

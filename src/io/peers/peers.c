@@ -91,8 +91,8 @@ static enum weft_status check_addresses(struct peers_addresses *out,
                                         const struct peers_config *config, char *error,
                                         size_t error_size)
 {
-    bool keyed = config->keys != NULL && config->keys->count > 0;
-    bool dialed = config->announced == NULL;
+    bool keyed = config->keys && config->keys->count > 0;
+    bool dialed = !config->announced;
     enum weft_status status = check_address(&out->gossip, config->gossip_address, keyed, dialed,
                                             "gossip", error, error_size);
     if (status == WEFT_OK && !dialed) {
@@ -101,7 +101,7 @@ static enum weft_status check_addresses(struct peers_addresses *out,
     }
     if (status != WEFT_OK)
         return status;
-    if (config->pull_address != NULL) {
+    if (config->pull_address) {
         return check_address(&out->pull, config->pull_address, keyed, dialed, "pull", error,
                              error_size);
     }
@@ -153,8 +153,8 @@ static enum weft_status listen_on_both(struct peers *peers, char *error, size_t 
 enum weft_status peers_open(struct peers **peers_out, const struct peers_config *config,
                             char *error, size_t error_size)
 {
-    struct peers *peers = calloc(1, sizeof *peers);
-    if (peers == NULL || !seal_start()) {
+    struct peers *peers = calloc(1, sizeof(*peers));
+    if (!peers || !seal_start()) {
         free(peers);
         snprintf(error, error_size, "peers: out of memory");
         return WEFT_NO_MEMORY;
@@ -169,12 +169,12 @@ enum weft_status peers_open(struct peers **peers_out, const struct peers_config 
         base->config.pull_timeout_ms = PEERS_PULL_TIMEOUT_MS;
     if (base->config.stale_ms == 0)
         base->config.stale_ms = PEERS_STALE_MS;
-    if (config->keys != NULL)
+    if (config->keys)
         base->keys = *config->keys;
     base->keyed = base->keys.count > 0;
     struct peers_addresses addresses;
     enum weft_status status = check_addresses(&addresses, config, error, error_size);
-    if (status != WEFT_OK || (base->relay = peers_relay_create()) == NULL ||
+    if (status != WEFT_OK || !(base->relay = peers_relay_create()) ||
         !mailbox_init(&base->mailbox, config->loop)) {
         peers_relay_destroy(base->relay);
         free(peers);
@@ -193,7 +193,7 @@ enum weft_status peers_open(struct peers **peers_out, const struct peers_config 
         peers_close(peers);
         return status;
     }
-    if (config->announced != NULL) {
+    if (config->announced) {
         int apart = peers->pull_address.port - peers->gossip_address.port;
         uint16_t port = (uint16_t)(addresses.announced.port + apart);
         peers->gossip_address = addresses.announced;
@@ -219,10 +219,10 @@ static void handle_closed(uv_handle_t *handle)
 
 void peers_close(struct peers *peers)
 {
-    if (peers == NULL)
+    if (!peers)
         return;
     peers_bus_close(&peers->bus);
-    if (peers->answer.base != NULL)
+    if (peers->answer.base)
         pull_answer_close(&peers->answer);
     pull_ask_close(&peers->ask);
     peers_relay_destroy(peers->base.relay);

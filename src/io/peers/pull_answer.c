@@ -71,17 +71,17 @@ static void deliver_question(struct mail *mail, bool live)
 static void send_reply(struct pull_slot *slot, struct span reply)
 {
     struct peers_base *base = slot->answer->base;
-    struct span question = {slot->header, sizeof slot->header};
+    struct span question = {slot->header, sizeof(slot->header)};
     slot->asked = false;
     nng_msg *message = NULL;
     if (reply.size <= PEERS_REPLY_BYTES_MAX &&
         slot->answer->waiting_bytes + reply.size <= PEERS_ANSWERS_BYTES_MAX)
         message = peers_base_seal(base, SEAL_REPLY, question, reply);
-    if (message == NULL) {
+    if (!message) {
         peers_base_log(base, NODE_LOG_ERROR, "answer-lost", "bytes=%zu", reply.size);
         message = peers_base_seal(base, SEAL_REPLY, question, (struct span){NULL, 0});
     }
-    if (message == NULL) {
+    if (!message) {
         listen_again(slot);
         return;
     }

@@ -90,15 +90,15 @@ static struct pull_target *open_target(struct pull_ask *ask, const struct peers_
 {
     if (ask->target_count == PULL_TARGETS_MAX) {
         struct pull_target *idle = find_idle(ask);
-        if (idle != NULL) {
+        if (idle) {
             peers_relay_close_gate(ask->base->relay, idle->gate);
             idle->gate = 0;
             idle->address = *address;
         }
         return idle;
     }
-    struct pull_target *target = calloc(1, sizeof *target);
-    if (target == NULL)
+    struct pull_target *target = calloc(1, sizeof(*target));
+    if (!target)
         return NULL;
     target->address = *address;
     if (nng_req0_open(&target->socket) != 0) {
@@ -121,7 +121,7 @@ static void take_reply(struct pull_question *question, nng_msg *reply)
 {
     struct peers_base *base = question->ask->base;
     struct seal_opened opened;
-    struct span asked = {question->header, sizeof question->header};
+    struct span asked = {question->header, sizeof(question->header)};
     if (!peers_base_open(base, &opened, SEAL_REPLY, asked, reply)) {
         nng_msg_free(reply);
         question->status = WEFT_MALFORMED;
@@ -175,7 +175,7 @@ static void deliver_reply(struct mail *mail, bool live)
 {
     struct pull_question *question = (struct pull_question *)mail;
     struct peers_base *base = question->ask->base;
-    if (question->target != NULL)
+    if (question->target)
         forget(question->ask, question);
     if (live) {
         if (question->status != WEFT_OK)
@@ -185,7 +185,7 @@ static void deliver_reply(struct mail *mail, bool live)
                                                                       .status = question->status,
                                                                       .bytes = question->body});
     }
-    if (question->reply != NULL)
+    if (question->reply)
         nng_msg_free(question->reply);
     free(question);
 }
@@ -201,12 +201,12 @@ static enum weft_status send_off(struct pull_ask *ask, struct pull_question *que
     if (!peers_base_admit(base, &address, address_text))
         return WEFT_NOT_FOUND;
     struct pull_target *target = find_target(ask, &address);
-    if (target == NULL && (target = open_target(ask, &address)) == NULL)
+    if (!target && !(target = open_target(ask, &address)))
         return WEFT_NO_MEMORY;
     if (!target->dialed)
         redial(ask, target);
     nng_msg *message = peers_base_seal(base, SEAL_QUESTION, (struct span){NULL, 0}, body);
-    if (message == NULL)
+    if (!message)
         return WEFT_NO_MEMORY;
     memcpy(question->header, nng_msg_body(message), SEAL_HEADER_BYTES);
     if (nng_ctx_open(&question->context, target->socket) != 0) {
@@ -232,8 +232,8 @@ static enum weft_status send_off(struct pull_ask *ask, struct pull_question *que
 void pull_ask_send(struct pull_ask *ask, uint64_t ticket, struct span address, struct span body)
 {
     ask->base->tally.pulls_asked++;
-    struct pull_question *question = calloc(1, sizeof *question);
-    if (question == NULL) {
+    struct pull_question *question = calloc(1, sizeof(*question));
+    if (!question) {
         peers_base_log(ask->base, NODE_LOG_ERROR, "pull-lost", "reason=\"out of memory\"");
         return;
     }

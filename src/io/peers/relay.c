@@ -87,19 +87,19 @@ static int make_gate(struct relay_gate **gate_out, const struct sockaddr *addres
 {
     int one = 1;
     struct sockaddr_storage bound;
-    socklen_t bound_size = sizeof bound;
+    socklen_t bound_size = sizeof(bound);
     int fd = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return errno_of(errno);
-    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
     if (bind(fd, address, size) != 0 || listen(fd, BACKLOG) != 0 ||
         getsockname(fd, (struct sockaddr *)&bound, &bound_size) != 0) {
         int error = errno;
         close(fd);
         return errno_of(error);
     }
-    struct relay_gate *gate = calloc(1, sizeof *gate);
-    if (gate == NULL) {
+    struct relay_gate *gate = calloc(1, sizeof(*gate));
+    if (!gate) {
         close(fd);
         return NNG_ENOMEM;
     }
@@ -116,8 +116,8 @@ static void open_gate(struct peers_relay *relay, struct relay_gate *gate, const 
                       uint16_t port)
 {
     gate->relay = relay;
-    snprintf(gate->host, sizeof gate->host, "%s", host);
-    snprintf(gate->service, sizeof gate->service, "%u", port);
+    snprintf(gate->host, sizeof(gate->host), "%s", host);
+    snprintf(gate->service, sizeof(gate->service), "%u", port);
     pthread_mutex_lock(&relay->lock);
     gate->next = relay->gates;
     relay->gates = gate;
@@ -139,7 +139,7 @@ int peers_relay_listen(struct peers_relay *relay, struct peers_address *address,
 {
     char host[RELAY_HOST_BYTES], service[RELAY_SERVICE_BYTES];
     write_host(host, address);
-    snprintf(service, sizeof service, "%u", address->port);
+    snprintf(service, sizeof(service), "%u", address->port);
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE | AI_NUMERICSERV};
     struct addrinfo *found;
     if (getaddrinfo(host, service, &hints, &found) != 0)
@@ -161,7 +161,7 @@ uint16_t peers_relay_open_gate(struct peers_relay *relay, const struct peers_add
                                    .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     struct relay_gate *gate;
     char host[RELAY_HOST_BYTES];
-    if (make_gate(&gate, (struct sockaddr *)&loopback, sizeof loopback) != 0)
+    if (make_gate(&gate, (struct sockaddr *)&loopback, sizeof(loopback)) != 0)
         return 0;
     uint16_t port = gate->port;
     write_host(host, to);
@@ -173,13 +173,13 @@ void peers_relay_close_gate(struct peers_relay *relay, uint16_t port)
 {
     pthread_mutex_lock(&relay->lock);
     struct relay_gate **at = &relay->gates;
-    while (*at != NULL && ((*at)->inward || (*at)->port != port))
+    while (*at && ((*at)->inward || (*at)->port != port))
         at = &(*at)->next;
     struct relay_gate *gate = *at;
-    if (gate != NULL)
+    if (gate)
         *at = gate->next;
     pthread_mutex_unlock(&relay->lock);
-    if (gate != NULL)
+    if (gate)
         mailbox_post(&relay->mailbox, &gate->closing);
 }
 
@@ -187,7 +187,7 @@ void peers_relay_close_gate(struct peers_relay *relay, uint16_t port)
 static struct relay_link *find_link(const struct peers_relay *relay, bool inward, uint16_t port)
 {
     struct relay_link *link = relay->links;
-    while (link != NULL && (port == 0 || link->inner_port != port || link->inward != inward))
+    while (link && (port == 0 || link->inner_port != port || link->inward != inward))
         link = link->next;
     return link;
 }
@@ -208,7 +208,7 @@ bool peers_relay_brought(struct peers_relay *relay, nng_pipe pipe)
 {
     uint16_t port = port_at(pipe, NNG_OPT_REMADDR);
     pthread_mutex_lock(&relay->lock);
-    bool brought = !came_in(pipe) || find_link(relay, true, port) != NULL;
+    bool brought = !came_in(pipe) || find_link(relay, true, port);
     pthread_mutex_unlock(&relay->lock);
     return brought;
 }
@@ -221,7 +221,7 @@ static void deliver_cut(struct mail *mail, bool live)
     struct relay_link *link = find_link(cut->relay, cut->inward, cut->inner_port);
     pthread_mutex_unlock(&cut->relay->lock);
     free(cut);
-    if (link == NULL || link->over)
+    if (!link || link->over)
         return; // already gone or ending
     link->deaf = true;
     if (link->outer.open)
@@ -238,13 +238,12 @@ static uint16_t inner_port_of(nng_pipe pipe)
 uint64_t peers_relay_progress(struct peers_relay *relay, nng_pipe pipe)
 {
     struct relay_tcp_info info = {0};
-    socklen_t size = sizeof info;
+    socklen_t size = sizeof(info);
     uv_os_fd_t fd;
     uint16_t port = inner_port_of(pipe);
     pthread_mutex_lock(&relay->lock);
     const struct relay_link *link = find_link(relay, came_in(pipe), port);
-    if (link != NULL && link->outer.open &&
-        uv_fileno((const uv_handle_t *)&link->outer.tcp, &fd) == 0)
+    if (link && link->outer.open && uv_fileno((const uv_handle_t *)&link->outer.tcp, &fd) == 0)
         (void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
     pthread_mutex_unlock(&relay->lock);
     return info.received_bytes + info.acked_bytes / PROGRESS_STEP_BYTES;
@@ -252,8 +251,8 @@ uint64_t peers_relay_progress(struct peers_relay *relay, nng_pipe pipe)
 
 void peers_relay_cut(struct peers_relay *relay, nng_pipe pipe)
 {
-    struct relay_cut *cut = calloc(1, sizeof *cut);
-    if (cut == NULL)
+    struct relay_cut *cut = calloc(1, sizeof(*cut));
+    if (!cut)
         return; // the caller will try again
     cut->mail.deliver = deliver_cut;
     cut->relay = relay;
@@ -269,11 +268,11 @@ void peers_relay_show(struct peers_relay *relay, nng_pipe pipe, char *text, size
     pthread_mutex_lock(&relay->lock);
     const struct relay_link *link = inward ? find_link(relay, true, port) : NULL;
     const struct relay_gate *gate = relay->gates;
-    while (gate != NULL && (inward || gate->inward || gate->port != port))
+    while (gate && (inward || gate->inward || gate->port != port))
         gate = gate->next;
-    if (link != NULL)
+    if (link)
         snprintf(text, size, "%s", link->remote);
-    else if (gate != NULL)
+    else if (gate)
         snprintf(text, size, "%s:%s", gate->host, gate->service);
     else
         snprintf(text, size, "?");
@@ -285,7 +284,7 @@ void peers_relay_show(struct peers_relay *relay, nng_pipe pipe, char *text, size
 static void run_out_of_patience(uv_timer_t *timer)
 {
     struct peers_relay *relay = timer->data;
-    for (struct relay_link *link = relay->links; link != NULL; link = link->next) {
+    for (struct relay_link *link = relay->links; link; link = link->next) {
         relay_end_close(&link->inner);
         relay_end_close(&link->outer);
     }
@@ -297,7 +296,7 @@ static void deliver_ending(struct mail *mail, bool live)
         (struct peers_relay *)((char *)mail - offsetof(struct peers_relay, ending));
     (void)live;
     relay->ends = true;
-    while (relay->gates != NULL) {
+    while (relay->gates) {
         struct relay_gate *gate = relay->gates;
         relay->gates = gate->next;
         uv_close((uv_handle_t *)&gate->listener, gate_is_closed);
@@ -335,8 +334,8 @@ static bool start(struct peers_relay *relay)
 
 struct peers_relay *peers_relay_create(void)
 {
-    struct peers_relay *relay = calloc(1, sizeof *relay);
-    if (relay == NULL || uv_loop_init(&relay->loop) != 0) {
+    struct peers_relay *relay = calloc(1, sizeof(*relay));
+    if (!relay || uv_loop_init(&relay->loop) != 0) {
         free(relay);
         return NULL;
     }
@@ -359,7 +358,7 @@ struct peers_relay *peers_relay_create(void)
 
 void peers_relay_destroy(struct peers_relay *relay)
 {
-    if (relay == NULL)
+    if (!relay)
         return;
     struct timespec until;
     pthread_t thread = relay->thread;

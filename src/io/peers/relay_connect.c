@@ -19,7 +19,7 @@ uint16_t relay_port_of(const struct sockaddr_storage *address)
 static void note_addresses(struct relay_link *link)
 {
     struct sockaddr_storage inner, remote;
-    int inner_size = sizeof inner, remote_size = sizeof remote;
+    int inner_size = sizeof(inner), remote_size = sizeof(remote);
     char host[INET6_ADDRSTRLEN] = "?";
     int failed = link->inward
                      ? uv_tcp_getsockname(&link->inner.tcp, (struct sockaddr *)&inner, &inner_size)
@@ -29,8 +29,8 @@ static void note_addresses(struct relay_link *link)
     pthread_mutex_lock(&link->relay->lock);
     link->inner_port = failed == 0 ? relay_port_of(&inner) : 0;
     if (known) {
-        uv_ip_name((struct sockaddr *)&remote, host, sizeof host);
-        snprintf(link->remote, sizeof link->remote,
+        uv_ip_name((struct sockaddr *)&remote, host, sizeof(host));
+        snprintf(link->remote, sizeof(link->remote),
                  remote.ss_family == AF_INET6 ? "[%s]:%u" : "%s:%u", host, relay_port_of(&remote));
     }
     pthread_mutex_unlock(&link->relay->lock);
@@ -41,7 +41,7 @@ static void watch_for_silence(struct relay_end *outer)
     uv_os_fd_t fd;
     unsigned silence_ms = PEERS_RELAY_SILENCE_MS;
     if (uv_fileno((uv_handle_t *)&outer->tcp, &fd) == 0)
-        setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &silence_ms, sizeof silence_ms);
+        setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &silence_ms, sizeof(silence_ms));
     uv_tcp_nodelay(&outer->tcp, 1);
 }
 
@@ -66,7 +66,7 @@ static void inner_is_connected(uv_connect_t *request, int status)
 static void give_up_address(struct relay_link *link)
 {
     pthread_mutex_lock(&link->relay->lock);
-    for (struct relay_gate *gate = link->relay->gates; gate != NULL; gate = gate->next)
+    for (struct relay_gate *gate = link->relay->gates; gate; gate = gate->next)
         if (gate->port == link->gate_port && gate->turn == link->turn)
             gate->turn++;
     pthread_mutex_unlock(&link->relay->lock);
@@ -102,7 +102,7 @@ static void connect_outer(struct relay_link *link, const struct sockaddr *addres
 static const struct sockaddr *pick_address(const struct addrinfo *found, unsigned turn)
 {
     unsigned count = 0;
-    for (const struct addrinfo *at = found; at != NULL; at = at->ai_next)
+    for (const struct addrinfo *at = found; at; at = at->ai_next)
         count++;
     for (turn %= count; turn > 0; turn--)
         found = found->ai_next;
@@ -154,8 +154,8 @@ static void connect_inner(struct relay_link *link, const struct relay_gate *gate
 
 static struct relay_link *make_link(struct peers_relay *relay, bool inward)
 {
-    struct relay_link *link = calloc(1, sizeof *link);
-    if (link == NULL)
+    struct relay_link *link = calloc(1, sizeof(*link));
+    if (!link)
         return NULL;
     link->relay = relay;
     link->inward = inward;
@@ -164,7 +164,7 @@ static struct relay_link *make_link(struct peers_relay *relay, bool inward)
     pthread_mutex_lock(&relay->lock);
     link->next = relay->links;
     link->self = &relay->links;
-    if (link->next != NULL)
+    if (link->next)
         link->next->self = &link->next;
     relay->links = link;
     pthread_mutex_unlock(&relay->lock);
@@ -176,7 +176,7 @@ void relay_take(uv_stream_t *listener, int status)
 {
     struct relay_gate *gate = listener->data;
     struct relay_link *link = status == 0 ? make_link(gate->relay, gate->inward) : NULL;
-    if (link == NULL)
+    if (!link)
         return;
     struct relay_end *near = gate->inward ? &link->outer : &link->inner;
     relay_end_open(near, link);

@@ -41,7 +41,7 @@ void relay_link_release(struct relay_link *link)
         return;
     pthread_mutex_lock(&relay->lock);
     *link->self = link->next;
-    if (link->next != NULL)
+    if (link->next)
         link->next->self = link->self;
     pthread_mutex_unlock(&relay->lock);
     free(link);
@@ -185,8 +185,8 @@ static void write_later(struct relay_end *from, const char *bytes, size_t size)
 {
     struct relay_end *to = other_end(from);
     uv_stream_t *stream = (uv_stream_t *)&to->tcp;
-    struct relay_parcel *parcel = malloc(sizeof *parcel + size);
-    if (parcel == NULL) {
+    struct relay_parcel *parcel = malloc(sizeof(*parcel) + size);
+    if (!parcel) {
         relay_end_lose(&from->link->outer);
         return;
     }

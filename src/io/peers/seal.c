@@ -95,20 +95,20 @@ enum weft_status seal_read_keys(struct seal_keys *keys_out, const char *path, ch
 {
     char text[KEY_FILE_BYTES_MAX + 1]; // one more byte to detect longer files
     size_t size = 0;
-    enum weft_status status = read_guarded(text, sizeof text, &size, path, error, error_size);
+    enum weft_status status = read_guarded(text, sizeof(text), &size, path, error, error_size);
     if (status != WEFT_OK)
         return status;
     struct seal_keys keys = {0};
-    bool only_signatures = false, valid = size < sizeof text;
+    bool only_signatures = false, valid = size < sizeof(text);
     unsigned line = 0;
     for (size_t at = 0; valid && at < size; line++) {
         const char *end = memchr(text + at, '\n', size - at);
-        size_t next = end != NULL ? (size_t)(end - text) : size;
+        size_t next = end ? (size_t)(end - text) : size;
         size_t length = next - at - (next > at && text[next - 1] == '\r');
         valid = take_line(&keys, &only_signatures, text + at, length);
         at = next + 1;
     }
-    sodium_memzero(text, sizeof text);
+    sodium_memzero(text, sizeof(text));
     valid = valid && keys.count > 0;
     if (valid) {
         *keys_out = keys;
@@ -117,7 +117,7 @@ enum weft_status seal_read_keys(struct seal_keys *keys_out, const char *path, ch
                  "cluster key %s: line %u must be a key of exactly %d hex digits (at most %d keys)",
                  path, line > 0 ? line : 1, KEY_DIGITS, SEAL_KEYS_MAX);
     }
-    sodium_memzero(&keys, sizeof keys);
+    sodium_memzero(&keys, sizeof(keys));
     return valid ? WEFT_OK : WEFT_MALFORMED;
 }
 
@@ -134,8 +134,8 @@ static struct derived derive(const uint8_t *key)
     static const uint8_t salt[crypto_generichash_blake2b_SALTBYTES];
     static const uint8_t personal[crypto_generichash_blake2b_PERSONALBYTES] = "weft seal v0";
     struct derived derived;
-    int failed = crypto_generichash_blake2b_salt_personal((uint8_t *)&derived, sizeof derived, NULL,
-                                                          0, key, SEAL_KEY_BYTES, salt, personal);
+    int failed = crypto_generichash_blake2b_salt_personal(
+        (uint8_t *)&derived, sizeof(derived), NULL, 0, key, SEAL_KEY_BYTES, salt, personal);
     assert(failed == 0);
     (void)failed;
     return derived;
@@ -156,8 +156,8 @@ static size_t associate(uint8_t associated[ASSOCIATED_BYTES_MAX], const uint8_t 
 
 void seal_begin(struct sealer *sealer)
 {
-    memset(sealer, 0, sizeof *sealer);
-    randombytes_buf(sealer->sender, sizeof sealer->sender);
+    memset(sealer, 0, sizeof(*sealer));
+    randombytes_buf(sealer->sender, sizeof(sealer->sender));
 }
 
 size_t seal_size(const struct seal_keys *keys, size_t body_size)
@@ -171,9 +171,9 @@ static void draw_nonce(uint8_t *nonce, const struct derived *derived, struct spa
 {
     uint8_t random[16];
     crypto_generichash_blake2b_state state;
-    randombytes_buf(random, sizeof random);
-    crypto_generichash_blake2b_init(&state, derived->key, sizeof derived->key, SEAL_NONCE_BYTES);
-    crypto_generichash_blake2b_update(&state, random, sizeof random);
+    randombytes_buf(random, sizeof(random));
+    crypto_generichash_blake2b_init(&state, derived->key, sizeof(derived->key), SEAL_NONCE_BYTES);
+    crypto_generichash_blake2b_update(&state, random, sizeof(random));
     crypto_generichash_blake2b_update(&state, associated.data, associated.size);
     crypto_generichash_blake2b_update(&state, body.data, body.size);
     crypto_generichash_blake2b_final(&state, nonce, SEAL_NONCE_BYTES);
@@ -184,7 +184,7 @@ void seal_close(struct sealer *sealer, const struct seal_keys *keys, enum seal_k
 {
     bool sealed = keys->count > 0;
     sealer->number++;
-    memcpy(envelope, magic, sizeof magic);
+    memcpy(envelope, magic, sizeof(magic));
     envelope[FORM_AT] = (uint8_t)(VERSION << 4 | (sealed ? FORM_SEALED : 0) | (int)kind);
     memcpy(envelope + SENDER_AT, sealer->sender, SEAL_SENDER_BYTES);
     endian_put_u64(envelope + NUMBER_AT, sealer->number);
@@ -200,14 +200,14 @@ void seal_close(struct sealer *sealer, const struct seal_keys *keys, enum seal_k
                (struct span){body, body_size});
     crypto_aead_xchacha20poly1305_ietf_encrypt_detached(
         body, tag, NULL, body, body_size, associated, associated_size, NULL, nonce, derived.key);
-    sodium_memzero(&derived, sizeof derived);
+    sodium_memzero(&derived, sizeof(derived));
 }
 
 /// Checks the header. @return SEAL_OPENED if the envelope has the expected kind and form.
 static enum seal_verdict inspect(const struct seal_keys *keys, enum seal_kind kind,
                                  const uint8_t *envelope, size_t size)
 {
-    if (size < SEAL_HEADER_BYTES || memcmp(envelope, magic, sizeof magic) != 0)
+    if (size < SEAL_HEADER_BYTES || memcmp(envelope, magic, sizeof(magic)) != 0)
         return SEAL_FOREIGN;
     uint8_t form = envelope[FORM_AT];
     if (form >> 4 != VERSION)
@@ -236,7 +236,7 @@ static enum seal_verdict unseal(const struct seal_keys *keys, struct span associ
             verdict = failed != 0 ? SEAL_FORGED : SEAL_OPENED;
         }
     }
-    sodium_memzero(&derived, sizeof derived);
+    sodium_memzero(&derived, sizeof(derived));
     return verdict;
 }
 

@@ -133,7 +133,7 @@ enum weft_status store_lmdb_backup(struct store_lmdb *store, const char *path,
     backup->done = done;
     backup->context = context;
     pthread_mutex_lock(&store->mutex);
-    int code = backup->path != NULL ? backup_start(store) : ENOMEM;
+    int code = backup->path ? backup_start(store) : ENOMEM;
     backup->started = code == 0;
     backup->running = code == 0;
     pthread_mutex_unlock(&store->mutex);

@@ -89,7 +89,7 @@ int store_lmdb_env_open(MDB_env **env_out, const char *path, unsigned flags, uin
 
 void store_lmdb_env_close(MDB_env *env)
 {
-    if (env == NULL)
+    if (!env)
         return;
     number_told = (pid_t)(uintptr_t)mdb_env_get_userctx(env);
     mdb_env_close(env); // frees this number's slots for readers

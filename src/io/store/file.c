@@ -110,13 +110,13 @@ static enum weft_status meta_decode(struct store_lmdb_root *root_out, uint32_t *
     };
     struct span free_tree = {page + META_FREE_TREE, TREE_BYTES};
     struct span main_tree = {page + META_MAIN_TREE, TREE_BYTES};
-    if (what == NULL && (store_lmdb_tree_decode(&root.free_tree, free_tree) != WEFT_OK ||
-                         store_lmdb_tree_decode(&root.main_tree, main_tree) != WEFT_OK))
+    if (!what && (store_lmdb_tree_decode(&root.free_tree, free_tree) != WEFT_OK ||
+                  store_lmdb_tree_decode(&root.main_tree, main_tree) != WEFT_OK))
         what = "has an impossible root";
     // A page number multiplied by the page size must be a valid file offset.
-    if (what == NULL && root.last_page > (uint64_t)INT64_MAX / PAGE_BYTES_MAX)
+    if (!what && root.last_page > (uint64_t)INT64_MAX / PAGE_BYTES_MAX)
         what = "has an impossible last page";
-    if (what != NULL) {
+    if (what) {
         snprintf(error, STORE_LMDB_ERROR_BYTES, "meta page %u of data.mdb %s", index, what);
         return WEFT_MALFORMED;
     }

@@ -32,7 +32,7 @@ void store_lmdb_group_init(struct store_lmdb_group *group, const struct weft_all
 
 static void arena_free(struct store_lmdb_group *group)
 {
-    if (group->bytes != NULL)
+    if (group->bytes)
         group->allocator.resize(group->allocator.context, group->bytes, group->capacity, 0);
     group->bytes = NULL;
     group->capacity = 0;
@@ -68,7 +68,7 @@ static enum weft_status arena_reserve(struct store_lmdb_group *group, size_t ext
         capacity *= 2;
     void *bytes =
         group->allocator.resize(group->allocator.context, group->bytes, group->capacity, capacity);
-    if (bytes == NULL)
+    if (!bytes)
         return WEFT_NO_MEMORY;
     group->bytes = bytes;
     group->capacity = capacity;

@@ -232,7 +232,7 @@ enum weft_status store_lmdb_open(struct store_lmdb **store_out,
 {
     struct store_lmdb *store = calloc(1, sizeof(*store));
     char *path = strdup(options->path);
-    if (store == NULL || path == NULL) {
+    if (!store || !path) {
         free(store);
         free(path);
         snprintf(error, STORE_LMDB_ERROR_BYTES, "out of memory");
@@ -245,7 +245,7 @@ enum weft_status store_lmdb_open(struct store_lmdb **store_out,
     store->read_only = options->read_only;
     store->completed = options->completed;
     store->context = options->context;
-    store->allocator = options->allocator != NULL ? *options->allocator : weft_allocator_libc();
+    store->allocator = options->allocator ? *options->allocator : weft_allocator_libc();
     store->map_bytes_max =
         round_to_page(options->map_bytes_max != 0 ? options->map_bytes_max : map_bytes_max_default);
     if (store->map_bytes_max < map_bytes_min)
@@ -277,7 +277,7 @@ bool store_lmdb_is_copy(const struct store_lmdb *store)
 
 void store_lmdb_close(struct store_lmdb *store)
 {
-    if (store == NULL)
+    if (!store)
         return;
     assert(!store->view_open);
     store_lmdb_backup_join(store);
@@ -288,9 +288,9 @@ void store_lmdb_close(struct store_lmdb *store)
         pthread_mutex_unlock(&store->mutex);
         pthread_join(store->thread, NULL);
     }
-    if (store->view != NULL)
+    if (store->view)
         mdb_txn_abort(store->view);
-    if (store->probe != NULL)
+    if (store->probe)
         mdb_txn_abort(store->probe);
     store_lmdb_env_close(store->env);
     store_lmdb_space_release(store);

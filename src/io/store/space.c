@@ -22,8 +22,8 @@ static const MDB_dbi free_dbi = 0;
 /// Counts the pages on the free list. @return whether that was possible.
 static bool count_free_pages(struct store_lmdb *store, uint64_t *pages_out)
 {
-    int code = store->probe == NULL ? mdb_txn_begin(store->env, NULL, MDB_RDONLY, &store->probe)
-                                    : mdb_txn_renew(store->probe);
+    int code = !store->probe ? mdb_txn_begin(store->env, NULL, MDB_RDONLY, &store->probe)
+                             : mdb_txn_renew(store->probe);
     if (code != 0)
         return false;
     MDB_cursor *cursor;
@@ -167,7 +167,7 @@ int store_lmdb_space_read(MDB_env *env, MDB_txn **txn)
 {
     int code;
     do // it may grow again before the transaction begins
-        code = *txn == NULL ? mdb_txn_begin(env, NULL, MDB_RDONLY, txn) : mdb_txn_renew(*txn);
+        code = !*txn ? mdb_txn_begin(env, NULL, MDB_RDONLY, txn) : mdb_txn_renew(*txn);
     while (code == MDB_MAP_RESIZED && (code = adopt_map(env)) == 0);
     return code;
 }

@@ -132,7 +132,7 @@ bool store_lmdb_wait(struct store_lmdb *store, uint32_t timeout_ms)
 
 bool store_lmdb_stop(struct store_lmdb *store, uint32_t timeout_ms)
 {
-    if (store == NULL)
+    if (!store)
         return true;
     struct timespec until = time_in(timeout_ms);
     pthread_mutex_lock(&store->mutex);

@@ -32,7 +32,7 @@ struct verify {
 static void problem(void *context, const char *text)
 {
     struct verify *v = context;
-    if (v->visitor->problem != NULL)
+    if (v->visitor->problem)
         v->visitor->problem(v->visitor->context, text);
 }
 
@@ -46,14 +46,14 @@ static enum weft_status out_of_memory(char *error)
 static enum weft_status frame_of(struct verify *v, const struct store_lmdb_leaf *leaf,
                                  struct span *frame_out)
 {
-    if (leaf->inline_value.data != NULL) {
+    if (leaf->inline_value.data) {
         *frame_out = leaf->inline_value;
         return WEFT_OK;
     }
     // These pages exist, so the size of the file limits the allocation.
     if (v->value_capacity < leaf->size) {
         uint8_t *bytes = realloc(v->value, leaf->size);
-        if (bytes == NULL)
+        if (!bytes)
             return out_of_memory(v->error);
         v->value = bytes;
         v->value_capacity = leaf->size;
@@ -93,7 +93,7 @@ static bool visit_record(void *context, const struct store_lmdb_leaf *leaf)
     if (!flags_good ||
         !store_lmdb_unframe(&value, store_lmdb_tables[v->table].number, leaf->key, frame))
         record_bad(v, leaf->key);
-    if (v->visitor->record != NULL)
+    if (v->visitor->record)
         v->visitor->record(v->visitor->context, v->table, leaf->key, value);
     return true;
 }
@@ -103,7 +103,7 @@ static bool visit_format(void *context, const struct store_lmdb_leaf *leaf)
     struct verify *v = context;
     struct span key = store_lmdb_format_key();
     if (leaf->key.size != key.size || memcmp(leaf->key.data, key.data, key.size) != 0 ||
-        leaf->inline_value.data == NULL) {
+        !leaf->inline_value.data) {
         store_lmdb_walk_damage(&v->walk, "the format table has an impossible record");
         return true;
     }
@@ -203,7 +203,7 @@ static void check_newest(struct verify *v)
         if (v->status == WEFT_OK)
             check_root(v, &root);
     }
-    if (txn != NULL)
+    if (txn)
         mdb_txn_abort(txn);
     store_lmdb_env_close(env);
 }
@@ -213,8 +213,7 @@ enum weft_status store_lmdb_verify(const char *path,
                                    struct store_lmdb_report *report_out, char *error)
 {
     static const struct store_lmdb_verify_visitor silent;
-    struct verify v = {
-        .path = path, .visitor = visitor != NULL ? visitor : &silent, .error = error};
+    struct verify v = {.path = path, .visitor = visitor ? visitor : &silent, .error = error};
     char text[STORE_LMDB_ERROR_BYTES];
     v.error = text;
     v.status = store_lmdb_file_open(&v.file, path, text);

@@ -73,7 +73,7 @@ void store_lmdb_walk_damage(struct store_lmdb_walk *walk, const char *format, ..
     va_end(arguments);
     if (walk->damages++ == 0)
         memcpy(walk->first, text, sizeof(text));
-    if (walk->damage != NULL)
+    if (walk->damage)
         walk->damage(walk->context, text);
 }
 
@@ -87,7 +87,7 @@ enum weft_status store_lmdb_walk_init(struct store_lmdb_walk *walk)
     walk->page_count = walk->file->size / walk->file->page_bytes;
     walk->seen = calloc(walk->page_count / 8 + 1, 1);
     walk->levels = malloc((size_t)STORE_LMDB_DEPTH_MAX * walk->file->page_bytes);
-    if (walk->seen != NULL && walk->levels != NULL)
+    if (walk->seen && walk->levels)
         return WEFT_OK;
     store_lmdb_walk_finish(walk);
     return WEFT_NO_MEMORY;
@@ -235,11 +235,11 @@ static bool keys_in_order(struct tree_walk *t, const struct page *page, struct s
         size_t key_bytes_max = t->numbers ? TRANSACTION_BYTES : STORE_LMDB_KEY_BYTES_MAX;
         size_t key_bytes_min = t->numbers ? TRANSACTION_BYTES : 1;
         bool good = key.size >= key_bytes_min && key.size <= key_bytes_max;
-        if (good && before.data != NULL) {
+        if (good && before.data) {
             int order = compare(t, before, key);
             good = order < 0 || (order == 0 && may_equal);
         }
-        if (good && high.data != NULL)
+        if (good && high.data)
             good = compare(t, key, high) < 0;
         if (!good) {
             store_lmdb_walk_damage(t->walk, "page %" PRIu64 " of table %s has a key out of order",
@@ -296,7 +296,7 @@ static void visit_leaf(struct tree_walk *t, const struct page *page)
             if (!overflow_sound(t, &leaf))
                 continue;
         }
-        if (t->visit != NULL && !t->visit(t->context, &leaf))
+        if (t->visit && !t->visit(t->context, &leaf))
             t->stopped = true;
     }
 }
@@ -315,7 +315,7 @@ static void walk_page(struct tree_walk *t, uint64_t number, unsigned level, stru
     bool leaf = level + 1u == t->tree->depth;
     struct page page = {.bytes = bytes, .number = number, .size = page_bytes};
     const char *problem = page_problem(&page, leaf);
-    if (problem != NULL) {
+    if (problem) {
         store_lmdb_walk_damage(t->walk, "page %" PRIu64 " of table %s %s", number, t->name,
                                problem);
         return;
@@ -441,13 +441,13 @@ static void claim_free(struct store_lmdb_walk *walk, const uint8_t *bytes, uint6
 static bool visit_free(void *context, const struct store_lmdb_leaf *leaf)
 {
     struct free_walk *f = context;
-    if (leaf->inline_value.data != NULL) {
+    if (leaf->inline_value.data) {
         claim_free(f->walk, leaf->inline_value.data, leaf->size);
         return true;
     }
     // These pages exist, so the size is limited.
     uint8_t *bytes = malloc(leaf->size);
-    if (bytes == NULL) {
+    if (!bytes) {
         f->status = WEFT_NO_MEMORY;
         return false;
     }

@@ -216,7 +216,7 @@ static void group_complete(struct store_lmdb *store, struct store_lmdb_group *gr
         store->stats.groups_committed++;
     pthread_cond_broadcast(&store->turned);
     pthread_mutex_unlock(&store->mutex);
-    if (store->completed != NULL)
+    if (store->completed)
         store->completed(store->context);
 }
 
@@ -318,7 +318,7 @@ void *store_lmdb_writer_run(void *context)
         uint64_t due = housekeeping(store);
         enum weft_status doomed = WEFT_OK;
         struct store_lmdb_group *group = queue_take(store, due, &doomed);
-        if (group != NULL) {
+        if (group) {
             group_run(store, group, doomed);
             grow_ahead(store);
         }

@@ -14,7 +14,7 @@ static uint64_t read_number(const char *name)
 {
     uint64_t number = UINT64_MAX;
     FILE *file = fopen(name, "re");
-    if (file == NULL)
+    if (!file)
         return UINT64_MAX;
     if (fscanf(file, "%" SCNu64, &number) != 1)
         number = UINT64_MAX;
@@ -33,7 +33,7 @@ static uint64_t least_of(const char *mount, char *group, const char *limit_name)
         uint64_t limit = read_number(name);
         least = limit < least ? limit : least;
         char *slash = strrchr(group, '/');
-        if (slash == NULL)
+        if (!slash)
             return least;
         *slash = '\0';
     }
@@ -46,22 +46,22 @@ uint64_t memory_system_limit_in(const char *proc, const char *sys)
     uint64_t least = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
     snprintf(name, sizeof(name), "%s/self/cgroup", proc);
     FILE *file = fopen(name, "re");
-    while (file != NULL && fgets(line, sizeof(line), file) != NULL) {
+    while (file && fgets(line, sizeof(line), file)) {
         // NUMBER:CONTROLLERS:/GROUP; version 2 has no controllers.
         char *controllers = strchr(line, ':');
-        char *group = controllers != NULL ? strchr(controllers + 1, ':') : NULL;
-        if (group == NULL)
+        char *group = controllers ? strchr(controllers + 1, ':') : NULL;
+        if (!group)
             continue;
         *group++ = '\0';
         group[strcspn(group, "\n")] = '\0';
         bool second = controllers[1] == '\0';
-        if (!second && strstr(controllers, "memory") == NULL)
+        if (!second && !strstr(controllers, "memory"))
             continue;
         snprintf(name, sizeof(name), "%s/fs/cgroup%s", sys, second ? "" : "/memory");
         uint64_t limit = least_of(name, group, second ? "memory.max" : "memory.limit_in_bytes");
         least = limit < least ? limit : least;
     }
-    if (file != NULL)
+    if (file)
         fclose(file);
     return least;
 }

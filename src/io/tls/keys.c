@@ -48,7 +48,7 @@ static bool load_files(SSL_CTX *keys, const struct tls_files *files, char *error
     if (SSL_CTX_use_certificate_chain_file(keys, files->certificate) != 1) {
         const char *why = ERR_reason_error_string(ERR_peek_last_error());
         snprintf(error, error_size, "%s has no certificate in PEM format that can be used (%s)",
-                 files->certificate, why != NULL ? why : "unknown error");
+                 files->certificate, why ? why : "unknown error");
         return false;
     }
     if (SSL_CTX_use_PrivateKey_file(keys, files->key, SSL_FILETYPE_PEM) == 1 &&
@@ -68,7 +68,7 @@ static bool load_files(SSL_CTX *keys, const struct tls_files *files, char *error
 SSL_CTX *tls_keys_load(const struct tls_files *files, char *error, size_t error_size)
 {
     SSL_CTX *keys = SSL_CTX_new(TLS_server_method());
-    if (keys == NULL) {
+    if (!keys) {
         snprintf(error, error_size, "out of memory");
         return NULL;
     }

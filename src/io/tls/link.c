@@ -34,7 +34,7 @@ static bool keep_rest(struct tls_rest *rest, const uint8_t *bytes, size_t size)
 {
     if (size > 0) {
         rest->data = malloc(size);
-        if (rest->data == NULL)
+        if (!rest->data)
             return false;
         memcpy(rest->data, bytes, size);
         rest->at = 0;
@@ -107,7 +107,7 @@ static enum step begin(struct tls_link *link, struct tls_link_owner *owner)
         return STEP_FAILED;
     }
     link->ssl = SSL_new(owner->keys);
-    if (link->ssl == NULL || SSL_set_fd(link->ssl, link->outer) != 1)
+    if (!link->ssl || SSL_set_fd(link->ssl, link->outer) != 1)
         return STEP_FAILED;
     link->state = LINK_HANDSHAKE;
     return STEP_DONE;
@@ -119,7 +119,7 @@ static bool begin_head(struct tls_link *link)
 {
     static const uint8_t header[PROXY_HEADER_BYTES] = "\r\n\r\n\0\r\nQUIT\n\x21\x21\0\x24";
     link->up.data = malloc(PROXY_HEADER_BYTES + HTTP_HEAD_BYTES_MAX);
-    if (link->up.data == NULL)
+    if (!link->up.data)
         return false;
     memcpy(link->up.data, header, sizeof(header));
     memcpy(link->up.data + 16, link->ip.bytes, sizeof(link->ip.bytes));

@@ -54,7 +54,7 @@ static void load(struct tls *tls)
     char end[21];
     tls->loaded = tls->seen = tls_keys_stamp(&tls->config.files);
     SSL_CTX *keys = tls_keys_load(&tls->config.files, error, sizeof(error));
-    if (keys == NULL) {
+    if (!keys) {
         log_printf(tls->config.log, NODE_LOG_WARNING, "certificate_refused",
                    "why=\"%s\" help=\"the old one stays in use\"", error);
         return;
@@ -141,7 +141,7 @@ static void work_again(struct tls *tls)
 {
     struct tls_link *link = tls->again;
     tls->again = NULL;
-    while (link != NULL) {
+    while (link) {
         struct tls_link *next = link->again_next;
         link->again = false;
         if (link->state == LINK_GONE)
@@ -159,7 +159,7 @@ static void begin_wait(struct tls *tls, struct tls_link *link)
     struct holding *excess;
     link->place.owner = owners_at(&tls->waiting, &link->ip);
     owners_set(&tls->waiting, &link->place, 1);
-    while ((excess = owners_excess(&tls->waiting)) != NULL) {
+    while ((excess = owners_excess(&tls->waiting))) {
         struct tls_link *other =
             (struct tls_link *)((char *)excess - offsetof(struct tls_link, place));
         owners_set(&tls->waiting, excess, 0);
@@ -170,7 +170,7 @@ static void begin_wait(struct tls *tls, struct tls_link *link)
 static void take(struct tls *tls, int fd, const struct sockaddr_storage *peer)
 {
     struct tls_link *link = calloc(1, sizeof(*link));
-    if (link == NULL || !watch(tls, fd, link)) {
+    if (!link || !watch(tls, fd, link)) {
         free(link);
         close(fd);
         return;
@@ -208,7 +208,7 @@ static void accept_some(struct tls *tls)
 
 static void cut_late(struct tls *tls, uint64_t now_ms)
 {
-    for (struct link *each = tls->all.first; each != NULL; each = each->next) {
+    for (struct link *each = tls->all.first; each; each = each->next) {
         struct tls_link *link = LIST_ITEM(each, struct tls_link, all);
         if (link->end_ms != 0 && now_ms >= link->end_ms)
             cut(tls, link);
@@ -219,7 +219,7 @@ static void cut_late(struct tls *tls, uint64_t now_ms)
 
 static int patience_ms(const struct tls *tls)
 {
-    return tls->again != NULL || tls->hurry ? 0 : SCAN_MS;
+    return tls->again || tls->hurry ? 0 : SCAN_MS;
 }
 
 static void turn(struct tls *tls)
@@ -269,7 +269,7 @@ enum weft_status tls_create(struct tls **tls_out, const struct tls_config *confi
                             size_t error_size)
 {
     struct tls *tls = calloc(1, sizeof(*tls));
-    if (tls == NULL) {
+    if (!tls) {
         snprintf(error, error_size, "out of memory");
         return WEFT_NO_MEMORY;
     }
@@ -277,7 +277,7 @@ enum weft_status tls_create(struct tls **tls_out, const struct tls_config *confi
     tls->listener = -1;
     tls->loaded = tls->seen = tls_keys_stamp(&config->files);
     tls->owner.keys = tls_keys_load(&config->files, error, error_size);
-    if (tls->owner.keys == NULL) {
+    if (!tls->owner.keys) {
         free(tls);
         return WEFT_NOT_FOUND;
     }
@@ -333,7 +333,7 @@ void tls_reload(struct tls *tls)
 
 void tls_destroy(struct tls *tls)
 {
-    if (tls == NULL)
+    if (!tls)
         return;
     if (tls->listener >= 0) {
         uint64_t one = 1;

@@ -25,14 +25,14 @@ static uint64_t key_of(const struct principal *who, const struct audit_event *ev
 {
     uint8_t bytes[16];
     struct hash hash;
-    hash_init(&hash, sizeof bytes);
+    hash_init(&hash, sizeof(bytes));
     hash_update(&hash, event->event, strlen(event->event) + 1);
     hash_update(&hash, event->result, strlen(event->result) + 1);
     if (who)
-        hash_update(&hash, who->person, sizeof who->person);
+        hash_update(&hash, who->person, sizeof(who->person));
     if (who && event->document.size > 0) // otherwise strangers could fill the disk with names
         hash_update(&hash, event->document.data, event->document.size);
-    hash_finish(&hash, bytes, sizeof bytes);
+    hash_finish(&hash, bytes, sizeof(bytes));
     return endian_get_u64(bytes);
 }
 
@@ -43,7 +43,7 @@ void audit_tell_once(struct node *node, const struct principal *who, struct audi
     if (!node->audit)
         return;
     if (!access->told)
-        access->told = node_alloc(node, TOLD_COUNT * sizeof *access->told);
+        access->told = node_alloc(node, TOLD_COUNT * sizeof(*access->told));
     uint64_t key = key_of(who, &event);
     struct told *told = access->told ? &access->told[key % TOLD_COUNT] : NULL;
     if (told && told->key == key && node->now_ms < told->until_ms)
@@ -55,5 +55,5 @@ void audit_tell_once(struct node *node, const struct principal *who, struct audi
 
 void audit_finish(struct node *node)
 {
-    node_free(node, node->access.told, TOLD_COUNT * sizeof *node->access.told);
+    node_free(node, node->access.told, TOLD_COUNT * sizeof(*node->access.told));
 }

@@ -14,7 +14,7 @@
 #define LIST_BYTES_MAX (1U << 20)
 
 static const char *const right_names[] = {"none", "view", "read", "write", "manage", "operate"};
-#define RIGHT_COUNT (sizeof right_names / sizeof *right_names)
+#define RIGHT_COUNT (sizeof(right_names) / sizeof(*right_names))
 
 const char *access_list_right_name(enum right right)
 {
@@ -41,7 +41,7 @@ static bool read_time(uint64_t *time_out, struct span *line)
 {
     char digits[24];
     struct span word = span_split(line, ' ');
-    if (word.size == 0 || word.size >= sizeof digits ||
+    if (word.size == 0 || word.size >= sizeof(digits) ||
         strspn((const char *)memcpy(digits, word.data, word.size), "0123456789") < word.size)
         return false;
     digits[word.size] = '\0';
@@ -134,12 +134,12 @@ static enum weft_status read_rules(struct node *node, struct access *access)
     while (text.size > 0) {
         struct span line = span_split(&text, '\n');
         if (node_grow(node, &access->rules, &access->rule_capacity, access->rule_count,
-                      sizeof *access->rules))
+                      sizeof(*access->rules)))
             return WEFT_NO_MEMORY;
         access->rule_count += read_rule(&access->rules[access->rule_count], line);
     }
     if (access->rule_count > 0)
-        qsort(access->rules, access->rule_count, sizeof *access->rules, compare_rules);
+        qsort(access->rules, access->rule_count, sizeof(*access->rules), compare_rules);
     return WEFT_OK;
 }
 
@@ -191,7 +191,7 @@ void access_list_finish(struct node *node)
     struct access *access = &node->access;
     if (access->list)
         room_unpin(node, access->list);
-    node_free(node, access->rules, access->rule_capacity * sizeof *access->rules);
+    node_free(node, access->rules, access->rule_capacity * sizeof(*access->rules));
     weft_buffer_finish(&access->text);
 }
 
@@ -224,7 +224,7 @@ static enum weft_status write_line(struct node *node, struct weft_buffer *line,
                   !span_is(ask->grantee, ACCESS_ANYONE);
     if (grants ? ask->right == RIGHT_NONE : ask->grantee.size > 0 && !person)
         return WEFT_OK;
-    snprintf(before, sizeof before, " before %" PRIu64, node->clock->wall_ms(node->clock));
+    snprintf(before, sizeof(before), " before %" PRIu64, node->clock->wall_ms(node->clock));
     enum weft_status status = append(line, grants                  ? "grant "
                                            : ask->grantee.size > 0 ? "revoke "
                                                                    : "links");

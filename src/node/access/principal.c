@@ -43,11 +43,11 @@ void principal_release(struct node *node, struct principal *principal)
 static size_t put(uint8_t *text, size_t at, struct span item)
 {
     uint16_t size = (uint16_t)item.size;
-    size_t head = size < LONG_TEXT ? 1 : 1 + sizeof size;
+    size_t head = size < LONG_TEXT ? 1 : 1 + sizeof(size);
     if (text) {
         text[at] = (uint8_t)(size < LONG_TEXT ? size : LONG_TEXT);
         if (size >= LONG_TEXT)
-            memcpy(text + at + 1, &size, sizeof size);
+            memcpy(text + at + 1, &size, sizeof(size));
         if (size > 0)
             memcpy(text + at + head, item.data, size);
     }
@@ -58,8 +58,8 @@ static struct span take(const uint8_t **at)
 {
     uint16_t size = *(*at)++;
     if (size == LONG_TEXT) {
-        memcpy(&size, *at, sizeof size);
-        *at += sizeof size;
+        memcpy(&size, *at, sizeof(size));
+        *at += sizeof(size);
     }
     struct span item = {*at, size};
     *at += size;
@@ -103,7 +103,7 @@ struct claims principal_claims(const struct principal *principal)
     struct claims claims = {
         .operate = principal->operate, .link = principal->link, .issued_ms = principal->issued_ms};
     const uint8_t *at = principal->text;
-    memcpy(claims.person, principal->person, sizeof claims.person);
+    memcpy(claims.person, principal->person, sizeof(claims.person));
     if (!principal->all) {
         claims.subject = take(&at);
         claims.issuer = take(&at);
@@ -130,7 +130,7 @@ static struct principal *create(struct node *node, const struct claims *claims)
                             : claims->expires_ms > wall_ms
                                 ? node->now_ms + claims->expires_ms - wall_ms
                                 : node->now_ms;
-    memcpy(principal->person, claims->person, sizeof principal->person);
+    memcpy(principal->person, claims->person, sizeof(principal->person));
     principal->group_count = (uint16_t)claims->group_count;
     principal->grant_count = (uint16_t)claims->grant_count;
     principal->operate = claims->operate;

@@ -55,7 +55,7 @@ void writers_review(struct node *node)
             principal_right(node, writer->who, document) >= RIGHT_WRITE)
             continue;
         char detail[64];
-        snprintf(detail, sizeof detail, "revoked_ms=%llu wrote_ms=%llu",
+        snprintf(detail, sizeof(detail), "revoked_ms=%llu wrote_ms=%llu",
                  (unsigned long long)revoked_ms, (unsigned long long)writer->wrote_ms);
         audit_tell(node, writer->who,
                    (struct audit_event){.event = "written_after_revocation",

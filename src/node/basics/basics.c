@@ -32,12 +32,12 @@ enum weft_status node_grow(struct node *node, void *items_pointer, uint32_t *cap
     if (count < *capacity)
         return WEFT_OK;
     uint32_t more = *capacity ? *capacity * 2 : 8;
-    memcpy(&items, items_pointer, sizeof items); // a pointer of any type
+    memcpy(&items, items_pointer, sizeof(items)); // a pointer of any type
     items = node->allocator.resize(node->allocator.context, items, *capacity * item_size,
                                    more * item_size);
     if (!items)
         return WEFT_NO_MEMORY;
-    memcpy(items_pointer, &items, sizeof items);
+    memcpy(items_pointer, &items, sizeof(items));
     *capacity = more;
     return WEFT_OK;
 }
@@ -50,7 +50,7 @@ void node_log(struct node *node, enum node_log_level level, const char *event, c
     if (!node->log)
         return;
     va_start(arguments, details);
-    vsnprintf(line, sizeof line, details, arguments);
+    vsnprintf(line, sizeof(line), details, arguments);
     va_end(arguments);
     node->log(node->log_context, level, event, line);
 }
@@ -65,17 +65,17 @@ void node_log_document(struct node *node, enum node_log_level level, const char 
         return;
     if (details) {
         va_start(arguments, details);
-        vsnprintf(rest, sizeof rest, details, arguments);
+        vsnprintf(rest, sizeof(rest), details, arguments);
         va_end(arguments);
     }
-    quote_text(quoted, sizeof quoted, name);
+    quote_text(quoted, sizeof(quoted), name);
     node_log(node, level, event, "doc=%s%s%s", quoted, details ? " " : "", rest);
 }
 
 uint64_t node_random(struct node *node)
 {
     uint64_t value;
-    node->entropy->fill(node->entropy, &value, sizeof value);
+    node->entropy->fill(node->entropy, &value, sizeof(value));
     return value;
 }
 

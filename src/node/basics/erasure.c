@@ -15,16 +15,16 @@ void erasure_set(struct weft_epoch *epoch, uint64_t before)
     if (since > UINT32_MAX)
         return; // nobody deletes a document this often
     endian_put_be64(bytes, UINT32_MAX - since);
-    memcpy(epoch->random, mark, sizeof mark);
-    memcpy(epoch->random + sizeof mark, bytes + 4, 4);
+    memcpy(epoch->random, mark, sizeof(mark));
+    memcpy(epoch->random + sizeof(mark), bytes + 4, 4);
 }
 
 uint64_t erasure_before(const struct weft_epoch *epoch)
 {
     uint8_t bytes[8] = {0};
-    if (memcmp(epoch->random, mark, sizeof mark) != 0)
+    if (memcmp(epoch->random, mark, sizeof(mark)) != 0)
         return 0;
-    memcpy(bytes + 4, epoch->random + sizeof mark, 4);
+    memcpy(bytes + 4, epoch->random + sizeof(mark), 4);
     uint64_t since = UINT32_MAX - endian_get_be64(bytes);
     return since < epoch->counter ? epoch->counter - since : 0;
 }

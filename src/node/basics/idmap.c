@@ -36,7 +36,7 @@ void idmap_finish(struct idmap *map)
 {
     if (map->slots) {
         map->allocator.resize(map->allocator.context, map->slots,
-                              map->capacity * sizeof *map->slots, 0);
+                              map->capacity * sizeof(*map->slots), 0);
     }
     map->slots = NULL;
     map->capacity = 0;
@@ -53,7 +53,7 @@ static enum weft_status grow(struct idmap *map)
     struct idmap larger = *map;
     larger.capacity = map->capacity ? map->capacity * 2 : 16;
     larger.slots = map->allocator.resize(map->allocator.context, NULL, 0,
-                                         larger.capacity * sizeof *larger.slots);
+                                         larger.capacity * sizeof(*larger.slots));
     if (!larger.slots)
         return WEFT_NO_MEMORY;
     for (uint32_t i = 0; i < larger.capacity; i++)

@@ -31,11 +31,11 @@ void json_put_string(struct json *json, struct span text)
         if (!control && !late && c != '"' && c != '\\')
             continue;
         if (c == '"' || c == '\\')
-            snprintf(escape, sizeof escape, "\\%c", c);
+            snprintf(escape, sizeof(escape), "\\%c", c);
         else if (c == '\n')
-            snprintf(escape, sizeof escape, "\\n");
+            snprintf(escape, sizeof(escape), "\\n");
         else
-            snprintf(escape, sizeof escape, "\\u%04x", late ? text.data[i + 1] : c);
+            snprintf(escape, sizeof(escape), "\\u%04x", late ? text.data[i + 1] : c);
         append(json, text.data + from, i - from);
         append(json, escape, strlen(escape));
         i += late;
@@ -49,7 +49,7 @@ void json_put_string(struct json *json, struct span text)
 void json_u64(struct json *json, uint64_t value)
 {
     char digits[24];
-    snprintf(digits, sizeof digits, "%llu", (unsigned long long)value);
+    snprintf(digits, sizeof(digits), "%llu", (unsigned long long)value);
     append(json, digits, strlen(digits));
 }
 

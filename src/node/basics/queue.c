@@ -20,13 +20,13 @@ enum weft_status queue_push(struct queue *queue, const struct queue_item *item, 
 {
     struct queue_item head = *item;
     head.size = bytes.size;
-    if (weft_buffer_reserve(&queue->items, sizeof head + bytes.size))
+    if (weft_buffer_reserve(&queue->items, sizeof(head) + bytes.size))
         return WEFT_NO_MEMORY;
     uint8_t *at = queue->items.data + queue->items.size;
-    memcpy(at, &head, sizeof head);
+    memcpy(at, &head, sizeof(head));
     if (bytes.size)
-        memcpy(at + sizeof head, bytes.data, bytes.size);
-    queue->items.size += sizeof head + bytes.size;
+        memcpy(at + sizeof(head), bytes.data, bytes.size);
+    queue->items.size += sizeof(head) + bytes.size;
     queue->count++;
     return WEFT_OK;
 }
@@ -36,9 +36,9 @@ bool queue_next(const struct queue *queue, size_t *offset, struct queue_item *it
 {
     if (*offset >= queue->items.size)
         return false;
-    memcpy(item_out, queue->items.data + *offset, sizeof *item_out);
-    *bytes_out = (struct span){queue->items.data + *offset + sizeof *item_out, item_out->size};
-    *offset += sizeof *item_out + item_out->size;
+    memcpy(item_out, queue->items.data + *offset, sizeof(*item_out));
+    *bytes_out = (struct span){queue->items.data + *offset + sizeof(*item_out), item_out->size};
+    *offset += sizeof(*item_out) + item_out->size;
     return true;
 }
 

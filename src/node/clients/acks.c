@@ -148,7 +148,7 @@ static void expect(struct node *node, struct subscription *subscription, uint64_
     if (wanted < 2)
         return;
     if (!subscription->waits)
-        subscription->waits = node_alloc(node, CLIENT_WAITS_MAX * sizeof *subscription->waits);
+        subscription->waits = node_alloc(node, CLIENT_WAITS_MAX * sizeof(*subscription->waits));
     struct replica_wait wait = {subscription->durable, sequence,
                                 resent ? replicas_barrier(node) : 0, node->now_ms};
     if (!subscription->waits || (resent && !wait.barrier))

@@ -79,14 +79,14 @@ static size_t gather(const struct node *node, const struct weft_buffer *deltas, 
     size_t left = node->limits.frame_bytes_max - FRAME_OVERHEAD;
     while (at < deltas->size && message->delta_count < WIRE_DELTAS_MAX) {
         struct shown_head head;
-        memcpy(&head, deltas->data + at, sizeof head);
+        memcpy(&head, deltas->data + at, sizeof(head));
         if (head.size + 5 > left)
             break;
         *by_out = message->delta_count == 0 || head.by == *by_out ? head.by : 0;
         message->deltas[message->delta_count++] =
-            (struct span){deltas->data + at + sizeof head, head.size};
+            (struct span){deltas->data + at + sizeof(head), head.size};
         left -= head.size + 5;
-        at += sizeof head + head.size;
+        at += sizeof(head) + head.size;
     }
     return at;
 }
@@ -163,7 +163,7 @@ struct frame *fanout_point(struct node *node, struct room *room)
     if (node->version.size + 2 * FRAME_OVERHEAD + TOKEN_BYTES <= node->limits.frame_bytes_max)
         message.vector = span_of_buffer(&node->version);
     room_token(node, room, &message.digest, token);
-    message.token = (struct span){token, sizeof token};
+    message.token = (struct span){token, sizeof(token)};
     room->point = frame_of(node, &message);
     return room->point;
 }

@@ -35,9 +35,9 @@ struct visited {
 static void read_state(struct visitor *visitor, struct span state)
 {
     visitor->name_size =
-        (uint8_t)json_find(visitor->name, sizeof visitor->name, state, span_of_text("name"));
+        (uint8_t)json_find(visitor->name, sizeof(visitor->name), state, span_of_text("name"));
     visitor->color_size =
-        (uint8_t)json_find(visitor->color, sizeof visitor->color, state, span_of_text("color"));
+        (uint8_t)json_find(visitor->color, sizeof(visitor->color), state, span_of_text("color"));
     if (!weft_name_is_valid(visitor->name, visitor->name_size))
         visitor->name_size = 0;
     if (!weft_name_is_valid(visitor->color, visitor->color_size))
@@ -87,9 +87,9 @@ static struct visited *find(struct node *node, struct span document, bool create
     struct visited *visited = idmap_find(&node->clients.visited, hash);
     if (visited || !create || node->clients.visited.count >= HERE_DOCUMENTS_MAX)
         return visited;
-    visited = node_alloc(node, sizeof *visited);
+    visited = node_alloc(node, sizeof(*visited));
     if (visited && idmap_set(&node->clients.visited, hash, visited)) {
-        node_free(node, visited, sizeof *visited);
+        node_free(node, visited, sizeof(*visited));
         visited = NULL;
     }
     return visited;
@@ -99,7 +99,7 @@ static void remove_visitor(struct visited *visited, uint32_t index)
 {
     visited->count--;
     memmove(&visited->visitors[index], &visited->visitors[index + 1],
-            (visited->count - index) * sizeof *visited->visitors);
+            (visited->count - index) * sizeof(*visited->visitors));
 }
 
 static void hear_of(struct node *node, struct visited *visited, uint64_t home,
@@ -147,7 +147,7 @@ static void forget(struct node *node, bool all)
                 remove_visitor(visited, k);
         if (visited && visited->count == 0) {
             idmap_remove(map, map->slots[i].id); // this may move another entry into the slot
-            node_free(node, visited, sizeof *visited);
+            node_free(node, visited, sizeof(*visited));
         } else {
             i++;
         }

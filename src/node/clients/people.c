@@ -18,7 +18,7 @@ struct person *people_find(const struct presence *presence, uint64_t who)
 
 struct person *people_add(struct node *node, struct presence *presence, uint64_t who)
 {
-    struct person *person = node_alloc(node, sizeof *person);
+    struct person *person = node_alloc(node, sizeof(*person));
     if (!person)
         return NULL;
     person->who = who;
@@ -49,7 +49,7 @@ void people_remove(struct node *node, struct presence *presence, struct person *
     presence->count--;
     node->metrics.presence_people--;
     weft_buffer_finish(&person->state);
-    node_free(node, person, sizeof *person);
+    node_free(node, person, sizeof(*person));
 }
 
 void people_schedule(struct node *node, struct room *room)

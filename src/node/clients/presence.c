@@ -30,9 +30,9 @@ uint64_t presence_number(struct node *node, struct span secret)
     struct hash hash;
     if (!secret.data)
         return node_random(node);
-    hash_init(&hash, sizeof bytes);
+    hash_init(&hash, sizeof(bytes));
     hash_update(&hash, secret.data, secret.size);
-    hash_finish(&hash, bytes, sizeof bytes);
+    hash_finish(&hash, bytes, sizeof(bytes));
     return endian_get_u64(bytes);
 }
 
@@ -144,7 +144,7 @@ static const char *put_name(struct node *node, const struct subscription *subscr
         *state = span_of_buffer(&node->scratch);
     }
     // Lists of documents find a name even in broken JSON, where the added one may not count.
-    size_t size = json_find(listed, sizeof listed, *state, span_of_text("name"));
+    size_t size = json_find(listed, sizeof(listed), *state, span_of_text("name"));
     return size == 0 || span_equal((struct span){listed, size}, name)
                ? NULL
                : "the state is not valid JSON";

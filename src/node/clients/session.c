@@ -101,13 +101,13 @@ static bool grow_table(struct node *node, uint32_t slot)
         capacity *= 2;
     if (capacity == node->clients.capacity)
         return true;
-    size_t old = node->clients.capacity * sizeof *node->clients.table;
+    size_t old = node->clients.capacity * sizeof(*node->clients.table);
     struct client *clients = node->allocator.resize(node->allocator.context, node->clients.table,
-                                                    old, capacity * sizeof *clients);
+                                                    old, capacity * sizeof(*clients));
     if (!clients)
         return false;
     memset(clients + node->clients.capacity, 0,
-           (capacity - node->clients.capacity) * sizeof *clients);
+           (capacity - node->clients.capacity) * sizeof(*clients));
     node->clients.table = clients;
     node->clients.capacity = capacity;
     if (node->clients.reviews > 0)
@@ -167,7 +167,7 @@ static struct frame *take_backlog(struct node *node, struct client *client)
     client->backlog = first->next;
     client->backlog_last = first->next ? client->backlog_last : NULL;
     client->backlog_bytes -= frame->size;
-    node_free(node, first, sizeof *first);
+    node_free(node, first, sizeof(*first));
     return frame;
 }
 
@@ -228,7 +228,7 @@ static void keep(struct node *node, struct client_id id, struct client *client, 
         session_close(node, id, WIRE_SLOW_CONSUMER);
         return;
     }
-    struct backlog *last = node_alloc(node, sizeof *last);
+    struct backlog *last = node_alloc(node, sizeof(*last));
     if (!last) {
         session_close(node, id, WIRE_INTERNAL);
         return;

@@ -157,14 +157,14 @@ static void welcome_back(struct node *node, struct client_id id,
                                         .ref = ref,
                                         .room = subscription->room_number,
                                         .epoch = subscription->room->head.epoch,
-                                        .token = {token, sizeof token},
+                                        .token = {token, sizeof(token)},
                                         .presence = session_find(node, id)->who,
                                         .right = node->guard ? subscription->right : 0});
     session_send(node, id,
                  &(struct wire_message){.type = WIRE_POINT,
                                         .room = subscription->room_number,
                                         .digest = *digest,
-                                        .token = {token, sizeof token}});
+                                        .token = {token, sizeof(token)}});
 }
 
 static void send_joined(struct node *node, struct client_id id,
@@ -195,7 +195,7 @@ static bool token_is_current(struct weft_digest *digest_out, const struct room *
 {
     return token.size == TOKEN_BYTES && room_clean(room) &&
            !weft_doc_digest(digest_out, room->doc) &&
-           memcmp(token.data + 16, digest_out->bytes, sizeof digest_out->bytes) == 0;
+           memcmp(token.data + 16, digest_out->bytes, sizeof(digest_out->bytes)) == 0;
 }
 
 static void enter(struct node *node, struct client_id id, struct room *room,
@@ -437,7 +437,7 @@ void session_finish_all(struct node *node)
 {
     for (uint32_t slot = 0; slot < node->clients.capacity; slot++)
         session_closed(node, (struct client_id){slot, node->clients.table[slot].generation});
-    node_free(node, node->clients.table, node->clients.capacity * sizeof *node->clients.table);
+    node_free(node, node->clients.table, node->clients.capacity * sizeof(*node->clients.table));
     node->clients.table = NULL;
     node->clients.capacity = 0;
 }

@@ -39,7 +39,7 @@ struct subscription *subscription_create(struct node *node, uint32_t slot, struc
     if (node_grow(node, &room->subscriptions, &room->subscription_capacity,
                   room->subscription_count, sizeof(struct subscription *)))
         return NULL;
-    struct subscription *subscription = node_alloc(node, sizeof *subscription);
+    struct subscription *subscription = node_alloc(node, sizeof(*subscription));
     if (!subscription)
         return NULL;
     subscription->room = room;
@@ -76,8 +76,8 @@ void subscription_destroy(struct node *node, struct subscription *subscription)
     acks_drop(node, subscription);
     waiting_drop(node, subscription);
     room_read_end(&subscription->reader);
-    node_free(node, subscription->waits, CLIENT_WAITS_MAX * sizeof *subscription->waits);
-    node_free(node, subscription, sizeof *subscription);
+    node_free(node, subscription->waits, CLIENT_WAITS_MAX * sizeof(*subscription->waits));
+    node_free(node, subscription, sizeof(*subscription));
     node->metrics.subscriptions--;
     if (room->subscription_count == 0) {
         room->held.size = 0;

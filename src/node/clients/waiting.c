@@ -29,7 +29,7 @@ static void add_orphan(struct node *node, const struct waiting_orphan *orphan)
 {
     struct waiting *open = &node->clients.open;
     if (node_grow(node, &open->orphans, &open->orphan_capacity, open->orphan_count,
-                  sizeof *open->orphans)) {
+                  sizeof(*open->orphans))) {
         journal_fail(node);
         return;
     }
@@ -166,7 +166,7 @@ static void release(struct node *node, struct waiting *waiting)
 {
     node_free(node, waiting->subscriptions,
               waiting->subscription_capacity * sizeof(struct subscription *));
-    node_free(node, waiting->orphans, waiting->orphan_capacity * sizeof *waiting->orphans);
+    node_free(node, waiting->orphans, waiting->orphan_capacity * sizeof(*waiting->orphans));
 }
 
 void waiting_finish(struct node *node)

@@ -172,9 +172,9 @@ static enum weft_status begin_search(struct fetch *fetch, struct room *room,
                                      const struct peer_chain *item)
 {
     struct fork_search search = {.agent = item->agent, .low = 0, .high = item->next};
-    memcpy(search.chain, item->chain, sizeof search.chain);
+    memcpy(search.chain, item->chain, sizeof(search.chain));
     halve(&search, room);
-    return weft_buffer_append(&fetch->forks, &search, sizeof search);
+    return weft_buffer_append(&fetch->forks, &search, sizeof(search));
 }
 
 static enum weft_status narrow(struct fetch *fetch, struct room *room,
@@ -195,7 +195,7 @@ static enum weft_status narrow(struct fetch *fetch, struct room *room,
             search->low = item->next;
         } else {
             search->high = item->next;
-            memcpy(search->chain, item->chain, sizeof search->chain);
+            memcpy(search->chain, item->chain, sizeof(search->chain));
         }
         halve(search, room);
         return WEFT_OK;
@@ -269,7 +269,7 @@ enum weft_status chains_take(struct node *node, struct fetch *fetch, struct room
             status = searching ? WEFT_CONFLICT : WEFT_OK; // it has more than was asked about
             continue;
         }
-        bool equal = memcmp(chain, item.chain, sizeof chain) == 0;
+        bool equal = memcmp(chain, item.chain, sizeof(chain)) == 0;
         if (searching)
             status = narrow(fetch, room, &item, equal);
         else if (!equal && item.next > 0)

@@ -144,8 +144,8 @@ static void pick(struct node *node)
         uint8_t time[8];
         uint8_t id[CLUSTER_ID_SIZE];
         endian_put_be64(time, node->clock->wall_ms(node->clock));
-        memcpy(id, time + sizeof time - TIME_BYTES, TIME_BYTES);
-        node->entropy->fill(node->entropy, id + TIME_BYTES, sizeof id - TIME_BYTES);
+        memcpy(id, time + sizeof(time) - TIME_BYTES, TIME_BYTES);
+        node->entropy->fill(node->entropy, id + TIME_BYTES, sizeof(id) - TIME_BYTES);
         cluster_ids_add(&cluster->ids, id);
     }
     changed(node);

@@ -265,7 +265,7 @@ void compare_page(struct node *node, uint64_t incarnation, const struct peer_mes
     }
     comparison->failures = 0;
     comparison->cursor.size = 0;
-    comparison->pages_done = message->cursor.data == NULL;
+    comparison->pages_done = !message->cursor.data;
     if (!comparison->pages_done &&
         weft_buffer_append(&comparison->cursor, message->cursor.data, message->cursor.size))
         comparison->failures = COMPARE_FAILURES_MAX + 1; // cannot continue without the cursor

@@ -54,7 +54,7 @@ static bool append(struct page *page, struct span name)
         page->full = true;
         return false;
     }
-    if (weft_buffer_append(&page->names, &size, sizeof size) ||
+    if (weft_buffer_append(&page->names, &size, sizeof(size)) ||
         weft_buffer_append(&page->names, name.data, name.size)) {
         page->status = WEFT_NO_MEMORY;
         return false;
@@ -141,7 +141,7 @@ static enum weft_status put_since(struct weft_buffer *out, const struct since *s
     endian_put_u64(bytes, since->change);
     endian_put_u64(bytes + 8, since->journal);
     endian_put_u64(bytes + 16, since->end);
-    return put_cursor(out, 'C', (struct span){bytes, sizeof bytes});
+    return put_cursor(out, 'C', (struct span){bytes, sizeof(bytes)});
 }
 
 static struct span last_name(const struct page *page)
@@ -245,11 +245,12 @@ static enum weft_status put_item(struct page *page, struct span name, bool *dirt
     else if (status)
         return status;
     wire_epoch_encode(bytes, &item.epoch);
-    status = weft_buffer_append(&node->scratch, &size, sizeof size);
+    status = weft_buffer_append(&node->scratch, &size, sizeof(size));
     status = status ? status : weft_buffer_append(&node->scratch, name.data, name.size);
-    status = status ? status : weft_buffer_append(&node->scratch, bytes, sizeof bytes);
-    return status ? status
-                  : weft_buffer_append(&node->scratch, item.digest.bytes, sizeof item.digest.bytes);
+    status = status ? status : weft_buffer_append(&node->scratch, bytes, sizeof(bytes));
+    return status
+               ? status
+               : weft_buffer_append(&node->scratch, item.digest.bytes, sizeof(item.digest.bytes));
 }
 
 size_t compare_next_collected(const struct weft_buffer *page, size_t at,
@@ -258,8 +259,8 @@ size_t compare_next_collected(const struct weft_buffer *page, size_t at,
     item_out->document = span_next(page, &at);
     item_out->epoch = wire_epoch_decode(page->data + at);
     at += WIRE_EPOCH_SIZE;
-    memcpy(item_out->digest.bytes, page->data + at, sizeof item_out->digest.bytes);
-    return at + sizeof item_out->digest.bytes;
+    memcpy(item_out->digest.bytes, page->data + at, sizeof(item_out->digest.bytes));
+    return at + sizeof(item_out->digest.bytes);
 }
 
 /// Adds the items of a collected page, until enough documents have been loaded. @return The number

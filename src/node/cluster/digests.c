@@ -16,7 +16,7 @@
 bool digests_equal(const struct peer_digest *a, const struct peer_digest *b)
 {
     return weft_epoch_compare(&a->epoch, &b->epoch) == 0 &&
-           memcmp(a->digest.bytes, b->digest.bytes, sizeof a->digest.bytes) == 0;
+           memcmp(a->digest.bytes, b->digest.bytes, sizeof(a->digest.bytes)) == 0;
 }
 
 static enum weft_status digest_of_room(struct room *room, struct peer_digest *item_out)
@@ -132,7 +132,7 @@ void digests_fetched(struct node *node, struct span name, const struct weft_dige
     struct weft_digest own;
     if (!room || !room->doc || weft_doc_digest(&own, room->doc))
         return;
-    if (memcmp(own.bytes, digest->bytes, sizeof own.bytes) == 0) {
+    if (memcmp(own.bytes, digest->bytes, sizeof(own.bytes)) == 0) {
         node->metrics.digests_behind++;
         room->strikes = 0;
         node_log_document(node, NODE_LOG_WARNING, "digest_healed", name, NULL);

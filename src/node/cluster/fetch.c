@@ -38,7 +38,7 @@ enum fetch_outcome fetch_add(struct node *node, enum fetch_reason reason, uint64
         node->metrics.limit_hits++;
         return FETCH_FULL;
     }
-    struct fetch *fetch = node_alloc(node, sizeof *fetch + name.size);
+    struct fetch *fetch = node_alloc(node, sizeof(*fetch) + name.size);
     if (!fetch)
         return FETCH_FULL;
     fetch->reason = reason;
@@ -78,7 +78,7 @@ static void remove_fetch(struct node *node, struct fetch *fetch)
     node->cluster.fetch_count--;
     weft_doc_destroy(fetch->doc);
     weft_buffer_finish(&fetch->forks);
-    node_free(node, fetch, sizeof *fetch + fetch->name_size);
+    node_free(node, fetch, sizeof(*fetch) + fetch->name_size);
 }
 
 void fetch_cancel(struct node *node, uint64_t incarnation)
@@ -114,9 +114,9 @@ static void compare_chains(struct node *node, const struct fetch *fetch)
 {
     static const struct weft_digest none; // the other node cannot read it
     struct peer_digest own;
-    if (memcmp(fetch->digest.bytes, none.bytes, sizeof none.bytes) != 0 &&
+    if (memcmp(fetch->digest.bytes, none.bytes, sizeof(none.bytes)) != 0 &&
         digests_of(node, name_of(fetch), &own) == WEFT_OK &&
-        memcmp(fetch->digest.bytes, own.digest.bytes, sizeof own.digest.bytes) != 0) {
+        memcmp(fetch->digest.bytes, own.digest.bytes, sizeof(own.digest.bytes)) != 0) {
         // If the list is full, it is added when digests are compared again.
         (void)fetch_add(node, FETCH_CHAINS, fetch->incarnation, name_of(fetch), NULL);
     }
@@ -244,7 +244,7 @@ static bool has_come(struct node *node, const struct fetch *fetch)
 {
     struct peer_digest own;
     return fetch->reason == FETCH_COMPARE && digests_of(node, name_of(fetch), &own) == WEFT_OK &&
-           memcmp(own.digest.bytes, fetch->digest.bytes, sizeof own.digest.bytes) == 0;
+           memcmp(own.digest.bytes, fetch->digest.bytes, sizeof(own.digest.bytes)) == 0;
 }
 
 /// Asks for a document unless it has to wait.

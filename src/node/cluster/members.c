@@ -74,7 +74,7 @@ static void remove_member(struct node *node, struct member *member)
             break;
         }
     }
-    node_free(node, member, sizeof *member);
+    node_free(node, member, sizeof(*member));
     node->cluster.members_dirty = true;
 }
 
@@ -106,7 +106,7 @@ static struct member *add_member(struct node *node, uint64_t incarnation, bool s
 {
     if (!make_room(node, speaks))
         return NULL;
-    struct member *member = node_alloc(node, sizeof *member);
+    struct member *member = node_alloc(node, sizeof(*member));
     if (!member)
         return NULL;
     member->incarnation = incarnation;
@@ -430,7 +430,7 @@ void members_tick(struct node *node)
 void members_finish(struct node *node)
 {
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
-        node_free(node, node->cluster.members[i], sizeof *node->cluster.members[i]);
+        node_free(node, node->cluster.members[i], sizeof(*node->cluster.members[i]));
     node->cluster.member_count = 0;
     members_link_finish(node);
 }

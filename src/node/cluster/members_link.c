@@ -102,7 +102,7 @@ enum weft_status members_add_seed(struct node *node, struct span address)
         node->cluster.seed_count == MEMBERS_MAX)
         return WEFT_OK;
     if (node_grow(node, &node->cluster.seeds, &node->cluster.seed_capacity,
-                  node->cluster.seed_count, sizeof *node->cluster.seeds))
+                  node->cluster.seed_count, sizeof(*node->cluster.seeds)))
         return WEFT_NO_MEMORY;
     char *copy = node_alloc(node, address.size + 1);
     if (!copy)
@@ -222,5 +222,6 @@ void members_link_finish(struct node *node)
 {
     for (uint32_t i = 0; i < node->cluster.seed_count; i++)
         node_free(node, node->cluster.seeds[i].address, strlen(node->cluster.seeds[i].address) + 1);
-    node_free(node, node->cluster.seeds, node->cluster.seed_capacity * sizeof *node->cluster.seeds);
+    node_free(node, node->cluster.seeds,
+              node->cluster.seed_capacity * sizeof(*node->cluster.seeds));
 }

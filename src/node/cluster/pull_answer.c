@@ -50,7 +50,7 @@ static bool range_visit(void *context, uint64_t number, const struct record_entr
         return false;
     }
     uint32_t size = (uint32_t)value.size;
-    if (weft_buffer_append(range->entries, &size, sizeof size) ||
+    if (weft_buffer_append(range->entries, &size, sizeof(size)) ||
         weft_buffer_append(range->entries, value.data, value.size)) {
         range->failed = true;
         return false;
@@ -143,15 +143,15 @@ static enum weft_status read_pieces(struct node *node, struct room *room,
             *more_out = true;
             break;
         }
-        status = weft_buffer_append(&node->scratch, &size, sizeof size);
+        status = weft_buffer_append(&node->scratch, &size, sizeof(size));
         status =
             status ? status : weft_delta_reader_next(&node->scratch, reader, ENTRY_DELTA_BYTES);
-        if (status || node->scratch.size == at + sizeof size) {
+        if (status || node->scratch.size == at + sizeof(size)) {
             node->scratch.size = at;
             break;
         }
-        size = (uint32_t)(node->scratch.size - at - sizeof size);
-        memcpy(node->scratch.data + at, &size, sizeof size);
+        size = (uint32_t)(node->scratch.size - at - sizeof(size));
+        memcpy(node->scratch.data + at, &size, sizeof(size));
         ++*count_out;
     }
     weft_delta_reader_destroy(reader);

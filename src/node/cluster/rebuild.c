@@ -114,7 +114,7 @@ static bool begin_behind(struct node *node, struct fetch *fetch, const struct we
 {
     struct weft_epoch next = {.counter = lost->counter + 1};
     struct weft_buffer text;
-    node->entropy->fill(node->entropy, next.random, sizeof next.random);
+    node->entropy->fill(node->entropy, next.random, sizeof(next.random));
     weft_buffer_init(&text, &node->allocator);
     bool begun =
         weft_doc_text(&text, fetch->doc) == WEFT_OK && begin(node, fetch, &next) == WEFT_OK &&

@@ -16,7 +16,7 @@ static struct barrier *find_barrier(const struct node *node, uint64_t id)
 
 static void clear_barrier(struct node *node, struct barrier *barrier)
 {
-    node_free(node, barrier->feeds, barrier->feed_count * sizeof *barrier->feeds);
+    node_free(node, barrier->feeds, barrier->feed_count * sizeof(*barrier->feeds));
     *barrier = (struct barrier){0};
 }
 
@@ -27,7 +27,7 @@ uint64_t replicas_barrier(struct node *node)
     uint64_t id = node->cluster.next_barrier + 1;
     struct barrier *barrier = &node->cluster.barriers[id % BARRIERS_MAX];
     clear_barrier(node, barrier);
-    barrier->feeds = node_alloc(node, node->storage.feed_count * sizeof *barrier->feeds);
+    barrier->feeds = node_alloc(node, node->storage.feed_count * sizeof(*barrier->feeds));
     if (!barrier->feeds)
         return 0;
     barrier->feed_count = node->storage.feed_count;

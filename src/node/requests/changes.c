@@ -194,7 +194,7 @@ void changes_begin(struct node *node, struct request_id id, const struct node_as
     struct request *request = request_create(node, id, ask);
     if (!request)
         return;
-    request->place = node_alloc(node, sizeof place);
+    request->place = node_alloc(node, sizeof(place));
     if (!request->place) {
         request_fail_memory(node, request);
         return;
@@ -216,6 +216,6 @@ void changes_end(struct node *node, struct request *request)
     list_remove(&node->requests.followers, &request->stream);
     node->metrics.watchers--;
     weft_buffer_finish(&request->place->cursor);
-    node_free(node, request->place, sizeof *request->place);
+    node_free(node, request->place, sizeof(*request->place));
     request_destroy(node, request);
 }

@@ -54,9 +54,9 @@ struct request *request_create(struct node *node, struct request_id id, const st
                        "this node has as many open requests as max_requests allows");
         return NULL;
     }
-    request = node_alloc(node, sizeof *request + size);
+    request = node_alloc(node, sizeof(*request) + size);
     if (!request || idmap_set(&node->requests.table, id.value, request)) {
-        node_free(node, request, sizeof *request + size);
+        node_free(node, request, sizeof(*request) + size);
         request_refuse_memory(node, id);
         return NULL;
     }
@@ -119,7 +119,7 @@ void request_destroy(struct node *node, struct request *request)
     node->metrics.requests--;
     if (request->room)
         room_unpin(node, request->room);
-    node_free(node, request, sizeof *request + request->bytes_size);
+    node_free(node, request, sizeof(*request) + request->bytes_size);
 }
 
 /// Queues a request until the commit; taken.
@@ -167,7 +167,7 @@ static bool answer_if_due(struct node *node, struct request *request)
     if (count < request->ask.wait_level && node->now_ms < request->deadline_ms && !request->gone)
         return false;
     if (count > 1)
-        snprintf(durability, sizeof durability, "replicated:%u", count);
+        snprintf(durability, sizeof(durability), "replicated:%u", count);
     finish(node, request, count > 1 ? durability : "durable");
     return true;
 }

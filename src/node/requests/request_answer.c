@@ -12,8 +12,8 @@
 
 void request_etag(char etag_out[ETAG_BYTES], const struct weft_digest *digest)
 {
-    hex_encode(etag_out, digest->bytes, sizeof digest->bytes);
-    etag_out[2 * sizeof digest->bytes] = '\0';
+    hex_encode(etag_out, digest->bytes, sizeof(digest->bytes));
+    etag_out[2 * sizeof(digest->bytes)] = '\0';
 }
 
 static void respond(struct node *node, struct request_id id, struct node_response response,
@@ -80,7 +80,7 @@ static void respond_problem(struct node *node, struct request_id id, uint16_t st
 {
     char body[384];
     int size = snprintf(
-        body, sizeof body,
+        body, sizeof(body),
         "{\"title\":\"%s\",\"status\":%u,\"code\":%u,\"reason\":\"%s\",\"detail\":\"%s\"}\n", title,
         status, code, wire_code_reason(code), detail);
     request_respond(node, id, status, "application/problem+json",
@@ -106,7 +106,7 @@ void request_refuse_condition(struct node *node, struct request_id id, const cha
                               const char *detail)
 {
     char body[256];
-    int size = snprintf(body, sizeof body,
+    int size = snprintf(body, sizeof(body),
                         "{\"title\":\"Precondition Failed\",\"status\":412,\"reason\":\"%s\","
                         "\"detail\":\"%s\"}\n",
                         reason, detail);
@@ -190,7 +190,7 @@ static bool put_state(struct node *node, struct json *json, struct room *room, u
     json_raw(json, "{");
     json_add_string(json, "document", document_name(room->document));
     json_add_epoch(json, "epoch", &room->head.epoch);
-    json_add_hex(json, "digest", digest_out->bytes, sizeof digest_out->bytes);
+    json_add_hex(json, "digest", digest_out->bytes, sizeof(digest_out->bytes));
     json_name(json, "version");
     if (version)
         request_put_version(json, &room->head.epoch, span_of_buffer(&node->version));

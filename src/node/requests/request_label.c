@@ -21,7 +21,7 @@ struct authors {
 static bool gather_author(void *context, const struct weft_author *author)
 {
     struct authors *authors = context;
-    authors->failed = weft_buffer_append(&authors->found, author, sizeof *author) != WEFT_OK;
+    authors->failed = weft_buffer_append(&authors->found, author, sizeof(*author)) != WEFT_OK;
     return !authors->failed;
 }
 
@@ -55,7 +55,7 @@ static bool put_label(void *context, const struct weft_label *label)
     struct label_list *list = context;
     struct json *json = list->json;
     char agent[17];
-    snprintf(agent, sizeof agent, "%016llx", (unsigned long long)label->id.agent);
+    snprintf(agent, sizeof(agent), "%016llx", (unsigned long long)label->id.agent);
     json_raw(json, list->count++ ? ",\n{" : "\n{");
     json_add_string(json, "label", (struct span){label->name, label->name_size});
     json_name(json, "version");

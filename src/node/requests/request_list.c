@@ -77,7 +77,7 @@ static void put_state(struct json *json, const struct row *row)
         return;
     }
     json_add_u64(json, "length", length);
-    json_add_hex(json, "digest", digest.bytes, sizeof digest.bytes);
+    json_add_hex(json, "digest", digest.bytes, sizeof(digest.bytes));
 }
 
 /// Writes who changed the document last, and its first line. Uses the catalog, or the room if the
@@ -129,8 +129,8 @@ static bool contains(struct span text, struct span search)
     uint8_t folded[TEXT_BYTES_MAX];
     if (search.size == 0)
         return true;
-    if (text.size > sizeof folded)
-        text.size = sizeof folded;
+    if (text.size > sizeof(folded))
+        text.size = sizeof(folded);
     fold_text(folded, text);
     return memmem(folded, text.size, search.data, search.size) != NULL;
 }
@@ -150,7 +150,7 @@ static void note_last(struct listing *listing, struct span name, const struct ar
         return; // it is damaged, so its place is not known: it may be shown twice
     listing->last_size = 0;
     if (listing->ask->latest)
-        listing->last_size = (size_t)snprintf((char *)listing->last, sizeof listing->last, "%llu ",
+        listing->last_size = (size_t)snprintf((char *)listing->last, sizeof(listing->last), "%llu ",
                                               (unsigned long long)head->wall_ms);
     memcpy(listing->last + listing->last_size, name.data, name.size);
     listing->last_size += name.size;
@@ -247,7 +247,7 @@ static bool gather_visit(void *context, struct span name, const struct archive_h
         principal_right(listing->node, listing->ask->who, name) >= RIGHT_VIEW) {
         listing->count++;
         listing->json->failed |=
-            weft_buffer_append(listing->gathered, &place, sizeof place) != WEFT_OK ||
+            weft_buffer_append(listing->gathered, &place, sizeof(place)) != WEFT_OK ||
             weft_buffer_append(listing->gathered, name.data, name.size) != WEFT_OK;
     }
     listing->more = ++listing->visited == LIST_SCAN_MAX;
@@ -279,19 +279,19 @@ static enum weft_status list_allowed_latest(struct listing *listing, const struc
     listing->gathered = &gathered;
     enum weft_status status = list_allowed(listing, (struct span){0}, gather_visit);
     uint32_t count = listing->count;
-    struct place *places = count > 0 ? node_alloc(node, count * sizeof *places) : NULL;
+    struct place *places = count > 0 ? node_alloc(node, count * sizeof(*places)) : NULL;
     if (places) {
         size_t at = 0;
         for (uint32_t i = 0; i < count; i++) {
-            memcpy(&places[i], gathered.data + at, sizeof *places);
-            places[i].name.data = gathered.data + at + sizeof *places;
-            at += sizeof *places + places[i].name.size;
+            memcpy(&places[i], gathered.data + at, sizeof(*places));
+            places[i].name.data = gathered.data + at + sizeof(*places);
+            at += sizeof(*places) + places[i].name.size;
         }
-        qsort(places, count, sizeof *places, compare_places);
+        qsort(places, count, sizeof(*places), compare_places);
         listing->count = 0;
         listing->more = false;
         put_places(listing, places, count, after);
-        node_free(node, places, count * sizeof *places);
+        node_free(node, places, count * sizeof(*places));
     } else if (count > 0) {
         status = WEFT_NO_MEMORY;
     }

@@ -12,7 +12,7 @@
 static void put_incarnation(struct json *json, uint64_t incarnation)
 {
     char hex[17];
-    snprintf(hex, sizeof hex, "%016llx", (unsigned long long)incarnation);
+    snprintf(hex, sizeof(hex), "%016llx", (unsigned long long)incarnation);
     json_add_string(json, "incarnation", span_of_text(hex));
 }
 
@@ -102,7 +102,7 @@ static void put_unready(struct json *json, const struct node *node)
     const char *before = "";
     json_name(json, "unready");
     json_raw(json, "[");
-    for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++) {
+    for (size_t i = 0; i < sizeof(reasons) / sizeof(*reasons); i++) {
         if (why & reasons[i].why) {
             json_raw(json, before);
             json_put_string(json, span_of_text(reasons[i].name));

@@ -17,7 +17,7 @@ static bool read_time(uint64_t *second_out, struct span text)
 {
     char word[TIME_TEXT_BYTES];
     uint64_t ms;
-    if (text.size == 0 || text.size >= sizeof word || memchr(text.data, '\0', text.size))
+    if (text.size == 0 || text.size >= sizeof(word) || memchr(text.data, '\0', text.size))
         return false;
     memcpy(word, text.data, text.size);
     word[text.size] = '\0';

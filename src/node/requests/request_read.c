@@ -26,11 +26,11 @@ static void put_times(struct json *json, const struct times *times)
         const struct times_mark *mark = times_at(times, i);
         char text[64];
         if (mark->agent != agent) {
-            snprintf(text, sizeof text, "%s\n\"%016llx\":[", agent ? "]," : "",
+            snprintf(text, sizeof(text), "%s\n\"%016llx\":[", agent ? "]," : "",
                      (unsigned long long)mark->agent);
             json_raw(json, text);
         }
-        snprintf(text, sizeof text, "%s[%llu,%llu]", mark->agent == agent ? "," : "",
+        snprintf(text, sizeof(text), "%s[%llu,%llu]", mark->agent == agent ? "," : "",
                  (unsigned long long)mark->next, (unsigned long long)mark->second);
         json_raw(json, text);
         agent = mark->agent;

@@ -46,7 +46,7 @@ static enum weft_status rename_times(struct times *times_out, const struct times
                                      const struct weft_doc *doc, struct weft_buffer *renamed)
 {
     struct renamed *pairs = (void *)renamed->data;
-    size_t count = renamed->size / sizeof *pairs;
+    size_t count = renamed->size / sizeof(*pairs);
     enum weft_status status = WEFT_OK;
     uint64_t from = 0;
     for (size_t i = 0; i < times_count(times) && status == WEFT_OK; i++) {
@@ -57,7 +57,7 @@ static enum weft_status rename_times(struct times *times_out, const struct times
         from = mark->next;
     }
     if (count > 1)
-        qsort(pairs, count, sizeof *pairs, compare_renamed);
+        qsort(pairs, count, sizeof(*pairs), compare_renamed);
     for (size_t i = 0; i < count && status == WEFT_OK; i++) {
         uint64_t second = times_of(times, pairs[i].before, 0);
         if (second) {

@@ -132,7 +132,7 @@ void request_deferred(struct node *node, struct request *request)
         } else {
             node->metrics.requests--;
             principal_release(node, request->ask.who);
-            node_free(node, request, sizeof *request + request->bytes_size);
+            node_free(node, request, sizeof(*request) + request->bytes_size);
         }
     } else {
         request_enqueue(node, request, false);

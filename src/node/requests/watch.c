@@ -17,7 +17,7 @@ static void put_head(struct node *node, struct json *json, const struct room *ro
     uint8_t token[TOKEN_BYTES];
     room_token(node, room, digest, token);
     json_raw(json, "id: ");
-    json_raw_hex(json, token, sizeof token);
+    json_raw_hex(json, token, sizeof(token));
     json_raw(json, "\nevent: ");
     json_raw(json, event);
     json_raw(json, "\ndata: {");
@@ -34,7 +34,7 @@ static bool put_text(struct node *node, struct weft_buffer *out, struct room *ro
     put_head(node, &json, room, &digest, "text");
     json_add_string(&json, "document", document_name(room->document));
     json_add_epoch(&json, "epoch", &room->head.epoch);
-    json_add_hex(&json, "digest", digest.bytes, sizeof digest.bytes);
+    json_add_hex(&json, "digest", digest.bytes, sizeof(digest.bytes));
     json_add_u64(&json, "length", weft_doc_length(room->doc, WEFT_SCALARS));
     json_name(&json, "text");
     weft_buffer_init(&text, &node->allocator);
@@ -55,7 +55,7 @@ static bool put_change(struct node *node, struct weft_buffer *out, struct room *
     if (weft_doc_digest(&digest, room->doc))
         return false;
     put_head(node, &json, room, &digest, "change");
-    json_add_hex(&json, "digest", digest.bytes, sizeof digest.bytes);
+    json_add_hex(&json, "digest", digest.bytes, sizeof(digest.bytes));
     json_raw(&json, ",\"patches\":[");
     json.failed |= weft_buffer_append(out, room->patches.data, room->patches.size) != WEFT_OK;
     json_raw(&json, "]");
@@ -97,7 +97,7 @@ static bool has_news(struct room *room)
     if (room->patches_lost || room->patches.size > 0)
         return true;
     return weft_doc_digest(&digest, room->doc) == WEFT_OK &&
-           memcmp(&digest, &room->told, sizeof digest) != 0;
+           memcmp(&digest, &room->told, sizeof(digest)) != 0;
 }
 
 /// Sends the changes to everybody who is not blocked, and the whole text to those who missed

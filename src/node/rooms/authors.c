@@ -29,7 +29,7 @@ void authors_forget(struct node *node)
 
 void authors_finish(struct node *node)
 {
-    node_free(node, node->rooms.authors, AUTHORS_MAX * sizeof *node->rooms.authors);
+    node_free(node, node->rooms.authors, AUTHORS_MAX * sizeof(*node->rooms.authors));
 }
 
 /// Returns the secret from which the agents of a name are derived.
@@ -38,7 +38,7 @@ static uint64_t agent_of(struct node *node, struct span name)
     if (name.size == 0 || name.size > WEFT_NAME_BYTES_MAX)
         return node->rooms.agent;
     if (!node->rooms.authors)
-        node->rooms.authors = node_alloc(node, AUTHORS_MAX * sizeof *node->rooms.authors);
+        node->rooms.authors = node_alloc(node, AUTHORS_MAX * sizeof(*node->rooms.authors));
     if (!node->rooms.authors)
         return node->rooms.agent;
     for (uint32_t i = 0; i < node->rooms.author_count; i++) {
@@ -63,11 +63,11 @@ uint64_t authors_agent(struct node *node, const struct room *room, struct span n
     struct hash hash;
     struct span document = document_name(room->document);
     endian_put_u64(bytes, agent_of(node, name));
-    hash_init(&hash, sizeof bytes);
+    hash_init(&hash, sizeof(bytes));
     hash_update(&hash, bytes, sizeof(uint64_t));
-    hash_update(&hash, room->head.epoch.random, sizeof room->head.epoch.random);
+    hash_update(&hash, room->head.epoch.random, sizeof(room->head.epoch.random));
     hash_update(&hash, document.data, document.size);
-    hash_finish(&hash, bytes, sizeof bytes);
+    hash_finish(&hash, bytes, sizeof(bytes));
     uint64_t agent = endian_get_u64(bytes) & ~WEFT_AGENT_RESERVED_BIT;
     return agent ? agent : 1;
 }
@@ -89,7 +89,7 @@ void authors_introduce(struct node *node, struct room *room, uint64_t agent, uin
 {
     char made_up[PEER_NAME_BYTES_MAX + 16];
     if (name.size == 0) {
-        snprintf(made_up, sizeof made_up, "HTTP via %s", node->name);
+        snprintf(made_up, sizeof(made_up), "HTTP via %s", node->name);
         name = (struct span){(const uint8_t *)made_up, fit(made_up)};
     }
     enum weft_status status = weft_doc_set_agent(room->doc, maker);

@@ -23,7 +23,7 @@ struct weft_epoch epoch_next(struct node *node, const struct room *room, bool er
 {
     struct weft_epoch next = {.counter = room->head.epoch.counter + 1};
     uint64_t before = erases ? next.counter : erasure_before(&room->head.epoch);
-    node->entropy->fill(node->entropy, next.random, sizeof next.random);
+    node->entropy->fill(node->entropy, next.random, sizeof(next.random));
     if (before > 0)
         erasure_set(&next, before);
     return next;

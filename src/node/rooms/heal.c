@@ -28,7 +28,7 @@ static struct archive_copy copy_of(const struct room *room, const struct weft_di
 {
     struct archive_copy copy = {
         .name.counter = room->head.epoch.counter, .branch = true, .epoch = room->head.epoch};
-    memcpy(copy.name.random, digest->bytes, sizeof copy.name.random);
+    memcpy(copy.name.random, digest->bytes, sizeof(copy.name.random));
     return copy;
 }
 
@@ -70,8 +70,8 @@ uint32_t heal_keep_orphan(struct node *node, struct room *room, struct client_id
                       room->document->hash};
     struct weft_digest digest;
     XXH128_canonical_t hash;
-    XXH128_canonicalFromHash(&hash, XXH3_128bits(who, sizeof who));
-    memcpy(digest.bytes, hash.digest, sizeof digest.bytes);
+    XXH128_canonicalFromHash(&hash, XXH3_128bits(who, sizeof(who)));
+    memcpy(digest.bytes, hash.digest, sizeof(digest.bytes));
     struct archive_copy copy = copy_of(room, &digest);
     struct span name = document_name(room->document);
     if (archive_has_part(&node->storage.archive, name, &copy, archive_late_part(delta)))
@@ -94,7 +94,7 @@ struct archive_copy heal_copy_of(const struct room *room, struct span delta)
     struct weft_digest digest;
     XXH128_canonical_t hash;
     XXH128_canonicalFromHash(&hash, XXH3_128bits(delta.data, delta.size));
-    memcpy(digest.bytes, hash.digest, sizeof digest.bytes);
+    memcpy(digest.bytes, hash.digest, sizeof(digest.bytes));
     return copy_of(room, &digest);
 }
 

@@ -150,7 +150,7 @@ static struct room *create(struct node *node, struct document *document)
 {
     if (stage_reserve(node, node->rooms.count))
         return NULL;
-    struct room *room = node_alloc(node, sizeof *room);
+    struct room *room = node_alloc(node, sizeof(*room));
     if (!room)
         return NULL;
     room->document = document;
@@ -293,7 +293,7 @@ static void room_destroy(struct node *node, struct room *room)
     weft_buffer_finish(&room->next_from);
     document->room = NULL;
     node->rooms.count--;
-    node_free(node, room, sizeof *room);
+    node_free(node, room, sizeof(*room));
     documents_settle(node, document);
 }
 
@@ -361,5 +361,5 @@ void room_token(struct node *node, const struct room *room, const struct weft_di
 {
     endian_put_u64(bytes_out, node->storage.incarnation);
     endian_put_u64(bytes_out + 8, room->changed_number);
-    memcpy(bytes_out + 16, digest->bytes, sizeof digest->bytes);
+    memcpy(bytes_out + 16, digest->bytes, sizeof(digest->bytes));
 }

@@ -74,8 +74,8 @@ static void note_shown(struct node *node, struct room *room, struct weft_buffer 
                        struct span delta, uint64_t by)
 {
     struct shown_head head = {by, (uint32_t)delta.size};
-    if (weft_buffer_reserve(deltas, sizeof head + delta.size) ||
-        weft_buffer_append(deltas, &head, sizeof head) ||
+    if (weft_buffer_reserve(deltas, sizeof(head) + delta.size) ||
+        weft_buffer_append(deltas, &head, sizeof(head)) ||
         weft_buffer_append(deltas, delta.data, delta.size))
         room_mark(node, room, ROOM_RESYNC);
 }

@@ -20,7 +20,7 @@ struct fresh {
 static bool add_fresh(struct weft_buffer *buffer, uint64_t index, uint64_t length)
 {
     struct fresh *fresh = (void *)buffer->data;
-    size_t count = buffer->size / sizeof *fresh;
+    size_t count = buffer->size / sizeof(*fresh);
     bool joined = length == 0;
     for (size_t i = 0; i < count; i++) {
         bool behind = index <= fresh[i].from;
@@ -32,7 +32,7 @@ static bool add_fresh(struct weft_buffer *buffer, uint64_t index, uint64_t lengt
         return true;
     struct fresh more = {index, index + length};
     if (count < FRESH_MAX)
-        return weft_buffer_append(buffer, &more, sizeof more) == WEFT_OK;
+        return weft_buffer_append(buffer, &more, sizeof(more)) == WEFT_OK;
     fresh->from = more.from < fresh->from ? more.from : fresh->from;
     fresh->to = more.to > fresh->to ? more.to : fresh->to;
     return true;
@@ -43,7 +43,7 @@ static bool add_fresh(struct weft_buffer *buffer, uint64_t index, uint64_t lengt
 static bool delete_old(struct weft_buffer *buffer, uint64_t index, uint64_t length)
 {
     struct fresh *fresh = (void *)buffer->data;
-    for (size_t i = 0; i < buffer->size / sizeof *fresh && length > 0; i++) {
+    for (size_t i = 0; i < buffer->size / sizeof(*fresh) && length > 0; i++) {
         if (index < fresh[i].to && fresh[i].from < index + length)
             return false;
         fresh[i].to -= index < fresh[i].from ? length : 0;

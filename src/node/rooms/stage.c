@@ -18,9 +18,9 @@ enum weft_status stage_reserve(struct node *node, uint32_t count)
     struct staged_rooms *open = &node->rooms.open;
     struct staged_rooms *away = &node->rooms.away;
     enum weft_status status =
-        node_grow(node, &open->items, &open->capacity, count, sizeof *open->items);
+        node_grow(node, &open->items, &open->capacity, count, sizeof(*open->items));
     return status ? status
-                  : node_grow(node, &away->items, &away->capacity, count, sizeof *away->items);
+                  : node_grow(node, &away->items, &away->capacity, count, sizeof(*away->items));
 }
 
 void stage_room(struct node *node, struct room *room)

@@ -23,10 +23,10 @@ uint64_t archive_late_part(struct span delta)
 
 struct archive_copy archive_left_out(const struct weft_epoch *epoch)
 {
-    static const char random[sizeof epoch->random] = "weft: left out.";
+    static const char random[sizeof(epoch->random)] = "weft: left out.";
     struct archive_copy copy = {.name.counter = epoch->counter, .branch = true, .epoch = *epoch};
-    memcpy(copy.name.random, random, sizeof copy.name.random);
-    for (size_t i = 0; i < sizeof copy.name.random; i++)
+    memcpy(copy.name.random, random, sizeof(copy.name.random));
+    for (size_t i = 0; i < sizeof(copy.name.random); i++)
         copy.name.random[i] ^= epoch->random[i];
     return copy;
 }
@@ -137,8 +137,8 @@ static bool removal_visit(void *context, struct span key, struct span value)
     if (!record_key_recovery_decode(&document, &epoch, &part, key) ||
         !span_equal(document, removal->name) || weft_epoch_compare(&epoch, removal->copy) != 0)
         return false;
-    removal->status = weft_buffer_append(&removal->parts, &part, sizeof part);
-    return removal->status == WEFT_OK && removal->parts.size <= RECOVERY_REMOVED_MAX * sizeof part;
+    removal->status = weft_buffer_append(&removal->parts, &part, sizeof(part));
+    return removal->status == WEFT_OK && removal->parts.size <= RECOVERY_REMOVED_MAX * sizeof(part);
 }
 
 enum weft_status archive_remove_recovery(bool *more_out, const struct archive *archive,
@@ -154,7 +154,7 @@ enum weft_status archive_remove_recovery(bool *more_out, const struct archive *a
     *more_out = count > RECOVERY_REMOVED_MAX;
     for (size_t i = 0; i < count && i < RECOVERY_REMOVED_MAX && status == WEFT_OK; i++) {
         uint64_t part;
-        memcpy(&part, removal.parts.data + i * sizeof part, sizeof part);
+        memcpy(&part, removal.parts.data + i * sizeof(part), sizeof(part));
         key = record_key_recovery(name, copy, part);
         status = archive->store->remove(archive->store, STORE_RECOVERY, record_key_span(&key));
     }
@@ -230,7 +230,7 @@ static bool recoveries_visit(void *context, struct span key, struct span value)
     struct weft_epoch epoch;
     uint64_t part;
     if (!record_key_recovery_decode(&document, &epoch, &part, key) ||
-        document.size > sizeof recoveries->document)
+        document.size > sizeof(recoveries->document))
         return true;
     if (recoveries->name.size > 0 && !span_equal(document, recoveries->name))
         return false; // keys of this document come first: a zero follows its name
@@ -310,7 +310,7 @@ static void note_unplaced(void *context, struct weft_id id, const uint8_t *text,
     struct reading *reading = context;
     struct piece piece = {id, reading->unplaced.size, size};
     enum weft_status status = weft_buffer_append(&reading->unplaced, text, size);
-    status = status ? status : weft_buffer_append(&reading->pieces, &piece, sizeof piece);
+    status = status ? status : weft_buffer_append(&reading->pieces, &piece, sizeof(piece));
     reading->status = status ? status : reading->status;
 }
 
@@ -413,11 +413,11 @@ static int compare_pieces(const void *left, const void *right)
 static enum weft_status put_unplaced(struct weft_buffer *out, struct reading *reading)
 {
     struct piece *pieces = (struct piece *)(void *)reading->pieces.data;
-    size_t count = reading->pieces.size / sizeof *pieces;
+    size_t count = reading->pieces.size / sizeof(*pieces);
     const struct piece *last = NULL;
     enum weft_status status = WEFT_OK;
     if (count > 1)
-        qsort(pieces, count, sizeof *pieces, compare_pieces);
+        qsort(pieces, count, sizeof(*pieces), compare_pieces);
     for (size_t i = 0; i < count && status == WEFT_OK; i++) {
         const struct piece *piece = &pieces[i];
         const uint8_t *text = reading->unplaced.data + piece->offset;

@@ -16,7 +16,7 @@ uint64_t documents_hash(const struct node *node, struct span name)
 
 static size_t size_of(const struct document *document)
 {
-    return sizeof *document + document->name_size;
+    return sizeof(*document) + document->name_size;
 }
 
 struct document *documents_find(struct node *node, struct span name)
@@ -32,7 +32,7 @@ struct document *documents_get(struct node *node, struct span name)
     struct document *document = documents_find(node, name);
     if (document)
         return document;
-    document = node_alloc(node, sizeof *document + name.size);
+    document = node_alloc(node, sizeof(*document) + name.size);
     if (!document)
         return NULL;
     document->hash = documents_hash(node, name);
@@ -66,7 +66,7 @@ static void unlink_document(struct node *node, struct document *document)
 
 static void free_document(struct node *node, struct document *document)
 {
-    node_free(node, document->tail, document->tail_capacity * sizeof *document->tail);
+    node_free(node, document->tail, document->tail_capacity * sizeof(*document->tail));
     node_free(node, document, size_of(document));
 }
 
@@ -111,12 +111,12 @@ enum weft_status document_reserve(struct node *node, struct document *document)
         return WEFT_OK;
     if (document->tail_first > document->tail_count) {
         memmove(document->tail, document_numbers(document),
-                document->tail_count * sizeof *document->tail);
+                document->tail_count * sizeof(*document->tail));
         document->tail_first = 0;
         return WEFT_OK;
     }
     return node_grow(node, &document->tail, &document->tail_capacity,
-                     document->tail_first + document->tail_count, sizeof *document->tail);
+                     document->tail_first + document->tail_count, sizeof(*document->tail));
 }
 
 void document_push(struct document *document, uint64_t number)

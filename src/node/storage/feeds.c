@@ -46,15 +46,15 @@ static struct feed *feed_add(struct node *node, uint64_t incarnation)
         return NULL;
     }
     if (node_grow(node, &node->storage.feeds, &node->storage.feed_capacity,
-                  node->storage.feed_count, sizeof *node->storage.feeds))
+                  node->storage.feed_count, sizeof(*node->storage.feeds)))
         return NULL;
-    struct feed *feed = node_alloc(node, sizeof *feed);
+    struct feed *feed = node_alloc(node, sizeof(*feed));
     if (!feed)
         return NULL;
     feed->incarnation = incarnation;
     feed->continued_to = FEED_NOT_TOLD;
     if (idmap_set(&node->storage.feed_index, feed->incarnation, feed)) {
-        node_free(node, feed, sizeof *feed);
+        node_free(node, feed, sizeof(*feed));
         return NULL;
     }
     node->storage.feeds[node->storage.feed_count++] = feed;
@@ -127,17 +127,18 @@ void feeds_declare(struct node *node, struct peer_list list)
 
 void feeds_free(struct node *node, struct feed *feed)
 {
-    node_free(node, feed->marks, feed->mark_capacity * sizeof *feed->marks);
-    node_free(node, feed, sizeof *feed);
+    node_free(node, feed->marks, feed->mark_capacity * sizeof(*feed->marks));
+    node_free(node, feed, sizeof(*feed));
 }
 
 void feeds_finish(struct node *node)
 {
     for (uint32_t i = 0; i < node->storage.feed_count; i++)
         feeds_free(node, node->storage.feeds[i]);
-    node_free(node, node->storage.feeds, node->storage.feed_capacity * sizeof *node->storage.feeds);
+    node_free(node, node->storage.feeds,
+              node->storage.feed_capacity * sizeof(*node->storage.feeds));
     node_free(node, node->storage.dirty_feeds,
-              node->storage.dirty_feed_capacity * sizeof *node->storage.dirty_feeds);
+              node->storage.dirty_feed_capacity * sizeof(*node->storage.dirty_feeds));
     idmap_finish(&node->storage.feed_index);
 }
 
@@ -169,7 +170,7 @@ static void mark(struct node *node, struct feed *feed, uint64_t sequence, uint64
         feed->mark_first = 0;
         end = feed->mark_count;
     }
-    if (node_grow(node, &feed->marks, &feed->mark_capacity, end, sizeof *feed->marks))
+    if (node_grow(node, &feed->marks, &feed->mark_capacity, end, sizeof(*feed->marks)))
         return;
     feed->marks[end] = (struct feed_mark){sequence, number};
     feed->mark_count++;
@@ -249,7 +250,7 @@ void feeds_touch(struct node *node, struct feed *feed)
     if (feed->dirty)
         return;
     if (node_grow(node, &node->storage.dirty_feeds, &node->storage.dirty_feed_capacity,
-                  node->storage.dirty_feed_count, sizeof *node->storage.dirty_feeds)) {
+                  node->storage.dirty_feed_count, sizeof(*node->storage.dirty_feeds))) {
         node->storage.open->failed = true;
         return;
     }
@@ -275,7 +276,7 @@ void feeds_stage(struct node *node, struct group *group)
         struct feed *feed = node->storage.dirty_feeds[i];
         feed->dirty = false;
         if (feeds_stage_one(node, feed) || node_grow(node, &group->feeds, &group->feed_capacity,
-                                                     group->feed_count, sizeof *group->feeds)) {
+                                                     group->feed_count, sizeof(*group->feeds))) {
             group->failed = true;
             continue;
         }

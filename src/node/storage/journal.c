@@ -31,7 +31,7 @@ void journal_finish(struct node *node)
 {
     for (int i = 0; i < 2; i++) {
         struct group *group = &node->storage.groups[i];
-        node_free(node, group->feeds, group->feed_capacity * sizeof *group->feeds);
+        node_free(node, group->feeds, group->feed_capacity * sizeof(*group->feeds));
         node_free(node, group->pruned, group->pruned_capacity * sizeof(struct document *));
         weft_buffer_finish(&group->fresh);
     }
@@ -143,13 +143,13 @@ enum weft_status journal_put_own(struct node *node, struct document *document, s
     struct feed *own = feeds_own(node);
     uint32_t size = (uint32_t)value.size;
     bool sent = fresh->size < FRESH_BYTES_KEPT; // the other nodes pull the rest
-    if ((sent && weft_buffer_reserve(fresh, sizeof size + size)) ||
+    if ((sent && weft_buffer_reserve(fresh, sizeof(size) + size)) ||
         journal_put(node, document, value, number_out))
         return WEFT_NO_MEMORY;
     if (sent) {
-        memcpy(fresh->data + fresh->size, &size, sizeof size);
-        memcpy(fresh->data + fresh->size + sizeof size, value.data, size);
-        fresh->size += sizeof size + size;
+        memcpy(fresh->data + fresh->size, &size, sizeof(size));
+        memcpy(fresh->data + fresh->size + sizeof(size), value.data, size);
+        fresh->size += sizeof(size) + size;
     }
     feeds_advance(node, own, *number_out);
     group->own_sequence = own->prefix;

@@ -47,8 +47,7 @@ static bool takes_token(const struct command *command)
 static void list_fill(struct option_list *list, const struct command *command)
 {
     list->count = 0;
-    for (const struct command_option *option = command->options;
-         option != NULL && option->name != NULL; option++)
+    for (const struct command_option *option = command->options; option && option->name; option++)
         list_add(list, option, false);
     if (command->configures) {
         size_t count;
@@ -76,7 +75,7 @@ static int say_unknown(const struct option_list *list, const char *given)
     snprintf(name, sizeof(name), "%.*s", (int)strcspn(given, "="), given + strspn(given, "-"));
     name[strcspn(name, "=")] = '\0';
     const char *nearest = config_nearest(name, names, list->count);
-    if (nearest == NULL)
+    if (!nearest)
         return complain(EXIT_USAGE, "unknown option %.80s", given);
     return complain(EXIT_USAGE, "unknown option %.*s; did you mean --%s?", (int)strcspn(given, "="),
                     given, nearest);
@@ -113,14 +112,13 @@ static int take_option(struct arguments *arguments, const struct command *comman
     // The list is on the caller's stack, so take the name from a table that stays.
     const char *name = NULL;
     const struct config_option *configured = config_find(list->options[index].name);
-    for (const struct command_option *own = command->options; own != NULL && own->name != NULL;
-         own++)
+    for (const struct command_option *own = command->options; own && own->name; own++)
         if (strcmp(own->name, list->options[index].name) == 0)
             name = own->name;
-    if (name == NULL && configured != NULL)
+    if (!name && configured)
         name = configured->name;
     arguments->given[arguments->given_count++] =
-        (struct given_option){name, value != NULL ? value : "true"};
+        (struct given_option){name, value ? value : "true"};
     return EXIT_FINE;
 }
 
@@ -130,12 +128,11 @@ static void fill_getopt(struct option *longs, char *letters, const struct option
     *letters++ = ':';
     for (size_t i = 0; i < list->count; i++) {
         const struct command_option *option = &list->options[i];
-        longs[i] =
-            (struct option){option->name, option->value != NULL ? required_argument : no_argument,
-                            NULL, 256 + (int)i};
+        longs[i] = (struct option){option->name, option->value ? required_argument : no_argument,
+                                   NULL, 256 + (int)i};
         if (option->letter != '\0')
             *letters++ = option->letter;
-        if (option->letter != '\0' && option->value != NULL)
+        if (option->letter != '\0' && option->value)
             *letters++ = ':';
     }
     *letters = '\0';
@@ -180,8 +177,8 @@ static int parse_options(struct arguments *arguments, const struct option_list *
         size_t index = index_of(list, found);
         const struct command_option *option = &list->options[index];
         // When the value is a word of its own, the option is the word before it.
-        const char *word = option->value != NULL && optarg == argv[optind - 1] ? argv[optind - 2]
-                                                                               : argv[optind - 1];
+        const char *word =
+            option->value && optarg == argv[optind - 1] ? argv[optind - 2] : argv[optind - 1];
         if (found >= 256 && abbreviated(word, option->name))
             return say_unknown(list, word);
         int code = take_option(arguments, arguments->command, list, index, optarg);
@@ -237,7 +234,7 @@ int arguments_number(uint64_t *number_out, const struct arguments *arguments, co
     const char *value = arguments_value(arguments, name);
     char dashed[NAME_BYTES];
     char error[CONFIG_ERROR_BYTES];
-    if (value == NULL)
+    if (!value)
         return EXIT_FINE;
     snprintf(dashed, sizeof(dashed), "--%s", name);
     struct config_option option = {
@@ -259,16 +256,16 @@ static void print_option(const struct command *command, const struct command_opt
     char left[80];
     char usual[CONFIG_ERROR_BYTES] = "";
     const struct config_option *configured = command->configures ? config_find(option->name) : NULL;
-    if (configured != NULL && configured->kind == CONFIG_TEXT && configured->text != NULL)
+    if (configured && configured->kind == CONFIG_TEXT && configured->text)
         snprintf(usual, sizeof(usual), "; default %s", configured->text);
-    else if (configured != NULL && configured->number != 0) {
+    else if (configured && configured->number != 0) {
         memcpy(usual, "; default ", sizeof("; default "));
         config_value_format(usual + strlen(usual), configured, configured->number);
     }
     int used = option->letter != '\0' ? snprintf(left, sizeof(left), "-%c, ", option->letter)
                                       : snprintf(left, sizeof(left), "    ");
     snprintf(left + used, sizeof(left) - (size_t)used, "--%s%s%s", option->name,
-             option->value != NULL ? " " : "", option->value != NULL ? option->value : "");
+             option->value ? " " : "", option->value ? option->value : "");
     printf("  %-31s %s%s\n", left, option->help, usual);
 }
 
@@ -278,7 +275,7 @@ void arguments_help(const struct command *command)
     list_fill(&list, command);
     printf("usage: weft %s%s%s\n\n%s\n", command->name, command->arguments[0] != '\0' ? " " : "",
            command->arguments, command->summary);
-    if (command->details != NULL)
+    if (command->details)
         printf("%s\n", command->details);
     printf("\n");
     for (size_t i = 0; i < list.count; i++) {

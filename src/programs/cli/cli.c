@@ -16,7 +16,7 @@ static void print_overview(FILE *stream)
 {
     fprintf(stream, "weft: edit documents together, without a central server\n\n"
                     "usage: weft COMMAND [ARGUMENTS]      weft COMMAND --help\n\n");
-    for (size_t i = 0; commands[i] != NULL; i++)
+    for (size_t i = 0; commands[i]; i++)
         fprintf(stream, "  %-17s %s\n", commands[i]->name, commands[i]->summary);
     fprintf(stream, "\nURL is the address of a node, http://HOST:PORT. DIR is a data directory; "
                     "its node may be running.\nExit codes: 0 success, 1 different or not found, 2 "
@@ -28,10 +28,10 @@ static void print_overview(FILE *stream)
 static int match(const char *name, int argc, char **argv)
 {
     const char *second = strchr(name, ' ');
-    size_t first = second != NULL ? (size_t)(second - name) : strlen(name);
+    size_t first = second ? (size_t)(second - name) : strlen(name);
     if (argc < 2 || strlen(argv[1]) != first || strncmp(argv[1], name, first) != 0)
         return 0;
-    if (second == NULL)
+    if (!second)
         return 1;
     return argc > 2 && strcmp(argv[2], second + 1) == 0 ? 2 : 0;
 }
@@ -40,7 +40,7 @@ static int match(const char *name, int argc, char **argv)
 static bool is_group(const char *word)
 {
     size_t size = strlen(word);
-    for (size_t i = 0; commands[i] != NULL; i++) {
+    for (size_t i = 0; commands[i]; i++) {
         const struct command *command = commands[i];
         if (strncmp(command->name, word, size) == 0 && command->name[size] == ' ')
             return true;
@@ -53,7 +53,7 @@ static int say_group(const char *word, bool asked)
 {
     size_t size = strlen(word);
     FILE *stream = asked ? stdout : stderr;
-    for (size_t i = 0; commands[i] != NULL; i++) {
+    for (size_t i = 0; commands[i]; i++) {
         const struct command *command = commands[i];
         if (strncmp(command->name, word, size) == 0 && command->name[size] == ' ')
             fprintf(stream, "usage: weft %s %s\n           %s\n", command->name, command->arguments,
@@ -76,12 +76,12 @@ static int say_no_command(int argc, char **argv, bool asks_help)
     if (group && (argc < 3 || is_help(argv[2])))
         return say_group(argv[1], asks_help || argc > 2);
     snprintf(given, sizeof(given), group ? "%s %.40s" : "%.40s", argv[1], group ? argv[2] : "");
-    while (commands[count] != NULL && count < NAMES_MAX) {
+    while (commands[count] && count < NAMES_MAX) {
         names[count] = commands[count]->name;
         count++;
     }
     const char *nearest = given[0] != '-' ? config_nearest(given, names, count) : NULL;
-    if (nearest == NULL)
+    if (!nearest)
         return complain(EXIT_USAGE, "unknown command \"%s\"; weft --help lists all commands",
                         given);
     return complain(EXIT_USAGE, "unknown command \"%s\"; did you mean \"%s\"?", given, nearest);
@@ -117,7 +117,7 @@ int cli_run(int argc, char **argv)
         argv++;
         argc--;
     }
-    for (size_t i = 0; commands[i] != NULL; i++) {
+    for (size_t i = 0; commands[i]; i++) {
         const struct command *command = commands[i];
         int words = match(command->name, argc, argv);
         if (words == 0)

@@ -30,7 +30,7 @@ int complain(enum exit_code code, const char *format, ...)
 
 int complain_about(enum exit_code code, const char *path, const char *error)
 {
-    if (strstr(error, path) != NULL)
+    if (strstr(error, path))
         return complain(code, "%s", error);
     return complain(code, "%s: %s", path, error);
 }

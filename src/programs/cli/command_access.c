@@ -47,7 +47,7 @@ static int post(json_t **answer_out, const struct arguments *arguments, const ch
 {
     char *text = json_dumps(body, JSON_COMPACT);
     json_decref(body);
-    if (text == NULL)
+    if (!text)
         return complain(EXIT_USAGE, "names must be UTF-8");
     struct remote_ask ask = {
         .method = "POST", .path = {path}, .subject = subject, .body = span_of_text(text)};
@@ -65,21 +65,20 @@ static int run_link(const struct arguments *arguments)
     int code = read_duration(&seconds, arguments);
     if (code != EXIT_FINE)
         return code;
-    if (document != NULL && right == NULL)
+    if (document && !right)
         return complain(EXIT_USAGE, "add what the link allows: view, read, write or manage");
-    if (right != NULL && check_right(right) != EXIT_FINE)
+    if (right && check_right(right) != EXIT_FINE)
         return EXIT_USAGE;
     json_t *body =
-        document == NULL
-            ? json_pack("{s:s, s:s, s:b}", "document", "*", "right", "manage", "operate", 1)
-            : json_pack("{s:s, s:s, s:s*, s:o*}", "document", document, "right", right, "name",
-                        arguments_value(arguments, "name"), "for",
-                        seconds > 0 ? json_integer((json_int_t)seconds) : NULL);
+        !document ? json_pack("{s:s, s:s, s:b}", "document", "*", "right", "manage", "operate", 1)
+                  : json_pack("{s:s, s:s, s:s*, s:o*}", "document", document, "right", right,
+                              "name", arguments_value(arguments, "name"), "for",
+                              seconds > 0 ? json_integer((json_int_t)seconds) : NULL);
     code = post(&answer, arguments, "/v1/links", "link", body);
     const char *url = json_string_value(json_object_get(answer, "url"));
     if (code == EXIT_FINE)
-        printf("%s\n", url != NULL ? url : "");
-    if (code == EXIT_FINE && document == NULL)
+        printf("%s\n", url ? url : "");
+    if (code == EXIT_FINE && !document)
         remark("Open it within %u minutes. It makes you the manager in that browser.",
                ACCESS_OPEN_S / 60);
     json_decref(answer);
@@ -181,11 +180,11 @@ static int run_revoke(const struct arguments *arguments)
 {
     const char *who = arguments_word(arguments, 1);
     const char *links = arguments_value(arguments, "links");
-    if ((who == NULL) == (links == NULL))
+    if ((!who) == (!links))
         return complain(EXIT_USAGE, "give either a person or --links DOC|PATTERN");
     return change_access(arguments, "/v1/access/revoke",
-                         who != NULL ? json_pack("{s:s}", "who", who)
-                                     : json_pack("{s:s}", "pattern", links));
+                         who ? json_pack("{s:s}", "who", who)
+                             : json_pack("{s:s}", "pattern", links));
 }
 
 static const struct command_option revoke_options[] = {
@@ -212,10 +211,10 @@ static json_t *read_grants(const struct arguments *arguments)
 {
     json_t *grants = json_object();
     const char *word;
-    for (int i = 0; (word = arguments_word(arguments, i)) != NULL; i++) {
+    for (int i = 0; (word = arguments_word(arguments, i)); i++) {
         const char *equals = strrchr(word, '=');
         enum right right;
-        if (equals == NULL || equals == word || !claims_right_of(&right, equals + 1)) {
+        if (!equals || equals == word || !claims_right_of(&right, equals + 1)) {
             complain(EXIT_USAGE,
                      "%.200s: must look like notes/7=write, with view, read, write or "
                      "manage",
@@ -242,10 +241,10 @@ static int run_make(const struct arguments *arguments)
     uint64_t seconds = TOKEN_S;
     struct jwk_set set;
     int code = read_duration(&seconds, arguments);
-    if (code == EXIT_FINE && (secret == NULL || subject == NULL))
+    if (code == EXIT_FINE && (!secret || !subject))
         code = complain(EXIT_USAGE, "needs --secret FILE and --sub ID");
     json_t *grants = code == EXIT_FINE ? read_grants(arguments) : NULL;
-    if (grants == NULL)
+    if (!grants)
         return EXIT_USAGE;
     code = read_secret(&set, secret);
     if (code != EXIT_FINE) {
@@ -256,8 +255,8 @@ static int run_make(const struct arguments *arguments)
     json_t *claims = json_pack("{s:s, s:s*, s:s, s:I, s:I, s:o}", "sub", subject, "name",
                                arguments_value(arguments, "name"), "aud", CLAIMS_AUDIENCE, "iat",
                                now, "exp", now + (json_int_t)seconds, "weft", grants);
-    char *token = claims != NULL ? jwt_make(claims, &set.keys[0]) : NULL;
-    if (token != NULL)
+    char *token = claims ? jwt_make(claims, &set.keys[0]) : NULL;
+    if (token)
         printf("%s\n", token);
     else
         code = complain(EXIT_USAGE, "names must be UTF-8");
@@ -295,7 +294,7 @@ static int print_claims(struct span token)
         return complain(EXIT_DIFFERENT, "%s", why);
     char *header = json_dumps(jwt.header, JSON_COMPACT);
     char *claims = json_dumps(jwt.claims, JSON_INDENT(2));
-    printf("%s\n%s\n", header != NULL ? header : "", claims != NULL ? claims : "");
+    printf("%s\n%s\n", header ? header : "", claims ? claims : "");
     free(header);
     free(claims);
     jwt_finish(&jwt);
@@ -316,17 +315,17 @@ static int run_read(const struct arguments *arguments)
                                  .now_ms = clock->wall_ms(clock)};
     int code = credential_read(arguments_word(arguments, 0));
     code = code == EXIT_FINE ? print_claims(credential()) : code;
-    if (code == EXIT_FINE && secret != NULL)
+    if (code == EXIT_FINE && secret)
         code = read_secret(&set, secret);
     if (code != EXIT_FINE || !jwt_read(&jwt, credential(), &why))
         return code;
-    if (secret != NULL && jwt_check(&jwt, &set) != JWT_SIGNED)
+    if (secret && jwt_check(&jwt, &set) != JWT_SIGNED)
         code = complain(EXIT_DIFFERENT, "nodes refuse it: it is not signed with %.200s", secret);
     else if (claims_read(&claims, &lists, jwt.claims, &rules, &why) != VERDICT_VALID)
         code = complain(EXIT_DIFFERENT, "nodes refuse it: %s", why);
     else
-        remark(secret != NULL ? "Nodes with this secret accept it."
-                              : "Its claims are fine. Its signature was not checked.");
+        remark(secret ? "Nodes with this secret accept it."
+                      : "Its claims are fine. Its signature was not checked.");
     claims_lists_finish(&lists);
     jwk_set_finish(&set);
     jwt_finish(&jwt);

@@ -68,7 +68,7 @@ static int resolve(struct sockaddr_in *address_out, const char *url)
 
 static const struct scenario *find_scenario(const char *name)
 {
-    for (const struct scenario *scenario = scenarios_all; scenario->name != NULL; scenario++)
+    for (const struct scenario *scenario = scenarios_all; scenario->name; scenario++)
         if (strcmp(scenario->name, name) == 0)
             return scenario;
     return NULL;
@@ -98,15 +98,15 @@ static int read_options(struct scenarios *scenarios, const struct arguments *arg
 static int run_scenarios(struct scenarios *scenarios, const struct arguments *arguments)
 {
     for (int i = 0; i < arguments->positional_count; i++)
-        if (find_scenario(arguments_word(arguments, i)) == NULL)
+        if (!find_scenario(arguments_word(arguments, i)))
             return complain(EXIT_USAGE, "there is no scenario \"%s\"; see --help",
                             arguments_word(arguments, i));
     const char *error = server_place_open(&scenarios->place, arguments_value(arguments, "peers"));
-    if (error != NULL)
+    if (error)
         return complain(EXIT_REFUSED, "%s: %s", scenarios->place.data, error);
     for (int i = 0; i < arguments->positional_count; i++)
         scenario_run(scenarios, find_scenario(arguments_word(arguments, i)));
-    for (int i = 0; arguments->positional_count == 0 && scenarios_all[i].name != NULL; i++)
+    for (int i = 0; arguments->positional_count == 0 && scenarios_all[i].name; i++)
         if (!scenarios_all[i].asked)
             scenario_run(scenarios, &scenarios_all[i]);
     server_place_close(&scenarios->place);
@@ -118,7 +118,7 @@ static int show_figures(const struct scenarios *scenarios, const struct argument
     static const char *const no_columns[] = {NULL};
     const char *plot = arguments_value(arguments, "plot");
     struct output output;
-    if (plot != NULL && !figures_draw(scenarios->figures, plot))
+    if (plot && !figures_draw(scenarios->figures, plot))
         return complain(EXIT_REFUSED, "%s: %s", plot, strerror(errno));
     if (arguments->format == FORMAT_TABLE) {
         figures_print(scenarios->figures);
@@ -135,7 +135,7 @@ static int run_bench_serve(const struct arguments *arguments)
 {
     static struct scenarios scenarios = {.say = remark};
     const char *first = arguments_word(arguments, 0);
-    bool running = first != NULL && strstr(first, "://") != NULL;
+    bool running = first && strstr(first, "://");
     int code = read_options(&scenarios, arguments);
     if (code == EXIT_FINE && running)
         code = resolve(&scenarios.node, first);

@@ -11,7 +11,7 @@
 static bool is_up(const json_t *member)
 {
     const char *state = json_string_value(json_object_get(member, "state"));
-    return state != NULL && (strcmp(state, "up") == 0 || strcmp(state, "self") == 0);
+    return state && (strcmp(state, "up") == 0 || strcmp(state, "self") == 0);
 }
 
 static int run_members(const struct arguments *arguments)
@@ -27,7 +27,7 @@ static int run_members(const struct arguments *arguments)
         output_begin(&output, arguments, columns);
         for (size_t i = 0; i < json_array_size(members); i++) {
             json_t *row = json_copy(json_array_get(members, i));
-            if (row != NULL)
+            if (row)
                 json_object_set_new(row, "up", json_boolean(is_up(row)));
             output_row(&output, row);
         }

@@ -32,7 +32,7 @@ static json_t *head_of(const char *name, struct weft_doc *doc, const struct hist
     char epoch_text[HEX_EPOCH_BYTES];
     char digest_text[HEX_DIGEST_BYTES];
     json_t *version = version_of(doc, words);
-    if (version == NULL || weft_doc_digest(&digest, doc) != WEFT_OK) {
+    if (!version || weft_doc_digest(&digest, doc) != WEFT_OK) {
         json_decref(version);
         return NULL;
     }
@@ -49,7 +49,7 @@ static json_t *head_of(const char *name, struct weft_doc *doc, const struct hist
 static json_t *runs_json(const struct history *history)
 {
     json_t *rows = json_array();
-    for (size_t i = 0; rows != NULL && i < history->count; i++)
+    for (size_t i = 0; rows && i < history->count; i++)
         json_array_append_new(rows, run_json(history, &history->runs[i]));
     return rows;
 }
@@ -72,7 +72,7 @@ static int dump(const struct arguments *arguments, struct weft_doc *doc)
     json_t *head = NULL;
     if (history_init(&history, doc) == WEFT_OK)
         head = head_of(arguments_word(arguments, 1), doc, &history, table);
-    if (head != NULL && runs && !table)
+    if (head && runs && !table)
         json_object_set_new(head, "runs", runs_json(&history));
     int code = output_object(arguments, head);
     if (code == EXIT_FINE && runs && table)

@@ -91,9 +91,9 @@ static int run_label(const struct arguments *arguments)
     struct asked asked = {.if_match = ""}; // without --at: the version at that time
     const char *label = arguments_word(arguments, 2);
     bool deletes = arguments_has(arguments, "delete");
-    if (label == NULL && (deletes || arguments_has(arguments, "at")))
+    if (!label && (deletes || arguments_has(arguments, "at")))
         return complain(EXIT_USAGE, "name the label: weft label URL DOC NAME");
-    if (label == NULL)
+    if (!label)
         return list_labels(arguments);
     if (deletes && arguments_has(arguments, "at"))
         return complain(EXIT_USAGE, "--at and --delete cannot be used together");

@@ -78,8 +78,8 @@ static enum weft_status show_edit(struct log *log, const struct history_run *run
     time_format(time, 1000 * times_of(&log->times, run->agent, run->seq + run->length - 1));
     json_object_set_new(row, "time", json_string(time));
     const char *author = people_name(&log->people, run->agent);
-    json_object_set_new(row, "author", author != NULL ? json_string(author) : json_null());
-    enum weft_status status = row != NULL && log->versions ? set_version(row, log) : WEFT_OK;
+    json_object_set_new(row, "author", author ? json_string(author) : json_null());
+    enum weft_status status = row && log->versions ? set_version(row, log) : WEFT_OK;
     output_row(&log->output, row);
     return status;
 }

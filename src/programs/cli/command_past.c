@@ -56,8 +56,8 @@ static json_t *text_json(const struct look *look, const struct weft_buffer *text
     char epoch_text[HEX_EPOCH_BYTES];
     epoch_hex(epoch_text, &epoch);
     json_t *version = version_json(span_of_buffer(&look->version));
-    if (version == NULL || weft_doc_length_at(&length, look->doc, WEFT_SCALARS, look->version.data,
-                                              look->version.size) != WEFT_OK) {
+    if (!version || weft_doc_length_at(&length, look->doc, WEFT_SCALARS, look->version.data,
+                                       look->version.size) != WEFT_OK) {
         json_decref(version);
         return NULL;
     }
@@ -198,7 +198,7 @@ static json_t *span_json(const struct weft_diff_span *span)
     char id[ID_BYTES];
     id_format(id, span->id);
     json_t *text =
-        span->text != NULL ? output_text((struct span){span->text, span->text_size}) : json_null();
+        span->text ? output_text((struct span){span->text, span->text_size}) : json_null();
     return json_pack("{s:s, s:s, s:I, s:I, s:I, s:o}", "kind", kinds[span->kind], "id", id,
                      "length", (json_int_t)span->length, "before", (json_int_t)span->index_before,
                      "after", (json_int_t)span->index_after, "text", text);

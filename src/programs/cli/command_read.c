@@ -36,7 +36,7 @@ static int run_ls(const struct arguments *arguments)
     int code = place_open(&place, arguments_word(arguments, 0));
     if (code == EXIT_FINE) {
         output_begin(&output, arguments, columns);
-        code = place_list(&place, prefix != NULL ? prefix : "", list_row, &output);
+        code = place_list(&place, prefix ? prefix : "", list_row, &output);
         code = output_end(&output, code);
     }
     place_close(&place);
@@ -91,11 +91,11 @@ const struct command cat_command = {
 
 static int read_file(struct weft_buffer *text, const char *path)
 {
-    bool standard = path == NULL || strcmp(path, "-") == 0;
+    bool standard = !path || strcmp(path, "-") == 0;
     FILE *file = standard ? stdin : fopen(path, "rb");
     char piece[1 << 16];
     size_t size;
-    if (file == NULL)
+    if (!file)
         return complain(EXIT_USAGE, "%s: %s", path, strerror(errno));
     int code = EXIT_FINE;
     while (code == EXIT_FINE && (size = fread(piece, 1, sizeof(piece), file)) > 0)
@@ -129,8 +129,7 @@ static int remark_state(const struct remote *remote, const char *name, uint64_t 
     else if (replicas > 1)
         snprintf(where, sizeof(where), "on %" PRIu64 " disks", disks);
     remark("%s: %" JSON_INTEGER_FORMAT " characters, digest %s, %s", name,
-           json_integer_value(json_object_get(state, "length")), digest != NULL ? digest : "-",
-           where);
+           json_integer_value(json_object_get(state, "length")), digest ? digest : "-", where);
     json_decref(state);
     return disks < replicas ? EXIT_DIFFERENT : EXIT_FINE;
 }
@@ -147,8 +146,8 @@ static int put(const struct arguments *arguments, struct remote *remote,
                              .replicas = replicas,
                              .fields = {"Content-Type: text/plain; charset=utf-8"},
                              .body = span_of_buffer(text)};
-    snprintf(match_field, sizeof(match_field), "If-Match: \"%.80s\"", match != NULL ? match : "");
-    if (match != NULL)
+    snprintf(match_field, sizeof(match_field), "If-Match: \"%.80s\"", match ? match : "");
+    if (match)
         ask.fields[1] = match_field;
     else if (arguments_has(arguments, "create"))
         ask.fields[1] = "If-None-Match: *";
@@ -301,7 +300,7 @@ static int run_recovery_cat(const struct arguments *arguments)
     struct epochs epochs = {.count = 0};
     struct place place;
     int code = place_open(&place, arguments_word(arguments, 0));
-    if (code == EXIT_FINE && epoch != NULL) {
+    if (code == EXIT_FINE && epoch) {
         code = cat_recovery(&place, name, epoch);
     } else if (code == EXIT_FINE) {
         code = place_recoveries(&place, name, add_epoch, &epochs);

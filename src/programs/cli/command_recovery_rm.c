@@ -53,7 +53,7 @@ static int remove_batch(const struct arguments *arguments, const struct place_re
             complain(json_integer_value(json_object_get(problem, "status")) == 404 ? EXIT_DIFFERENT
                                                                                    : EXIT_REFUSED,
                      "%lld recovery cop%s not removed: %.200s", (long long)refused,
-                     refused == 1 ? "y was" : "ies were", why != NULL ? why : "no reason given");
+                     refused == 1 ? "y was" : "ies were", why ? why : "no reason given");
     json_decref(answer);
     return code;
 }
@@ -103,11 +103,11 @@ static int run_recovery_rm(const struct arguments *arguments)
     const char *before = arguments_value(arguments, "before");
     uint64_t last_ms = UINT64_MAX;
     const char *epoch = arguments_word(arguments, 2);
-    if ((name == NULL && before == NULL) || (epoch != NULL && before != NULL))
+    if ((!name && !before) || (epoch && before))
         return complain(EXIT_USAGE, "name a document, or give --before with a time");
-    if (epoch != NULL)
+    if (epoch)
         return remove_one(arguments, name, epoch);
-    if (before != NULL && !time_parse(&last_ms, before, TIME_BEFORE))
+    if (before && !time_parse(&last_ms, before, TIME_BEFORE))
         return complain(EXIT_USAGE,
                         "--before: \"%.60s\" is not a time; write it like 2026-11-25T10:00Z",
                         before);

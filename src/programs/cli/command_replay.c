@@ -301,7 +301,7 @@ static int run_replay(const struct arguments *arguments)
     const char *urls = arguments_value(arguments, "to");
     playing.verbose = arguments_has(arguments, "verbose");
     playing.shows_progress = isatty(STDERR_FILENO) == 1 && !playing.verbose;
-    if (name == NULL || urls == NULL)
+    if (!name || !urls)
         return complain(EXIT_USAGE, "usage: weft replay %s", arguments->command->arguments);
     int code = arguments_number(&playing.switch_every, arguments, "switch-every", CONFIG_COUNT, 1,
                                 UINT64_MAX);

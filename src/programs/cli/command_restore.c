@@ -68,7 +68,7 @@ static int run_restore(const struct arguments *arguments)
     bool all = arguments_has(arguments, "all");
     if (!arguments_has(arguments, "at"))
         return complain(EXIT_USAGE, "--at is missing. " VERSION_HELP);
-    if ((arguments_word(arguments, 1) == NULL) != all)
+    if ((!arguments_word(arguments, 1)) != all)
         return complain(EXIT_USAGE, "name a document, or give --all");
     return all ? restore_all(arguments) : restore_one(arguments);
 }

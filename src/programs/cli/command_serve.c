@@ -21,7 +21,7 @@ static int set_flags(struct config *config, const struct arguments *arguments, c
         const struct given_option *given = &arguments->given[i];
         const struct config_option *option = config_find(given->name);
         char where[80];
-        if (option == NULL)
+        if (!option)
             continue; // --config
         snprintf(where, sizeof(where), "--%s", given->name);
         for (char *at = where; *at != '\0'; at++)
@@ -38,15 +38,15 @@ static int configure(struct config **config_out, const struct arguments *argumen
 {
     struct config *config = config_create();
     char error[CONFIG_ERROR_BYTES] = "out of memory";
-    if (config == NULL)
+    if (!config)
         return complain(EXIT_REFUSED, "%s", error);
     const char *path = arguments_value(arguments, "config");
-    if (path == NULL)
+    if (!path)
         path = config_file_of_environment(environ);
     int code = set_flags(config, arguments, error);
     if (code == EXIT_FINE && !config_read_environment(config, environ, error))
         code = EXIT_USAGE;
-    if (code == EXIT_FINE && path != NULL && !config_read_file(config, path, error))
+    if (code == EXIT_FINE && path && !config_read_file(config, path, error))
         code = EXIT_USAGE;
     if (code != EXIT_FINE) {
         config_destroy(config);

@@ -56,14 +56,14 @@ static void check_document(void *context, const struct place_document *document)
     enum weft_status status = archive_load(&doc, &head, &checking->place->archive, name,
                                            document->numbers, document->number_count, NULL);
     const char *wrong = status != WEFT_OK ? weft_status_text(status) : weft_doc_check(doc);
-    if (wrong == NULL && weft_doc_digest(&digest, doc) == WEFT_OK) {
+    if (!wrong && weft_doc_digest(&digest, doc) == WEFT_OK) {
         hex_format(hex, digest.bytes, sizeof(digest.bytes));
         if (strcmp(hex, document->digest) != 0)
             wrong = "its operations do not give the digest that is recorded";
     }
     weft_doc_destroy(doc);
     tell_cuts(checking, name);
-    if (wrong == NULL)
+    if (!wrong)
         return;
     checking->damaged++;
     printf("document \"%s\": %s\n", document->name, wrong);
@@ -180,7 +180,7 @@ static int backup_node(const char *url, const char *to)
 {
     char here[PATH_MAX] = "";
     char whole[2 * PATH_MAX];
-    if (to[0] != '/' && getcwd(here, sizeof(here)) == NULL)
+    if (to[0] != '/' && !getcwd(here, sizeof(here)))
         return complain(EXIT_REFUSED, "%s", strerror(errno));
     snprintf(whole, sizeof(whole), "%s%s%s", here, here[0] != '\0' ? "/" : "", to);
     struct remote_ask ask = {

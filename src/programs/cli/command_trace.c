@@ -21,9 +21,9 @@ static int run_generate(const struct arguments *arguments)
         code = arguments_number(&seed, arguments, "seed", CONFIG_COUNT, 0, UINT64_MAX);
     if (code != EXIT_FINE)
         return code;
-    if (path != NULL && strcmp(path, "-") == 0)
+    if (path && strcmp(path, "-") == 0)
         path = NULL;
-    if (path == NULL && isatty(STDOUT_FILENO) == 1)
+    if (!path && isatty(STDOUT_FILENO) == 1)
         return complain(EXIT_USAGE, "a trace is binary data: name a FILE, or redirect the output");
     if (trace_generate(&trace, edits, authors, seed, error) != WEFT_OK)
         return complain(EXIT_REFUSED, "%s", error);

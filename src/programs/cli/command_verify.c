@@ -44,7 +44,7 @@ static int fetch_digest(struct place *node, const char *name, char digest_out[HE
     json_t *state =
         json_loadb((const char *)node->remote.body.data, node->remote.body.size, 0, NULL);
     const char *digest = json_string_value(json_object_get(state, "digest"));
-    if (digest != NULL)
+    if (digest)
         snprintf(digest_out, HEX_DIGEST_BYTES, "%s", digest);
     json_decref(state);
     return EXIT_FINE;
@@ -236,7 +236,7 @@ static int verify_sorted(struct verification *verification, const struct said *s
 {
     size_t documents = 0;
     const char **names = calloc(said->count + 1, sizeof(*names));
-    if (names == NULL || said->status != WEFT_OK) {
+    if (!names || said->status != WEFT_OK) {
         free(names);
         return complain(EXIT_REFUSED, "out of memory");
     }
@@ -288,7 +288,7 @@ static int open_nodes(struct verification *verification, const char *text)
             if (verification->count == NODES_MAX)
                 return complain(EXIT_USAGE, "at most %d nodes can be compared", NODES_MAX);
             char *url = strndup(text, size);
-            if (url == NULL)
+            if (!url)
                 return complain(EXIT_REFUSED, "out of memory");
             size_t index = verification->count++;
             verification->urls[index] = url;
@@ -311,10 +311,10 @@ static int run_verify(const struct arguments *arguments)
     const char *name = arguments_word(arguments, 0);
     const char *nodes = arguments_value(arguments, "nodes");
     bool all = arguments_has(arguments, "all");
-    if (nodes == NULL || (name == NULL) != all)
+    if (!nodes || (!name) != all)
         return complain(EXIT_USAGE, "usage: weft verify %s", arguments->command->arguments);
     struct verification *verification = calloc(1, sizeof(*verification));
-    if (verification == NULL)
+    if (!verification)
         return complain(EXIT_REFUSED, "out of memory");
     verification->wait_ms = WAIT_MS_DEFAULT;
     int code = arguments_number(&verification->wait_ms, arguments, "wait", CONFIG_TIME, 0, 3600000);

@@ -32,7 +32,7 @@ static void print_change(void *context, uint64_t index, uint64_t deleted, const 
         json_t *row =
             json_pack("{s:I, s:I, s:o}", "index", (json_int_t)index, "deleted", (json_int_t)deleted,
                       "text", output_text((struct span){text, text_size}));
-        if (row != NULL)
+        if (row)
             json_dumpf(row, stdout, JSON_COMPACT);
         printf("\n");
         json_decref(row);

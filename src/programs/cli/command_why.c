@@ -31,7 +31,7 @@ static int read_unit(struct asked *asked)
 {
     const char *unit = arguments_value(asked->arguments, "unit");
     for (int i = 0; i < 3; i++) {
-        if (unit == NULL || strcmp(unit, unit_names[i]) == 0) {
+        if (!unit || strcmp(unit, unit_names[i]) == 0) {
             asked->unit = (enum weft_unit)i;
             return EXIT_FINE;
         }
@@ -63,7 +63,7 @@ static int find_text(struct weft_id *id_out, const struct asked *asked, const ch
     size_t size = strlen(word);
     const uint8_t *first =
         text.size > 0 && size > 0 ? memmem(text.data, text.size, word, size) : NULL;
-    if (code == EXIT_FINE && first == NULL)
+    if (code == EXIT_FINE && !first)
         code = complain(
             EXIT_DIFFERENT,
             "\"%s\" does not contain \"%.80s\"; for deleted text, give the id that weft log "
@@ -74,7 +74,7 @@ static int find_text(struct weft_id *id_out, const struct asked *asked, const ch
         code = complain(EXIT_USAGE, "\"%.80s\" is not valid UTF-8", word);
     if (code == EXIT_FINE) {
         size_t rest = text.size - (size_t)(first - text.data) - 1;
-        if (memmem(first + 1, rest, word, size) != NULL)
+        if (memmem(first + 1, rest, word, size))
             remark("\"%.80s\" occurs more than once; this is the first", word);
     }
     weft_buffer_finish(&text);
@@ -100,7 +100,7 @@ static int find_asked(struct weft_id *id_out, const struct asked *asked, const c
 static void say_name(const struct asked *asked, uint64_t agent)
 {
     const char *name = people_name(&asked->people, agent);
-    if (name != NULL)
+    if (name)
         print_tame(name);
     else
         printf("agent %016" PRIx64, agent);
@@ -349,7 +349,7 @@ static int follow_to_element(struct weft_id *id, const struct asked *asked)
         char text[ID_BYTES];
         char target[ID_BYTES] = "";
         id_format(text, *id);
-        if (run == NULL)
+        if (!run)
             return complain(EXIT_DIFFERENT, "\"%s\" has no operation %s", asked->name, text);
         if (run->kind == WEFT_RUN_INSERT)
             return EXIT_FINE;

@@ -14,7 +14,7 @@ static char text[CREDENTIAL_BYTES_MAX + 2];
 static int read_file(const char *path)
 {
     FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-    if (file == NULL)
+    if (!file)
         return complain(EXIT_USAGE, "--token: %.200s: %s", path, strerror(errno));
     size_t size = fread(text, 1, sizeof(text) - 1, file);
     if (file != stdin)
@@ -26,17 +26,17 @@ static int read_file(const char *path)
 int credential_read(const char *path)
 {
     const char *variable = getenv("WEFT_TOKEN");
-    int code = path != NULL ? read_file(path) : EXIT_FINE;
-    if (path == NULL && variable != NULL)
+    int code = path ? read_file(path) : EXIT_FINE;
+    if (!path && variable)
         snprintf(text, sizeof(text), "%s", variable);
     text[strcspn(text, "\r\n")] = '\0';
-    if (code == EXIT_FINE && path != NULL && text[0] == '\0')
+    if (code == EXIT_FINE && path && text[0] == '\0')
         return complain(EXIT_USAGE, "--token: %.200s is empty", path);
     // Accepts a whole link: the key follows #k=.
     const char *key = strstr(text, "#k=");
-    if (key != NULL)
+    if (key)
         memmove(text, key + 3, strlen(key + 3) + 1);
-    if (strlen(text) > CREDENTIAL_BYTES_MAX || strpbrk(text, " \t") != NULL)
+    if (strlen(text) > CREDENTIAL_BYTES_MAX || strpbrk(text, " \t"))
         return complain(EXIT_USAGE, "the token is not a token, a pass or a link");
     return code;
 }

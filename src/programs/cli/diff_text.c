@@ -252,7 +252,7 @@ static void add_lines(struct diff_text *diff, enum weft_diff_kind kind, struct s
 {
     while (rest.size > 0 && !diff->failed) {
         const uint8_t *end = memchr(rest.data, '\n', rest.size);
-        size_t size = end != NULL ? (size_t)(end - rest.data) : rest.size;
+        size_t size = end ? (size_t)(end - rest.data) : rest.size;
         add_piece(diff, kind, (struct span){rest.data, size}, end != NULL);
         size += end != NULL;
         rest.data += size;
@@ -270,7 +270,7 @@ static void add_came(struct diff_text *diff)
 bool diff_text_span(struct diff_text *diff, const struct weft_diff_span *span)
 {
     struct span text = {span->text, span->text_size};
-    if (span->text == NULL)
+    if (!span->text)
         text = span_of_text("<text that was collected>");
     if (span->kind == WEFT_DIFF_INSERTED) {
         gather(diff, &diff->came, text.data, text.size);

@@ -16,11 +16,11 @@ int follow_create(struct client **client_out, struct client_options *options, co
     char error[CLIENT_ERROR_BYTES];
     char *copy = strdup(urls);
     char *rest = NULL;
-    if (copy == NULL)
+    if (!copy)
         return complain(EXIT_REFUSED, "out of memory");
     options->url_count = 0;
-    for (char *url = strtok_r(copy, ",", &rest);
-         url != NULL && options->url_count < CLIENT_URLS_MAX; url = strtok_r(NULL, ",", &rest))
+    for (char *url = strtok_r(copy, ",", &rest); url && options->url_count < CLIENT_URLS_MAX;
+         url = strtok_r(NULL, ",", &rest))
         list[options->url_count++] = url;
     options->urls = list;
     options->credential = credential();

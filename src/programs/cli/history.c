@@ -76,7 +76,7 @@ static bool add_text(struct history *history, const uint8_t *text, size_t size)
 static bool add_atom(struct history *history, const struct history_atom *atom)
 {
     struct history_run *last = history->count > 0 ? &history->runs[history->count - 1] : NULL;
-    if (last != NULL && continues(last, atom)) {
+    if (last && continues(last, atom)) {
         if (atom->kind == WEFT_RUN_DELETE && last->length == 1)
             last->backward = atom->target.seq < last->target.seq;
         last->length++;
@@ -138,12 +138,12 @@ static bool add_weft_run(struct history *history, const struct weft_run *run)
     if (run->kind > WEFT_RUN_UNDELETE)
         return add_run(history, &whole) && add_text(history, run->text, run->text_size);
     static const uint8_t gone[] = "\xEF\xBF\xBD"; // stands for collected text
-    const uint8_t *text = run->text != NULL ? run->text : gone;
+    const uint8_t *text = run->text ? run->text : gone;
     for (uint64_t i = 0; i < run->length; i++) {
         struct history_atom atom = atom_of(&whole, i, text);
         if (!add_atom(history, &atom))
             return false;
-        text += run->text != NULL ? atom.text_size : 0;
+        text += run->text ? atom.text_size : 0;
     }
     return true;
 }
@@ -209,7 +209,7 @@ static bool walk_init(struct walk *walk, const struct history *history)
 {
     walk->history = history;
     walk->runs = malloc((history->count + 1) * sizeof(*walk->runs));
-    if (walk->runs == NULL)
+    if (!walk->runs)
         return false;
     for (size_t i = 0; i < history->count; i++)
         walk->runs[i] = &history->runs[i];

@@ -51,7 +51,7 @@ static bool take_entry(struct version_entry *entry_out, const char **at)
     ++*at;
     if (!take_number(&entry_out->next, at, 10))
         return false;
-    return (**at == '\0' || strchr(SEPARATORS, **at) != NULL) && entry_out->agent != 0 &&
+    return (**at == '\0' || strchr(SEPARATORS, **at)) && entry_out->agent != 0 &&
            entry_out->next != 0;
 }
 

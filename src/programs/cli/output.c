@@ -24,8 +24,8 @@ const char *output_colour(enum output_colour colour)
     if (coloured < 0) {
         const char *refused = getenv("NO_COLOR");
         const char *terminal = getenv("TERM");
-        coloured = isatty(STDOUT_FILENO) == 1 && (refused == NULL || *refused == '\0') &&
-                   (terminal == NULL || strcmp(terminal, "dumb") != 0);
+        coloured = isatty(STDOUT_FILENO) == 1 && (!refused || *refused == '\0') &&
+                   (!terminal || strcmp(terminal, "dumb") != 0);
     }
     return coloured ? codes[colour] : "";
 }
@@ -41,7 +41,7 @@ void output_begin(struct output *output, const struct arguments *arguments,
         output->format == FORMAT_NDJSON || (output->format == FORMAT_TABLE && !output->aligned);
     if (!output->streams) {
         output->rows = json_array();
-        output->failed = output->rows == NULL;
+        output->failed = !output->rows;
     }
 }
 
@@ -81,7 +81,7 @@ void print_tame_text(struct span text)
 /// Returns a value as the text of a cell, on one line. @param scratch Buffer for numbers.
 static const char *cell_of(char scratch[SCRATCH_BYTES], const json_t *value)
 {
-    switch (value != NULL ? json_typeof(value) : JSON_NULL) {
+    switch (value ? json_typeof(value) : JSON_NULL) {
     case JSON_STRING:
         return json_string_value(value);
     case JSON_INTEGER:
@@ -121,8 +121,8 @@ static void print_cell(const char *cell, size_t width, bool last, bool aligned)
 static void print_row(const struct output *output, const json_t *row, const size_t *widths)
 {
     char scratch[SCRATCH_BYTES];
-    for (size_t c = 0; output->columns[c] != NULL && c < COLUMNS_MAX; c++) {
-        bool last = output->columns[c + 1] == NULL || c + 1 == COLUMNS_MAX;
+    for (size_t c = 0; output->columns[c] && c < COLUMNS_MAX; c++) {
+        bool last = !output->columns[c + 1] || c + 1 == COLUMNS_MAX;
         print_cell(cell_of(scratch, json_object_get(row, output->columns[c])), widths[c], last,
                    output->aligned);
     }
@@ -130,7 +130,7 @@ static void print_row(const struct output *output, const json_t *row, const size
 
 void output_row(struct output *output, json_t *row)
 {
-    if (row == NULL || output->failed) {
+    if (!row || output->failed) {
         output->failed = true;
         json_decref(row);
         return;
@@ -152,8 +152,8 @@ static void print_heading(const struct output *output, const size_t *widths)
 {
     const char *bold = output_colour(COLOUR_HEADING);
     fputs(bold, stdout);
-    for (size_t c = 0; output->columns[c] != NULL && c < COLUMNS_MAX; c++) {
-        bool last = output->columns[c + 1] == NULL || c + 1 == COLUMNS_MAX;
+    for (size_t c = 0; output->columns[c] && c < COLUMNS_MAX; c++) {
+        bool last = !output->columns[c + 1] || c + 1 == COLUMNS_MAX;
         if (last)
             printf("%s%s\n", output->columns[c], *bold != '\0' ? output_colour(COLOUR_NONE) : "");
         else
@@ -167,7 +167,7 @@ static void print_table(const struct output *output)
     size_t widths[COLUMNS_MAX] = {0};
     char scratch[SCRATCH_BYTES];
     size_t rows = json_array_size(output->rows);
-    for (size_t c = 0; output->columns[c] != NULL && c < COLUMNS_MAX; c++) {
+    for (size_t c = 0; output->columns[c] && c < COLUMNS_MAX; c++) {
         const char *key = output->columns[c];
         widths[c] = strlen(key);
         for (size_t r = 0; r < rows; r++) {
@@ -183,7 +183,7 @@ static void print_table(const struct output *output)
 
 int output_end(struct output *output, int code)
 {
-    bool rows = output->rows != NULL && json_array_size(output->rows) > 0;
+    bool rows = output->rows && json_array_size(output->rows) > 0;
     if (!output->failed && output->format == FORMAT_TABLE && !output->streams && rows)
         print_table(output);
     if (!output->failed && output->format == FORMAT_JSON) {
@@ -202,7 +202,7 @@ int output_object(const struct arguments *arguments, json_t *object)
     char scratch[SCRATCH_BYTES];
     const char *key;
     json_t *value;
-    if (object == NULL)
+    if (!object)
         return complain(EXIT_REFUSED, "out of memory");
     if (arguments->format == FORMAT_TABLE) {
         int width = 12;
@@ -237,10 +237,10 @@ int output_object(const struct arguments *arguments, json_t *object)
 json_t *output_text(struct span text)
 {
     json_t *string = json_stringn((const char *)text.data, text.size);
-    if (string != NULL)
+    if (string)
         return string;
     char *clean = malloc(text.size + 1);
-    if (clean == NULL)
+    if (!clean)
         return NULL;
     for (size_t i = 0; i < text.size; i++)
         clean[i] = text.data[i] < 128 ? (char)text.data[i] : '?';

@@ -37,7 +37,7 @@ const char *people_name(const struct people *people, uint64_t agent)
         people->all.size > 0 ? bsearch(&wanted, people->all.data, people->all.size / sizeof(wanted),
                                        sizeof(wanted), compare_agents)
                              : NULL;
-    if (person != NULL)
+    if (person)
         return person->name;
     return (agent & WEFT_AGENT_RESERVED_BIT) != 0 ? "initial text" : NULL;
 }

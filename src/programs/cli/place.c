@@ -82,7 +82,7 @@ static int fetch_doc(struct place *place, const char *name, struct weft_doc **do
     if (!place->is_url)
         return place_dir_doc(place, name, doc_out, times);
     code = place_url_doc(place, name, doc_out);
-    if (code != EXIT_FINE || times == NULL)
+    if (code != EXIT_FINE || !times)
         return code;
     code = place_url_times(place, name, times);
     if (code != EXIT_FINE) {
@@ -117,7 +117,7 @@ int place_recoveries(struct place *place, const char *document,
                      void (*visit)(void *context, const struct place_recovery *recovery),
                      void *context)
 {
-    int code = document != NULL ? check_name(document) : EXIT_FINE;
+    int code = document ? check_name(document) : EXIT_FINE;
     if (code != EXIT_FINE)
         return code;
     return place->is_url ? place_url_recoveries(place, document, visit, context)

@@ -92,7 +92,7 @@ static bool add_tail(void *context, uint64_t number, const struct record_entry *
 {
     struct listing *listing = context;
     (void)value;
-    if (entry == NULL)
+    if (!entry)
         return true; // damaged; weft check reports it
     struct tail tail = {hash_of(entry->document), number};
     listing->status = weft_buffer_append(&listing->tails, &tail, sizeof(tail));
@@ -128,7 +128,7 @@ static size_t numbers_of(uint64_t **numbers_out, const struct listing *listing, 
     while (end < count && tails[end].hash == hash)
         end++;
     *numbers_out = malloc((end - low + 1) * sizeof(**numbers_out));
-    if (*numbers_out == NULL)
+    if (!*numbers_out)
         return SIZE_MAX;
     for (size_t i = low; i < end; i++)
         (*numbers_out)[i - low] = tails[i].number;
@@ -160,7 +160,7 @@ static bool look_at(struct place_document *row, const struct listing *listing, s
 static bool list_one(void *context, struct span name, const struct archive_head *head)
 {
     struct listing *listing = context;
-    struct place_document row = {.damaged = head == NULL};
+    struct place_document row = {.damaged = !head};
     uint64_t *numbers;
     size_t count = numbers_of(&numbers, listing, name);
     if (count == SIZE_MAX) {
@@ -169,14 +169,13 @@ static bool list_one(void *context, struct span name, const struct archive_head 
     }
     snprintf(row.name, sizeof(row.name), "%.*s", (int)name.size, (const char *)name.data);
     bool there = true;
-    bool merged =
-        head != NULL && head->current && (count == 0 || numbers[count - 1] <= head->through);
+    bool merged = head && head->current && (count == 0 || numbers[count - 1] <= head->through);
     if (merged) {
         there = head->atoms > 0;
         epoch_hex(row.epoch, &head->epoch);
         hex_format(row.digest, head->digest.bytes, sizeof(head->digest.bytes));
         row.length = head->length;
-    } else if (head != NULL) {
+    } else if (head) {
         there = look_at(&row, listing, name, numbers, count);
     }
     row.numbers = numbers;
@@ -234,7 +233,7 @@ int place_dir_recoveries(struct place *place, const char *document,
                          void *context)
 {
     struct recovery_visit wrapped = {visit, context};
-    struct span name = document != NULL ? span_of_text(document) : (struct span){NULL, 0};
+    struct span name = document ? span_of_text(document) : (struct span){NULL, 0};
     enum weft_status status =
         archive_recoveries(&place->archive, name, NULL, visit_recovery, &wrapped);
     release(place);

@@ -10,7 +10,7 @@
 static void copy_text(char *text_out, size_t room, const json_t *value)
 {
     const char *text = json_string_value(value);
-    snprintf(text_out, room, "%s", text != NULL ? text : "");
+    snprintf(text_out, room, "%s", text ? text : "");
 }
 
 static uint64_t number_of(const json_t *object, const char *key)
@@ -127,7 +127,7 @@ int place_url_doc(struct place *place, const char *name, struct weft_doc **doc_o
     if (code != EXIT_FINE)
         return code;
     struct weft_doc *doc = doc_of_delta(place, name);
-    if (doc == NULL)
+    if (!doc)
         return EXIT_DAMAGED;
     if (weft_doc_digest(&own, doc) != WEFT_OK) {
         weft_doc_destroy(doc);
@@ -193,7 +193,7 @@ static void recovery_page(const json_t *page, const char *document,
                                           .wall_ms = number_of(row, "wall_ms")};
         copy_text(recovery.document, sizeof(recovery.document), json_object_get(row, "document"));
         copy_text(recovery.epoch, sizeof(recovery.epoch), json_object_get(row, "epoch"));
-        if (document == NULL || strcmp(document, recovery.document) == 0)
+        if (!document || strcmp(document, recovery.document) == 0)
             visit(context, &recovery);
     }
 }

@@ -25,7 +25,7 @@ static int find_socket(struct remote *remote, const char *directory)
                         "no node is running in %s; start it, or give another node's URL",
                         remote->base);
     remote->curl = curl_easy_init();
-    return remote->curl != NULL ? EXIT_FINE : complain(EXIT_REFUSED, NO_CURL);
+    return remote->curl ? EXIT_FINE : complain(EXIT_REFUSED, NO_CURL);
 }
 
 int remote_init(struct remote *remote, const char *place)
@@ -34,7 +34,7 @@ int remote_init(struct remote *remote, const char *place)
     memset(remote, 0, sizeof(*remote));
     remote->directory_fd = -1;
     weft_buffer_init(&remote->body, NULL);
-    if (strstr(place, "://") == NULL)
+    if (!strstr(place, "://"))
         return find_socket(remote, place);
     if (strncmp(url, "http://", 7) != 0 && strncmp(url, "https://", 8) != 0)
         return complain(EXIT_USAGE, "%.200s: must look like http://HOST:PORT", url);
@@ -45,15 +45,15 @@ int remote_init(struct remote *remote, const char *place)
         return complain(EXIT_USAGE, "%.200s...: too long for a URL", url);
     memcpy(remote->base, url, size);
     const char *host = strstr(remote->base, "://") + 3;
-    if (*host == '\0' || *host == ':' || *host == '/' || strpbrk(host, "?#") != NULL)
+    if (*host == '\0' || *host == ':' || *host == '/' || strpbrk(host, "?#"))
         return complain(EXIT_USAGE, "%s: must look like http://HOST:PORT", url);
     remote->curl = curl_easy_init();
-    return remote->curl != NULL ? EXIT_FINE : complain(EXIT_REFUSED, NO_CURL);
+    return remote->curl ? EXIT_FINE : complain(EXIT_REFUSED, NO_CURL);
 }
 
 void remote_finish(struct remote *remote)
 {
-    if (remote->curl != NULL)
+    if (remote->curl)
         curl_easy_cleanup(remote->curl);
     if (remote->directory_fd >= 0)
         close(remote->directory_fd);
@@ -104,10 +104,10 @@ static enum weft_status put_url(struct weft_buffer *url, const struct remote *re
 {
     const char *base = remote->socket[0] != '\0' ? "http://localhost" : remote->base;
     enum weft_status status = weft_buffer_append(url, base, strlen(base));
-    for (size_t i = 0; ask->path[i] != NULL && status == WEFT_OK; i++) {
+    for (size_t i = 0; ask->path[i] && status == WEFT_OK; i++) {
         char *escaped = i % 2 != 0 ? curl_easy_escape(NULL, ask->path[i], 0) : NULL;
         const char *part = i % 2 != 0 ? escaped : ask->path[i];
-        status = part != NULL ? weft_buffer_append(url, part, strlen(part)) : WEFT_NO_MEMORY;
+        status = part ? weft_buffer_append(url, part, strlen(part)) : WEFT_NO_MEMORY;
         curl_free(escaped);
     }
     return status == WEFT_OK ? weft_buffer_append(url, "", 1) : status;
@@ -117,16 +117,15 @@ static struct curl_slist *make_fields(const struct remote_ask *ask)
 {
     char line[CREDENTIAL_BYTES_MAX + 64];
     struct span token = credential();
-    snprintf(line, sizeof(line), "Accept: %s",
-             ask->accept != NULL ? ask->accept : "application/json");
+    snprintf(line, sizeof(line), "Accept: %s", ask->accept ? ask->accept : "application/json");
     struct curl_slist *fields = curl_slist_append(NULL, line);
     if (token.size > 0) {
         snprintf(line, sizeof(line), "Authorization: Bearer %s", (const char *)token.data);
         fields = curl_slist_append(fields, line);
     }
-    if (ask->author != NULL) {
+    if (ask->author) {
         char *escaped = curl_easy_escape(NULL, ask->author, 0);
-        snprintf(line, sizeof(line), "X-Weft-Author: %s", escaped != NULL ? escaped : "");
+        snprintf(line, sizeof(line), "X-Weft-Author: %s", escaped ? escaped : "");
         fields = curl_slist_append(fields, line);
         curl_free(escaped);
     }
@@ -134,7 +133,7 @@ static struct curl_slist *make_fields(const struct remote_ask *ask)
         snprintf(line, sizeof(line), "Prefer: wait=replicated:%" PRIu64, ask->replicas);
         fields = curl_slist_append(fields, line);
     }
-    for (size_t i = 0; ask->fields[i] != NULL; i++)
+    for (size_t i = 0; ask->fields[i]; i++)
         fields = curl_slist_append(fields, ask->fields[i]);
     // Do not wait for "100 Continue".
     return curl_slist_append(fields, "Expect:");
@@ -143,7 +142,7 @@ static struct curl_slist *make_fields(const struct remote_ask *ask)
 static void set_options(struct remote *remote, const struct remote_ask *ask, const char *url)
 {
     CURL *curl = remote->curl;
-    const char *method = ask->method != NULL ? ask->method : "GET";
+    const char *method = ask->method ? ask->method : "GET";
     curl_easy_reset(curl);
     curl_easy_setopt(curl, CURLOPT_URL, url);
     curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L); // documents may be named . or ..
@@ -215,14 +214,14 @@ int remote_refusal(const struct remote *remote, const struct remote_ask *ask)
     const char *reason = json_string_value(json_object_get(problem, "reason"));
     const char *detail = json_string_value(json_object_get(problem, "detail"));
     int code = EXIT_REFUSED;
-    bool more = detail != NULL && detail[0] != '\0';
-    if (ask->subject != NULL)
+    bool more = detail && detail[0] != '\0';
+    if (ask->subject)
         snprintf(subject, sizeof(subject), "%s", ask->subject);
     else
         snprintf(subject, sizeof(subject), "document \"%.200s\"", ask->path[1]);
     if (more && remote->status == 404 && strcmp(detail, "no such document") == 0)
         more = false; // the subject names the document
-    if (remote->status == 404 && (reason == NULL || strcmp(reason, "no_document") != 0)) {
+    if (remote->status == 404 && (!reason || strcmp(reason, "no_document") != 0)) {
         complain(EXIT_REFUSED, "%s does not know this request; is this a node's client port?",
                  remote->base);
     } else if (remote->status == 404 && more) {
@@ -233,8 +232,7 @@ int remote_refusal(const struct remote *remote, const struct remote_ask *ask)
         if (remote->status == 502 || remote->status == 503 || remote->status == 504)
             code = EXIT_UNREACHABLE;
         complain((enum exit_code)code, "%s: %s: %ld %s%s%.200s", remote->base, subject,
-                 remote->status, reason != NULL ? reason : "", more ? ": " : "",
-                 more ? detail : "");
+                 remote->status, reason ? reason : "", more ? ": " : "", more ? detail : "");
     }
     json_decref(problem);
     return code;
@@ -254,7 +252,7 @@ int remote_json(struct remote *remote, json_t **json_out, const struct remote_as
     if (code != EXIT_FINE)
         return code;
     json_t *json = json_loadb((const char *)remote->body.data, remote->body.size, 0, NULL);
-    if (json == NULL)
+    if (!json)
         return complain(EXIT_REFUSED, "%s%s: the answer is not JSON; is this a weft node?",
                         remote->base, ask->path[0]);
     *json_out = json;

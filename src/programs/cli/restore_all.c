@@ -110,12 +110,11 @@ static void restore_named(struct restoring *all, const char *name, const struct 
     arguments.positional_count = 2;
     if (exists)
         code = restore_document(&all->remote, &asked, &arguments);
-    if (code == EXIT_FINE && asked.begun && digest[0] != '\0' &&
-        strstr(asked.if_match, digest) != NULL) {
+    if (code == EXIT_FINE && asked.begun && digest[0] != '\0' && strstr(asked.if_match, digest)) {
         asked_finish(&asked);
         return; // nothing has changed since then
     }
-    if (code == EXIT_FINE && !asked.begun && copy != NULL) {
+    if (code == EXIT_FINE && !asked.begun && copy) {
         struct asked before = asked;
         bool existed = exists;
         result = "undeleted";
@@ -147,10 +146,10 @@ static void visit(void *context, const struct place_document *document)
 {
     struct restoring *all = context;
     struct copy *copy = find_copy(all, document->name);
-    if (copy != NULL)
+    if (copy)
         copy->exists = true;
     bool unchanged = document->changed_ms != 0 && document->changed_ms <= all->at_ms;
-    if (copy != NULL && strcmp(copy->recovery.epoch, document->epoch) >= 0)
+    if (copy && strcmp(copy->recovery.epoch, document->epoch) >= 0)
         copy = NULL; // contains edits that this document could not take over
     if (!unchanged && all->code != EXIT_UNREACHABLE)
         restore_named(all, document->name, copy, true);

@@ -38,14 +38,14 @@ json_t *run_json(const struct history *history, const struct history_run *run)
     json_t *row = json_pack("{s:I, s:s, s:s, s:I, s:s}", "lamport", (json_int_t)run->lamport, "id",
                             id, "kind", history_kind(run->kind), "length", (json_int_t)run->length,
                             "target", target);
-    if (row != NULL && run->kind == WEFT_RUN_INSERT) {
+    if (row && run->kind == WEFT_RUN_INSERT) {
         struct span text = {history->text.data + run->text_offset, run->text_size};
         json_object_set_new(row, "left", json_boolean(run->left));
         json_object_set_new(row, "behind", json_boolean(run->behind));
         json_object_set_new(row, "text", output_text(text));
-    } else if (row != NULL && run->kind == WEFT_RUN_DELETE) {
+    } else if (row && run->kind == WEFT_RUN_DELETE) {
         json_object_set_new(row, "backward", json_boolean(run->backward));
-    } else if (row != NULL && run->kind > WEFT_RUN_UNDELETE) {
+    } else if (row && run->kind > WEFT_RUN_UNDELETE) {
         struct span said = said_of(
             run->kind, (struct span){history->text.data + run->text_offset, run->text_size});
         json_object_del(row, "target");

@@ -50,7 +50,7 @@ json_t *version_json(struct span vector)
     struct version_reader reader;
     struct version_entry entry;
     json_t *object = json_object();
-    if (object == NULL || version_reader_init(&reader, vector) != WEFT_OK)
+    if (!object || version_reader_init(&reader, vector) != WEFT_OK)
         return object;
     while (version_reader_next(&reader, &entry) == WEFT_OK) {
         char text[ID_BYTES];
@@ -79,7 +79,7 @@ static bool split_epoch(struct weft_epoch *epoch_out, char *word)
 {
     char *at = strrchr(word, '@');
     *epoch_out = (struct weft_epoch){0};
-    if (at == NULL)
+    if (!at)
         return true;
     *at = '\0';
     return epoch_from_hex(epoch_out, span_of_text(at + 1));
@@ -120,7 +120,7 @@ struct candidate {
 static uint64_t next_of(const struct candidate *candidate, uint64_t agent)
 {
     const struct version_entry *entry = past_entry_of(candidate->entries, candidate->count, agent);
-    return entry != NULL ? entry->next : 0;
+    return entry ? entry->next : 0;
 }
 
 /// Checks that the version also contains everything that one of its runs refers to.
@@ -174,7 +174,7 @@ static int check_version(const struct weft_doc *doc, const char *name, struct sp
     if (version_reader_init(&reader, vector) != WEFT_OK)
         return complain(EXIT_USAGE, "%s", weft_status_text(WEFT_MALFORMED));
     candidate.entries = malloc((reader.left + 1) * sizeof(*candidate.entries));
-    if (candidate.entries == NULL)
+    if (!candidate.entries)
         return complain(EXIT_REFUSED, "out of memory");
     while (version_reader_next(&reader, &candidate.entries[candidate.count]) == WEFT_OK)
         candidate.count++;
@@ -210,7 +210,7 @@ static enum weft_status read_spelled(struct weft_buffer *out, struct weft_epoch 
                                      const char *text)
 {
     char *word = strdup(text);
-    if (word == NULL)
+    if (!word)
         return WEFT_NO_MEMORY;
     enum weft_status status =
         split_epoch(epoch_out, word) ? parse_vector(out, word) : WEFT_MALFORMED;
@@ -235,7 +235,7 @@ int version_read(struct weft_buffer *out, const struct weft_doc *doc, const stru
     struct weft_epoch epoch;
     size_t before = out->size;
     enum weft_status status;
-    if (text == NULL) {
+    if (!text) {
         status = weft_doc_version(out, doc);
         return status == WEFT_OK ? EXIT_FINE : complain(EXIT_REFUSED, "out of memory");
     }
@@ -264,7 +264,7 @@ int version_read(struct weft_buffer *out, const struct weft_doc *doc, const stru
 int version_check_begun(const struct weft_doc *doc, const struct weft_buffer *vector,
                         const char *name, const char *option, const char *text)
 {
-    if (text == NULL || *text == '\0' || vector->size > 1 || weft_doc_stats(doc).atoms == 0)
+    if (!text || *text == '\0' || vector->size > 1 || weft_doc_stats(doc).atoms == 0)
         return EXIT_FINE;
     return complain(EXIT_USAGE,
                     "--%s %.80s: \"%.200s\" did not exist then; times are UTC unless they say "

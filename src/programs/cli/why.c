@@ -58,7 +58,7 @@ static bool find_element(struct why_element *element_out, const struct history *
                          struct weft_id id)
 {
     const struct history_run *run = why_run(history, id);
-    if (run == NULL || run->kind != WEFT_RUN_INSERT)
+    if (!run || run->kind != WEFT_RUN_INSERT)
         return false;
     *element_out = element_of(history, run, id.seq - run->seq);
     return true;
@@ -95,7 +95,7 @@ static enum weft_status find_siblings(struct why *why)
     // Text typed directly after the parent is also its right child.
     const struct history_run *run = why->has_parent ? why->parent.run : NULL;
     uint64_t next = why->has_parent ? why->parent.offset + 1 : 0;
-    if (status == WEFT_OK && run != NULL && !why->left && next < run->length &&
+    if (status == WEFT_OK && run && !why->left && next < run->length &&
         !(why->element.run == run && why->element.offset == next)) {
         struct why_element sibling = element_of(history, run, next);
         status = weft_buffer_append(&why->siblings, &sibling, sizeof(sibling));

@@ -21,7 +21,7 @@ uint64_t client_now_us(void)
 
 void client_notify(struct client *client, enum client_notice_kind kind, const char *text)
 {
-    if (client->options.notice == NULL)
+    if (!client->options.notice)
         return;
     struct client_notice notice = {.kind = kind, .text = text};
     client->options.notice(client->options.context, &notice);
@@ -107,7 +107,7 @@ static void on_writable(void *context)
 {
     struct client *client = context;
     struct weft_buffer *out = socket_outgoing(client->socket);
-    if (out == NULL) {
+    if (!out) {
         client_end(client, 0, "out of memory");
         return;
     }
@@ -143,11 +143,11 @@ static bool parse_url(struct client_url *url, const char *text)
     for (size_t i = 0; i < 2; i++)
         if (strncmp(text, schemes[i], strlen(schemes[i])) == 0)
             at = text + strlen(schemes[i]);
-    if (at == NULL)
+    if (!at)
         return false;
     const char *host = at;
     const char *end = at[0] == '[' ? strchr(at, ']') : at + strcspn(at, ":/");
-    if (end == NULL)
+    if (!end)
         return false;
     host += at[0] == '[';
     size_t size = (size_t)(end - host);
@@ -177,7 +177,7 @@ enum weft_status client_renew(struct client *client, const struct weft_epoch *ep
         .name_size = client->options.document.size,
     };
     struct weft_doc *doc;
-    if (epoch != NULL)
+    if (epoch)
         options.epoch = *epoch;
     enum weft_status status = weft_doc_create(&doc, &options);
     if (status == WEFT_OK && client->options.agent != 0)
@@ -204,12 +204,12 @@ static enum weft_status set_up(struct client *client, char *error)
     }
     snprintf(error, CLIENT_ERROR_BYTES, "out of memory");
     client->name = malloc(options->document.size + 1);
-    if (client->name == NULL)
+    if (!client->name)
         return WEFT_NO_MEMORY;
     memcpy(client->name, options->document.data, options->document.size);
     options->document.data = (const uint8_t *)client->name;
     client->socket = socket_create(&handlers, client);
-    if (client->socket == NULL)
+    if (!client->socket)
         return WEFT_NO_MEMORY;
     return client_renew(client, NULL);
 }
@@ -219,7 +219,7 @@ enum weft_status client_create(struct client **client_out, const struct client_o
 {
     assert(options->url_count > 0 && options->url_count <= CLIENT_URLS_MAX);
     struct client *client = calloc(1, sizeof(*client));
-    if (client == NULL) {
+    if (!client) {
         snprintf(error, CLIENT_ERROR_BYTES, "out of memory");
         return WEFT_NO_MEMORY;
     }
@@ -239,7 +239,7 @@ enum weft_status client_create(struct client **client_out, const struct client_o
 
 void client_destroy(struct client *client)
 {
-    if (client == NULL)
+    if (!client)
         return;
     weft_delta_reader_destroy(client->reader);
     socket_destroy(client->socket);

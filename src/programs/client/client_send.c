@@ -160,7 +160,7 @@ static bool window_open(const struct client *client)
 
 static bool has_edits(const struct client *client)
 {
-    return client->piece.size > 0 || client->reader != NULL || client->flush_all ||
+    return client->piece.size > 0 || client->reader || client->flush_all ||
            (client->flush_own &&
             weft_doc_next_seq(client->doc, client->options.agent) > client->sent_seq);
 }
@@ -217,7 +217,7 @@ static enum weft_status make_piece(struct client *client)
 {
     enum weft_status status = WEFT_OK;
     uint64_t agent = client->options.agent;
-    if (client->reader != NULL)
+    if (client->reader)
         status = read_piece(client);
     if (status != WEFT_OK || client->piece.size > 0)
         return status;
@@ -241,7 +241,7 @@ static enum weft_status make_piece(struct client *client)
 /// active, because then this is unknown.
 static uint64_t own_end(const struct client *client)
 {
-    return client->reader != NULL ? 0 : client->sent_seq;
+    return client->reader ? 0 : client->sent_seq;
 }
 
 static void note_sent(struct client *client)
@@ -301,7 +301,7 @@ static enum weft_status fill_orphans(struct client *client, struct wire_message 
 {
     struct span version = span_of_buffer(&client->node_version);
     enum weft_status status = WEFT_OK;
-    if (client->reader == NULL)
+    if (!client->reader)
         status = weft_delta_reader_create(&client->reader, client->doc, version.data, version.size);
     client->piece.size = 0;
     if (status == WEFT_OK)

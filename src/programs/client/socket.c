@@ -73,9 +73,9 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
                     size_t size)
 {
     struct lws_context *context = lws_get_context(wsi);
-    struct socket *socket = context != NULL ? lws_context_user(context) : NULL;
+    struct socket *socket = context ? lws_context_user(context) : NULL;
     (void)user;
-    if (socket == NULL || (!socket->connecting && (socket->wsi == NULL || wsi != socket->wsi)))
+    if (!socket || (!socket->connecting && (!socket->wsi || wsi != socket->wsi)))
         return 0; // belongs to a connection that was given up
     switch (reason) {
     case LWS_CALLBACK_CLIENT_ESTABLISHED:
@@ -83,7 +83,7 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
         socket->handlers.opened(socket->owner);
         break;
     case LWS_CALLBACK_CLIENT_CONNECTION_ERROR:
-        if (in != NULL)
+        if (in)
             set_reason(socket, in, size);
         tell_closed(socket);
         break;
@@ -142,7 +142,7 @@ static bool open_context(struct socket *socket)
 static void close_context(struct socket *socket)
 {
     socket->wsi = NULL;
-    if (socket->context != NULL)
+    if (socket->context)
         lws_context_destroy(socket->context);
     socket->context = NULL;
 }
@@ -150,7 +150,7 @@ static void close_context(struct socket *socket)
 struct socket *socket_create(const struct socket_handlers *handlers, void *context)
 {
     struct socket *socket = calloc(1, sizeof(*socket));
-    if (socket == NULL)
+    if (!socket)
         return NULL;
     socket->handlers = *handlers;
     socket->owner = context;
@@ -165,7 +165,7 @@ struct socket *socket_create(const struct socket_handlers *handlers, void *conte
 
 void socket_destroy(struct socket *socket)
 {
-    if (socket == NULL)
+    if (!socket)
         return;
     close_context(socket);
     weft_buffer_finish(&socket->incoming);
@@ -181,7 +181,7 @@ void socket_connect(struct socket *socket, const char *host, uint16_t port, uint
     // connection.
     if (socket->used)
         close_context(socket);
-    if (socket->context == NULL && !open_context(socket)) {
+    if (!socket->context && !open_context(socket)) {
         socket->close_code = 1006;
         set_reason(socket, "out of memory", 13);
         socket->failed = true;
@@ -189,8 +189,7 @@ void socket_connect(struct socket *socket, const char *host, uint16_t port, uint
     }
     socket->used = true;
     memset(&info, 0, sizeof(info));
-    snprintf(authority, sizeof(authority), strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host,
-             port);
+    snprintf(authority, sizeof(authority), strchr(host, ':') ? "[%s]:%u" : "%s:%u", host, port);
     socket->message_max = message_max;
     socket->incoming.size = 0;
     socket->close_code = 1006;
@@ -205,7 +204,7 @@ void socket_connect(struct socket *socket, const char *host, uint16_t port, uint
     info.pwsi = &socket->wsi;
     socket->failed = false;
     socket->connecting = true;
-    if (lws_client_connect_via_info(&info) == NULL || socket->failed) {
+    if (!lws_client_connect_via_info(&info) || socket->failed) {
         socket->failed = true;
         socket->wsi = NULL;
     }
@@ -220,7 +219,7 @@ void socket_close(struct socket *socket)
 
 void socket_ask_write(struct socket *socket)
 {
-    if (socket->wsi != NULL)
+    if (socket->wsi)
         lws_callback_on_writable(socket->wsi);
 }
 
@@ -256,7 +255,7 @@ void socket_wait(struct socket *socket, uint32_t timeout_ms)
         tell_closed(socket);
         return;
     }
-    if (socket->context == NULL) { // without a context nothing can happen
+    if (!socket->context) { // without a context nothing can happen
         poll(NULL, 0, (int)timeout_ms);
         return;
     }

@@ -39,7 +39,7 @@ struct config *config_create(void)
 
 void config_destroy(struct config *config)
 {
-    if (config == NULL)
+    if (!config)
         return;
     for (size_t i = 0; i < OPTIONS_MAX; i++) {
         for (int source = 0; source < CONFIG_SOURCES; source++) {
@@ -80,7 +80,7 @@ bool config_set(struct config *config, const struct config_option *option,
     }
     char *copy = strdup(value);
     char *place = strdup(where);
-    if (copy == NULL || place == NULL) {
+    if (!copy || !place) {
         free(copy);
         free(place);
         snprintf(error, CONFIG_ERROR_BYTES, "out of memory");
@@ -103,7 +103,7 @@ static bool set_items(struct config *config, const struct config_option *option,
         size_t size = strcspn(value, " ,");
         if (size > 0) {
             char *item = strndup(value, size);
-            bool set = item != NULL && config_set(config, option, source, item, where, error);
+            bool set = item && config_set(config, option, source, item, where, error);
             free(item);
             if (!set)
                 return false;
@@ -136,12 +136,12 @@ static const struct config_option *option_of_variable(char *name)
 {
     const struct config_option *option = config_find(name);
     char *suffix = strrchr(name, '_');
-    if (option != NULL || suffix == NULL || strcmp(suffix, "_FILE") != 0)
+    if (option || !suffix || strcmp(suffix, "_FILE") != 0)
         return option;
     *suffix = '\0';
     option = config_find(name);
     *suffix = '_';
-    return option != NULL && option->secret_file ? option : NULL;
+    return option && option->secret_file ? option : NULL;
 }
 
 static const char *nearest_option(const char *name)
@@ -169,7 +169,7 @@ static void say_unknown_variable(char *error, const char *name)
     for (char *at = small; *at != '\0'; at++)
         *at = (char)tolower((unsigned char)*at);
     const char *nearest = nearest_option(small);
-    if (nearest == NULL) {
+    if (!nearest) {
         snprintf(error, CONFIG_ERROR_BYTES, "unknown variable " PREFIX "%.80s", name);
         return;
     }
@@ -181,19 +181,19 @@ static void say_unknown_variable(char *error, const char *name)
 
 bool config_read_environment(struct config *config, char *const *environment, char *error)
 {
-    for (; *environment != NULL; environment++) {
+    for (; *environment; environment++) {
         const char *variable = *environment;
         const char *equals = strchr(variable, '=');
-        if (equals == NULL || strncmp(variable, PREFIX, strlen(PREFIX)) != 0)
+        if (!equals || strncmp(variable, PREFIX, strlen(PREFIX)) != 0)
             continue;
         const char *name = variable + strlen(PREFIX);
         size_t size = (size_t)(equals - name);
         char text[80];
         snprintf(text, sizeof(text), "%.*s", (int)size, name);
         const struct config_option *option = size < sizeof(text) ? option_of_variable(text) : NULL;
-        if (option == NULL && known_to_others(name, size))
+        if (!option && known_to_others(name, size))
             continue;
-        if (option == NULL) {
+        if (!option) {
             say_unknown_variable(error, text);
             return false;
         }
@@ -211,7 +211,7 @@ bool config_read_environment(struct config *config, char *const *environment, ch
 const char *config_file_of_environment(char *const *environment)
 {
     static const char name[] = PREFIX "CONFIG=";
-    for (; *environment != NULL; environment++)
+    for (; *environment; environment++)
         if (strncmp(*environment, name, sizeof(name) - 1) == 0)
             return *environment + sizeof(name) - 1;
     return NULL;
@@ -236,9 +236,9 @@ static int take_line(void *context, const char *section, const char *name, const
     if (section[0] != '\0') {
         snprintf(error, sizeof(error), "section [%.80s]: the configuration file has no sections",
                  section);
-    } else if (option == NULL) {
+    } else if (!option) {
         const char *nearest = nearest_option(name);
-        if (nearest == NULL)
+        if (!nearest)
             snprintf(error, sizeof(error), "unknown key \"%.80s\"", name);
         else
             snprintf(error, sizeof(error), "unknown key \"%.80s\"; did you mean \"%s\"?", name,
@@ -306,17 +306,15 @@ struct serve_options config_options(const struct config *config)
         const struct setting *setting = effective(config, i, &source);
         uint8_t *field = (uint8_t *)&options + table[i].offset;
         if (table[i].kind == CONFIG_TEXT) {
-            const char *text = setting != NULL ? setting->values[0] : table[i].text;
+            const char *text = setting ? setting->values[0] : table[i].text;
             memcpy(field, &text, sizeof(text));
         } else if (table[i].kind == CONFIG_LIST) {
-            const char *const *values =
-                setting != NULL ? (const char *const *)setting->values : NULL;
-            size_t length = setting != NULL ? setting->count : 0;
+            const char *const *values = setting ? (const char *const *)setting->values : NULL;
+            size_t length = setting ? setting->count : 0;
             memcpy(field, &values, sizeof(values));
             memcpy((uint8_t *)&options + table[i].count_offset, &length, sizeof(length));
         } else {
-            store_number(field, table[i].width,
-                         setting != NULL ? setting->number : table[i].number);
+            store_number(field, table[i].width, setting ? setting->number : table[i].number);
         }
     }
     return options;
@@ -330,19 +328,19 @@ static void visit_option(const struct config_option *option, const struct settin
                          void *context)
 {
     char text[CONFIG_LIST_MAX * 64];
-    const char *where = setting != NULL ? setting->where : "";
+    const char *where = setting ? setting->where : "";
     text[0] = '\0';
     if (option->kind == CONFIG_LIST) {
         size_t used = 0;
-        for (size_t i = 0; setting != NULL && i < setting->count && used < sizeof(text); i++)
+        for (size_t i = 0; setting && i < setting->count && used < sizeof(text); i++)
             used += (size_t)snprintf(text + used, sizeof(text) - used, "%s%s", i > 0 ? " " : "",
                                      setting->values[i]);
     } else if (option->kind == CONFIG_TEXT) {
-        const char *value = setting != NULL ? setting->values[0] : option->text;
-        visit(context, option, value != NULL ? value : "", source, where);
+        const char *value = setting ? setting->values[0] : option->text;
+        visit(context, option, value ? value : "", source, where);
         return;
     } else {
-        config_value_format(text, option, setting != NULL ? setting->number : option->number);
+        config_value_format(text, option, setting ? setting->number : option->number);
     }
     visit(context, option, text, source, where);
 }
@@ -357,7 +355,7 @@ void config_visit(const struct config *config,
     for (size_t i = 0; i < count; i++) {
         enum config_source source;
         const struct setting *setting = effective(config, i, &source);
-        if (!table[i].hidden || setting != NULL)
+        if (!table[i].hidden || setting)
             visit_option(&table[i], setting, source, visit, context);
     }
 }

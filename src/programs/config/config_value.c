@@ -52,7 +52,7 @@ static const char *parse_units(uint64_t *number_out, enum config_kind kind, cons
     }
     while (*at == ' ')
         at++;
-    for (const struct unit *unit = units_of(kind); unit->name != NULL; unit++) {
+    for (const struct unit *unit = units_of(kind); unit->name; unit++) {
         if (strcmp(at, unit->name) != 0)
             continue;
         if (number > UINT64_MAX / unit->factor)
@@ -131,7 +131,7 @@ bool config_value_parse(uint64_t *number_out, const struct config_option *option
     case CONFIG_LIST:
         break;
     }
-    if (wrong != NULL) {
+    if (wrong) {
         snprintf(error, CONFIG_ERROR_BYTES, "%s: \"%.80s\": the value %s", option->name, text,
                  wrong);
         return false;
@@ -161,7 +161,7 @@ void config_value_format(char *text_out, const struct config_option *option, uin
         return;
     case CONFIG_CHOICE: {
         const char *choice = option->choices;
-        for (uint64_t i = 0; i < number && strchr(choice, '|') != NULL; i++)
+        for (uint64_t i = 0; i < number && strchr(choice, '|'); i++)
             choice = strchr(choice, '|') + 1;
         snprintf(text_out, room, "%.*s", (int)strcspn(choice, "|"), choice);
         return;
@@ -172,7 +172,7 @@ void config_value_format(char *text_out, const struct config_option *option, uin
     // Uses the largest unit that divides the number, so that reading the output gives the same
     // number.
     const struct unit *unit = units_of(option->kind);
-    while (unit[1].name != NULL && (number == 0 || number % unit->factor != 0))
+    while (unit[1].name && (number == 0 || number % unit->factor != 0))
         unit++;
     snprintf(text_out, room, "%" PRIu64 "%s", number / unit->factor, unit->name);
 }

@@ -61,7 +61,7 @@ uint32_t serve_count_connections(const struct serve_options *options)
     rlim_t kept = options->edge ? DESCRIPTORS_KEPT_EDGE : DESCRIPTORS_KEPT;
     kept = limit.rlim_cur / 4 < kept ? limit.rlim_cur / 4 : kept;
     // TLS needs a socket pair as well.
-    rlim_t left = (limit.rlim_cur - kept) / (options->tls.key != NULL ? 3 : 1);
+    rlim_t left = (limit.rlim_cur - kept) / (options->tls.key ? 3 : 1);
     return left < wanted ? (uint32_t)left : wanted;
 }
 
@@ -109,7 +109,7 @@ static int open_audit(struct serve *serve)
 {
     char error[SERVE_ERROR_BYTES];
     const char *path = serve->options->audit;
-    return path == NULL || audit_open(&serve->audit, path, error, sizeof(error)) == WEFT_OK
+    return !path || audit_open(&serve->audit, path, error, sizeof(error)) == WEFT_OK
                ? SERVE_DONE
                : refuse(SERVE_REFUSED, "--audit", error);
 }
@@ -120,8 +120,7 @@ static int open_tls(struct serve *serve)
     struct tls_config config = {.files = serve->options->tls,
                                 .connections_max = serve_count_connections(serve->options),
                                 .log = serve->log};
-    if (config.files.key == NULL ||
-        tls_create(&serve->tls, &config, error, sizeof(error)) == WEFT_OK)
+    if (!config.files.key || tls_create(&serve->tls, &config, error, sizeof(error)) == WEFT_OK)
         return SERVE_DONE;
     return refuse(SERVE_REFUSED, "--tls-cert or --tls-key", error);
 }
@@ -251,14 +250,14 @@ static void find_url(char url_out[SERVE_URL_BYTES], const struct serve *serve)
     struct address gossip;
     char text[ADDRESS_TEXT_BYTES];
     const char *dialed = peers_gossip_address(serve->peers) + strlen("tcp://");
-    if (serve->options->public_url != NULL) {
+    if (serve->options->public_url) {
         snprintf(url_out, SERVE_URL_BYTES, "%s", serve->options->public_url);
         return;
     }
     if (address_is_any(&address) && address_parse(&gossip, span_of_text(dialed), -1))
         memcpy(address.host, gossip.host, sizeof(address.host));
     address_format(text, &address);
-    snprintf(url_out, SERVE_URL_BYTES, "http%s://%s", serve->tls != NULL ? "s" : "", text);
+    snprintf(url_out, SERVE_URL_BYTES, "http%s://%s", serve->tls ? "s" : "", text);
 }
 
 static int open_node(struct serve *serve)
@@ -266,36 +265,35 @@ static int open_node(struct serve *serve)
     const struct serve_options *options = serve->options;
     char url[SERVE_URL_BYTES];
     struct span *seeds = calloc(options->join_count + 1, sizeof(*seeds));
-    if (seeds == NULL)
+    if (!seeds)
         return refuse(SERVE_REFUSED, "out of memory", "");
     for (size_t i = 0; i < options->join_count; i++)
         seeds[i] = span_of_text(options->joins[i]);
     find_url(url, serve);
     struct node_limits limits = fit_to_memory(options->limits);
     limits.clients_max += serve_count_connections(options); // the slots before those of edges
-    struct node_config config = {
-        .allocator = weft_allocator_libc(),
-        .clock = clock_system(),
-        .entropy = entropy_system(),
-        .store = store_lmdb_port(serve->store),
-        .links = &serve->links,
-        .guard = serve->access == NULL ? NULL : access_guard(serve->access),
-        .insecure = options->insecure,
-        .name = span_of_text(options->node_name != NULL ? options->node_name : ""),
-        .gossip_address = span_of_text(peers_gossip_address(serve->peers)),
-        .pull_address = span_of_text(peers_pull_address(serve->peers)),
-        .client_address = span_of_text(url),
-        .build = span_of_text(serve->options->version),
-        .seeds = seeds,
-        .seed_count = options->join_count,
-        .new_cluster = options->new_cluster,
-        .store_copied = store_lmdb_is_copy(serve->store),
-        .limits = limits,
-        .heartbeat_ms = options->heartbeat_ms,
-        .log = log_write,
-        .log_context = serve->log,
-        .audit = serve->audit != NULL ? serve_audit : NULL,
-        .audit_context = serve};
+    struct node_config config = {.allocator = weft_allocator_libc(),
+                                 .clock = clock_system(),
+                                 .entropy = entropy_system(),
+                                 .store = store_lmdb_port(serve->store),
+                                 .links = &serve->links,
+                                 .guard = !serve->access ? NULL : access_guard(serve->access),
+                                 .insecure = options->insecure,
+                                 .name = span_of_text(options->node_name ? options->node_name : ""),
+                                 .gossip_address = span_of_text(peers_gossip_address(serve->peers)),
+                                 .pull_address = span_of_text(peers_pull_address(serve->peers)),
+                                 .client_address = span_of_text(url),
+                                 .build = span_of_text(serve->options->version),
+                                 .seeds = seeds,
+                                 .seed_count = options->join_count,
+                                 .new_cluster = options->new_cluster,
+                                 .store_copied = store_lmdb_is_copy(serve->store),
+                                 .limits = limits,
+                                 .heartbeat_ms = options->heartbeat_ms,
+                                 .log = log_write,
+                                 .log_context = serve->log,
+                                 .audit = serve->audit ? serve_audit : NULL,
+                                 .audit_context = serve};
     enum weft_status status = node_create(&serve->node, &config);
     free(seeds);
     if (status == WEFT_OK) {
@@ -334,7 +332,7 @@ static void tell_next(const struct serve *serve)
     const char *dialed = peers_gossip_address(serve->peers);
     struct address next;
     char texts[3][ADDRESS_TEXT_BYTES];
-    if (serve->access != NULL && serve->options->cluster_key_path == NULL) {
+    if (serve->access && !serve->options->cluster_key_path) {
         printf("  to add a node       first restart this one with --cluster-key %s/" ACCESS_KEY_FILE
                "\n",
                serve->options->data_path);
@@ -368,10 +366,9 @@ static void announce(struct serve *serve)
     printf("weft %s: %s is ready, its data is in %s\n"
            "  editor and clients  %s/\n",
            serve->options->version, node_name(serve->node), serve->options->data_path, url);
-    if (serve->options->public_url == NULL && address_is_any(&reached) &&
-        address_of_machine(&reached)) {
+    if (!serve->options->public_url && address_is_any(&reached) && address_of_machine(&reached)) {
         address_format(url, &reached);
-        printf("  from other machines http%s://%s/\n", serve->tls != NULL ? "s" : "", url);
+        printf("  from other machines http%s://%s/\n", serve->tls ? "s" : "", url);
     }
     serve_invite(serve);
     printf("  metrics and health  http://%s/metrics\n", admin);
@@ -422,9 +419,9 @@ static void close_all(struct serve *serve, int code)
         (uv_handle_t *)&serve->signals[1], (uv_handle_t *)&serve->signals[2],
         (uv_handle_t *)&serve->store_wake, (uv_handle_t *)&serve->backup_wake};
     for (size_t i = 0; i < sizeof(handles) / sizeof(handles[0]); i++)
-        if (handles[i]->loop != NULL)
+        if (handles[i]->loop)
             uv_close(handles[i], NULL);
-    if (serve->watch.loop != NULL)
+    if (serve->watch.loop)
         loop_finish(&serve->loop);
     tls_destroy(serve->tls); // the node has closed its connections by now
     audit_close(serve->audit);

@@ -13,8 +13,7 @@
 
 static bool has_login(const struct serve_options *options)
 {
-    return options->auth_secret_path != NULL || options->auth_jwks != NULL ||
-           options->auth_issuer != NULL;
+    return options->auth_secret_path || options->auth_jwks || options->auth_issuer;
 }
 
 /// Returns whether a URL or HOST:PORT refers only to this machine.
@@ -22,14 +21,14 @@ static bool is_here(const char *text)
 {
     struct address address;
     const char *host = strstr(text, "://");
-    return address_parse(&address, span_of_text(host == NULL ? text : host + 3), 0) &&
+    return address_parse(&address, span_of_text(!host ? text : host + 3), 0) &&
            address_is_loopback(&address);
 }
 
 bool serve_is_exposed(const struct serve_options *options)
 {
     return !is_here(options->listen) || options->trust_proxy_count > 0 ||
-           (options->public_url != NULL && !is_here(options->public_url));
+           (options->public_url && !is_here(options->public_url));
 }
 
 bool serve_is_guarded(const struct serve_options *options)
@@ -52,9 +51,9 @@ const char *serve_check_access(const struct serve_options *options)
 {
     if (options->insecure && has_login(options))
         return "--insecure lets everybody in without a login; remove either it or --auth-...";
-    if (options->auth_issuer != NULL && options->auth_client == NULL && options->auth_jwks == NULL)
+    if (options->auth_issuer && !options->auth_client && !options->auth_jwks)
         return "--auth-issuer needs --auth-client, the client id that weft has at this login";
-    if (serve_is_guarded(options) && options->join_count > 0 && options->cluster_key_path == NULL)
+    if (serve_is_guarded(options) && options->join_count > 0 && !options->cluster_key_path)
         return "--join needs --cluster-key here, so that links and logins work on all nodes";
     return NULL;
 }
@@ -77,14 +76,14 @@ static void find_url(char url_out[SERVE_URL_BYTES], const struct serve *serve)
 {
     char text[ADDRESS_TEXT_BYTES];
     struct address address = *clients_address(serve->clients);
-    if (serve->options->public_url != NULL) {
+    if (serve->options->public_url) {
         snprintf(url_out, SERVE_URL_BYTES, "%s", serve->options->public_url);
         return;
     }
     if (address_is_any(&address))
         (void)address_of_machine(&address); // without a network the address stays unchanged
     address_format(text, &address);
-    snprintf(url_out, SERVE_URL_BYTES, "http%s://%s", serve->tls != NULL ? "s" : "", text);
+    snprintf(url_out, SERVE_URL_BYTES, "http%s://%s", serve->tls ? "s" : "", text);
 }
 
 enum weft_status serve_open_access(struct serve *serve, char *error)
@@ -124,14 +123,14 @@ void serve_reload_keys(struct serve *serve)
 {
     char error[SERVE_ERROR_BYTES];
     struct seal_keys keys;
-    if (serve->options->cluster_key_path == NULL)
+    if (!serve->options->cluster_key_path)
         return;
     if (serve_read_keys(&keys, serve->options, error) != SERVE_DONE) {
         log_printf(serve->log, NODE_LOG_ERROR, "cluster_keys_not_loaded", "why=\"%s\"", error);
         return;
     }
     peers_rekey(serve->peers, &keys);
-    if (serve->access != NULL)
+    if (serve->access)
         access_rekey(serve->access, &keys);
     log_printf(serve->log, NODE_LOG_NOTICE, "cluster_keys_loaded", "count=%u only_signatures=%u",
                keys.count, keys.signing - keys.count);
@@ -146,7 +145,7 @@ void serve_invite(struct serve *serve)
                                      .right = RIGHT_MANAGE,
                                      .seconds = ACCESS_OPEN_S,
                                      .first = true};
-    if (serve->access == NULL)
+    if (!serve->access)
         return;
     // Secrets must not end up in a journal.
     if (isatty(STDOUT_FILENO) && access_link(serve->access, key, &link)) {

@@ -52,7 +52,7 @@ static int check_port(char *error, const char *option, const char *listen)
 static int check_access(char *error, const struct serve_options *options)
 {
     const char *why = serve_check_access(options);
-    return why == NULL ? SERVE_DONE : object(error, SERVE_USAGE, "%s", why);
+    return !why ? SERVE_DONE : object(error, SERVE_USAGE, "%s", why);
 }
 
 /// Two listeners cannot share an address. This compares the texts only; two names of one host are
@@ -67,18 +67,18 @@ static int check_apart(char *error, const struct serve_options *options)
                   {"--gossip", options->gossip},
                   {"--pull", options->pull}};
     static const char scheme[] = "tcp://";
-    const char *seen[sizeof places / sizeof *places] = {0};
-    for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
+    const char *seen[sizeof(places) / sizeof(*places)] = {0};
+    for (size_t i = 0; i < sizeof(places) / sizeof(*places); i++) {
         const char *text = places[i].address;
-        if (text == NULL)
+        if (!text)
             continue;
         if (strncmp(text, scheme, strlen(scheme)) == 0)
             text += strlen(scheme);
         const char *port = strrchr(text, ':');
-        if (port == NULL || strcmp(port, ":0") == 0)
+        if (!port || strcmp(port, ":0") == 0)
             continue; // any free port
         for (size_t j = 0; j < i; j++) {
-            if (seen[j] != NULL && strcmp(seen[j], text) == 0) {
+            if (seen[j] && strcmp(seen[j], text) == 0) {
                 return object(error, SERVE_USAGE, "%s and %s use the same address, %s",
                               places[j].option, places[i].option, text);
             }
@@ -122,8 +122,8 @@ int serve_read_proxies(struct peer_range *ranges_out, const struct serve_options
 
 static int check_url(char *error, const char *url)
 {
-    if (url != NULL && (strcmp(url, "*") == 0 || strlen(url) > PEER_NAME_BYTES_MAX ||
-                        !http_origin_is_valid(url))) {
+    if (url && (strcmp(url, "*") == 0 || strlen(url) > PEER_NAME_BYTES_MAX ||
+                !http_origin_is_valid(url))) {
         return object(
             error, SERVE_USAGE,
             "--public-url must look like http://HOST[:PORT] or https://HOST[:PORT], not %s", url);
@@ -134,20 +134,18 @@ static int check_url(char *error, const char *url)
 static int check_tls(char *error, const struct tls_files *files)
 {
     char why[SERVE_ERROR_BYTES / 2];
-    if (files->certificate == NULL && files->key == NULL)
+    if (!files->certificate && !files->key)
         return SERVE_DONE;
-    if (files->certificate == NULL || files->key == NULL)
+    if (!files->certificate || !files->key)
         return object(error, SERVE_USAGE, "--tls-cert and --tls-key only work together");
     SSL_CTX *keys = tls_keys_load(files, why, sizeof(why));
     SSL_CTX_free(keys);
-    return keys != NULL ? SERVE_DONE
-                        : object(error, SERVE_REFUSED, "--tls-cert or --tls-key: %s", why);
+    return keys ? SERVE_DONE : object(error, SERVE_REFUSED, "--tls-cert or --tls-key: %s", why);
 }
 
 static int check_name(char *error, const char *name)
 {
-    if (name != NULL &&
-        (strlen(name) > PEER_NAME_BYTES_MAX || !utf8_is_valid(span_of_text(name)))) {
+    if (name && (strlen(name) > PEER_NAME_BYTES_MAX || !utf8_is_valid(span_of_text(name)))) {
         return object(error, SERVE_USAGE, "--node must be UTF-8 with at most %d bytes",
                       PEER_NAME_BYTES_MAX);
     }
@@ -158,7 +156,7 @@ int serve_read_keys(struct seal_keys *keys_out, const struct serve_options *opti
 {
     char why[SERVE_ERROR_BYTES / 2];
     *keys_out = (struct seal_keys){0};
-    if (options->cluster_key_path != NULL &&
+    if (options->cluster_key_path &&
         seal_read_keys(keys_out, options->cluster_key_path, why, sizeof(why)) != WEFT_OK)
         return object(error, SERVE_REFUSED, "--cluster-key: %s", why);
     return SERVE_DONE;

@@ -21,9 +21,9 @@ static void drain(struct serve *serve, const char *why)
 static void open_again(struct serve *serve)
 {
     serve_reload_keys(serve);
-    if (serve->tls != NULL)
+    if (serve->tls)
         tls_reload(serve->tls);
-    if (serve->audit != NULL && !audit_reopen(serve->audit)) {
+    if (serve->audit && !audit_reopen(serve->audit)) {
         log_write(serve->log, NODE_LOG_WARNING, "audit_not_reopened",
                   "help=\"the old file is used\"");
     }

@@ -47,7 +47,7 @@ static void signalled(uv_signal_t *handle, int number)
 {
     struct edge_process *process = handle->data;
     if (number == SIGHUP) {
-        if (process->tls != NULL)
+        if (process->tls)
             tls_reload(process->tls);
     } else if (process->drain_end_ms != 0) {
         loop_stop(&process->loop);
@@ -73,8 +73,7 @@ static int open_port(struct edge_process *process, const struct serve_options *o
     uint32_t connections = serve_count_connections(options);
     struct tls_config tls = {
         .files = options->tls, .connections_max = connections, .log = process->log};
-    if (options->tls.key != NULL &&
-        tls_create(&process->tls, &tls, error, SERVE_ERROR_BYTES) != WEFT_OK)
+    if (options->tls.key && tls_create(&process->tls, &tls, error, SERVE_ERROR_BYTES) != WEFT_OK)
         return SERVE_REFUSED;
     struct edge_config config = {.data_path = options->data_path,
                                  .exposed = serve_is_exposed(options),

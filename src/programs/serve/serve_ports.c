@@ -141,7 +141,7 @@ static void write_audit(struct serve *serve, struct peer_ip ip, const struct aud
     char from[PEER_TEXT_BYTES] = "";
     if (memcmp(&ip, &unknown, sizeof(ip)) != 0)
         peer_format(from, &ip);
-    const char *name = serve->node != NULL ? node_name(serve->node) : "";
+    const char *name = serve->node ? node_name(serve->node) : "";
     bool written = audit_write(serve->audit, name, from, event);
     if (!written && !serve->audit_fails)
         log_write(serve->log, NODE_LOG_WARNING, "audit_lost", "see=--audit");
@@ -167,7 +167,7 @@ void serve_audit_link(void *context, struct peer_ip from, const struct access_li
                                 .result = "done",
                                 .detail = link->name,
                                 .right = claims_right_name(link->right)};
-    if (serve->audit != NULL)
+    if (serve->audit)
         write_audit(serve, from, &event);
 }
 

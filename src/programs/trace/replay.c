@@ -62,17 +62,17 @@ static enum weft_status open_version(struct weft_doc **doc_out, struct walk *wal
 {
     const uint32_t *parents = walk->trace->parents + txn->first_parent;
     struct weft_doc *doc = NULL;
-    for (uint32_t i = 0; i < txn->parent_count && doc == NULL; i++)
+    for (uint32_t i = 0; i < txn->parent_count && !doc; i++)
         if (walk->children[parents[i]] == 1) { // no other transaction needs it, so take it over
             doc = walk->docs[parents[i]];
             walk->docs[parents[i]] = NULL;
         }
     enum weft_status status = WEFT_OK;
-    if (doc == NULL)
+    if (!doc)
         status = weft_doc_create(&doc, walk->options);
     for (uint32_t i = 0; i < txn->parent_count; i++) {
         uint32_t parent = parents[i];
-        if (status == WEFT_OK && walk->docs[parent] != NULL)
+        if (status == WEFT_OK && walk->docs[parent])
             status = pull(walk, doc, walk->docs[parent]);
         if (--walk->children[parent] == 0) {
             weft_doc_destroy(walk->docs[parent]);
@@ -107,9 +107,9 @@ static enum weft_status run_txn(struct replay *replay, struct walk *walk, uint32
 static enum weft_status merge_heads(struct replay *replay, struct walk *walk)
 {
     for (uint32_t i = walk->trace->txn_count; i-- > 0;) {
-        if (walk->docs[i] == NULL)
+        if (!walk->docs[i])
             continue;
-        if (replay->doc == NULL) {
+        if (!replay->doc) {
             replay->doc = walk->docs[i];
             walk->docs[i] = NULL;
             continue;
@@ -135,7 +135,7 @@ enum weft_status replay_run(struct replay *replay_out, const struct trace *trace
     weft_buffer_init(&walk.bytes, NULL);
     weft_buffer_init(&walk.delta, NULL);
     enum weft_status status = WEFT_OK;
-    if (replay.ends == NULL || walk.docs == NULL || walk.children == NULL)
+    if (!replay.ends || !walk.docs || !walk.children)
         status = WEFT_NO_MEMORY;
     for (uint32_t i = 0; status == WEFT_OK && i < trace->parent_count; i++)
         walk.children[trace->parents[i]]++;
@@ -143,7 +143,7 @@ enum weft_status replay_run(struct replay *replay_out, const struct trace *trace
         status = run_txn(&replay, &walk, i);
     if (status == WEFT_OK)
         status = merge_heads(&replay, &walk);
-    for (uint32_t i = 0; walk.docs != NULL && i < trace->txn_count; i++)
+    for (uint32_t i = 0; walk.docs && i < trace->txn_count; i++)
         weft_doc_destroy(walk.docs[i]);
     free(walk.docs);
     free(walk.children);

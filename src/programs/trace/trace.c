@@ -15,7 +15,7 @@ static bool reserve(void **array, uint32_t *capacity, uint32_t count, uint32_t e
     if (wanted > UINT32_MAX)
         return false;
     void *grown = realloc(*array, wanted * size);
-    if (grown == NULL)
+    if (!grown)
         return false;
     *array = grown;
     *capacity = (uint32_t)wanted;
@@ -74,7 +74,7 @@ bool trace_add_patch(struct trace *trace, uint64_t index, uint64_t deleted, cons
 bool trace_set_end_text(struct trace *trace, const uint8_t *text, size_t size)
 {
     uint8_t *copy = malloc(size + 1);
-    if (copy == NULL)
+    if (!copy)
         return false;
     if (size > 0)
         memcpy(copy, text, size);

@@ -16,7 +16,7 @@ static bool is_dir(const char *path)
 bool trace_find_dir(char path_out[TRACE_PATH_SIZE])
 {
     const char *chosen = getenv("WEFT_TRACES");
-    if (chosen != NULL && chosen[0] != '\0')
+    if (chosen && chosen[0] != '\0')
         snprintf(path_out, TRACE_PATH_SIZE, "%s", chosen);
     else
         snprintf(path_out, TRACE_PATH_SIZE, "%s/../shared/traces", WEFT_SOURCE_ROOT);
@@ -38,10 +38,10 @@ static int compare_paths(const void *a, const void *b)
 static bool add_dir(struct trace_files *files, const char *dir, int levels)
 {
     DIR *entries = opendir(dir);
-    if (entries == NULL)
+    if (!entries)
         return true;
     bool ok = true;
-    for (struct dirent *entry; ok && (entry = readdir(entries)) != NULL;) {
+    for (struct dirent *entry; ok && (entry = readdir(entries));) {
         char path[TRACE_PATH_SIZE];
         if (entry->d_name[0] == '.' ||
             snprintf(path, sizeof(path), "%s/%s", dir, entry->d_name) >= (int)sizeof(path))

@@ -128,7 +128,7 @@ static bool knowledge_init(struct knowledge *knows, uint32_t authors)
 {
     knows->last = malloc(authors * sizeof(*knows->last));
     knows->frontier = malloc((authors + (size_t)1) * sizeof(*knows->frontier));
-    if (knows->last == NULL || knows->frontier == NULL)
+    if (!knows->last || !knows->frontier)
         return false;
     for (uint32_t i = 0; i < authors; i++)
         knows->last[i] = TXN_NONE;
@@ -335,7 +335,7 @@ static bool take_turn(struct generator *generator, uint32_t who)
 {
     struct author *author = &generator->authors[who];
     struct random *random = &generator->random;
-    if (generator->hub == NULL)
+    if (!generator->hub)
         return act(generator, who);
     bool online = author->offline_edits == 0;
     if (online && random_permille(random, 800) &&
@@ -357,7 +357,7 @@ static bool start(struct generator *generator)
 {
     uint32_t count = generator->author_count;
     generator->authors = calloc(count, sizeof(*generator->authors));
-    if (generator->authors == NULL)
+    if (!generator->authors)
         return check(generator, WEFT_NO_MEMORY);
     for (uint32_t i = 0; i < count; i++) {
         struct author *author = &generator->authors[i];
@@ -386,7 +386,7 @@ static bool write_history(struct generator *generator, uint64_t edits)
             return false;
     }
     struct weft_doc *end = generator->authors[0].doc;
-    if (generator->hub != NULL) {
+    if (generator->hub) {
         end = generator->hub;
         for (uint32_t i = 0; i < generator->author_count; i++)
             if (!pull_known(generator, end, &generator->hub_knows, generator->authors[i].doc,
@@ -401,7 +401,7 @@ static bool write_history(struct generator *generator, uint64_t edits)
 
 static void finish(struct generator *generator)
 {
-    for (uint32_t i = 0; generator->authors != NULL && i < generator->author_count; i++) {
+    for (uint32_t i = 0; generator->authors && i < generator->author_count; i++) {
         weft_doc_destroy(generator->authors[i].doc);
         free(generator->authors[i].knows.last);
         free(generator->authors[i].knows.frontier);

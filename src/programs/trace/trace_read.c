@@ -36,7 +36,7 @@ static enum weft_status no_memory(const struct reader *reader)
 static enum weft_status unpack(char **bytes_out, size_t *size_out, const char *path, char *error)
 {
     gzFile file = gzopen(path, "rb");
-    if (file == NULL) {
+    if (!file) {
         snprintf(error, TRACE_ERROR_SIZE, "%s: cannot be opened", path);
         return WEFT_NOT_FOUND;
     }
@@ -49,7 +49,7 @@ static enum weft_status unpack(char **bytes_out, size_t *size_out, const char *p
         if (size == capacity) {
             capacity = capacity == 0 ? 1 << 20 : 2 * capacity;
             char *grown = capacity <= TRACE_JSON_BYTES_MAX ? realloc(bytes, capacity) : NULL;
-            if (grown == NULL) {
+            if (!grown) {
                 status = capacity <= TRACE_JSON_BYTES_MAX ? WEFT_NO_MEMORY : WEFT_LIMIT;
                 snprintf(error, TRACE_ERROR_SIZE, "%s: more than %d MiB unpacked", path,
                          TRACE_JSON_BYTES_MAX >> 20);
@@ -83,7 +83,7 @@ static enum weft_status unpack(char **bytes_out, size_t *size_out, const char *p
 /// Returns the next byte that is not white space, or 0 at the end. Does not consume it.
 static char peek(struct reader *reader)
 {
-    while (reader->at < reader->size && strchr(" \t\r\n", reader->bytes[reader->at]) != NULL &&
+    while (reader->at < reader->size && strchr(" \t\r\n", reader->bytes[reader->at]) &&
            reader->bytes[reader->at] != '\0')
         reader->at++;
     return reader->at < reader->size ? reader->bytes[reader->at] : '\0';
@@ -103,7 +103,7 @@ static json_t *take_value(struct reader *reader)
     json_error_t error;
     json_t *value = json_loadb(reader->bytes + reader->at, reader->size - reader->at,
                                JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL, &error);
-    if (value != NULL)
+    if (value)
         reader->at += (size_t)error.position;
     return value;
 }
@@ -135,7 +135,7 @@ static bool add_txn(struct trace *trace, const json_t *txn, const char **problem
     }
     uint32_t self = trace->txn_count;
     uint32_t before = self - 1;
-    if (parents == NULL && agent == NULL) {
+    if (!parents && !agent) {
         if (!trace_add_txn(trace, 0, &before, self > 0))
             return false;
     } else {
@@ -149,7 +149,7 @@ static bool add_txn(struct trace *trace, const json_t *txn, const char **problem
         trace->agents = who >= trace->agents ? who + 1 : trace->agents;
         uint32_t count = (uint32_t)json_array_size(parents);
         uint32_t *list = malloc((count + 1) * sizeof(*list));
-        for (uint32_t i = 0; list != NULL && i < count; i++) {
+        for (uint32_t i = 0; list && i < count; i++) {
             const json_t *parent = json_array_get(parents, i);
             if (!json_is_integer(parent) || json_integer_value(parent) < 0 ||
                 json_integer_value(parent) >= (json_int_t)self) {
@@ -159,7 +159,7 @@ static bool add_txn(struct trace *trace, const json_t *txn, const char **problem
             }
             list[i] = (uint32_t)json_integer_value(parent);
         }
-        bool added = list != NULL && trace_add_txn(trace, who, list, count);
+        bool added = list && trace_add_txn(trace, who, list, count);
         free(list);
         if (!added)
             return false;
@@ -178,13 +178,13 @@ static enum weft_status read_txns(struct trace *trace, struct reader *reader)
         return WEFT_OK;
     do {
         json_t *txn = peek(reader) == '{' ? take_value(reader) : NULL;
-        if (txn == NULL)
+        if (!txn)
             return malformed(reader, "a transaction is not valid JSON");
         const char *problem = NULL;
         bool added = add_txn(trace, txn, &problem);
         json_decref(txn);
         if (!added)
-            return problem != NULL ? malformed(reader, problem) : no_memory(reader);
+            return problem ? malformed(reader, problem) : no_memory(reader);
     } while (take(reader, ','));
     return take(reader, ']') ? WEFT_OK : malformed(reader, "txns does not end");
 }
@@ -195,7 +195,7 @@ static enum weft_status read_member(struct trace *trace, struct reader *reader, 
     if (strcmp(key, "txns") == 0)
         return read_txns(trace, reader);
     json_t *value = take_value(reader);
-    if (value == NULL)
+    if (!value)
         return malformed(reader, "a value is not valid JSON");
     enum weft_status status = WEFT_OK;
     if (strcmp(key, "endContent") == 0) {
@@ -224,7 +224,7 @@ static enum weft_status read_trace(struct trace *trace, struct reader *reader)
     bool more = peek(reader) != '}';
     while (more) {
         json_t *key = peek(reader) == '"' ? take_value(reader) : NULL;
-        if (key == NULL || !take(reader, ':')) {
+        if (!key || !take(reader, ':')) {
             json_decref(key);
             return malformed(reader, "a key is missing");
         }
@@ -237,7 +237,7 @@ static enum weft_status read_trace(struct trace *trace, struct reader *reader)
     }
     if (!take(reader, '}') || peek(reader) != '\0')
         return malformed(reader, "the object does not end where the file does");
-    if (trace->end_text == NULL || trace->txn_count == 0)
+    if (!trace->end_text || trace->txn_count == 0)
         return malformed(reader, "endContent or txns is missing");
     if (!trace->concurrent)
         trace->agents = 1;
@@ -248,7 +248,7 @@ static enum weft_status read_trace(struct trace *trace, struct reader *reader)
 static void set_name(struct trace *trace, const char *path)
 {
     const char *slash = strrchr(path, '/');
-    const char *name = slash != NULL ? slash + 1 : path;
+    const char *name = slash ? slash + 1 : path;
     size_t size = strcspn(name, ".");
     if (size >= TRACE_NAME_SIZE)
         size = TRACE_NAME_SIZE - 1;

@@ -57,15 +57,15 @@ static void put_txn(gzFile file, const struct trace *trace, uint32_t index,
 enum weft_status trace_write(const struct trace *trace, const char *path,
                              char error_out[TRACE_ERROR_SIZE])
 {
-    const char *shown = path != NULL ? path : "standard output";
+    const char *shown = path ? path : "standard output";
     errno = 0;
-    int out = path == NULL ? dup(STDOUT_FILENO) : -1;
-    gzFile file = path != NULL ? gzopen(path, "wb6") : out >= 0 ? gzdopen(out, "wb6") : NULL;
+    int out = !path ? dup(STDOUT_FILENO) : -1;
+    gzFile file = path ? gzopen(path, "wb6") : out >= 0 ? gzdopen(out, "wb6") : NULL;
     uint32_t *child_counts = calloc(trace->txn_count + (size_t)1, sizeof(*child_counts));
-    if (file == NULL || child_counts == NULL) {
+    if (!file || !child_counts) {
         snprintf(error_out, TRACE_ERROR_SIZE, "%s: cannot be written: %s", shown,
                  errno != 0 ? strerror(errno) : "out of memory");
-        if (file != NULL)
+        if (file)
             gzclose(file);
         else if (out >= 0)
             close(out);

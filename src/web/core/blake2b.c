@@ -48,10 +48,10 @@ static void compress(crypto_generichash_blake2b_state *state, uint64_t final)
 {
     uint64_t v[16];
     uint64_t m[16];
-    memcpy(m, state->block, sizeof m);
+    memcpy(m, state->block, sizeof(m));
     turn_words(m, 16);
-    memcpy(v, state->h, sizeof state->h);
-    memcpy(v + 8, iv, sizeof iv);
+    memcpy(v, state->h, sizeof(state->h));
+    memcpy(v + 8, iv, sizeof(iv));
     v[12] ^= state->compressed;
     v[14] ^= final;
     for (unsigned round = 0; round < ROUNDS; round++) {
@@ -82,8 +82,8 @@ int crypto_generichash_blake2b_init(crypto_generichash_blake2b_state *state, con
     (void)key;
     (void)key_size;
     assert(key_size == 0);
-    memset(state, 0, sizeof *state);
-    memcpy(state->h, iv, sizeof iv);
+    memset(state, 0, sizeof(*state));
+    memcpy(state->h, iv, sizeof(iv));
     state->h[0] ^= 0x01010000 ^ out_size;
     return 0;
 }

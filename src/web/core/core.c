@@ -53,7 +53,7 @@ void forget(void)
 struct weft_buffer *core_part(unsigned index)
 {
     struct weft_buffer *part = &parts[index];
-    if (part->allocator.resize == NULL)
+    if (!part->allocator.resize)
         weft_buffer_init(part, NULL);
     part->size = 0;
     return part;
@@ -81,12 +81,12 @@ enum weft_status core_give_handle(enum weft_status status, const void *handle)
 enum weft_status core_put_u32(struct weft_buffer *out, uint64_t value)
 {
     uint32_t number = (uint32_t)value;
-    return weft_buffer_append(out, &number, sizeof number);
+    return weft_buffer_append(out, &number, sizeof(number));
 }
 
 enum weft_status core_put_u64(struct weft_buffer *out, uint64_t value)
 {
-    return weft_buffer_append(out, &value, sizeof value);
+    return weft_buffer_append(out, &value, sizeof(value));
 }
 
 // --------------------------------------------------------------------------------------- patches
@@ -151,7 +151,7 @@ static void note_patch(void *context, uint64_t index, uint64_t deleted, const ui
 
 void core_patches_begin(struct weft_doc *doc)
 {
-    if (patches.allocator.resize == NULL)
+    if (!patches.allocator.resize)
         weft_buffer_init(&patches, NULL);
     patches.size = 0;
     core_answer.patches_lost = 0;

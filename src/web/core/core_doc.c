@@ -16,10 +16,10 @@ enum weft_status doc_create(const uint8_t *name, size_t name_size, const uint8_t
 {
     struct weft_doc *doc = NULL;
     struct weft_doc_options options = {.name = name, .name_size = name_size};
-    if (epoch != NULL) {
-        memcpy(&options.epoch.counter, epoch, sizeof options.epoch.counter);
+    if (epoch) {
+        memcpy(&options.epoch.counter, epoch, sizeof(options.epoch.counter));
         options.epoch.counter = __builtin_bswap64(options.epoch.counter);
-        memcpy(options.epoch.random, epoch + 8, sizeof options.epoch.random);
+        memcpy(options.epoch.random, epoch + 8, sizeof(options.epoch.random));
     }
     return core_give_handle(weft_doc_create(&doc, &options), doc);
 }
@@ -127,7 +127,7 @@ enum weft_status doc_apply(struct weft_doc *doc, uint32_t mode, const uint8_t *d
     const uint64_t numbers[CORE_NUMBERS] = {
         result.atoms_applied, result.runs_duplicate,   result.runs_parked,   result.runs_missing,
         result.runs_invalid,  (uint64_t)result.reason, result.invalid.agent, result.invalid.seq};
-    memcpy(core_answer.numbers, numbers, sizeof numbers);
+    memcpy(core_answer.numbers, numbers, sizeof(numbers));
     return core_patches_end(doc, status);
 }
 
@@ -190,6 +190,6 @@ enum weft_status doc_digest(struct weft_doc *doc)
     struct weft_buffer *out = core_part(0);
     enum weft_status status = weft_doc_digest(&digest, doc);
     if (status == WEFT_OK)
-        status = weft_buffer_append(out, digest.bytes, sizeof digest.bytes);
+        status = weft_buffer_append(out, digest.bytes, sizeof(digest.bytes));
     return core_give(status);
 }

@@ -44,7 +44,7 @@ enum weft_status doc_epoch(const struct weft_doc *doc)
     if (status == WEFT_OK)
         status = core_put_u64(out, __builtin_bswap64(epoch.counter));
     if (status == WEFT_OK)
-        status = weft_buffer_append(out, epoch.random, sizeof epoch.random);
+        status = weft_buffer_append(out, epoch.random, sizeof(epoch.random));
     return core_give(status);
 }
 
@@ -114,7 +114,7 @@ void doc_stats(const struct weft_doc *doc)
     const uint64_t numbers[CORE_NUMBERS] = {stats.length,      stats.tombstones, stats.atoms,
                                             stats.runs,        stats.spans,      stats.agents,
                                             stats.parked_runs, stats.memory};
-    memcpy(core_answer.numbers, numbers, sizeof numbers);
+    memcpy(core_answer.numbers, numbers, sizeof(numbers));
 }
 
 /// Answer: 32 bytes, and the next seq as a number.
@@ -125,7 +125,7 @@ enum weft_status doc_chain(struct weft_doc *doc, uint64_t agent)
     struct weft_buffer *out = core_part(0);
     enum weft_status status = weft_doc_chain(&core_answer.numbers[0], chain, doc, agent);
     if (status == WEFT_OK)
-        status = weft_buffer_append(out, chain, sizeof chain);
+        status = weft_buffer_append(out, chain, sizeof(chain));
     return core_give(status);
 }
 

@@ -58,11 +58,11 @@ static unsigned bin_of(uint32_t size)
 static void unlink_block(struct block *block)
 {
     unsigned bin = bin_of(size_of(block));
-    if (block->next != NULL)
+    if (block->next)
         block->next->prev = block->prev;
-    if (block->prev != NULL)
+    if (block->prev)
         block->prev->next = block->next;
-    else if ((bins[bin] = block->next) == NULL)
+    else if (!(bins[bin] = block->next))
         bins_used &= ~(UINT32_C(1) << bin);
 }
 
@@ -94,7 +94,7 @@ static void give(struct block *block, uint32_t size)
     unsigned bin = bin_of(size);
     block->prev = NULL;
     block->next = bins[bin];
-    if (block->next != NULL)
+    if (block->next)
         block->next->prev = block;
     bins[bin] = block;
     bins_used |= UINT32_C(1) << bin;
@@ -120,7 +120,7 @@ static int grow(uint32_t size)
         return 0;
     struct block *block = (struct block *)(pages * PAGE_SIZE);
     uint8_t *end = (uint8_t *)block + bytes;
-    if (heap_end == NULL) { // start where the linker's data ends
+    if (!heap_end) { // start where the linker's data ends
         block = (struct block *)(void *)(((uintptr_t)&__heap_base + GRAIN - 1) & -(uint32_t)GRAIN);
         last_size = 0;
     }
@@ -135,7 +135,7 @@ static struct block *find(uint32_t size)
 {
     unsigned bin = bin_of(size);
     struct block *block = bins[bin];
-    for (unsigned i = 0; block != NULL && i < WALK_MAX; i++, block = block->next)
+    for (unsigned i = 0; block && i < WALK_MAX; i++, block = block->next)
         if (size_of(block) >= size)
             return block;
     uint32_t greater = bins_used & ~(UINT32_MAX >> (31 - bin));
@@ -155,9 +155,9 @@ void *malloc(size_t size)
     uint32_t wanted = block_size(size);
     struct block *block = NULL;
     if (wanted != 0)
-        while ((block = find(wanted)) == NULL && grow(wanted)) {
+        while (!(block = find(wanted)) && grow(wanted)) {
         }
-    if (block == NULL)
+    if (!block)
         return NULL;
     unlink_block(block);
     cut(block, size_of(block), wanted);
@@ -173,13 +173,13 @@ static struct block *block_of(void *payload)
 
 void free(void *payload)
 {
-    if (payload != NULL)
+    if (payload)
         give(block_of(payload), size_of(block_of(payload)));
 }
 
 void *realloc(void *old, size_t size)
 {
-    if (old == NULL)
+    if (!old)
         return malloc(size);
     uint32_t wanted = block_size(size);
     struct block *block = block_of(old);
@@ -197,7 +197,7 @@ void *realloc(void *old, size_t size)
         return old;
     }
     void *moved = malloc(size);
-    if (moved != NULL) {
+    if (moved) {
         memcpy(moved, old, has - HEADER_SIZE);
         free(old);
     }

@@ -45,8 +45,8 @@ static bool put_diff(void *context, const struct weft_diff_span *span)
     put_u32(visit, span->units);
     put_u32(visit, span->index_before);
     put_u32(visit, span->index_after);
-    put_u32(visit, span->text == NULL ? UINT32_MAX : span->text_size);
-    if (visit->status == WEFT_OK && span->text != NULL)
+    put_u32(visit, !span->text ? UINT32_MAX : span->text_size);
+    if (visit->status == WEFT_OK && span->text)
         visit->status = weft_buffer_append(visit->out, span->text, span->text_size);
     return visit->status == WEFT_OK;
 }
@@ -150,7 +150,7 @@ static bool put_run(void *context, const struct weft_run *run)
                          run->length,
                          (uint32_t)run->text_size,
                          run->lamport};
-    visit->status = weft_buffer_append(visit->out, &record, sizeof record);
+    visit->status = weft_buffer_append(visit->out, &record, sizeof(record));
     if (visit->status == WEFT_OK)
         visit->status = weft_buffer_append(visit->out, run->text, run->text_size);
     return visit->status == WEFT_OK;

@@ -12,7 +12,7 @@ enum weft_status undo_create(const struct weft_doc *doc, uint64_t agent, uint32_
 {
     struct weft_undo *undo = NULL;
     struct weft_undo_options options = {.pause_ms = pause_ms,
-                                        .steps = {steps, size / sizeof *steps, done}};
+                                        .steps = {steps, size / sizeof(*steps), done}};
     return core_give_handle(weft_undo_create(&undo, doc, agent, &options), undo);
 }
 
@@ -28,7 +28,7 @@ void undo_steps(const struct weft_undo *undo)
 {
     struct weft_undo_steps steps = weft_undo_steps(undo);
     core_answer.parts[0] = (struct core_view){(uint32_t)(uintptr_t)steps.all,
-                                              (uint32_t)(steps.count * sizeof *steps.all)};
+                                              (uint32_t)(steps.count * sizeof(*steps.all))};
     core_answer.numbers[0] = steps.done;
 }
 
