@@ -412,7 +412,7 @@ async function history_works_without_timestamps_from_a_node() {
   await open(page, node, "far-past");
   await page.route(/\/times$/, (route) => route.abort());
   await openHistory(page);
-  await page.waitForSelector("#past_note >> text=You're offline, so times aren't available");
+  await page.waitForSelector("#past_note >> text=You're offline, so versions are shown without dates");
   await page.waitForSelector("#past_list h3 >> text=Date unknown");
   await page.keyboard.press("ArrowRight"); // opens it: it arrived at once, and has parts
   await page.waitForSelector("#past_list li li");

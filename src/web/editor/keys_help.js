@@ -26,7 +26,7 @@ const ROWS = [ // what, Markdown, keys
   ["Find and replace", "", ["Mod-f"]],
   ["Print", "", ["Mod-p"]],
   ["Go to the formatting buttons", "", ["Alt-F10"]],
-  ["Tell a screen reader the save status", "", ["Mod-s"]],
+  ["Hear the save status (screen readers)", "", ["Mod-s"]],
   ["Move the focus out of the editor", "", ["Escape", "Tab"]],
   ["Shortcuts and Markdown", "", ["Mod-/"]],
 ];

@@ -95,7 +95,7 @@ function sayNone(search, offline) {
   const isNew = search === "" && !offline;
   $("none_title").textContent = isNew ? "No documents yet" : search === "" ? "No documents on this device"
     : `Nothing found for “${search}”`;
-  $("none_text").textContent = isNew ? "Write notes, plans and minutes together, and find them here."
+  $("none_text").textContent = isNew ? "Write notes and plans with other people. Your documents will appear here."
     : search === "" ? "You can start one now. It will be sent when you're back online."
       : "Check the spelling, or start a new document.";
   $("none_do").textContent = search === "" ? "New document" : `Create “${search}”`;

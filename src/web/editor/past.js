@@ -74,7 +74,7 @@ export class Past {
     if (this.view === null) return;
     this.colors = colorsOf(this.who.values(), this.here);
     this.say(versions.length === 0 ? "No history yet. Versions appear here as people write."
-      : versions.every(({ time }) => time === null) ? "You're offline, so times aren't available." : "");
+      : versions.every(({ time }) => time === null) ? "You're offline, so versions are shown without dates." : "");
     let last = null;
     for (const version of versions) {
       this.before.set(version, last);

@@ -102,7 +102,7 @@ export class Sheet {
   begin(place = null) {
     const { doc, name } = this;
     this.view = editorView($("paper"), doc.text.toString(), `Text of ${name}`, [
-      weft(doc, { names: "beside", failed: () => notice("edit", "That change couldn't be made and was undone.") }),
+      weft(doc, { names: "beside", failed: () => notice("edit", "Something went wrong. Your change was undone.") }),
       toolbar(doc), wordCount,
       keymap.of([{ key: "Mod-s", run: () => this.saving.speak() }]),
       EditorView.domEventObservers({ click: () => this.askName() }),
