@@ -40,7 +40,7 @@ struct delta_agent {
     const uint8_t *part_hash; // when reading: borrowed from the bytes
 };
 
-// ------------------------------------------------------------------------------------- decoding
+// ---------------------------------------------------------------------------------------- decoding
 
 /// Reads the runs of a delta one by one. The bytes are untrusted: any input gives runs or an error,
 /// and memory is limited by its size.
@@ -106,7 +106,7 @@ enum weft_status delta_check(struct delta_totals *totals_out,
                              const struct weft_allocator *allocator, struct span bytes,
                              bool text_apart);
 
-// ------------------------------------------------------------------------------------- encoding
+// ---------------------------------------------------------------------------------------- encoding
 
 /// A run before it is written: a row of the log, a part of one, or several connected ones.
 struct delta_row {

@@ -10,7 +10,7 @@
 #include "codec/record.h"
 #include "codec/wire.h"
 
-// -------------------------------------------------------------------------------------- elements
+// ---------------------------------------------------------------------------------------- elements
 
 #define FIELD(type, member, kind) PACK_FIELD(peer_##type, member, kind)
 
@@ -151,7 +151,7 @@ static void read_bytes(struct pack_reader *reader, void *value)
     *(struct span *)value = pack_read_bin(reader);
 }
 
-// ------------------------------------------------------------------------------------------ lists
+// ------------------------------------------------------------------------------------------- lists
 
 static bool next(void *item_out, struct peer_list *list,
                  void (*read)(struct pack_reader *reader, void *value))
@@ -227,7 +227,7 @@ LIST(chains, UINT32_MAX, read_chain)
 LIST(people, PEER_PEOPLE_MAX, read_person)
 LIST(entries, UINT32_MAX, read_bytes)
 
-// --------------------------------------------------------------------------------------- messages
+// ---------------------------------------------------------------------------------------- messages
 
 static void read_cuts(struct pack_reader *reader, void *value)
 {

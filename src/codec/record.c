@@ -13,7 +13,7 @@
 #include "codec/pack.h"
 #include "codec/wire.h"
 
-// ------------------------------------------------------------------------------------------ keys
+// -------------------------------------------------------------------------------------------- keys
 
 bool record_name_valid(struct span name)
 {
@@ -110,7 +110,7 @@ bool record_key_recent_decode(uint64_t *wall_ms_out, struct span *document_out, 
     return valid;
 }
 
-// ---------------------------------------------------------------------------------------- values
+// ------------------------------------------------------------------------------------------ values
 
 static bool is_first_epoch(const struct weft_epoch *epoch)
 {

@@ -11,7 +11,7 @@
 
 enum { GONE_MARK = 0xff };
 
-// --------------------------------------------------------------------------------------- encoding
+// ---------------------------------------------------------------------------------------- encoding
 
 static enum weft_status put_varint(struct weft_buffer *out, uint64_t value)
 {
@@ -176,7 +176,7 @@ enum weft_status snapshot_put_gone(struct weft_buffer *tombs, struct rga *rga)
     return status;
 }
 
-// --------------------------------------------------------------------------------------- decoding
+// ---------------------------------------------------------------------------------------- decoding
 
 static bool pass(struct span *input, uint64_t size)
 {

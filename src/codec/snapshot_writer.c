@@ -48,7 +48,7 @@ static void put(struct weft_buffer *out, uint64_t value)
     out->size += varint_put(out->data + out->size, value);
 }
 
-// --------------------------------------------------------------------------------- finding rows
+// ------------------------------------------------------------------------------------ finding rows
 
 static uint32_t agent_count(const struct encoder *encoder)
 {
@@ -104,7 +104,7 @@ static uint32_t find_row(const struct encoder *encoder, uint32_t agent, uint32_t
     return oplog_find(log, agent, seq);
 }
 
-// ----------------------------------------------------------------------------------------- rows
+// -------------------------------------------------------------------------------------------- rows
 
 static void put_target(struct encoder *encoder, uint32_t row, uint32_t target, uint32_t from)
 {
@@ -172,7 +172,7 @@ static enum weft_status encode_rows(struct encoder *encoder)
     return WEFT_OK;
 }
 
-// ---------------------------------------------------------------------------------------- slots
+// ------------------------------------------------------------------------------------------- slots
 
 static enum weft_status flush_slot(struct encoder *encoder)
 {

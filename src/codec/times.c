@@ -200,7 +200,7 @@ enum weft_status times_note_delta(struct times *times, struct span delta, uint64
     return status;
 }
 
-// --------------------------------------------------------------------------------------- encoding
+// ---------------------------------------------------------------------------------------- encoding
 
 static enum weft_status put(struct weft_buffer *out, uint64_t value)
 {

@@ -94,7 +94,7 @@ static void write_digest(struct pack_writer *writer, const void *value)
 
 const struct pack_kind wire_kind_digest = {read_digest, write_digest};
 
-// ----------------------------------------------------------------------------------------- kinds
+// ------------------------------------------------------------------------------------------- kinds
 
 // Kinds that only one message uses. Those at offset 0 fill several members.
 
@@ -344,7 +344,7 @@ static void write_credentials(struct pack_writer *writer, const void *value)
 
 static const struct pack_kind credentials = {read_credentials, write_credentials};
 
-// -------------------------------------------------------------------------------------- messages
+// ---------------------------------------------------------------------------------------- messages
 
 /// A message is an array: its type and these fields.
 struct layout {

@@ -64,7 +64,7 @@ static inline void type_on(struct rga *rga, const struct weft_run *run)
     observe_insert(rga, rga->tree.recent, run->length, text);
 }
 
-// -------------------------------------------------------------------------------------- the past
+// ---------------------------------------------------------------------------------------- the past
 
 // Returns whether the run continues where its known part of `known` atoms ended.
 static bool continues(const struct agent *agent, const struct weft_run *run, uint32_t known)
@@ -97,7 +97,7 @@ static struct weft_run without_known(const struct weft_run *run, uint32_t known)
     return rest;
 }
 
-// ----------------------------------------------------------------------------------- the changes
+// ------------------------------------------------------------------------------------- the changes
 
 // Returns the agent's index and adds the agent if needed.
 static uint32_t admit(struct rga *rga, const struct weft_run *run, uint32_t agent)

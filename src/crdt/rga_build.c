@@ -234,7 +234,7 @@ static void sort_children(const struct rga *rga, uint32_t parent)
     *first = all;
 }
 
-// -------------------------------------------------------------------------------------- the walk
+// ---------------------------------------------------------------------------------------- the walk
 
 // Slots collected until they fill a leaf.
 struct filling {

@@ -70,7 +70,7 @@ static void spare_undeleted(struct collect *collect)
     }
 }
 
-// ------------------------------------------------------------------------------------------ parts
+// ------------------------------------------------------------------------------------------- parts
 
 // Counts the elements of one row that have text to drop.
 static void count_row(struct collect *collect, uint32_t iv, uint32_t length)

@@ -63,7 +63,7 @@ struct tree_at rga_insert_run(struct rga *rga, const struct rga_insertion *inser
     return slot;
 }
 
-// ------------------------------------------------------------------------------------ local edits
+// ------------------------------------------------------------------------------------- local edits
 
 // Finds the slot with the visible scalar before `index`, starting at the last local edit. Returns
 // false when it is not in the same leaf: then the search must start at the root.

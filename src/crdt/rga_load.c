@@ -43,7 +43,7 @@ void rga_load_finish(struct rga_load *load)
     rga_load_finish_slots(load);
 }
 
-// ------------------------------------------------------------------------------------------- rows
+// -------------------------------------------------------------------------------------------- rows
 
 enum weft_status rga_load_payload(struct rga_load *load, struct op *op, struct span payload)
 {
@@ -182,7 +182,7 @@ enum weft_status rga_load_rows(struct rga_load *load, uint32_t count)
     return WEFT_OK;
 }
 
-// ---------------------------------------------------------------------- when all rows are there
+// ------------------------------------------------------------------------- when all rows are there
 
 // Finds the row that holds an atom. It is usually `row` or a row near it.
 static const struct op *find_near(struct rga_load *load, const struct op *row, uint32_t agent,

@@ -67,7 +67,7 @@ enum weft_status rga_load_slots_begin(struct rga_load *load, uint32_t slots, str
     return WEFT_OK;
 }
 
-// ------------------------------------------------------------------------------- text of one leaf
+// -------------------------------------------------------------------------------- text of one leaf
 
 // Reads the characters of a slot that are not all ASCII.
 static bool take_wide(const struct rga_load *load, struct rga_load_texts *texts, uint32_t iv,
@@ -120,7 +120,7 @@ static bool take_texts(struct rga_load *load, const struct tree_leaf *leaf, bool
     return true;
 }
 
-// ------------------------------------------------------------------------------ slots of one leaf
+// ------------------------------------------------------------------------------- slots of one leaf
 
 // Lowers a leaf's minima to the keys of an element.
 static void lower_minima(struct rga_load_minima *minima, const struct op *op, uint32_t offset)
@@ -187,7 +187,7 @@ enum weft_status rga_load_slots(struct rga_load *load, struct tree_leaf *leaf)
     return take_texts(load, leaf, !load->bytes) ? WEFT_OK : WEFT_MALFORMED;
 }
 
-// ---------------------------------------------------------------------- when all slots are there
+// ------------------------------------------------------------------------ when all slots are there
 
 // Records where each row begins and in which leaves it continues, and updates the minima of the
 // leaves. The elements of a row have ascending right keys and share one left key, so the first one

@@ -146,7 +146,7 @@ static inline void text_append(struct text *text, struct span utf8, uint32_t ele
     text_take(text, elements, (uint32_t)utf8.size);
 }
 
-// --------------------------------------------------------------------------------- dropped text
+// ------------------------------------------------------------------------------------ dropped text
 
 /// Returns how many of `length` elements in one page, from `iv` on, are like the first one.
 /// @param gone_out Whether that one has no text.

@@ -58,7 +58,7 @@ uint32_t text_alike(const struct text *text, uint32_t iv, uint32_t length, bool 
     return page->gone ? bits_alike(page->gone, first, first + length) : length;
 }
 
-// -------------------------------------------------------------------------------------- dropping
+// ---------------------------------------------------------------------------------------- dropping
 
 static bool page_add_gone(struct text *text, struct text_page *page)
 {

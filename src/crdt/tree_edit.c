@@ -242,7 +242,7 @@ static void set_slot(struct tree_leaf *leaf, uint32_t slot, uint32_t length_bits
     leaf->op[slot] = op;
 }
 
-// -------------------------------------------------------------------------------------- editing
+// ----------------------------------------------------------------------------------------- editing
 
 struct tree_at tree_insert(struct tree *tree, struct tree_at at, uint32_t op, struct weight weight)
 {

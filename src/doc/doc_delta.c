@@ -6,7 +6,7 @@
 #include "crdt/rga_build.h"
 #include "doc/doc_impl.h"
 
-// -------------------------------------------------------------------------------------- applying
+// ---------------------------------------------------------------------------------------- applying
 
 enum {
     // After a delta with more runs than this, memory that was reserved in advance is worth

@@ -40,7 +40,7 @@ static enum weft_unit unit_of(const struct rga *rga, enum weft_unit unit)
     return rga->text.gone > 0 ? unit : text_unit(&rga->text, unit);
 }
 
-// ------------------------------------------------------------------------------------------- text
+// -------------------------------------------------------------------------------------------- text
 
 static uint64_t length_at(const struct filter *filter, enum weft_unit unit)
 {
@@ -223,7 +223,7 @@ weft_doc_visit_diff(const struct weft_doc *doc, enum weft_unit unit, const uint8
     return status;
 }
 
-// ---------------------------------------------------------------------------------------- authors
+// ----------------------------------------------------------------------------------------- authors
 
 // Finds the scalars before position `index`, if that lies in this piece. The piece begins at
 // `before` (in units) and `scalars`. @return false when the position is inside a character.

@@ -34,7 +34,7 @@ bool weft_name_is_valid(const uint8_t *name, size_t size)
     return true;
 }
 
-// ---------------------------------------------------------------------------------------- writing
+// ----------------------------------------------------------------------------------------- writing
 
 // Appends an operation by the document's agent that names no atoms.
 static enum weft_status append(struct weft_doc *doc, uint8_t kind,
@@ -130,7 +130,7 @@ enum weft_status weft_doc_set_author(struct weft_doc *doc, uint64_t agent, const
     return status;
 }
 
-// --------------------------------------------------------------------------------------- renaming
+// ---------------------------------------------------------------------------------------- renaming
 
 static bool read_label(struct weft_label *label_out, const struct weft_run *run)
 {
@@ -200,7 +200,7 @@ enum weft_status labels_rename(struct weft_buffer *out, const struct weft_run *r
     return weft_buffer_append(out, run->text, run->text_size);
 }
 
-// ---------------------------------------------------------------------------------------- reading
+// ----------------------------------------------------------------------------------------- reading
 
 // Collects the payloads of all operations of one kind.
 struct gathering {

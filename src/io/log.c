@@ -230,7 +230,7 @@ static void format_line(struct line *line, const struct log *log, int level, con
     line->text[line->size++] = '\n';
 }
 
-// ------------------------------------------------------------------------------------ the ring
+// ---------------------------------------------------------------------------------------- the ring
 
 /// Adds a line to the ring. Requires the lock.
 static void put(struct log *log, const struct line *line)

@@ -113,7 +113,7 @@ static void answer_metrics(struct admin *admin, struct http_connection *connecti
     weft_buffer_finish(&page);
 }
 
-// --------------------------------------------------------------------------------------- requests
+// ---------------------------------------------------------------------------------------- requests
 
 static void began(void *context, struct http_connection *connection, const struct http_head *head)
 {
@@ -145,7 +145,7 @@ static void left(void *context, struct http_connection *connection)
     (void)connection; // all answers are sent at once
 }
 
-// ------------------------------------------------------------------------------------------- life
+// -------------------------------------------------------------------------------------------- life
 
 static void admin_accepted(void *context, int fd)
 {

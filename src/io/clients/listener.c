@@ -31,7 +31,7 @@ struct listener {
     uv_timer_t retry;
 };
 
-// ------------------------------------------------------------------------------------- accepting
+// --------------------------------------------------------------------------------------- accepting
 
 static void become_readable(uv_poll_t *poll, int status, int events);
 
@@ -85,7 +85,7 @@ void listener_start(struct listener *listener)
     uv_poll_start(&listener->poll, UV_READABLE, become_readable);
 }
 
-// --------------------------------------------------------------------------------------- opening
+// ----------------------------------------------------------------------------------------- opening
 
 static enum weft_status listener_status(int error)
 {

@@ -431,7 +431,7 @@ void clients_hang_up_part(struct clients *clients, uint32_t part, uint32_t parts
             hang_up(clients, clients->slots[i].session, code, reason);
 }
 
-// ------------------------------------------------------------------------------------------- life
+// -------------------------------------------------------------------------------------------- life
 
 static const struct lws_protocols protocols[] = {
     {.name = WIRE_SUBPROTOCOL,

@@ -39,7 +39,7 @@ struct http_api {
     uint32_t refused_count;
 };
 
-// -------------------------------------------------------------------------------------- admission
+// --------------------------------------------------------------------------------------- admission
 
 static void refuse_method(struct http_connection *connection, enum http_route_kind kind)
 {
@@ -169,7 +169,7 @@ static void api_began(void *context, struct http_connection *connection,
     }
 }
 
-// ----------------------------------------------------------------------------------------- asking
+// ------------------------------------------------------------------------------------------ asking
 
 static struct http_ask asking_of(struct http_api *api, const struct http_connection *connection)
 {
@@ -310,7 +310,7 @@ static void api_asked(void *context, struct http_connection *connection,
         http_requests_ask(&api->requests, connection, &asking.ask);
 }
 
-// -------------------------------------------------------------------------------------- answering
+// --------------------------------------------------------------------------------------- answering
 
 static void api_left(void *context, struct http_connection *connection)
 {
@@ -356,7 +356,7 @@ struct peer_ip http_api_peer(struct http_api *api, struct request_id request)
     return connection ? http_peer(connection) : (struct peer_ip){{0}};
 }
 
-// ------------------------------------------------------------------------------------------- life
+// -------------------------------------------------------------------------------------------- life
 
 enum weft_status http_api_create(struct http_api **api_out, const struct http_api_config *config)
 {

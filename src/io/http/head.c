@@ -47,7 +47,7 @@ static const char *const field_names[HTTP_FIELD_COUNT] = {
     [HTTP_WEBSOCKET_VERSION] = "sec-websocket-version",
 };
 
-// ------------------------------------------------------------------------------------- characters
+// -------------------------------------------------------------------------------------- characters
 
 const char *http_method_name(enum http_method method)
 {
@@ -82,7 +82,7 @@ struct span http_trim(struct span text)
     return text;
 }
 
-// ----------------------------------------------------------------------------------- request line
+// ------------------------------------------------------------------------------------ request line
 
 /// Accepts GET http://host/path like GET /path (RFC 9112, 3.2.2).
 static struct span strip_authority(struct span target)
@@ -133,7 +133,7 @@ static int parse_request_line(struct http_head *head, struct span line)
     return parse_target(head, target);
 }
 
-// ----------------------------------------------------------------------------------------- fields
+// ------------------------------------------------------------------------------------------ fields
 
 /// Returns whether a field may occur twice, because it is a list. The first one counts.
 static bool may_repeat(enum http_field field)

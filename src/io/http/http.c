@@ -545,7 +545,7 @@ static void close_overdue(uv_timer_t *timer)
     budget_forget(&http->budget, &http->places);
 }
 
-// ------------------------------------------------------------------------------------ the server
+// -------------------------------------------------------------------------------------- the server
 
 /// Takes a place among the connections. If there is none, the owner with the most connections loses
 /// the one that has been useless for the longest time.

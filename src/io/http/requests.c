@@ -119,7 +119,7 @@ void http_requests_writable(struct http_requests *requests, struct http_connecti
     }
 }
 
-// --------------------------------------------------------------------------------------- the port
+// ---------------------------------------------------------------------------------------- the port
 
 static void write_fields(char fields[HTTP_FIELDS_BYTES_MAX], const struct node_response *response,
                          bool secret)

@@ -408,7 +408,7 @@ void session_deferred(struct node *node, struct client_id id, struct span bytes)
     }
 }
 
-// --------------------------------------------------------------------------------- the connection
+// ---------------------------------------------------------------------------------- the connection
 
 void session_closed(struct node *node, struct client_id id)
 {

@@ -12,7 +12,7 @@
 
 #define TIME_BYTES 6 // in an id; the rest is random
 
-// ------------------------------------------------------------------------------------- the store
+// --------------------------------------------------------------------------------------- the store
 
 static enum weft_status read_record(struct node *node, struct record_cluster *record_out)
 {
@@ -91,7 +91,7 @@ void cluster_id_committed(struct node *node, enum weft_status status)
     }
 }
 
-// -------------------------------------------------------------------------------- finding an id
+// ----------------------------------------------------------------------------------- finding an id
 
 static bool is_heard(const struct node *node, const char *address)
 {

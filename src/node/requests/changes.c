@@ -180,7 +180,7 @@ void changes_tick(struct node *node)
     }
 }
 
-// ---------------------------------------------------------------------------------------- streams
+// ----------------------------------------------------------------------------------------- streams
 
 void changes_begin(struct node *node, struct request_id id, const struct node_ask *ask)
 {

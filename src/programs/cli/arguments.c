@@ -64,7 +64,7 @@ static void list_fill(struct option_list *list, const struct command *command)
     list_add(list, &help_option, false);
 }
 
-// ---------------------------------------------------------------------------------------- parsing
+// ----------------------------------------------------------------------------------------- parsing
 
 static int say_unknown(const struct option_list *list, const char *given)
 {
@@ -249,7 +249,7 @@ const char *arguments_word(const struct arguments *arguments, int index)
     return index < arguments->positional_count ? arguments->positionals[index] : NULL;
 }
 
-// ------------------------------------------------------------------------------------------- help
+// -------------------------------------------------------------------------------------------- help
 
 static void print_option(const struct command *command, const struct command_option *option)
 {

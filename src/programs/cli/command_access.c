@@ -19,7 +19,7 @@
 #define YEAR_S (366U * 24 * 3600)
 #define TOKEN_S 600U // by default
 
-// ------------------------------------------------------------------------------------------- link
+// -------------------------------------------------------------------------------------------- link
 
 /// Reads a duration such as days or hours, in seconds.
 static int read_duration(uint64_t *seconds, const struct arguments *arguments)
@@ -105,7 +105,7 @@ const struct command link_command = {
     .run = run_link,
 };
 
-// ------------------------------------------------------------------------------------ access list
+// ------------------------------------------------------------------------------------- access list
 
 static int run_access_ls(const struct arguments *arguments)
 {

@@ -6,7 +6,7 @@
 #include "programs/cli/output.h"
 #include "programs/cli/remote.h"
 
-// ---------------------------------------------------------------------------------------- members
+// ----------------------------------------------------------------------------------------- members
 
 static bool is_up(const json_t *member)
 {
@@ -50,7 +50,7 @@ const struct command members_command = {
     .run = run_members,
 };
 
-// --------------------------------------------------------------------------- leaving, forgetting
+// ----------------------------------------------------------------------------- leaving, forgetting
 
 static int run_leave(const struct arguments *arguments)
 {

@@ -12,7 +12,7 @@
 #include "programs/cli/place.h"
 #include "programs/cli/versions.h"
 
-// ---------------------------------------------------------------------------------------- listing
+// ----------------------------------------------------------------------------------------- listing
 
 struct listing {
     struct output output;
@@ -53,7 +53,7 @@ static int list_labels(const struct arguments *arguments)
     return output_end(&listing.output, complain_status(status));
 }
 
-// ---------------------------------------------------------------------------------------- setting
+// ----------------------------------------------------------------------------------------- setting
 
 static int send_label(const struct arguments *arguments, const struct weft_buffer *version)
 {

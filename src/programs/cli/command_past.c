@@ -47,7 +47,7 @@ static void look_close(struct look *look)
     weft_buffer_finish(&look->version);
 }
 
-// ------------------------------------------------------------------------------------------- show
+// -------------------------------------------------------------------------------------------- show
 
 static json_t *text_json(const struct look *look, const struct weft_buffer *text)
 {
@@ -112,7 +112,7 @@ const struct command show_command = {
     .run = run_show,
 };
 
-// ------------------------------------------------------------------------------------------ blame
+// ------------------------------------------------------------------------------------------- blame
 
 struct blame {
     struct output output;
@@ -183,7 +183,7 @@ const struct command blame_command = {
     .run = run_blame,
 };
 
-// ------------------------------------------------------------------------------------------- diff
+// -------------------------------------------------------------------------------------------- diff
 
 struct diff {
     struct output output;

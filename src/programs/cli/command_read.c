@@ -13,7 +13,7 @@
 
 #define FILE_BYTES_MAX (1ULL << 30) // of a text to upload; a node's own limit is lower
 
-// --------------------------------------------------------------------------------------------- ls
+// ---------------------------------------------------------------------------------------------- ls
 
 static void list_row(void *context, const struct place_document *document)
 {
@@ -60,7 +60,7 @@ const struct command ls_command = {
     .run = run_ls,
 };
 
-// -------------------------------------------------------------------------------------------- cat
+// --------------------------------------------------------------------------------------------- cat
 
 static int run_cat(const struct arguments *arguments)
 {
@@ -87,7 +87,7 @@ const struct command cat_command = {
     .run = run_cat,
 };
 
-// -------------------------------------------------------------------------------------------- put
+// --------------------------------------------------------------------------------------------- put
 
 static int read_file(struct weft_buffer *text, const char *path)
 {
@@ -200,7 +200,7 @@ const struct command put_command = {
     .run = run_put,
 };
 
-// --------------------------------------------------------------------------------------------- rm
+// ---------------------------------------------------------------------------------------------- rm
 
 static int run_rm(const struct arguments *arguments)
 {
@@ -228,7 +228,7 @@ const struct command rm_command = {
     .run = run_rm,
 };
 
-// --------------------------------------------------------------------------------------- recovery
+// ---------------------------------------------------------------------------------------- recovery
 
 static void recovery_row(void *context, const struct place_recovery *recovery)
 {

@@ -50,7 +50,7 @@ struct playing {
     bool verbose;
 };
 
-// --------------------------------------------------------------------------------------- progress
+// ---------------------------------------------------------------------------------------- progress
 
 static void show_replayed(struct playing *playing, bool last)
 {
@@ -74,7 +74,7 @@ static void on_notice(void *context, const struct client_notice *notice)
         remark("joined at %s after %" PRIu64 " edits", notice->text, playing->edits);
 }
 
-// ---------------------------------------------------------------------------------------- network
+// ----------------------------------------------------------------------------------------- network
 
 /// Returns how many edits, from the first on, a node has confirmed to be on disk.
 static uint64_t count_durable(const struct playing *playing)
@@ -180,7 +180,7 @@ static int breathe(struct playing *playing)
     return code;
 }
 
-// ---------------------------------------------------------------------------------------- playing
+// ----------------------------------------------------------------------------------------- playing
 
 static int play_txn(struct playing *playing, uint32_t index)
 {
@@ -225,7 +225,7 @@ static int play(struct playing *playing)
     return code;
 }
 
-// ----------------------------------------------------------------------------------------- result
+// ------------------------------------------------------------------------------------------ result
 
 static bool text_is_right(struct playing *playing)
 {
@@ -267,7 +267,7 @@ static int conclude(struct playing *playing)
     return code;
 }
 
-// ---------------------------------------------------------------------------------------- command
+// ----------------------------------------------------------------------------------------- command
 
 static int load(struct playing *playing, const char *path)
 {

@@ -17,7 +17,7 @@ static struct remote_ask ask_of(const struct arguments *arguments, const char *s
                                .fields = {"Content-Type: text/plain"}};
 }
 
-// ---------------------------------------------------------------------------------------- restore
+// ----------------------------------------------------------------------------------------- restore
 
 int restore_document(struct remote *remote, struct asked *asked_out,
                      const struct arguments *arguments)
@@ -95,7 +95,7 @@ const struct command restore_command = {
     .run = run_restore,
 };
 
-// ------------------------------------------------------------------------------------------ renew
+// ------------------------------------------------------------------------------------------- renew
 
 static int run_renew(const struct arguments *arguments)
 {
@@ -132,7 +132,7 @@ const struct command renew_command = {
     .run = run_renew,
 };
 
-// ------------------------------------------------------------------------------------------ erase
+// ------------------------------------------------------------------------------------------- erase
 
 static int run_erase(const struct arguments *arguments)
 {
@@ -155,7 +155,7 @@ const struct command erase_command = {
     .run = run_erase,
 };
 
-// ---------------------------------------------------------------------------------------- collect
+// ----------------------------------------------------------------------------------------- collect
 
 static int run_collect(const struct arguments *arguments)
 {

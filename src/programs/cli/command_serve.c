@@ -56,7 +56,7 @@ static int configure(struct config **config_out, const struct arguments *argumen
     return EXIT_FINE;
 }
 
-// ------------------------------------------------------------------------------------------ serve
+// ------------------------------------------------------------------------------------------- serve
 
 static int run_serve(const struct arguments *arguments)
 {
@@ -84,7 +84,7 @@ const struct command serve_command = {
     .run = run_serve,
 };
 
-// ----------------------------------------------------------------------------------------- config
+// ------------------------------------------------------------------------------------------ config
 
 static const char *source_text(enum config_source source)
 {

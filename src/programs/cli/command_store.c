@@ -15,7 +15,7 @@
 #include "programs/cli/output.h"
 #include "programs/cli/place.h"
 
-// ------------------------------------------------------------------------------------------ check
+// ------------------------------------------------------------------------------------------- check
 
 struct checking {
     struct place *place;
@@ -129,7 +129,7 @@ const struct command check_command = {
     .run = run_check,
 };
 
-// ----------------------------------------------------------------------------------------- backup
+// ------------------------------------------------------------------------------------------ backup
 
 /// The result of a backup. A thread of the store sets it.
 struct backup_end {

@@ -26,7 +26,7 @@ struct verification {
     bool different;
 };
 
-// ---------------------------------------------------------------------------------------- digests
+// ----------------------------------------------------------------------------------------- digests
 
 /// Fetches a node's digest of a document. An empty digest means that the node does not have the
 /// document.
@@ -71,7 +71,7 @@ static int compare_digests(struct verification *verification, const char *name, 
     }
 }
 
-// ------------------------------------------------------------------------------------ differences
+// ------------------------------------------------------------------------------------- differences
 
 static void describe(char *text_out, size_t room, const struct history_atom *atom, const char *url)
 {
@@ -165,7 +165,7 @@ static int compare_texts(struct verification *verification, const char *name, co
     return code;
 }
 
-// -------------------------------------------------------------------------------------- documents
+// --------------------------------------------------------------------------------------- documents
 
 static int verify_document(struct verification *verification, const char *name, bool say_equal)
 {
@@ -278,7 +278,7 @@ static int verify_all(struct verification *verification)
     return code;
 }
 
-// ---------------------------------------------------------------------------------------- command
+// ----------------------------------------------------------------------------------------- command
 
 static int open_nodes(struct verification *verification, const char *text)
 {

@@ -95,7 +95,7 @@ static int find_asked(struct weft_id *id_out, const struct asked *asked, const c
     return find_text(id_out, asked, word);
 }
 
-// ------------------------------------------------------------------------------------- sentences
+// --------------------------------------------------------------------------------------- sentences
 
 static void say_name(const struct asked *asked, uint64_t agent)
 {
@@ -266,7 +266,7 @@ static void say(const struct asked *asked, const struct why *why)
     printf(" (deleted characters count here).\n");
 }
 
-// ------------------------------------------------------------------------------------------- JSON
+// -------------------------------------------------------------------------------------------- JSON
 
 static json_t *atom_object(const struct asked *asked, struct weft_id id, uint64_t lamport)
 {

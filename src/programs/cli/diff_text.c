@@ -152,7 +152,7 @@ static void add_marked(struct diff_text *diff, enum weft_diff_kind kind, const v
     begun(diff)->changed |= kind != WEFT_DIFF_KEPT;
 }
 
-// ----------------------------------------------------------------------------------------- words
+// ------------------------------------------------------------------------------------------- words
 
 static void gather(struct diff_text *diff, struct weft_buffer *to, const void *bytes, size_t size)
 {
@@ -221,7 +221,7 @@ static void end_words(struct diff_text *diff)
     flush_group(diff);
 }
 
-// ----------------------------------------------------------------------------------------- pieces
+// ------------------------------------------------------------------------------------------ pieces
 
 static void add_plain(struct diff_text *diff, enum weft_diff_kind kind, struct span piece)
 {

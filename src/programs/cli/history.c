@@ -37,7 +37,7 @@ static int compare_times(const void *a, const void *b)
     return x->seq < y->seq ? -1 : x->seq > y->seq;
 }
 
-// --------------------------------------------------------------------------------- joining atoms
+// ----------------------------------------------------------------------------------- joining atoms
 
 /// Returns whether an atom continues the last run. Atoms of unknown kinds are never joined, because
 /// only their sender understands the payload.
@@ -177,7 +177,7 @@ void history_finish(struct history *history)
     weft_buffer_finish(&history->text);
 }
 
-// ------------------------------------------------------------------------------------- comparing
+// --------------------------------------------------------------------------------------- comparing
 
 /// Walks through the atoms of a history by (agent, seq).
 struct walk {

@@ -28,7 +28,7 @@ struct restoring {
     int code; // exit code of the first failure
 };
 
-// ----------------------------------------------------------------------------------------- copies
+// ------------------------------------------------------------------------------------------ copies
 
 static void note_copy(void *context, const struct place_recovery *recovery)
 {
@@ -95,7 +95,7 @@ static int revert(struct restoring *all, const char *name, const struct asked *b
     return remote_expect(&all->remote, &ask);
 }
 
-// -------------------------------------------------------------------------------------- documents
+// --------------------------------------------------------------------------------------- documents
 
 /// Restores a document. Uses its recovery copy when the document itself has nothing from that time.
 static void restore_named(struct restoring *all, const char *name, const struct copy *copy,

@@ -16,7 +16,7 @@
 #include "programs/cli/ids.h"
 #include "programs/cli/output.h"
 
-// ------------------------------------------------------------------------------------- formatting
+// -------------------------------------------------------------------------------------- formatting
 
 enum weft_status version_format_epoch(struct weft_buffer *out, const struct weft_epoch *epoch)
 {
@@ -72,7 +72,7 @@ json_t *version_words(const struct weft_doc *doc, struct span vector)
     return string;
 }
 
-// ---------------------------------------------------------------------------------------- parsing
+// ----------------------------------------------------------------------------------------- parsing
 
 /// Removes `@EPOCH` from the end of a word. @return false when that is not a valid epoch.
 static bool split_epoch(struct weft_epoch *epoch_out, char *word)
@@ -104,7 +104,7 @@ static enum weft_status parse_vector(struct weft_buffer *out, const char *word)
     return status;
 }
 
-// --------------------------------------------------------------------------------------- refusing
+// ---------------------------------------------------------------------------------------- refusing
 
 /// A version that was read and is being checked.
 struct candidate {
@@ -203,7 +203,7 @@ static int check_epoch(const struct weft_doc *doc, const char *name, const struc
                     order < 0 ? "it was deleted or rebuilt since" : "this replica is behind");
 }
 
-// ---------------------------------------------------------------------------------------- reading
+// ----------------------------------------------------------------------------------------- reading
 
 /// Reads a word that spells out a version. @return the same as parse_vector().
 static enum weft_status read_spelled(struct weft_buffer *out, struct weft_epoch *epoch_out,

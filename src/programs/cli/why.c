@@ -64,7 +64,7 @@ static bool find_element(struct why_element *element_out, const struct history *
     return true;
 }
 
-// --------------------------------------------------------------------------------------- siblings
+// ---------------------------------------------------------------------------------------- siblings
 
 /// Sorts siblings in document order: right children descending, left children ascending.
 static int compare_right(const void *a, const void *b)
@@ -106,7 +106,7 @@ static enum weft_status find_siblings(struct why *why)
     return status;
 }
 
-// ---------------------------------------------------------------------------------------- deletes
+// ----------------------------------------------------------------------------------------- deletes
 
 /// Finds the atom of a run that names `target`. @return whether there is one.
 static bool atom_on(struct why_atom *atom_out, const struct history_run *run, struct weft_id target)
@@ -142,7 +142,7 @@ static enum weft_status find_deletes(struct why *why)
     return status;
 }
 
-// ------------------------------------------------------------------------------------- neighbours
+// -------------------------------------------------------------------------------------- neighbours
 
 struct beside {
     struct weft_id wanted;

@@ -113,7 +113,7 @@ static bool set_items(struct config *config, const struct config_option *option,
     return true;
 }
 
-// ------------------------------------------------------------------------------------ environment
+// ------------------------------------------------------------------------------------- environment
 
 /// Returns whether a variable belongs to other commands, tests or their tools.
 static bool known_to_others(const char *name, size_t size)
@@ -217,7 +217,7 @@ const char *config_file_of_environment(char *const *environment)
     return NULL;
 }
 
-// ------------------------------------------------------------------------------------------- file
+// -------------------------------------------------------------------------------------------- file
 
 struct reading {
     struct config *config;

@@ -109,7 +109,7 @@ bool trace_add_patch(struct trace *trace, uint64_t index, uint64_t deleted, cons
 /// Copies the text at the end. @return false if memory runs out.
 bool trace_set_end_text(struct trace *trace, const uint8_t *text, size_t size);
 
-// --------------------------------------------------------------------------------- finding traces
+// ---------------------------------------------------------------------------------- finding traces
 
 /// Finds the folder with recorded traces: $WEFT_TRACES, otherwise ../shared/traces next to the
 /// source tree. @return false if there is no such folder; path_out still names the last place that

@@ -192,7 +192,7 @@ static bool pull_known(struct generator *generator, struct weft_doc *into,
     return true;
 }
 
-// --------------------------------------------------------------------------------------- one edit
+// ---------------------------------------------------------------------------------------- one edit
 
 /// Observes edits of others and keeps an author's cursor next to the same text.
 static void follow(void *context, uint64_t index, uint64_t deleted, const uint8_t *text,
@@ -328,7 +328,7 @@ static bool act(struct generator *generator, uint32_t who)
     return paste(generator, who, kind < 98 ? 0 : random_between(random, 1, 30));
 }
 
-// ------------------------------------------------------------------------------------ all authors
+// ------------------------------------------------------------------------------------- all authors
 
 /// Lets one author take a turn, and exchanges edits around it.
 static bool take_turn(struct generator *generator, uint32_t who)

@@ -89,7 +89,7 @@ enum weft_status core_put_u64(struct weft_buffer *out, uint64_t value)
     return weft_buffer_append(out, &value, sizeof(value));
 }
 
-// --------------------------------------------------------------------------------------- patches
+// ----------------------------------------------------------------------------------------- patches
 
 // The number of UTF-16 units before a scalar in the current text.
 static uint64_t utf16_index(const struct weft_doc *doc, uint64_t index, uint64_t length)

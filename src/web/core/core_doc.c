@@ -30,7 +30,7 @@ void doc_destroy(struct weft_doc *doc)
     weft_doc_destroy(doc);
 }
 
-// --------------------------------------------------------------------------------------- editing
+// ----------------------------------------------------------------------------------------- editing
 
 enum weft_status CORE_EXPORT(doc_set_agent)(struct weft_doc *doc, uint64_t agent);
 enum weft_status doc_set_agent(struct weft_doc *doc, uint64_t agent)
@@ -71,7 +71,7 @@ enum weft_status doc_delete(struct weft_doc *doc, uint32_t index, uint32_t lengt
     return weft_doc_delete(doc, WEFT_UTF16, index, length);
 }
 
-// --------------------------------------------------------------------------------------- reading
+// ----------------------------------------------------------------------------------------- reading
 
 /// UTF-16 units.
 uint32_t CORE_EXPORT(doc_length)(const struct weft_doc *doc);
@@ -110,7 +110,7 @@ enum weft_status doc_cursor_index(const struct weft_doc *doc, uint64_t agent, ui
     return weft_doc_cursor_index(&core_answer.numbers[0], doc, WEFT_UTF16, cursor);
 }
 
-// ----------------------------------------------------------------------------------- replication
+// ------------------------------------------------------------------------------------- replication
 
 /// Answer: patches, if asked for, and these numbers: atoms applied; runs duplicate, parked, missing
 /// and invalid; reason, agent and seq of the first invalid atom. @param mode APPLY_* flags.
