@@ -20,14 +20,14 @@ async function reopening_offline_loses_nothing_and_shows_what_was_merged() {
   const [hers, his] = ["a".repeat(20), "b".repeat(20)];
   await ben.keyboard.press("Control+Home");
   await Promise.all([ada.keyboard.type(hers), ben.keyboard.type(his)]);
-  await saying(ada, /20 changes since \S+ are saved/);
+  await saying(ada, /20 changes since \S+ They are saved/);
   await ada.close();
   const again = await newPage(ada.context());
   await again.goto(`${cluster.nodes[0].origin}/?doc=away`);
   await again.waitForSelector(CONTENT);
   await showing(again, `Before.\n${hers}`);
   expect(await again.evaluate(async () => (await fetch("/cluster")).ok), "the cluster page is not there");
-  await saying(again, /2\d changes since \S+ are saved/); // what was acked last may be among them
+  await saying(again, /2\d changes since \S+ They are saved/); // what was acked last may be among them
   await offline(again, true); // so that he is there before
   await Promise.all(cluster.nodes.map((node) => node.start()));
   await saying(ben, /on 2 of 2 servers/);
@@ -71,7 +71,7 @@ async function losing_the_network_immediately_shows_where_edits_are_saved() {
   way.cut();
   await page.keyboard.type("!");
   const typed = Date.now();
-  await saying(page, /1 change since \S+ is saved/);
+  await saying(page, /1 change since \S+ It is saved/);
   expect(Date.now() - typed < 3500 * slow, `told after ${Date.now() - typed} ms`);
   way.heal();
   await saying(page, /on 2 of 2 servers/);
@@ -85,7 +85,7 @@ async function being_offline_is_shown_before_anything_is_typed() {
   await page.context().setOffline(true);
   await saying(page, /^Offline. Keep writing/);
   await page.keyboard.type("!");
-  await saying(page, /1 change since \S+ is saved/);
+  await saying(page, /1 change since \S+ It is saved/);
   await page.context().setOffline(false);
   await saying(page, /on the server/);
   await leave(page);

@@ -15,7 +15,7 @@ export function tellWhoDeleted(who) {
 
 /** Explains what restoring brings back. Offline, that is only the text. */
 export function tellWhatComesBack(connected) {
-  $("gone_way").textContent = connected ? "Restoring it brings it back for everyone, with its history."
+  $("gone_way").textContent = connected ? "Restore brings the document and its history back for everyone."
     : "You're offline. If you restore it now, you get only the text. Wait until you're online to get its history " +
       "back too.";
 }

@@ -66,7 +66,7 @@ export function offerShare(current) {
       }
       if (open) links.write = location.origin + addressOf(doc.name);
       $("share_text").textContent = open ? "Anyone who can reach this server can open and edit this document."
-        : "Anyone with a link can open it, without an account. Links work for 30 days.";
+        : "Anyone with a link can open this document. They don't need an account. Links work for 30 days.";
       $("share_viewing").hidden = open;
       $("share_stop").hidden = open || doc.access !== "manage";
       for (const right of RIGHTS) $(`share_${right}`).disabled = $(`send_${right}`).disabled = false;

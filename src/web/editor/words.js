@@ -47,7 +47,8 @@ const SAVED = "Everything is saved", OFFLINE = "You're offline";
 
 // Without a server, only this device can save edits.
 function whereOfflineEdits({ status, offline, persisted, full, cutOff, pending: { count, oldestMs, kept } }, now) {
-  const changes = plural(count, "change"), since = `Your ${changes} since ${moment(oldestMs, now)}`;
+  const changes = plural(count, "change"), made = `You've made ${changes} since ${moment(oldestMs, now)}.`;
+  const they = count === 1 ? "It" : "They";
   const are = `${count === 1 ? "is" : "are"} ${kept ? "" : "being "}saved on this device`;
   if (persisted === false && count > 0) {
     const why = full ? "this browser's storage is full" : "this browser doesn't allow storage";
@@ -69,9 +70,9 @@ function whereOfflineEdits({ status, offline, persisted, full, cutOff, pending: 
       detail: "Keep writing. Changes are saved on this device and sent when you're back online." };
   if (status === "connected" && !cutOff) // the server is full, or the connection is lost and nobody knows it yet
     return { text: "Not sent yet", tone: "away", title: "Waiting for the server",
-      detail: `Keep writing. ${since} ${are} and will be sent as soon as possible.` };
+      detail: `Keep writing. ${made} ${they} ${are} and will be sent as soon as possible.` };
   return { text: "Offline", tone: "away", title: OFFLINE,
-    detail: `Keep writing. ${since} ${are} and will be sent when you're back online.` };
+    detail: `Keep writing. ${made} ${they} ${are} and will be sent when you're back online.` };
 }
 
 /**

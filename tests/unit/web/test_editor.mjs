@@ -51,7 +51,7 @@ function one_word_says_whether_edits_are_saved() {
 
 function pending_edits_are_counted_and_dated() {
   const away = { status: "reconnecting" }, waiting = { count: 12, oldestMs: earlier };
-  expect(/12 changes since 09:14 are saved on this device/.test(said(away, waiting).detail), "the device");
+  expect(/12 changes since 09:14. They are saved on this device/.test(said(away, waiting).detail), "the device");
   assert.equal(said({ ...away, offline: true }, waiting).detail, "12 changes are saved on this device.");
   const { text, title, detail } = said({ ...away, persisted: false, full: true }, { ...waiting, kept: false });
   assert.deepEqual([text, title], ["Not saved", "12 changes aren't saved"]);
