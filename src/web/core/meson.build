@@ -71,7 +71,7 @@ if core_found
     core_modules += {name: custom_target(name,
       input: linked,
       output: name + '.wasm',
-      command: [core_opt, '-Oz', '--converge', '--low-memory-unused', '--enable-bulk-memory',
+      command: [core_opt, '-Oz', '--low-memory-unused', '--enable-bulk-memory',
                 '--enable-sign-ext', core_again, core_again, '@INPUT@', '-o', '@OUTPUT@'],
       build_by_default: true)}
   endforeach
