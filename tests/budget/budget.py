@@ -9,6 +9,7 @@ valgrind counts the instructions that REPLAY executes in the benchmark's timed f
 same binary gives the same count, however busy the machine is. Each line of the list has: edits, authors, way,
 instructions per run.
 """
+import os
 import re
 import subprocess
 import sys
@@ -28,7 +29,8 @@ def count(replay, folder, edits, authors):
     process = subprocess.run(
         ["valgrind", "--tool=callgrind", f"--callgrind-out-file={out}", "--toggle-collect=time_*",
          replay, str(edits), str(authors)],
-        capture_output=True, text=True, check=False, timeout=280)
+        capture_output=True, text=True, check=False, timeout=280,
+        env={**os.environ, "MALLOC_PERTURB_": "0"})  # meson sets it, and then malloc and free fill every block
     if process.returncode != 0:
         sys.exit(f"budget: {process.stderr}")
     runs = int(process.stdout)
