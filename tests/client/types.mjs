@@ -14,7 +14,8 @@ const types = path("../../src/web/client/index.d.ts"), user = path("types.ts");
 
 // As `tsc --noEmit --strict`.
 const program = ts.createProgram([user, types], { noEmit: true, strict: true, noUnusedLocals: true, types: [],
-  target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext, lib: ["lib.es2022.d.ts", "lib.dom.d.ts"] });
+  target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext, lib: ["lib.es2022.d.ts", "lib.dom.d.ts"],
+  skipDefaultLibCheck: true });
 const checker = program.getTypeChecker();
 const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(types)));
 const type_of = (name) => checker.getDeclaredTypeOfSymbol(exported.find((symbol) => symbol.name === name));
