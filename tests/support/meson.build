@@ -1,4 +1,8 @@
 # SPDX-License-Identifier: MIT
+criterion = declare_dependency(dependencies: criterion,
+  link_whole: static_library('test_certificates', 'certificates.c'),
+  link_args: '-Wl,--export-dynamic-symbol=mbedtls_x509_crt_parse_file')
+
 # Shared by the suites: documents, oracles, properties. Only what a test uses is linked into it.
 test_support_sources = files('allocator.c', 'deltas.c', 'documents.c', 'guard.c', 'oracle.c', 'past.c',
   'property.c', 'texts.c')
