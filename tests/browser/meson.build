@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: MIT
 # Tests the browser side in Chromium, driven by playwright-core; skipped if either is missing. ./dev test release also
-# runs the suite `bindings` in other browsers.
-chromium = find_program('chromium', required: false)
+# runs them in the whole browser instead of its headless shell, and the suite `bindings` in other browsers.
+chromium = find_program('chromium-headless-shell', 'chromium', required: false)
 if web_found and chromium.found()
   browser_env = {
-    'WEFT_CHROMIUM': chromium.full_path(),
     'WEFT_BINARY': weft_binary.full_path(),
     'WEFT_CORE': core_modules['weft_core'].full_path(),
   }

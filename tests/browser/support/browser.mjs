@@ -2,14 +2,18 @@
 // Chromium, driven by playwright-core: one process, with a separate context for each user.
 import { createRequire } from "node:module";
 import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { HOST } from "./cluster.mjs";
 
 // playwright-core is among the packages of src/web.
 const require = createRequire(new URL("../../../src/web/package.json", import.meta.url));
 const { chromium } = require("playwright-core");
 
-export const CHROMIUM = process.env.WEFT_CHROMIUM ?? "/usr/bin/chromium";
-export const there = () => existsSync(CHROMIUM);
+// The headless shell has the same engine as the whole browser, and saves the time that windows and profiles take.
+const NAMES = process.env.WEFT_CHROMIUM ? [process.env.WEFT_CHROMIUM] : ["chromium-headless-shell", "chromium"];
+const paths_of = (name) => (name.includes("/") ? [name] : process.env.PATH.split(":").map((each) => join(each, name)));
+export const CHROMIUM = NAMES.flatMap(paths_of).find(existsSync);
+export const there = () => CHROMIUM !== undefined;
 
 // What playwright switches off, whose list ours replaces; and the pages that Chromium loads into each window for an
 // address bar that nobody sees.

@@ -28,6 +28,7 @@ export async function until(what, condition, ms = 60000) {
   const end = Date.now() + ms * slow;
   let last = "";
   for (;;) {
+    const asked = Date.now();
     try {
       const value = await condition();
       if (value) return value;
@@ -36,7 +37,7 @@ export async function until(what, condition, ms = 60000) {
       last = error.message;
     }
     if (Date.now() > end) throw new Failed(`not after ${ms} ms: ${what} (${last})`);
-    await sleep(20);
+    await sleep(Math.min(20 + 4 * (Date.now() - asked), 100)); // leaves a busy page time for its own work
   }
 }
 
