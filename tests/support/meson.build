@@ -16,13 +16,13 @@ test_support_dep = declare_dependency(
   dependencies: [doc_dep, criterion])
 
 # A second build of libweft, with leaves of 8 slots, nodes of 6 and text pages of 256 elements, so that small documents
-# have deep trees and split runs.
+# have deep trees and split runs. It is optimised less than the first, because it takes longer to compile than to run.
 test_small_lib = static_library('test_small',
   base_sources, crdt_sources, codec_sources, doc_sources, test_support_sources,
   include_directories: root_inc,
   c_args: '-DWEFT_SMALL_NODES',
   dependencies: [sodium, xxhash, msgpack, criterion],
-  override_options: hot)
+  override_options: ['optimization=' + (get_option('b_sanitize') == 'none' ? '1' : 'g')])
 test_small_dep = declare_dependency(
   link_with: test_small_lib,
   include_directories: root_inc,

@@ -7,7 +7,7 @@ foreach name, sources : {
 }
   test('codec_' + name,
     executable('test_codec_' + name, 'test_' + name + '.c', sources,
-      include_directories: root_inc, dependencies: [doc_dep, message_dep, criterion]),
+      include_directories: root_inc, dependencies: [doc_dep, message_dep, criterion], kwargs: quick_build),
     suite: 'unit', timeout: 300, protocol: 'tap', args: ['--tap=/dev/stdout', '--quiet'],
     env: {'WEFT_GOLDEN': meson.project_source_root() / 'tests/golden'})
 endforeach

@@ -1,25 +1,25 @@
 # SPDX-License-Identifier: MIT
 
 test('seal',
-  executable('test_seal', 'test_seal.c', dependencies: [io_dep, criterion]),
+  executable('test_seal', 'test_seal.c', dependencies: [io_dep, criterion], kwargs: quick_build),
   suite: 'unit', timeout: 300, protocol: 'tap', args: ['--tap=/dev/stdout', '--quiet'])
 # Criterion drives nng itself, so these are plain programs; see tests/support/tap.h.
 foreach name : ['peers', 'pull', 'relay']
   test(name,
     executable('test_' + name, 'test_' + name + '.c',
-      include_directories: include_directories('../..'), dependencies: io_dep),
+      include_directories: include_directories('../..'), dependencies: io_dep, kwargs: quick_build),
     suite: 'unit', timeout: 300, protocol: 'tap')
 endforeach
 
 foreach name : ['access', 'audit', 'budget', 'edge', 'http_head', 'log', 'memory', 'owners', 'peer']
   test(name,
-    executable('test_' + name, 'test_' + name + '.c', dependencies: [io_dep, criterion]),
+    executable('test_' + name, 'test_' + name + '.c', dependencies: [io_dep, criterion], kwargs: quick_build),
     suite: 'unit', timeout: 300, protocol: 'tap', args: ['--tap=/dev/stdout', '--quiet'])
 endforeach
 # Real sockets and a loop on a thread of its own: plain programs, see tests/support/tap.h.
 foreach name : ['http_server', 'clients']
   test(name,
     executable('test_' + name, 'test_' + name + '.c', 'fake_node.c',
-      include_directories: include_directories('../..'), dependencies: io_dep),
+      include_directories: include_directories('../..'), dependencies: io_dep, kwargs: quick_build),
     suite: 'unit', timeout: 300, protocol: 'tap')
 endforeach

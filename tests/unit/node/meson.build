@@ -16,6 +16,6 @@ test('node',
     '../../sim/sim_entropy.c', '../../sim/sim_store.c', '../../sim/world.c',
     include_directories: [root_inc, include_directories('../../sim')],
     link_args: traced,
-    dependencies: [node_dep, test_support_dep, criterion, xxhash]),
+    dependencies: [node_dep, test_support_dep, criterion, xxhash], kwargs: quick_build),
   env: {'WEFT_ARCHITECTURE': meson.project_source_root() / 'docs' / 'architecture.md'},
   suite: 'unit', timeout: 300, protocol: 'tap', args: ['--tap=/dev/stdout', '--quiet'])
