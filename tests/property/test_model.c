@@ -3,8 +3,9 @@
 // reordered, duplicated and overlapped, and processes restart. In the end every replica must match
 // the oracle, and the history that libweft reports must match what was seen along the way.
 //
-// A law stops after OPERATIONS atoms, or a tenth of that under a sanitizer. Each inserted, deleted
-// or undeleted element of a world's document counts once, however many replicas hold it.
+// A law stops after WEFT_ATOMS atoms, by default OPERATIONS, and under a sanitizer after a tenth of
+// OPERATIONS. Each inserted, deleted or undeleted element of a world's document counts once,
+// however many replicas hold it.
 #include <criterion/criterion.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -346,7 +347,9 @@ static uint64_t run_world(struct property *property, bool classic)
 
 static void run_worlds(const char *name, bool classic)
 {
-    uint64_t wanted = property_is_sanitized() ? OPERATIONS / 10 : OPERATIONS;
+    const char *atoms = getenv("WEFT_ATOMS");
+    uint64_t usual = atoms != NULL ? strtoull(atoms, NULL, 10) : OPERATIONS;
+    uint64_t wanted = property_is_sanitized() ? OPERATIONS / 10 : usual;
     uint64_t made = 0;
     struct property p = property_start(name, ROUNDS_MAX);
     p.deadline_s += SECONDS_MAX;

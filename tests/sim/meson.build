@@ -62,15 +62,24 @@ executable('sim_cost', 'cost.c', sim_sources,
 # Two shards, so that two cores share them; the first one also runs the kept seeds.
 kept_seeds = files('kept_seeds.txt')
 test('sim scenarios', sim, suite: 'sim', timeout: 300, args: ['--scenarios'])
-test('sim forks', sim, suite: 'sim', timeout: 300,
-  args: ['--kept', files('kept_seeds_forks.txt'), '--seeds', '100..199', '--forks'])
-test('sim forks collects', sim, suite: 'sim', timeout: 300,
-  args: ['--kept', files('kept_seeds_forks_collects.txt'), '--seeds', '1..60', '--forks', '--collects'])
-test('sim collects', sim, suite: 'sim', timeout: 300, args: ['--seeds', '100..159', '--collects'])
-test('sim undeletes', sim, suite: 'sim', timeout: 300, args: ['--seeds', '1..100', '--undeletes'])
-test('sim renews', sim, suite: 'sim', timeout: 300,
-  args: ['--kept', files('kept_seeds_renews.txt'), '--seeds', '300..399', '--renews'])
 test('sim 1 of 2', sim, suite: 'sim', timeout: 900,
   args: ['--kept', kept_seeds, '--seeds', '1..200', '--shard', '0/2'])
 test('sim 2 of 2', sim, suite: 'sim', timeout: 900,
   args: ['--seeds', '1..200', '--shard', '1/2'])
+
+# Name, options, the first seed, and how many there are. The optimised run takes the first third of the seeds, and
+# ./dev torture all of them. A sanitized run takes every sixteenth of all.
+foreach variant : [
+  ['forks', ['--kept', files('kept_seeds_forks.txt'), '--forks'], 100, 100],
+  ['forks collects', ['--kept', files('kept_seeds_forks_collects.txt'), '--forks', '--collects'], 1, 60],
+  ['collects', ['--collects'], 100, 60],
+  ['undeletes', ['--undeletes'], 1, 100],
+  ['renews', ['--kept', files('kept_seeds_renews.txt'), '--renews'], 300, 100],
+]
+  first = variant[2]
+  count = get_option('b_sanitize') == 'none' ? variant[3] / 3 : variant[3]
+  test('sim ' + variant[0], sim, suite: 'sim', timeout: 300,
+    args: [variant[1], '--seeds', '@0@..@1@'.format(first, first + count - 1)])
+  test('torture_sim ' + variant[0], sim, suite: 'torture', timeout: 300,
+    args: [variant[1], '--seeds', '@0@..@1@'.format(first, first + variant[3] - 1)])
+endforeach
