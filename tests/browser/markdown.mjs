@@ -4,6 +4,7 @@ import { composition, random_edits, test_binding, undo_keys } from "./support/bi
 import { expect } from "./support/tap.mjs";
 
 const SEED = Number(process.env.WEFT_SEED ?? Math.floor(Math.random() * 2 ** 31));
+const SPLIT_CELL_SEED = 70390492; // an edit in a bold link split the table cell around it
 const TEXTS = 40;
 
 // Editors draw what others wrote in the line in which the caret is.
@@ -20,8 +21,10 @@ async function lines_in_the_first_frame_match_their_positions_in_the_editor(page
 }
 
 async function edited_text_renders_the_same_as_freshly_loaded_text(page) {
-  const found = await page.evaluate((seed) => stale(seed, 30), SEED);
-  expect(found.length === 0, `seed ${SEED}: ${found.length} differ, as ${JSON.stringify(found[0])}`);
+  for (const seed of [SEED, SPLIT_CELL_SEED]) {
+    const found = await page.evaluate((each) => stale(each, 30), seed);
+    expect(found.length === 0, `seed ${seed}: ${found.length} differ, as ${JSON.stringify(found[0])}`);
+  }
 }
 
 async function every_word_can_be_read(page) {

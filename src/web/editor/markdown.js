@@ -61,7 +61,7 @@ const [SIGN, LINK, HANG, BULLET, NUMBER] =
 class Drawing {
   constructor(view, isOpen, patience) {
     const { state, viewport, visibleRanges } = view;
-    Object.assign(this, { doc: state.doc, isOpen, ranges: [], lines: new Map() });
+    Object.assign(this, { doc: state.doc, isOpen, ranges: [], cells: [], lines: new Map() });
     const tree = ensureSyntaxTree(state, viewport.to, patience) ?? syntaxTree(state);
     for (const { from, to } of visibleRanges) {
       Object.assign(this, { from, to });
@@ -217,7 +217,7 @@ class Drawing {
       for (const [column, cell] of cellsOf(line.text).entries()) {
         const [from, to] = cell.map((at) => line.from + at), text = line.text.slice(...cell);
         const open = text.trim() === "" || this.isOpen(from, to);
-        this.add(mark(open ? "md-cell md-typed" : "md-cell", columns[column]), from, to);
+        if (from < to) this.cells.push(mark(open ? "md-cell md-typed" : "md-cell", columns[column]).range(from, to));
         if (open) continue;
         this.add(FOLDED, from, from + text.length - text.trimStart().length);
         this.add(FOLDED, from + text.trimEnd().length, to);
@@ -244,12 +244,13 @@ class Styled {
 
   draw(patience = PARSE_MS) {
     const isOpen = (from, to) => this.open.some((range) => range.from <= to && range.to >= from);
-    this.decorations = new Drawing(this.view, isOpen, patience).decorations;
+    const { decorations, cells } = new Drawing(this.view, isOpen, patience);
+    Object.assign(this, { decorations, cells: Decoration.set(cells, true) });
   }
 
   update(update) {
     const { view, state, startState, changes, docChanged, viewportChanged, selectionSet } = update;
-    const { decorations: before, open } = this;
+    const { decorations, cells, open } = this;
     this.went ||= selectionSet;
     if (this.down) this.open = this.open.map((range) => range.map(changes));
     else {
@@ -261,20 +262,24 @@ class Styled {
     if (isSame) return;
     this.stale = false;
     this.draw();
-    if (view.compositionStarted) this.keepLine(before.map(changes), state.doc.lineAt(state.selection.main.head));
+    if (!view.compositionStarted) return;
+    const line = state.doc.lineAt(state.selection.main.head);
+    this.decorations = keepLine(this.decorations, decorations.map(changes), line);
+    this.cells = keepLine(this.cells, cells.map(changes), line);
   }
+}
 
-  // An input method composes directly in the DOM, so its line must stay as it is, including the marks.
-  keepLine(before, { from, to }) {
-    const kept = [];
-    before.between(from, to, (start, end, value) => void kept.push(value.range(start, end)));
-    const isElsewhere = (start, end) => end < from || start > to;
-    this.decorations = this.decorations.update({ filter: isElsewhere, add: kept, sort: true });
-  }
+// An input method composes directly in the DOM, so its line must stay as it was, including the marks.
+function keepLine(drawn, before, { from, to }) {
+  const kept = [];
+  before.between(from, to, (start, end, value) => void kept.push(value.range(start, end)));
+  return drawn.update({ filter: (start, end) => end < from || start > to, add: kept, sort: true });
 }
 
 const styled = ViewPlugin.fromClass(Styled, {
   decorations: ({ decorations }) => decorations,
+  // A cell must enclose all other marks, which would otherwise split it into two cells.
+  provide: (plugin) => EditorView.outerDecorations.of((view) => view.plugin(plugin)?.cells ?? Decoration.none),
   eventObservers: {
     mousedown({ button }) {
       this.went = true;
