@@ -291,7 +291,7 @@ async function the_offline_editor_promises_only_what_it_can_do() {
   await keep();
 
   expect((await fetch(`${node.origin}/v1/docs/far-away`, { method: "DELETE" })).ok, "it is not deleted");
-  await page.waitForSelector("#gone_text >> text=for everyone, with its history");
+  await page.waitForSelector("#gone_text >> text=its history back for everyone");
   await offline(page, true);
   await page.waitForSelector("#gone_text >> text=you get only the text");
   await page.click("#gone_back");
