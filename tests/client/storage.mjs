@@ -52,6 +52,8 @@ async function delivered_edits_are_not_pending_after_all_tabs_close_at_once() {
       tab.text.insert(0, `${time} `);
       await tab.flush();
     }
+    // Tabs tell each other about acks. Two turns of the event loop deliver that; a timer may fire before it.
+    for (let turn = 0; turn < 2; turn++) await new Promise(setImmediate);
     await sleep(50 * time);
     await Promise.all(tabs.map((tab) => at.close(tab)));
     const again = await at.open("tabs", { connect: false });
