@@ -16,8 +16,8 @@ export function tellWhoDeleted(who) {
 /** Explains what restoring brings back. Offline, that is only the text. */
 export function tellWhatComesBack(connected) {
   $("gone_way").textContent = connected ? "Restore brings the document and its history back for everyone."
-    : "You're offline. If you restore it now, you get only the text. Wait until you're online to get its history " +
-      "back too.";
+    : "You're offline, so if you restore it now, you get only the text. If you want the history too, don't " +
+      "restore it until you're back online.";
 }
 
 /** Shows the choice. Calls restoreCopy() for "Restore" and awaits it, or startOver() for "Start over". */

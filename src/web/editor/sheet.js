@@ -200,7 +200,7 @@ export class Sheet {
     if (status === "connecting" || looked || view === null || this.shut) return;
     this.looked = true;
     if (status !== "connected" && read_version(doc.version()).size === 0)
-      notice("unseen", "This document isn't on this device yet. Once you're online, you'll see what others wrote.");
+      notice("unseen", "This document's text isn't on this device yet. You'll see it once you're online.");
   }
 
   onPresence(others) {
