@@ -88,7 +88,7 @@ bool utf8_count(struct utf8_counts *counts_out, struct span text)
 bool utf8_is_valid(struct span text)
 {
     struct utf8_counts counts;
-    return scan(&counts, text, text.size);
+    return utf8_is_ascii(text) || scan(&counts, text, text.size); // most are short ASCII names
 }
 
 bool utf8_take(uint64_t *size_out, struct span text, uint64_t scalars)
