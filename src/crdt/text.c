@@ -7,7 +7,7 @@ enum {
     PAGE_CAPACITY_MIN = 64, // bytes
     CHARACTER_SIZE_MAX = 4, // bytes
     SAMPLE_MASK = (1 << TEXT_SAMPLE_SHIFT) - 1,
-    WALK_ELEMENTS_MAX = 32, // reading this many costs about as much as a search from a sample
+    WALK_ELEMENTS_MAX = 32, // a search from a sample reads this many on average
 };
 
 void text_init(struct text *text, const struct weft_allocator *allocator)

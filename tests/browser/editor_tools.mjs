@@ -82,7 +82,7 @@ async function a_touch_screen_has_buttons_above_its_keyboard() {
 async function words_are_counted_when_typing_pauses() {
   const page = await come(0);
   await open(page, cluster.nodes[0], "counted");
-  await paste(page, "- [x] Don't count *marks* # a[x] 日本\n".repeat(1000));
+  await paste(page, "- [x] Don't *mark* 3.50 # a[x] 日本\n".repeat(1000));
   await until("all are counted", async () => await page.textContent(COUNT) === "7,000 words");
   await page.keyboard.press("Control+Home");
   await page.keyboard.press("Shift+End");
