@@ -9,8 +9,8 @@
 //   turn           -->    closes the group of edits that this turn of the loop brought
 //   tick           -->    heartbeats, timeouts, merging, eviction
 //
-// docs/architecture.md follows an edit through the node. May include: base/, codec/, weft/,
-// node/ports.h.
+// docs/internals/architecture.md follows an edit through the node. May include: base/, codec/,
+// weft/, node/ports.h.
 #ifndef WEFT_NODE_NODE_H
 #define WEFT_NODE_NODE_H
 
@@ -125,7 +125,6 @@ enum node_verb {
     NODE_ASK_ERASE,   // start the next epoch; all nodes erase text, history and recovery copies
     NODE_ASK_RENEW,   // start the next epoch with the same text, but without its history
     NODE_ASK_RESTORE, // change the text back to that of the version in the body
-    NODE_ASK_COLLECT, // drop text that was deleted by the version in the body, or by now
     NODE_ASK_LABELS,  // the document's labels as JSON
     NODE_ASK_TIMES,   // when its operations arrived, as JSON
     NODE_ASK_LABEL,   // name the version in the body, or the current one: `label`

@@ -371,38 +371,11 @@ async function a_keystroke_does_not_read_the_whole_document() {
   assert.deepEqual(often, [], "at a POINT or when rows become one, not at a key");
 }
 
-async function clients_work_without_deleted_text_that_a_node_collected() {
-  const long = "a text that goes away ".repeat(40);
-  await first.put("dropped", long);
-  const old = await device().open("dropped");
-  await same_text([old], long);
-  await first.put("dropped", "short");
-  const { collected } = await first.operate("/v1/collect?document=dropped");
-  assert(collected > 500, `${collected} characters without their text`);
-  const at = device(), one = await at.open("dropped");
-  await same_text([old, one], "short");
-  one.text.insert(5, " and new");
-  await same_text([old], "short and new");
-  old.text.insert(0, "> ");
-  await same_text([one], "> short and new");
-  await Promise.all([synced(old), synced(one)]);
-  one.disconnect();
-  await at.close(one);
-  const again = await at.open("dropped");
-  assert.equal(again.text.toString(), "> short and new");
-  again.undo.undo();
-  await synced(again);
-  assert.deepEqual(at.errors, []);
-}
-
-// What one's edits are in is made anew when a node names the epoch, and when it has text that only the complete core
-// reads; another name is another agent.
-async function undo_and_redo_survive_learning_the_epoch_loading_the_full_core_and_a_rename() {
+// A node that names the epoch makes the client move its edits to a new document. A new name means a new agent.
+async function undo_and_redo_survive_learning_the_epoch_and_a_rename() {
   await first.put("undo-on", "");
   assert((await fetch(`${first.origin}/v1/docs/undo-on`, { method: "DELETE" })).ok);
-  await first.put("undo-on", "a text that goes away ".repeat(40));
   await first.put("undo-on", "");
-  await first.operate("/v1/collect?document=undo-on");
   const at = device(), one = await at.open("undo-on", { connect: false, author: "Ada" });
   const type = (text) => {
     one.text.insert(one.text.length, text);
@@ -623,7 +596,6 @@ await run([
   versions_listed_by_nodes_are_accepted_in_any_epoch,
   a_version_is_found_by_its_label_its_time_and_its_moment,
   two_writers_converge_and_are_synced_when_digests_match,
-  clients_work_without_deleted_text_that_a_node_collected,
   pending_reports_the_count_age_and_progress_of_edits,
   disk_counts_are_correct_even_for_edits_from_an_earlier_page,
   disk_counts_survive_a_restart,
@@ -639,7 +611,7 @@ await run([
   an_expired_token_is_refreshed_once,
   a_keystroke_does_not_read_the_whole_document,
   undo_reverts_local_edits_across_a_reconnect,
-  undo_and_redo_survive_learning_the_epoch_loading_the_full_core_and_a_rename,
+  undo_and_redo_survive_learning_the_epoch_and_a_rename,
   edits_after_a_rename_reach_the_same_ack_level_as_earlier_ones,
   people_on_any_node_appear_once_with_their_names_and_cursors,
   a_caret_follows_typing_and_is_sent_only_once,

@@ -207,33 +207,6 @@ def renewed():
         expect(weft("recovery", "cat", first.url, NAME, copy[0]["epoch"]).stdout, b"what stays\n", "the copy")
 
 
-def collected():
-    """a node collects deleted text and says so; later versions stay readable and the nodes still agree"""
-    with Cluster(2) as cluster:
-        cluster.start()
-        first, second = cluster[0], cluster[1]
-        weft("put", first.url, NAME, stdin=FIRST.encode() * 20)
-        weft("label", first.url, NAME, "long")
-        weft("put", first.url, NAME, stdin=b"not so long\n")
-        weft("label", first.url, NAME, "short")
-        weft("put", first.url, NAME, stdin=b"now\n")
-        cluster.wait_equal(NAME)
-        weft("collect", first.url, NAME, "--before", "short")
-        cluster.verify(NAME)
-        expect(first.digest(NAME)["collected"] > 500, True, "characters without their text")
-        expect(second.digest(NAME)["collected"], 0, "those of the other node")
-        for node, label, code, words in ((first, "short", 0, ""), (second, "long", 0, ""),
-                                         (first, "long", 4, "dropped")):
-            result = weft("show", node.url, NAME, "--at", label, check=False)
-            expect((result.returncode, words in result.stderr.decode()), (code, True), f"{label} at {node.name}")
-        result = weft("restore", first.url, NAME, "--at", "long", check=False)
-        expect((result.returncode, "dropped" in result.stderr.decode()), (4, True), "restoring what is gone")
-        weft("restore", second.url, NAME, "--at", "long")  # brings its text along
-        expect(cluster.wait_equal(NAME), FIRST * 20, "text that came back")
-        first.stop()
-        expect(weft("check", first.data).returncode, 0, "the directory")
-
-
 def measured():
     """weft bench core prints an object with all figures for each trace, whatever the order of its arguments"""
     times = ("local_ms", "remote_op_ms", "remote_message_ms", "delta_ms", "load_ms", "read_ms")
@@ -346,5 +319,5 @@ def tables_on_a_terminal():
                "a \x1b[31mbrave old\x1b[0m\x1b[32mgrave new\x1b[0m world\n", "and in colours")
 
 
-run(measured, collected, restored, renewed, half_versions, both_spellings, tables_on_a_terminal,
+run(measured, restored, renewed, half_versions, both_spellings, tables_on_a_terminal,
     every_past_version_is_readable, versions_in_the_log, a_readable_difference, bad_versions)

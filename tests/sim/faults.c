@@ -19,7 +19,6 @@
 #define CUT_US_MAX 12000000
 #define PAUSE_US_MAX 6000000
 #define DOWN_US_MAX 5000000
-#define COLLECT_US_MAX 1000000
 #define UNDELETE_US_MAX 2000000
 #define DELETE_PER_MILLE 300 // of what is deleted or put back
 #define RENEW_US_MAX 4000000
@@ -352,11 +351,6 @@ void fault_plan_fork(struct fault_plan *plan)
         plan->node_count = 3;
 }
 
-void fault_plan_collect(struct fault_plan *plan)
-{
-    plan->collects = true;
-}
-
 void fault_plan_renew(struct fault_plan *plan)
 {
     plan->renews = true;
@@ -388,23 +382,6 @@ static void renew_some(void *context, uint64_t a, uint64_t b, void *owned)
         world_after(world, world_random(world, RENEW_BESIDE_US_MAX), renew, cluster, document, 0,
                     NULL);
     world_after(world, world_between(world, 1000, RENEW_US_MAX), renew_some, cluster, 0, 0, NULL);
-}
-
-/// One node or another drops all deleted text of a document.
-static void collect_some(void *context, uint64_t a, uint64_t b, void *owned)
-{
-    struct cluster *cluster = context;
-    struct world *world = &cluster->world;
-    (void)a;
-    (void)b;
-    (void)owned;
-    struct sim_node *node = cluster_pick_node(cluster);
-    if (cluster->quiet)
-        return;
-    if (node != NULL)
-        sim_user_collect(cluster, node, (uint32_t)world_random(world, cluster->document_count));
-    world_after(world, world_between(world, 1000, COLLECT_US_MAX), collect_some, cluster, 0, 0,
-                NULL);
 }
 
 void fault_plan_undelete(struct fault_plan *plan)
@@ -459,8 +436,6 @@ void faults_start(struct cluster *cluster)
     change_weather(cluster);
     if (cluster->plan.forks)
         world_after(&cluster->world, 2000000, fork_some, cluster, 0, 0, NULL);
-    if (cluster->plan.collects)
-        world_after(&cluster->world, 2000000, collect_some, cluster, 0, 0, NULL);
     if (cluster->plan.undeletes)
         world_after(&cluster->world, 2000000, undelete_some, cluster, 0, 0, NULL);
     if (cluster->plan.renews)

@@ -44,7 +44,6 @@ struct fault_plan {
     FAULT_PLAN_MAP(FAULT_PLAN_FIELD)
 #undef FAULT_PLAN_FIELD
     bool forks;     // clients start with a copy of what another one stored, its id included
-    bool collects;  // nodes drop the text of what was deleted
     bool undeletes; // recovery copies are put back
     bool renews;    // documents begin anew with their text, also at two nodes at once
     bool rot;       // records on the first node's disk are damaged; all other disks stay whole
@@ -58,8 +57,6 @@ struct fault_plan {
 
 /// Lets authors fork, and nothing that recovery copies alone would have to answer for.
 void fault_plan_fork(struct fault_plan *plan);
-/// Lets nodes drop deleted text now and then.
-void fault_plan_collect(struct fault_plan *plan);
 /// Deletes documents, and puts recovery copies back now and then.
 void fault_plan_undelete(struct fault_plan *plan);
 /// Lets documents be renewed now and then.

@@ -129,7 +129,6 @@ struct final_document {
     struct span text;
     const struct marker_list *recovered; // all recovery copies of all nodes
     const struct marker_list *held;      // of a forked one: all its elements, deleted or not
-    bool collects;                       // the text of deleted ones may be gone, wherever it was
 };
 /// Fails the world for the first marker that is lost, doubled, risen from the dead or strange.
 void ledger_check(const struct ledger *ledger, const struct final_document *final);

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Whole clusters of the production node from one seed; see docs/testing.md.
+# Whole clusters of the production node from one seed; see docs/internals/testing.md.
 sim_sources = files(
   '../support/guard.c',
   'cluster.c',
@@ -71,8 +71,6 @@ test('sim 2 of 2', sim, suite: 'sim', timeout: 900,
 # ./dev torture all of them. A sanitized run takes every sixteenth of all.
 foreach variant : [
   ['forks', ['--kept', files('kept_seeds_forks.txt'), '--forks'], 100, 100],
-  ['forks collects', ['--kept', files('kept_seeds_forks_collects.txt'), '--forks', '--collects'], 1, 60],
-  ['collects', ['--collects'], 100, 60],
   ['undeletes', ['--undeletes'], 1, 100],
   ['renews', ['--kept', files('kept_seeds_renews.txt'), '--renews'], 300, 100],
 ]

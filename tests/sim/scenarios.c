@@ -515,7 +515,7 @@ static void large_document(struct cluster *cluster)
 {
     static const enum node_verb verbs[] = {NODE_ASK_TEXT,  NODE_ASK_DIGEST, NODE_ASK_DELTA,
                                            NODE_ASK_TIMES, NODE_ASK_LABEL,  NODE_ASK_LABELS,
-                                           NODE_ASK_PAST,  NODE_ASK_WATCH,  NODE_ASK_COLLECT};
+                                           NODE_ASK_PAST,  NODE_ASK_WATCH};
     static uint8_t text[LARGE_BYTES];
     struct world *world = &cluster->world;
     const struct node_ask put = {.verb = NODE_ASK_PUT, .body = {text, sizeof text}};

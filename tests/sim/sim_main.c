@@ -7,7 +7,6 @@
 //   sim --scenario NAME | --scenarios        scripted ones (scenarios.h)
 //   sim --plan S                             what a seed switches on
 //   ... --forks                              with authors who use one id twice
-//   ... --collects                           with nodes that drop deleted text
 //   ... --undeletes                          with documents that are deleted and restored
 //   ... --renews                             with documents that are renewed
 //
@@ -184,7 +183,7 @@ struct arguments {
     const char *kept;
     const char *scenario; // "" means all
     bool plan;
-    struct simulation_options mode; // forks, collects, undeletes, renews
+    struct simulation_options mode; // forks, undeletes, renews
 };
 
 static int run_many(const struct arguments *arguments)
@@ -225,7 +224,6 @@ static int run_one(const struct arguments *arguments)
         .seed = arguments->seed,
         .steps_max = arguments->steps,
         .forks = arguments->mode.forks,
-        .collects = arguments->mode.collects,
         .undeletes = arguments->mode.undeletes,
         .renews = arguments->mode.renews,
         .verbose = arguments->verbose,
@@ -244,7 +242,6 @@ static bool parse_switch(struct arguments *arguments, const char *text)
         bool *value;
     } switches[] = {{"--verbose", &arguments->verbose},
                     {"--forks", &mode->forks},
-                    {"--collects", &mode->collects},
                     {"--undeletes", &mode->undeletes},
                     {"--renews", &mode->renews}};
     for (size_t i = 0; i < sizeof(switches) / sizeof(switches[0]); i++)
@@ -295,7 +292,7 @@ static bool parse(struct arguments *arguments, int argc, char **argv)
     if (arguments->mode.renews && (arguments->mode.undeletes || arguments->mode.forks)) {
         // The text goes on under other ids than a copy has it, or than a client that is a copy of
         // another one makes the same edits again under.
-        fprintf(stderr, "sim: --renews goes with --collects only, or text is there twice\n");
+        fprintf(stderr, "sim: --renews cannot be combined with --forks or --undeletes\n");
         return false;
     }
     return arguments->has_seed || arguments->has_range || arguments->kept != NULL ||
@@ -311,7 +308,7 @@ int main(int argc, char **argv)
             stderr,
             "usage: sim --seed S [--steps N] [--verbose] | --seeds A..B [--shard I/N] "
             "[--kept FILE] | --scenario NAME [--verbose] | --scenarios | --plan S, and --forks, "
-            "--collects, --undeletes, --renews\n");
+            "--undeletes, --renews\n");
         return 2;
     }
     if (arguments.scenario != NULL)

@@ -285,11 +285,6 @@ void sim_user_renew(struct cluster *cluster, struct sim_node *node, uint32_t doc
     send(node, intent_create(cluster, NODE_ASK_RENEW, document), &(struct node_ask){0});
 }
 
-void sim_user_collect(struct cluster *cluster, struct sim_node *node, uint32_t document)
-{
-    send(node, intent_create(cluster, NODE_ASK_COLLECT, document), &(struct node_ask){0});
-}
-
 /// Takes one of the copies that a node lists.
 static void choose_copy(void *context, uint64_t slot, const struct sim_request_result *result)
 {

@@ -20,8 +20,6 @@ void sim_user_create_document(struct cluster *cluster, struct sim_node *node, ui
 void sim_user_delete_document(struct cluster *cluster, struct sim_node *node, uint32_t document);
 /// The next epoch begins with the text that this node has.
 void sim_user_renew(struct cluster *cluster, struct sim_node *node, uint32_t document);
-/// Drops the text of what is deleted, at that node.
-void sim_user_collect(struct cluster *cluster, struct sim_node *node, uint32_t document);
 /// Puts one of the document's recovery copies at that node back.
 void sim_user_undelete(struct cluster *cluster, struct sim_node *node, uint32_t document);
 /// Inserts `count` new markers at `position`, clipped by nobody: past the end is refused.

@@ -147,9 +147,8 @@ static void start_all(struct cluster *cluster)
 const char *simulation_modes(const struct simulation_options *options)
 {
     static char modes[50];
-    snprintf(modes, sizeof(modes), "%s%s%s%s", options->forks ? " --forks" : "",
-             options->collects ? " --collects" : "", options->undeletes ? " --undeletes" : "",
-             options->renews ? " --renews" : "");
+    snprintf(modes, sizeof(modes), "%s%s%s", options->forks ? " --forks" : "",
+             options->undeletes ? " --undeletes" : "", options->renews ? " --renews" : "");
     return modes;
 }
 
@@ -162,8 +161,6 @@ struct simulation_result simulation_run(const struct simulation_options *options
     fault_plan_draw(&plan, options->seed);
     if (options->forks)
         fault_plan_fork(&plan);
-    if (options->collects)
-        fault_plan_collect(&plan);
     if (options->undeletes)
         fault_plan_undelete(&plan);
     if (options->renews)

@@ -38,7 +38,6 @@ struct simulation_options {
     uint64_t seed;
     uint64_t steps_max; // 0: no bound
     bool forks;         // authors fork too
-    bool collects;      // nodes collect too
     bool undeletes;     // recovery copies are put back too
     bool renews;        // documents are renewed too
     bool verbose;

@@ -9,13 +9,12 @@
 //   GET /v1/cluster/members                GET /v1/cluster/status
 //   POST|DELETE /v1/pass                   POST /v1/links   GET /v1/access/{id}
 //   GET /readyz                            a bare status
-//   POST /v1/cluster/leave  /v1/cluster/forget?node=  /v1/backup?to=  /v1/collect?document=
-//        /v1/recoveries/remove
+//   POST /v1/cluster/leave  /v1/cluster/forget?node=  /v1/backup?to=  /v1/recoveries/remove
 //
-// {id} is one path segment, percent-encoded: a slash within an id is %2F. docs/http-api.md
-// describes everything else. The API owns its HTTP server; whoever listens hands over the sockets.
-// May include: node/, io/http/http.h, io/http/link.h, io/http/assets.h, io/http/origin.h,
-// io/loop.h.
+// {id} is one path segment, percent-encoded: a slash within an id is %2F.
+// docs/reference/http-api.md describes everything else. The API owns its HTTP server; whoever
+// listens hands over the sockets. May include: node/, io/http/http.h, io/http/link.h,
+// io/http/assets.h, io/http/origin.h, io/loop.h.
 #ifndef WEFT_IO_HTTP_API_H
 #define WEFT_IO_HTTP_API_H
 

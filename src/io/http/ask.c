@@ -359,10 +359,6 @@ static void read_operation(struct http_ask *asking, enum http_route_kind kind)
         asking->ask.verb = NODE_ASK_FORGET;
         asking->ask.document = need_parameter(asking, "node");
         break;
-    case HTTP_ROUTE_COLLECT:
-        asking->ask.verb = NODE_ASK_COLLECT;
-        asking->ask.document = need_parameter(asking, "document");
-        break;
     case HTTP_ROUTE_BACKUP:
         asking->ask.verb = NODE_ASK_BACKUP;
         asking->ask.document = need_parameter(asking, "to");

@@ -35,7 +35,6 @@ static const struct {
     [HTTP_ROUTE_LEAVE] = {"/v1/cluster/leave", "POST", ""},
     [HTTP_ROUTE_FORGET] = {"/v1/cluster/forget", "POST", "node"},
     [HTTP_ROUTE_BACKUP] = {"/v1/backup", "POST", "to"},
-    [HTTP_ROUTE_COLLECT] = {"/v1/collect", "POST", "document"},
 };
 
 static bool matches(struct span *name_out, struct span path, const char *pattern)

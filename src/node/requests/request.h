@@ -9,7 +9,7 @@
 //   request_list.c     LIST
 //   request_edit.c     PUT PATCH CREATE DELETE RENEW
 //   request_label.c    LABELS LABEL UNLABEL
-//   request_version.c  RESTORE COLLECT
+//   request_version.c  RESTORE
 //   request_recovery.c RECOVERY_RESTORE RECOVERY_REMOVE
 //   request_members.c  MEMBERS STATUS LEAVE FORGET
 //   request_access.c   who may do what; ACCESS GRANT REVOKE
@@ -83,7 +83,7 @@ void request_respond(struct node *node, struct request_id id, uint16_t status,
 void request_respond_large(struct node *node, struct request_id id, const char *content_type,
                            struct weft_buffer *body, const struct request_head *head,
                            const char *durability);
-/// Sends an error as a problem (RFC 9457), with a code of docs/wire-protocol.md.
+/// Sends an error as a problem (RFC 9457), with a code of docs/reference/wire-protocol.md.
 void request_refuse(struct node *node, struct request_id id, uint32_t code, const char *detail);
 /// Sends 503: memory ran out and nothing was done.
 void request_refuse_memory(struct node *node, struct request_id id);
@@ -123,9 +123,6 @@ void request_refuse_version(struct node *node, struct request_id id, enum weft_s
 /// the version is from another epoch.
 WEFT_MUST_USE enum weft_status request_apply_restore(struct node *node, struct room *room,
                                                      const struct node_ask *ask, uint64_t agent);
-/// Applies COLLECT. @return as weft_doc_collect(), and the same additions.
-WEFT_MUST_USE enum weft_status request_apply_collect(struct node *node, struct room *room,
-                                                     const struct node_ask *ask);
 
 /// Checks whether a document has exactly what creating it with this text gives, so that it was
 /// created before. @return WEFT_OK, WEFT_CONFLICT (it does not), WEFT_LIMIT or WEFT_NO_MEMORY.

@@ -42,7 +42,6 @@ static const struct {
     [NODE_ASK_GRANT] = {RIGHT_MANAGE, "granted"},
     [NODE_ASK_REVOKE] = {RIGHT_MANAGE, "revoked"},
     [NODE_ASK_RECOVERY_REMOVE] = {RIGHT_OPERATE, "copy_removed"},
-    [NODE_ASK_COLLECT] = {RIGHT_OPERATE, "document_collected"},
     [NODE_ASK_STATUS] = {RIGHT_OPERATE, NULL},
     [NODE_ASK_LEAVE] = {RIGHT_OPERATE, "left"},
     [NODE_ASK_FORGET] = {RIGHT_OPERATE, "forgotten"},

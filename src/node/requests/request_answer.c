@@ -200,7 +200,6 @@ static bool put_state(struct node *node, struct json *json, struct room *room, u
     json_add_u64(json, "bytes", weft_doc_length(room->doc, WEFT_UTF8));
     json_add_u64(json, "atoms", stats.atoms);
     json_add_u64(json, "tombstones", stats.tombstones);
-    json_add_u64(json, "collected", stats.collected);
     json_add_u64(json, "agents", stats.agents);
     json_raw(json, "}");
     return true;

@@ -192,8 +192,6 @@ static enum weft_status apply_edit(struct node *node, struct request *request, s
         return request_apply_label(node, room, ask, agent);
     case NODE_ASK_RESTORE:
         return request_apply_restore(node, room, ask, agent);
-    case NODE_ASK_COLLECT:
-        return request_apply_collect(node, room, ask);
     case NODE_ASK_RECOVERY_RESTORE:
         return request_apply_recovery(node, room, ask);
     case NODE_ASK_GRANT:
@@ -243,7 +241,7 @@ static bool await_match(struct node *node, struct request *request)
 static bool refuse_unfit(struct node *node, struct request *request, struct room *room)
 {
     uint32_t code;
-    bool grows = !ends_epoch(&request->ask) && request->ask.verb != NODE_ASK_COLLECT;
+    bool grows = !ends_epoch(&request->ask);
     // The access list has limits of its own, which always leave room to lock somebody out.
     if (grows && !request_edits_list(&request->ask) &&
         !edit_fits(node, room, request->ask.json ? request->ask.body.size : 0, &code)) {
@@ -283,7 +281,7 @@ static void conclude(struct node *node, struct request *request, struct room *ro
     }
     if (label) {
         request_refuse_label(node, request->id, status);
-    } else if (request->ask.verb == NODE_ASK_RESTORE || request->ask.verb == NODE_ASK_COLLECT) {
+    } else if (request->ask.verb == NODE_ASK_RESTORE) {
         request_refuse_version(node, request->id, status);
     } else if (request->ask.verb == NODE_ASK_RECOVERY_RESTORE) {
         request_refuse_recovery(node, request->id, status);

@@ -18,10 +18,9 @@ static bool is_edit(const struct node_ask *ask)
     return ask->verb == NODE_ASK_PUT || ask->verb == NODE_ASK_PATCH ||
            ask->verb == NODE_ASK_CREATE || ask->verb == NODE_ASK_DELETE ||
            ask->verb == NODE_ASK_ERASE || ask->verb == NODE_ASK_RENEW ||
-           ask->verb == NODE_ASK_RESTORE || ask->verb == NODE_ASK_COLLECT ||
-           ask->verb == NODE_ASK_LABEL || ask->verb == NODE_ASK_UNLABEL ||
-           ask->verb == NODE_ASK_RECOVERY_RESTORE || ask->verb == NODE_ASK_RECOVERY_REMOVE ||
-           request_edits_list(ask);
+           ask->verb == NODE_ASK_RESTORE || ask->verb == NODE_ASK_LABEL ||
+           ask->verb == NODE_ASK_UNLABEL || ask->verb == NODE_ASK_RECOVERY_RESTORE ||
+           ask->verb == NODE_ASK_RECOVERY_REMOVE || request_edits_list(ask);
 }
 
 /// Returns whether a request is accepted although the disk is full, because it frees space,

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Requests that name a version of a document: restoring it, or collecting text that was deleted by
-// then.
+// Requests that name a version of a document, and restoring such a version.
 #include <string.h>
 
 #include <weft/history.h>
@@ -9,7 +8,6 @@
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/requests/request.h"
-#include "node/rooms/merge.h"
 #include "node/rooms/room.h"
 
 #define EPOCH_DIGITS (2 * WIRE_EPOCH_SIZE)
@@ -61,10 +59,6 @@ void request_refuse_version(struct node *node, struct request_id id, enum weft_s
     case WEFT_BEHIND:
         request_refuse(node, id, WIRE_INVALID_EDIT, "this node does not know that version");
         break;
-    case WEFT_COLLECTED:
-        request_refuse(node, id, WIRE_INVALID_EDIT,
-                       "deleted text of that version was dropped here and cannot be restored");
-        break;
     case WEFT_NOT_FOUND:
     case WEFT_LIMIT:
         request_refuse(node, id, request_code_of(status), NULL);
@@ -92,28 +86,4 @@ enum weft_status request_apply_restore(struct node *node, struct room *room,
         return WEFT_LIMIT;
     status = status ? status : weft_doc_set_agent(room->doc, agent);
     return status ? status : weft_doc_restore(room->doc, version->data, version->size);
-}
-
-// -------------------------------------------------------------------------------------- collecting
-
-enum weft_status request_apply_collect(struct node *node, struct room *room,
-                                       const struct node_ask *ask)
-{
-    struct weft_buffer *version = &node->version;
-    struct weft_collected collected;
-    if (weft_doc_stats(room->doc).atoms == 0)
-        return WEFT_NOT_FOUND;
-    version->size = 0;
-    enum weft_status status = ask->body.size == 0 ? weft_doc_version(version, room->doc)
-                                                  : request_read_version(version, room, ask->body);
-    status =
-        status ? status : weft_doc_collect(&collected, room->doc, version->data, version->size);
-    if (status || collected.elements == 0)
-        return status;
-    struct span name = document_name(room->document);
-    node_log_document(node, NODE_LOG_NOTICE, "text_collected", name, "characters=%llu bytes=%llu",
-                      (unsigned long long)collected.elements, (unsigned long long)collected.bytes);
-    merge_rewrite(node, room);
-    room_changed(node, room); // it uses less memory now
-    return WEFT_OK;
 }

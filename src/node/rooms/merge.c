@@ -31,12 +31,6 @@ bool merge_has_time(const struct node *node)
     return node->rooms.merged_bytes < GROUP_MERGE_BYTES;
 }
 
-void merge_rewrite(struct node *node, struct room *room)
-{
-    assert(journal_accepts(node));
-    save(node, room);
-}
-
 void merge_room(struct node *node, struct room *room, bool now)
 {
     uint64_t least = (room->head.structure_size + room->head.text_size) / ROOM_MERGE_SHARE;

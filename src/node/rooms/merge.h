@@ -8,7 +8,7 @@
 // and may be all that is left of some edits. A record in CHANGES makes comparisons look at the
 // document; since it cannot be read, no other node assumes that it has these edits. Once the
 // document is whole, its snapshot includes the entries and they are removed. See
-// docs/architecture.md.
+// docs/internals/architecture.md.
 #ifndef WEFT_NODE_MERGE_H
 #define WEFT_NODE_MERGE_H
 
@@ -20,9 +20,6 @@ void merge_room(struct node *node, struct room *room, bool now);
 /// Returns whether the open group has room for another merge. Everybody who edits waits for all
 /// merges of a group, so those that can wait are left for a later one.
 bool merge_has_time(const struct node *node);
-/// Writes a document's snapshot again. No group may be in progress, so that everything else it has
-/// is in the open group.
-void merge_rewrite(struct node *node, struct room *room);
 /// Removes entries that were kept below the journal's beginning and are now in the document's
 /// snapshot, which is on disk or staged.
 void merge_drop_kept(struct node *node, struct room *room);

@@ -74,7 +74,6 @@ extern const struct command label_command;
 extern const struct command restore_command;
 extern const struct command renew_command;
 extern const struct command erase_command;
-extern const struct command collect_command;
 extern const struct command why_command;
 extern const struct command watch_command;
 extern const struct command verify_command;

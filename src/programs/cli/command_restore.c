@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// weft restore, weft renew, weft collect: restore a version, or discard a document's past.
+// weft restore, weft renew, weft erase: restore a version, or discard a document's past.
 #include "programs/cli/asked.h"
 #include "programs/cli/place.h"
 #include "programs/cli/restore.h"
@@ -153,49 +153,4 @@ const struct command erase_command = {
     .positional_min = 2,
     .positional_max = 2,
     .run = run_erase,
-};
-
-// ----------------------------------------------------------------------------------------- collect
-
-static int run_collect(const struct arguments *arguments)
-{
-    const char *name = arguments_word(arguments, 1);
-    struct asked asked;
-    json_t *state = NULL;
-    if (!arguments_has(arguments, "before"))
-        return complain(EXIT_USAGE, "--before is missing. " VERSION_HELP);
-    int code = asked_init(&asked, arguments, "before");
-    struct remote_ask ask = {.method = "POST",
-                             .path = {"/v1/collect?document=", name},
-                             .body = span_of_buffer(&asked.version)};
-    if (code == EXIT_FINE)
-        code = remote_once(arguments_word(arguments, 0), &ask, &state);
-    if (code == EXIT_FINE)
-        remark("%s: this node has dropped the text of %" JSON_INTEGER_FORMAT
-               " of %" JSON_INTEGER_FORMAT " deleted characters",
-               name, json_integer_value(json_object_get(state, "collected")),
-               json_integer_value(json_object_get(state, "tombstones")));
-    json_decref(state);
-    asked_finish(&asked);
-    return code;
-}
-
-static const struct command_option collect_options[] = {
-    {"before", 'b', "VERSION", "drop what was deleted before this version"},
-    {.name = NULL},
-};
-
-const struct command collect_command = {
-    .name = "collect",
-    .arguments = "URL|DIR DOC --before VERSION",
-    .summary = "Drop deleted text from the history of a document, on one node.",
-    .details =
-        "This node can no longer show or restore that text. Edits merge as before. Other nodes "
-        "keep the text until you run this command there, too.\n" VERSION_HELP,
-    .options = collect_options,
-    .examples = {"weft collect http://127.0.0.1:9338 notes --before 2026-11-25T10:00Z",
-                 "weft collect http://127.0.0.1:9338 notes --before sent"},
-    .positional_min = 2,
-    .positional_max = 2,
-    .run = run_collect,
 };

@@ -52,7 +52,6 @@ const struct command *const commands[] = {
     // nodes and their directories
     &check_command,
     &backup_command,
-    &collect_command,
     &members_command,
     &leave_command,
     &forget_command,

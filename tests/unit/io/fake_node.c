@@ -153,15 +153,23 @@ static void respond(struct fake_node *fake, struct request_id id,
 static const char *verb_name(enum node_verb verb)
 {
     static const char *const names[] = {
-        [NODE_ASK_LIST] = "list",       [NODE_ASK_TEXT] = "text",
-        [NODE_ASK_DELTA] = "delta",     [NODE_ASK_DIGEST] = "digest",
-        [NODE_ASK_PUT] = "put",         [NODE_ASK_PATCH] = "patch",
-        [NODE_ASK_CREATE] = "create",   [NODE_ASK_DELETE] = "delete",
-        [NODE_ASK_WATCH] = "watch",     [NODE_ASK_RECOVERY_LIST] = "recovery_list",
-        [NODE_ASK_MEMBERS] = "members", [NODE_ASK_RECOVERY_TEXT] = "recovery_text",
-        [NODE_ASK_LEAVE] = "leave",     [NODE_ASK_FORGET] = "forget",
-        [NODE_ASK_BACKUP] = "backup",   [NODE_ASK_STATUS] = "status",
-        [NODE_ASK_COLLECT] = "collect", [NODE_ASK_RECOVERY_REMOVE] = "recovery_remove",
+        [NODE_ASK_LIST] = "list",
+        [NODE_ASK_TEXT] = "text",
+        [NODE_ASK_DELTA] = "delta",
+        [NODE_ASK_DIGEST] = "digest",
+        [NODE_ASK_PUT] = "put",
+        [NODE_ASK_PATCH] = "patch",
+        [NODE_ASK_CREATE] = "create",
+        [NODE_ASK_DELETE] = "delete",
+        [NODE_ASK_WATCH] = "watch",
+        [NODE_ASK_RECOVERY_LIST] = "recovery_list",
+        [NODE_ASK_MEMBERS] = "members",
+        [NODE_ASK_RECOVERY_TEXT] = "recovery_text",
+        [NODE_ASK_LEAVE] = "leave",
+        [NODE_ASK_FORGET] = "forget",
+        [NODE_ASK_BACKUP] = "backup",
+        [NODE_ASK_STATUS] = "status",
+        [NODE_ASK_RECOVERY_REMOVE] = "recovery_remove",
     };
     return names[verb];
 }

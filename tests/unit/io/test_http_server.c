@@ -632,7 +632,7 @@ static void a_node_is_operated_by_programs_and_not_by_pages(void)
         {ASK("POST /v1/cluster/leave", "", ""), "leave", NULL},
         {ASK("POST /v1/cluster/forget?node=n%201", "", ""), "forget document=n 1", NULL},
         {ASK("POST /v1/cluster/forget", "", ""), "400", "the parameter node"},
-        {ASK("POST /v1/collect?document=" LONG_NAME, "", ""), "collect document=\303\244", NULL},
+        {ASK("POST /v1/cluster/forget?node=" LONG_NAME, "", ""), "forget document=\303\244", NULL},
         {ASK("POST /v1/recoveries/remove", "Content-Length: 51\r\n", EPOCH " a\n"),
          "{\"removed\":1,\"refused\":0}", NULL},
         {ASK("POST /v1/recoveries/remove", "Content-Length: 2\r\n", "a\n"), "400", "1 to 1000"},

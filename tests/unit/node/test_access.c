@@ -114,9 +114,8 @@ Test(access, each_verb_needs_its_right)
         {NODE_ASK_PUT, RIGHT_WRITE},      {NODE_ASK_PATCH, RIGHT_WRITE},
         {NODE_ASK_CREATE, RIGHT_WRITE},   {NODE_ASK_RECOVERY_LIST, RIGHT_MANAGE},
         {NODE_ASK_RENEW, RIGHT_MANAGE},   {NODE_ASK_DELETE, RIGHT_MANAGE},
-        {NODE_ASK_STATUS, RIGHT_OPERATE}, {NODE_ASK_COLLECT, RIGHT_OPERATE},
-        {NODE_ASK_FORGET, RIGHT_OPERATE}, {NODE_ASK_LEAVE, RIGHT_OPERATE},
-        {NODE_ASK_BACKUP, RIGHT_OPERATE},
+        {NODE_ASK_STATUS, RIGHT_OPERATE}, {NODE_ASK_FORGET, RIGHT_OPERATE},
+        {NODE_ASK_LEAVE, RIGHT_OPERATE},  {NODE_ASK_BACKUP, RIGHT_OPERATE},
     };
     static const char *const people[] = {"17 view:other", "17 view:notes", "17 read:notes",
                                          "17 write:notes", "17 manage:notes"};

@@ -153,39 +153,6 @@ Test(past, a_deletion_that_fails_for_lack_of_memory_leaves_the_text)
     }
 }
 
-Test(past, collecting_deleted_text_does_not_change_the_document)
-{
-    struct rig *a = rig_start("a", NULL, NULL);
-    char long_text[501] = "";
-    char before[256];
-    char etag[64];
-    for (int i = 0; i < 50; i++)
-        strcat(long_text, "ten bytes ");
-    rig_put(a, document, long_text);
-    read_version(before, a);
-    rig_put(a, document, "short");
-    strcpy(etag, a->response.etag);
-    cr_assert_eq(rig_request(a, NODE_ASK_COLLECT, document, before), 200);
-    cr_assert_not_null(strstr(a->response.body, "\"collected\":0"), "nothing was deleted by then");
-    cr_assert_eq(rig_request(a, NODE_ASK_COLLECT, document, ""), 200);
-    cr_assert_null(strstr(a->response.body, "\"collected\":0"), "%s", a->response.body);
-    for (int i = 0; i < 2; i++) {
-        cr_assert(rig_shows(a, document, "short"));
-        cr_assert_str_eq(a->response.etag, etag);
-        cr_assert_eq(rig_request(a, NODE_ASK_RESTORE, document, before), 422);
-        cr_assert_not_null(strstr(a->response.body, "was dropped here"));
-        rig_restart(a);
-    }
-    struct rig *b = rig_start("b", NULL, "a"); // gets what is left
-    rig_mesh(3000);
-    cr_assert(rig_shows(b, document, "short"));
-    cr_assert_str_eq(b->response.etag, etag);
-    rig_put(b, document, "short and long");
-    rig_mesh(2000);
-    cr_assert(rig_shows(a, document, "short and long"));
-    cr_assert_eq(rig_request(a, NODE_ASK_COLLECT, "none", ""), 404);
-}
-
 Test(past, the_list_of_recovery_copies_is_paginated)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
