@@ -65,10 +65,17 @@ subdir('src/doc')
 subdir('src/node')
 subdir('src/io')
 subdir('src/web')
+subdir('bench/client')
 subdir('src/programs')
+subdir('bench')
 
-# The one binary, at the root of the build folder, and libweft for others.
-weft_binary = executable('weft', cli_main, dependencies: cli_dep, install: true, install_tag: 'program')
+# Both programs are at the root of the build folder. Some commands of weft run weft-bench, so building one builds both.
+bench_binary = executable('weft-bench', bench_sources, dependencies: [cli_dep, client_dep, trace_dep],
+  install: true, install_tag: 'program')
+weft_binary = executable('weft', cli_main, dependencies: cli_dep, link_depends: bench_binary,
+  install: true, install_tag: 'program')
+
+# libweft, for other programs.
 libweft_parts = [base_lib, crdt_lib, codec_lib, doc_lib]
 libweft = shared_library('weft',
   link_whole: libweft_parts,
@@ -104,4 +111,3 @@ add_test_setup('long', timeout_multiplier: 10)
 if get_option('tests').allowed()
   subdir('tests')
 endif
-subdir('bench')

@@ -14,12 +14,12 @@
 #include <weft/history.h>
 #include <zlib.h>
 
+#include "bench/trace/replay.h"
 #include "codec/delta.h"
 #include "codec/wire.h"
 #include "crdt/rga.h"
 #include "gap_buffer.h"
 #include "instructions.h"
-#include "programs/trace/replay.h"
 
 enum { RESTORING_AGENT = 1 << 30 }; // that no trace has
 

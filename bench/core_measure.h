@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "programs/trace/trace.h"
+#include "bench/trace/trace.h"
 
 enum { MEASURE_RUNS_MAX = 101 };
 

@@ -13,7 +13,7 @@
 #include <weft/doc.h>
 #include <weft/history.h>
 
-#include "programs/trace/random.h"
+#include "bench/trace/random.h"
 
 enum { REPEATS = 5, EDITS = 2000, NEWCOMER = 1 };
 

@@ -1,4 +1,28 @@
 # SPDX-License-Identifier: MIT
+subdir('trace')
+
+# The program behind `weft bench`, `weft trace` and `weft replay`.
+bench_sources = files(
+  'command_bench.c',
+  'command_replay.c',
+  'command_trace.c',
+  'core.c',
+  'core_measure.c',
+  'instructions.c',
+  'latency.c',
+  'main.c',
+  'serve/dialect.c',
+  'serve/dialect_peers.c',
+  'serve/figures.c',
+  'serve/hold.c',
+  'serve/limit.c',
+  'serve/load.c',
+  'serve/load_type.c',
+  'serve/machine.c',
+  'serve/scenarios.c',
+  'serve/server.c',
+)
+
 measured = get_option('b_sanitize') == 'none' # sanitized builds are not benchmarked
 
 executable('bench_store', 'store.c',

@@ -13,7 +13,7 @@
 
 #include <weft/doc.h>
 
-#include "programs/trace/random.h"
+#include "bench/trace/random.h"
 
 enum { REPEATS = 3, AUTHOR = 7, OTHER = 3 };
 

@@ -38,11 +38,20 @@ static void say_message(struct said *said, const struct wire_message *message)
         say(said, OPCODE_BINARY, buffer.data, buffer.size);
 }
 
+static struct span weft_credential;
+
+void dialect_set_credential(struct span credential)
+{
+    weft_credential = credential;
+}
+
 static void weft_greet(struct said *said, const struct talker *talker)
 {
     struct wire_message hello = {.type = WIRE_HELLO, .name = span_of_text("weft bench")};
     struct wire_message join = {
         .type = WIRE_JOIN, .ref = 1, .name = span_of_text(talker->document)};
+    hello.credentials[0] = weft_credential;
+    hello.credential_count = weft_credential.size > 0;
     say_message(said, &hello);
     say_message(said, &join);
 }
@@ -83,8 +92,8 @@ static struct answer weft_hear(struct said *said, struct talker *talker, struct 
     }
 }
 
-/// The short form of an insert (docs/delta-format.md): the client sees nobody else's text, so its
-/// Lamport times follow its own edits.
+/// The short form of an insert (docs/reference/delta-format.md): the client sees nobody else's
+/// text, so its Lamport times follow its own edits.
 static void weft_type(struct said *said, struct talker *talker,
                       const char text[DIALECT_TYPED_BYTES])
 {

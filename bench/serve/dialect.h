@@ -10,9 +10,9 @@
 #include "base/bytes.h"
 
 enum {
-    DIALECT_SAID_BYTES = 1024, // more than any client says at once
-    DIALECT_NAME_BYTES = 40,   // of a document, and a NUL
-    DIALECT_TYPED_BYTES = 12,  // text of an edit
+    DIALECT_SAID_BYTES = 17408, // more than any client sends at once, with the longest token
+    DIALECT_NAME_BYTES = 40,    // of a document, and a NUL
+    DIALECT_TYPED_BYTES = 12,   // text of an edit
 };
 
 /// Frames that a client is about to send.
@@ -64,6 +64,10 @@ extern const struct dialect dialect_echo; // of limit.h
 extern const struct dialect dialect_socketio;
 extern const struct dialect dialect_ywebsocket;
 extern const struct dialect dialect_hocuspocus;
+
+/// Sets the token that weft's clients send when they connect.
+/// @param credential Borrowed for as long as there are clients; empty: none.
+void dialect_set_credential(struct span credential);
 
 enum opcode { OPCODE_TEXT = 1, OPCODE_BINARY = 2, OPCODE_CLOSE = 8, OPCODE_PING = 9, OPCODE_PONG };
 enum { FRAME_HEAD_MAX = 8 };

@@ -142,7 +142,8 @@ static void on_message(struct load *load, struct load_connection *connection, st
 static void on_frame(struct load *load, struct load_connection *connection, uint8_t opcode,
                      struct span payload, uint64_t now)
 {
-    struct said said = {.size = 0};
+    struct said said;
+    said.size = 0;
     if (opcode == OPCODE_CLOSE) {
         char why[LOAD_ERROR_BYTES];
         snprintf(why, sizeof(why), "the server closed with %u",
@@ -205,7 +206,8 @@ static size_t take_head(struct load *load, struct load_connection *connection, s
         fail(load, connection, head);
         return bytes.size;
     }
-    struct said said = {.size = 0};
+    struct said said;
+    said.size = 0;
     connection->state = JOINING;
     if (load->options.dialect->greet != NULL)
         load->options.dialect->greet(&said, &connection->talker);
@@ -295,7 +297,8 @@ static void do_chores(struct load *load, uint64_t now)
     load->chores_ns = now;
     for (uint64_t i = 0; i < speaking && i < count; i++) {
         struct load_connection *connection = &load->connections[load->pinged++ % count];
-        struct said said = {.size = 0};
+        struct said said;
+        said.size = 0;
         if (connection->state != JOINED)
             continue;
         load->options.dialect->ping(&said);

@@ -72,7 +72,8 @@ static bool type_edit(struct load *load, uint64_t due_ns)
     struct load_connection *writer = &load->connections[index];
     const struct dialect *dialect = load->options.dialect;
     char text[DIALECT_TYPED_BYTES + 1];
-    struct said said = {.size = 0};
+    struct said said;
+    said.size = 0;
     if (writer->state != JOINED)
         return true;
     if (load->edit_count == load->edit_capacity) {

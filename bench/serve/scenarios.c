@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "bench/trace/replay.h"
 #include "hold.h"
 #include "load.h"
 #include "programs/cli/interrupt.h"
-#include "programs/trace/replay.h"
 
 enum {
     AT_ONCE = 64,          // connections being opened where that is not what is measured

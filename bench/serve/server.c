@@ -16,8 +16,8 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
-#ifdef __GLIBC__
-#endif
+
+#include "programs/cli/sibling.h"
 
 #include "limit.h"
 #include "programs/cli/interrupt.h"
@@ -127,11 +127,18 @@ static void run_words(struct words *words)
     _exit(127);
 }
 
+static void add_weft(struct words *words)
+{
+    char path[PATH_MAX];
+    sibling_find(path, "weft");
+    add_word(words, "%s", path);
+}
+
 static pid_t begin_weft(const struct server *server, const struct server *other)
 {
     static struct words words;
     words.count = 0;
-    add_word(&words, "/proc/self/exe");
+    add_weft(&words);
     add_word(&words, "serve");
     add_word(&words, "--data=%s/data", server->data);
     add_word(&words, "--listen=127.0.0.1:%u", ntohs(server->address.sin_port));
@@ -271,7 +278,7 @@ const char *server_start_edge(struct server *server_out, struct server_place *pl
     if (error != NULL)
         return error;
     words.count = 0;
-    add_word(&words, "/proc/self/exe");
+    add_weft(&words);
     add_word(&words, "serve");
     add_word(&words, "--edge");
     add_word(&words, "--data=%s/data", node->data);

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: MIT
-# config, client and trace are libraries; serve assembles a node; cli combines them all into the binary.
+# config is a library; serve assembles a node; cli has the commands.
 subdir('config')
-subdir('client')
-subdir('trace')
 subdir('serve')
 subdir('cli')

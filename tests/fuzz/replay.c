@@ -5,7 +5,7 @@
 //     replay_TARGET TARGET SEEDS [FILE ...]    SEEDS has lines "TARGET HEX"
 #include "target.h"
 
-#include "programs/trace/random.h"
+#include "bench/trace/random.h"
 
 enum { SEEDS_MAX = 256, SIZE_MAX_BYTES = 1 << 16, CHANGED = 40000, CHANGED_SANITIZED = 4000 };
 

@@ -9,7 +9,7 @@
 
 #include <weft/undo.h>
 
-#include "programs/trace/replay.h"
+#include "bench/trace/replay.h"
 #include "tests/support/documents.h"
 #include "tests/support/past.h"
 

@@ -16,7 +16,7 @@
 
 #include <weft/status.h>
 
-#include "programs/trace/random.h"
+#include "bench/trace/random.h"
 
 enum { PROPERTY_SECONDS_MAX = 12, PROPERTY_SECONDS_MAX_SANITIZED = 30 };
 

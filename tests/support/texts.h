@@ -5,7 +5,7 @@
 
 #include <weft/doc.h>
 
-#include "programs/trace/random.h"
+#include "bench/trace/random.h"
 
 /// Which characters a random text has.
 enum text_alphabet {

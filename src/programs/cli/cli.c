@@ -2,13 +2,16 @@
 // Finds the command, parses its arguments and runs it.
 #include "programs/cli/cli.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <weft/weft.h>
 
 #include "programs/cli/arguments.h"
 #include "programs/cli/command.h"
+#include "programs/cli/sibling.h"
 
 #define NAMES_MAX 40
 
@@ -21,19 +24,6 @@ static void print_overview(FILE *stream)
     fprintf(stream, "\nURL is the address of a node, http://HOST:PORT. DIR is a data directory; "
                     "its node may be running.\nExit codes: 0 success, 1 different or not found, 2 "
                     "wrong usage, 3 cannot connect, 4 refused, 5 damaged data.\n");
-}
-
-/// Checks whether the command line begins with the words of a command. @return the number of words,
-/// or 0.
-static int match(const char *name, int argc, char **argv)
-{
-    const char *second = strchr(name, ' ');
-    size_t first = second ? (size_t)(second - name) : strlen(name);
-    if (argc < 2 || strlen(argv[1]) != first || strncmp(argv[1], name, first) != 0)
-        return 0;
-    if (!second)
-        return 1;
-    return argc > 2 && strcmp(argv[2], second + 1) == 0 ? 2 : 0;
 }
 
 /// Returns whether a word begins a command of two words.
@@ -87,18 +77,20 @@ static int say_no_command(int argc, char **argv, bool asks_help)
     return complain(EXIT_USAGE, "unknown command \"%s\"; did you mean \"%s\"?", given, nearest);
 }
 
-static int run(const struct command *command, int argc, char **argv)
+/// Replaces this process with weft-bench, which gets the same command line.
+/// @return An exit code, only if that fails.
+static int exec_bench(const struct command *command, char **argv)
 {
-    struct arguments arguments;
+    char path[PATH_MAX];
+    sibling_find(path, "weft-bench");
+    argv[0] = path;
+    execvp(path, argv);
+    int error = errno;
     set_command_name(command->name);
-    int code = arguments_parse(&arguments, command, argc, argv);
-    if (code == EXIT_FINE && arguments.help)
-        arguments_help(command);
-    else if (code == EXIT_FINE)
-        code = command->run(&arguments);
-    if (fflush(stdout) != 0 || ferror(stdout))
-        code = complain(EXIT_REFUSED, "cannot write to standard output");
-    return code;
+    if (error == ENOENT)
+        return complain(EXIT_REFUSED, "this command needs the program weft-bench, which is "
+                                      "neither next to weft nor on the PATH");
+    return complain(EXIT_REFUSED, "%s: %s", path, strerror(error));
 }
 
 int cli_run(int argc, char **argv)
@@ -119,14 +111,16 @@ int cli_run(int argc, char **argv)
     }
     for (size_t i = 0; commands[i]; i++) {
         const struct command *command = commands[i];
-        int words = match(command->name, argc, argv);
+        int words = command_match(command, argc, argv);
         if (words == 0)
             continue;
         if (asks_help) {
             arguments_help(command);
             return EXIT_FINE;
         }
-        return run(command, argc - words, argv + words);
+        if (!command->run)
+            return exec_bench(command, argv);
+        return command_run(command, argc - words, argv + words);
     }
     return say_no_command(argc, argv, asks_help);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Implements programs/cli/command.h: common messages, and time.
+// Implements programs/cli/command.h: runs a command, and prints its messages.
 #include "programs/cli/command.h"
 
 #include <stdarg.h>
@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "io/log.h"
+#include "programs/cli/arguments.h"
 
 static const char *running = "";
 
@@ -47,4 +48,30 @@ void remark(const char *format, ...)
     vfprintf(stderr, format, arguments);
     fputc('\n', stderr);
     va_end(arguments);
+}
+
+int command_match(const struct command *command, int argc, char **argv)
+{
+    const char *name = command->name;
+    const char *second = strchr(name, ' ');
+    size_t first = second ? (size_t)(second - name) : strlen(name);
+    if (argc < 2 || strlen(argv[1]) != first || strncmp(argv[1], name, first) != 0)
+        return 0;
+    if (!second)
+        return 1;
+    return argc > 2 && strcmp(argv[2], second + 1) == 0 ? 2 : 0;
+}
+
+int command_run(const struct command *command, int argc, char **argv)
+{
+    struct arguments arguments;
+    set_command_name(command->name);
+    int code = arguments_parse(&arguments, command, argc, argv);
+    if (code == EXIT_FINE && arguments.help)
+        arguments_help(command);
+    else if (code == EXIT_FINE)
+        code = command->run(&arguments);
+    if (fflush(stdout) != 0 || ferror(stdout))
+        code = complain(EXIT_REFUSED, "cannot write to standard output");
+    return code;
 }

@@ -39,14 +39,22 @@ struct command {
     const char *examples[2];
     int positional_min;
     int positional_max;
-    bool formatted;  // accepts -o table|json|ndjson
-    bool configures; // accepts all options of the configuration
-    bool raw;        // parses its words itself
-    int (*run)(const struct arguments *arguments);
+    bool formatted;                                // accepts -o table|json|ndjson
+    bool configures;                               // accepts all options of the configuration
+    bool raw;                                      // parses its words itself
+    int (*run)(const struct arguments *arguments); // NULL: weft-bench runs the command
 };
 
 /// All commands, in the order of the overview; ends with NULL.
 extern const struct command *const commands[];
+
+/// Checks whether a program's command line begins with the name of this command.
+/// @return The number of words in the name, or 0.
+int command_match(const struct command *command, int argc, char **argv);
+/// Parses a command's arguments and runs it.
+/// @param argv Begins with the last word of the command's name.
+/// @return The exit code.
+int command_run(const struct command *command, int argc, char **argv);
 
 /// Prints an error as one line on stderr: "weft COMMAND: ...". @return `code`.
 int complain(enum exit_code code, const char *format, ...) __attribute__((format(printf, 2, 3)));

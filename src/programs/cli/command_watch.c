@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "programs/cli/follow.h"
+#include "bench/client/follow.h"
 #include "programs/cli/interrupt.h"
 #include "programs/cli/output.h"
 

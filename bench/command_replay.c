@@ -15,12 +15,13 @@
 #include <unistd.h>
 
 #include "base/utf8.h"
+#include "bench/client/follow.h"
+#include "bench/commands.h"
+#include "bench/trace/replay.h"
+#include "bench/trace/trace.h"
 #include "io/system/clock.h"
-#include "programs/cli/follow.h"
 #include "programs/cli/interrupt.h"
 #include "programs/cli/output.h"
-#include "programs/trace/replay.h"
-#include "programs/trace/trace.h"
 
 #define BACKLOG_ATOMS 8192  // edits ahead of the acks; typing waits beyond that
 #define PATCHES_PER_STEP 32 // between two checks of the network
@@ -294,7 +295,7 @@ static int open_client(struct playing *playing, const char *urls, const char *na
     return follow_create(&playing->client, &options, urls, name);
 }
 
-static int run_replay(const struct arguments *arguments)
+int run_replay(const struct arguments *arguments)
 {
     struct playing playing = {.arguments = arguments};
     const char *name = arguments_value(arguments, "doc");
@@ -323,27 +324,3 @@ static int run_replay(const struct arguments *arguments)
     trace_finish(&playing.trace);
     return code;
 }
-
-static const struct command_option replay_options[] = {
-    {"doc", 'd', "DOC", "the document to write to"},
-    {"to", 't', "URL[,URL...]", "the nodes to use in turn"},
-    {"switch-every", 's', "N", "move to the next node every N edits"},
-    {"rate", 'r', "R", "edits per second; default: as fast as the node takes them"},
-    {"verbose", 'v', NULL, "report each connection and each loss"},
-    {.name = NULL},
-};
-
-const struct command replay_command = {
-    .name = "replay",
-    .arguments = "TRACE.json.gz --doc DOC --to URL[,URL...]",
-    .summary = "Replay an editing history, moving from node to node as a laptop would.",
-    .details = "If several people wrote at once, their edits are merged here first and sent one "
-               "after the other.",
-    .options = replay_options,
-    .examples = {"weft replay trace.json.gz --doc paper --to http://127.0.0.1:9338",
-                 "weft replay trace.json.gz -d paper -t http://a:9338,http://b:9338 -s 5000"},
-    .positional_min = 1,
-    .positional_max = 1,
-    .formatted = true,
-    .run = run_replay,
-};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "programs/cli/follow.h"
+#include "bench/client/follow.h"
 
 #include <stdio.h>
 #include <stdlib.h>

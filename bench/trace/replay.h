@@ -6,13 +6,13 @@
 //          \       /         come. Its last child takes it over, earlier ones get a copy. A merge
 //           3 ----           takes the document of one parent, and applies what the others have.
 //
-// May include: programs/trace/trace.h, weft/*.h.
+// May include: bench/trace/trace.h, weft/*.h.
 #ifndef WEFT_TRACE_REPLAY_H
 #define WEFT_TRACE_REPLAY_H
 
 #include <weft/doc.h>
 
-#include "programs/trace/trace.h"
+#include "bench/trace/trace.h"
 
 /// Returns the id in documents of a trace's agent.
 static inline uint64_t replay_agent(uint32_t agent)

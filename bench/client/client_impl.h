@@ -4,12 +4,12 @@
 //   client.c          creating, waiting, time-outs, changing nodes
 //   client_session.c  messages from the node
 //   client_send.c     messages to the node, and their acks
-#ifndef WEFT_PROGRAMS_CLIENT_CLIENT_IMPL_H
-#define WEFT_PROGRAMS_CLIENT_CLIENT_IMPL_H
+#ifndef WEFT_BENCH_CLIENT_CLIENT_IMPL_H
+#define WEFT_BENCH_CLIENT_CLIENT_IMPL_H
 
+#include "bench/client/client.h"
+#include "bench/client/socket.h"
 #include "codec/wire.h"
-#include "programs/client/client.h"
-#include "programs/client/socket.h"
 
 #define HOST_BYTES 256
 #define JOIN_REF 1

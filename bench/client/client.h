@@ -11,11 +11,11 @@
 //        '---- lost, moved ----'     ended: a permanent error, or another epoch
 //
 // After every connect, the client sends everything that the node lacks, whatever was acked before
-// (docs/wire-protocol.md). It handles temporary errors itself. After a permanent error it ends and
-// says why. Use it from one thread; the event loop runs inside client_wait(). May include: weft/,
-// codec/wire.h, lws.
-#ifndef WEFT_PROGRAMS_CLIENT_CLIENT_H
-#define WEFT_PROGRAMS_CLIENT_CLIENT_H
+// (docs/reference/wire-protocol.md). It handles temporary errors itself. After a permanent error it
+// ends and says why. Use it from one thread; the event loop runs inside client_wait(). May include:
+// weft/, codec/wire.h, lws.
+#ifndef WEFT_BENCH_CLIENT_CLIENT_H
+#define WEFT_BENCH_CLIENT_CLIENT_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -100,7 +100,8 @@ bool client_synced(struct client *client);
 /// Returns the seq below which all own atoms are durable.
 uint64_t client_acked_seq(const struct client *client);
 
-/// Returns why the client ended: a code of docs/wire-protocol.md (0: none), and one line of text.
+/// Returns why the client ended: a code of docs/reference/wire-protocol.md (0: none), and one line
+/// of text.
 uint32_t client_error_code(const struct client *client);
 const char *client_error(const struct client *client);
 /// Returns the URL of the current or last connection.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Handles messages from the node.
-#include "programs/client/client_impl.h"
+#include "bench/client/client_impl.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "programs/client/client_impl.h"
+#include "bench/client/client_impl.h"
 
 #include <assert.h>
 #include <ctype.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // A WebSocket to one node at a time, using libwebsockets' client with its poll loop. Private to
 // client. May include: base/, libwebsockets.
-#ifndef WEFT_PROGRAMS_CLIENT_SOCKET_H
-#define WEFT_PROGRAMS_CLIENT_SOCKET_H
+#ifndef WEFT_BENCH_CLIENT_SOCKET_H
+#define WEFT_BENCH_CLIENT_SOCKET_H
 
 #include <stdbool.h>
 #include <stdint.h>

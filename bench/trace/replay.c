@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "programs/trace/replay.h"
+#include "bench/trace/replay.h"
 
 #include <stdlib.h>
 

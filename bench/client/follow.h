@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Shared by watch and replay: creates a client from the URLs on the command line.
-#ifndef WEFT_PROGRAMS_CLI_FOLLOW_H
-#define WEFT_PROGRAMS_CLI_FOLLOW_H
+#ifndef WEFT_BENCH_CLIENT_FOLLOW_H
+#define WEFT_BENCH_CLIENT_FOLLOW_H
 
-#include "programs/client/client.h"
+#include "bench/client/client.h"
 
 /// Creates a client for `name` at several URLs, separated by commas. @param options This function
 /// sets urls and document, the caller everything else. @return an exit code; errors have been

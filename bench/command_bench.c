@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: MIT
-// weft bench: benchmarks that need only this binary.
+// weft bench: benchmarks of the core and of running nodes.
 #include <errno.h>
 #include <netdb.h>
 #include <string.h>
 
+#include "bench/commands.h"
 #include "bench/core.h"
+#include "bench/serve/dialect.h"
 #include "bench/serve/scenarios.h"
 #include "io/address.h"
 #include "programs/cli/arguments.h"
+#include "programs/cli/credential.h"
 #include "programs/cli/interrupt.h"
 #include "programs/cli/output.h"
 
 // ---------------------------------------------------------------------------------------- the core
 
-static int run_core(const struct arguments *arguments)
+int run_bench_core(const struct arguments *arguments)
 {
     const char *first = arguments->raw_count > 1 ? arguments->raw[1] : "";
     if (strcmp(first, "--help") == 0 || strcmp(first, "-h") == 0) {
@@ -22,19 +25,6 @@ static int run_core(const struct arguments *arguments)
     }
     return bench_core(arguments->raw_count, arguments->raw);
 }
-
-const struct command bench_core_command = {
-    .name = "bench core",
-    .arguments = "[TRACE...] [-o table|ndjson] [--seconds S]",
-    .summary = "Measure the speed, size and memory use of libweft on editing histories.",
-    .details =
-        "TRACE is a file, or a part of the name of a trace in $WEFT_TRACES or in\n"
-        "../shared/traces beside the source tree; without one: all there are, else made-up ones.\n"
-        "Each figure is repeated for S seconds, default 1.",
-    .examples = {"weft bench core", "weft bench core trace.json.gz -o ndjson --seconds 3"},
-    .raw = true,
-    .run = run_core,
-};
 
 // ------------------------------------------------------------------------------------------ a node
 
@@ -131,7 +121,7 @@ static int show_figures(const struct scenarios *scenarios, const struct argument
     return output_end(&output, EXIT_FINE);
 }
 
-static int run_bench_serve(const struct arguments *arguments)
+int run_bench_serve(const struct arguments *arguments)
 {
     static struct scenarios scenarios = {.say = remark};
     const char *first = arguments_word(arguments, 0);
@@ -142,46 +132,15 @@ static int run_bench_serve(const struct arguments *arguments)
     if (code != EXIT_FINE)
         return code;
     interrupt_watch();
-    if (running)
+    if (running) {
+        dialect_set_credential(credential());
         scenario_run(&scenarios, find_scenario("people"));
-    else
+    } else {
         code = run_scenarios(&scenarios, arguments);
+    }
     if (code == EXIT_FINE)
         code = show_figures(&scenarios, arguments);
     if (code == EXIT_FINE && interrupted())
         return complain(EXIT_REFUSED, "interrupted; these are the figures so far");
     return code == EXIT_FINE && scenarios.faults > 0 ? EXIT_REFUSED : code;
 }
-
-static const struct command_option serve_options[] = {
-    {"seconds", 's', "S", "length of each measurement; default 3"},
-    {"connections", 'c', "N", "number of clients for URL (default 1000) or hold (500000)"},
-    {"documents", 'd', "N", "number of documents for URL; one client types in each; default 100"},
-    {"rate", 'r', "R", "edits per second in each document for URL; default 1"},
-    {"plot", '\0', "FILE", "also draw the figures as SVG"},
-    {"peers", '\0', "DIR", "also measure the other servers, in bench/serve/peers of weft's source"},
-    {.name = NULL},
-};
-
-const struct command bench_serve_command = {
-    .name = "bench serve",
-    .arguments = "[options] [SCENARIO...|URL]",
-    .summary = "Measure what a node can do on this machine, or how fast a running node is.",
-    .details =
-        "With URL, clients connect to that node and type. Their documents, bench-..., stay there.\n"
-        "Without URL, this starts nodes and a bare epoll server, and gives them the same work:\n"
-        "  readers    1,000 people read what 10 of them type\n"
-        "  storm      12,000 people connect at once\n"
-        "  idle       10,000 people do nothing\n"
-        "  documents  5 people type in each of 1,000 documents\n"
-        "  nodes      people at one node read what others type at another\n"
-        "  opening    documents are opened for the first time after a restart\n"
-        "  durable    edits reach the disk\n"
-        "  hold       500,000 people are connected, and some of them type; runs only if named",
-    .options = serve_options,
-    .examples = {"weft bench serve",
-                 "weft bench serve -c 10000 -d 1000 -o json http://127.0.0.1:9338"},
-    .positional_max = 16,
-    .formatted = true,
-    .run = run_bench_serve,
-};

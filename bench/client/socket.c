@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "programs/client/socket.h"
+#include "bench/client/socket.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -268,5 +268,5 @@ void socket_wait(struct socket *socket, uint32_t timeout_ms)
                      (lws_usec_t)timeout_ms * LWS_US_PER_MS);
     while (!socket->happened && !socket->expired && lws_service(socket->context, 0) >= 0)
         continue;
-    lws_sul_schedule(socket->context, 0, &socket->timer, NULL, LWS_SET_TIMER_USEC_CANCEL);
+    lws_sul_cancel(&socket->timer);
 }

@@ -5,7 +5,7 @@
 // `base` is the version up to which everything has been sent. From then on the client finds its own
 // edits by their seqs alone, which is cheap. It opens a new reader from `base` only for many edits
 // at once, or for operations of others.
-#include "programs/client/client_impl.h"
+#include "bench/client/client_impl.h"
 
 #include <string.h>
 

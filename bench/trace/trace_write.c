@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "programs/trace/trace.h"
+#include "bench/trace/trace.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 // correct typos. In between they move the cursor, and cut, paste and replace text. Authors who are
 // online exchange edits through a common replica, the hub: sometimes before an edit, and usually
 // after it. Authors who are offline work alone.
-#include "programs/trace/trace.h"
+#include "bench/trace/trace.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +12,7 @@
 #include <weft/doc.h>
 #include <weft/version.h>
 
-#include "programs/trace/random.h"
+#include "bench/trace/random.h"
 
 enum {
     WORD_SIZE = 96,        // bytes of one generated word, with the space after it

@@ -3,10 +3,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "bench/commands.h"
+#include "bench/trace/trace.h"
 #include "programs/cli/arguments.h"
-#include "programs/trace/trace.h"
 
-static int run_generate(const struct arguments *arguments)
+int run_trace_generate(const struct arguments *arguments)
 {
     uint64_t edits = 10000;
     uint64_t authors = 1;
@@ -32,21 +33,3 @@ static int run_generate(const struct arguments *arguments)
     trace_finish(&trace);
     return code;
 }
-
-static const struct command_option generate_options[] = {
-    {"edits", 'e', "N", "number of edits; default 10000"},
-    {"authors", 'a', "M", "number of people who edit at the same time; default 1"},
-    {"seed", 's', "S", "the same seed gives the same history; default 1"},
-    {.name = NULL},
-};
-
-const struct command trace_generate_command = {
-    .name = "trace generate",
-    .arguments = "[FILE|-]",
-    .summary = "Generate an editing history: people type, correct themselves, move text and paste.",
-    .options = generate_options,
-    .examples = {"weft trace generate --edits 50000 trace.json.gz",
-                 "weft trace generate --authors 3 --seed 7 > three.json.gz"},
-    .positional_max = 1,
-    .run = run_generate,
-};

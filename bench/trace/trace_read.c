@@ -2,7 +2,7 @@
 // Reads a trace. Jansson decodes one value at a time. A tree of the whole file would take about
 // thirty times its size, so it is never built. This code reads the braces and commas around the
 // transactions itself.
-#include "programs/trace/trace.h"
+#include "bench/trace/trace.h"
 
 #include <jansson.h>
 #include <stdio.h>

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: MIT
+// Describes the commands for measuring. They have no `run` function, because the program weft-bench
+// implements them (bench/main.c).
+#include "programs/cli/command.h"
+
+static const struct command_option replay_options[] = {
+    {"doc", 'd', "DOC", "the document to write to"},
+    {"to", 't', "URL[,URL...]", "the nodes to use in turn"},
+    {"switch-every", 's', "N", "move to the next node every N edits"},
+    {"rate", 'r', "R", "edits per second; default: as fast as the node takes them"},
+    {"verbose", 'v', NULL, "report each connection and each loss"},
+    {.name = NULL},
+};
+
+const struct command replay_command = {
+    .name = "replay",
+    .arguments = "TRACE.json.gz --doc DOC --to URL[,URL...]",
+    .summary = "Replay an editing history, moving from node to node as a laptop would.",
+    .details = "If several people wrote at once, their edits are merged here first and sent one "
+               "after the other.",
+    .options = replay_options,
+    .examples = {"weft replay trace.json.gz --doc paper --to http://127.0.0.1:9338",
+                 "weft replay trace.json.gz -d paper -t http://a:9338,http://b:9338 -s 5000"},
+    .positional_min = 1,
+    .positional_max = 1,
+    .formatted = true,
+};
+
+static const struct command_option generate_options[] = {
+    {"edits", 'e', "N", "number of edits; default 10000"},
+    {"authors", 'a', "M", "number of people who edit at the same time; default 1"},
+    {"seed", 's', "S", "the same seed gives the same history; default 1"},
+    {.name = NULL},
+};
+
+const struct command trace_generate_command = {
+    .name = "trace generate",
+    .arguments = "[FILE|-]",
+    .summary = "Generate an editing history: people type, correct themselves, move text and paste.",
+    .options = generate_options,
+    .examples = {"weft trace generate --edits 50000 trace.json.gz",
+                 "weft trace generate --authors 3 --seed 7 > three.json.gz"},
+    .positional_max = 1,
+};
+
+const struct command bench_core_command = {
+    .name = "bench core",
+    .arguments = "[TRACE...] [-o table|ndjson] [--seconds S]",
+    .summary = "Measure the speed, size and memory use of libweft on editing histories.",
+    .details =
+        "TRACE is a file, or a part of the name of a trace in $WEFT_TRACES or in\n"
+        "../shared/traces beside the source tree; without one: all there are, else made-up ones.\n"
+        "Each figure is repeated for S seconds, default 1.",
+    .examples = {"weft bench core", "weft bench core trace.json.gz -o ndjson --seconds 3"},
+    .raw = true,
+};
+
+static const struct command_option serve_options[] = {
+    {"seconds", 's', "S", "length of each measurement; default 3"},
+    {"connections", 'c', "N", "number of clients for URL (default 1000) or hold (500000)"},
+    {"documents", 'd', "N", "number of documents for URL; one client types in each; default 100"},
+    {"rate", 'r', "R", "edits per second in each document for URL; default 1"},
+    {"plot", '\0', "FILE", "also draw the figures as SVG"},
+    {"peers", '\0', "DIR", "also measure the other servers, in bench/serve/peers of weft's source"},
+    {.name = NULL},
+};
+
+const struct command bench_serve_command = {
+    .name = "bench serve",
+    .arguments = "[options] [SCENARIO...|URL]",
+    .summary = "Measure what a node can do on this machine, or how fast a running node is.",
+    .details =
+        "With URL, clients connect to that node and type. Their documents, bench-..., stay there.\n"
+        "Without URL, this starts nodes and a bare epoll server, and gives them the same work:\n"
+        "  readers    1,000 people read what 10 of them type\n"
+        "  storm      12,000 people connect at once\n"
+        "  idle       10,000 people do nothing\n"
+        "  documents  5 people type in each of 1,000 documents\n"
+        "  nodes      people at one node read what others type at another\n"
+        "  opening    documents are opened for the first time after a restart\n"
+        "  durable    edits reach the disk\n"
+        "  hold       500,000 people are connected, and some of them type; runs only if named",
+    .options = serve_options,
+    .examples = {"weft bench serve",
+                 "weft bench serve -c 10000 -d 1000 -o json http://127.0.0.1:9338"},
+    .positional_max = 16,
+    .formatted = true,
+};
