@@ -10,7 +10,8 @@
 //
 // An *element* is one Unicode scalar value; its id (agent, seq) never changes. A *run* is a series
 // of operations of one kind by one agent with consecutive seqs. A *delta* is a set of encoded runs
-// in causal order. docs/crdt.md explains why replicas converge, docs/delta-format.md the encoding.
+// in causal order. docs/internals/crdt.md explains why replicas converge,
+// docs/reference/delta-format.md the encoding.
 //
 // Threads: only one thread may use a document at a time; different documents are independent.
 // weft_doc_apply, weft_doc_load and every version vector accept untrusted bytes.
@@ -419,8 +420,8 @@ WEFT_API void weft_doc_visit_spans(const struct weft_doc *doc,
                                    bool (*visit)(void *context, const struct weft_span *span),
                                    void *context);
 
-/// Checks every invariant of docs/crdt.md, for tests and `weft check`. @return NULL, or a static
-/// sentence about the first one that is violated. Cost: O(n).
+/// Checks every invariant of docs/internals/crdt.md, for tests and `weft check`. @return NULL, or a
+/// static sentence about the first one that is violated. Cost: O(n).
 WEFT_API const char *weft_doc_check(const struct weft_doc *doc);
 
 #ifdef __cplusplus

@@ -3,7 +3,7 @@
 //
 // Labels and authors are operations like edits: deltas, snapshots and the digest include them, but
 // they do not change the text. Nothing here proves who somebody is: whoever may edit can use any
-// name. docs/delta-format.md defines the payloads; replicas ignore malformed ones.
+// name. docs/reference/delta-format.md defines the payloads; replicas ignore malformed ones.
 #ifndef WEFT_LABELS_H
 #define WEFT_LABELS_H
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Version vectors: the next seq of each agent. See docs/delta-format.md.
+// Version vectors: the next seq of each agent. See docs/reference/delta-format.md.
 //
 // All functions use the encoded form:
 //   varint count | count x ( u64 little-endian agent | varint next )

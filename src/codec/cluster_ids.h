@@ -4,7 +4,7 @@
 // An id begins with the time when it was created (Unix time in ms, 6 bytes, big-endian), followed
 // by 10 random bytes. So sorted ids are sorted by age. The oldest one is the cluster's own id. All
 // nodes choose the same one, whatever they hear first. Browsers store text under this id
-// (docs/wire-protocol.md). May include: base/, weft/, codec/pack.h.
+// (docs/reference/wire-protocol.md). May include: base/, weft/, codec/pack.h.
 #ifndef WEFT_CODEC_CLUSTER_IDS_H
 #define WEFT_CODEC_CLUSTER_IDS_H
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Deltas: runs as bytes. docs/delta-format.md is normative. The layout in short:
+// Deltas: runs as bytes. docs/reference/delta-format.md is normative. The layout in short:
 //
 //   ONE:     u8 bits | u64 agent | varint seq | what the bits say | T       an insert or a delete
 //   other:   u8 version | u8 flags | varint agents, that many u64 ids

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The bits in a delta, shared by the files that write and read them. See docs/delta-format.md.
+// The bits in a delta, shared by the files that write and read them. See
+// docs/reference/delta-format.md.
 #ifndef WEFT_CODEC_DELTA_BITS_H
 #define WEFT_CODEC_DELTA_BITS_H
 

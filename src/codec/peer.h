@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Messages between nodes: notifications on the bus, and questions and answers on the pull port.
-// docs/wire-protocol.md is normative.
+// docs/reference/wire-protocol.md is normative.
 //
 // Any input can be decoded safely, and decoding allocates nothing. Lists are checked completely
 // when a message is decoded; read them with the peer_next_*() functions. May include: base/, weft/,
@@ -120,7 +120,8 @@ enum peer_answer {
     PEER_ANSWER_LATER = 2, // not now: too busy, or the document is damaged here
 };
 
-/// A message. Which fields are used depends on `type`; see the tables in docs/wire-protocol.md.
+/// A message. Which fields are used depends on `type`; see the tables in
+/// docs/reference/wire-protocol.md.
 struct peer_message {
     enum peer_type type;
     // FRESH, HEARTBEAT: the sender's own feed; questions: only its incarnation.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Reads and writes keys and values of the store's tables. record.h describes the layout;
-// docs/storage-format.md is normative.
+// docs/reference/storage-format.md is normative.
 #include "codec/record.h"
 
 #include <assert.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The records in the store: keys and values of its tables (node/ports.h). See
-// docs/storage-format.md.
+// docs/reference/storage-format.md.
 //
 //   table      key                          value (a msgpack array unless said)
 //   META       a word                       see enum record_meta

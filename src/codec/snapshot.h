@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Snapshots: a whole document in three parts. docs/delta-format.md, *Snapshots*, is normative.
+// Snapshots: a whole document in three parts. docs/reference/delta-format.md, *Snapshots*, is
+// normative.
 //
 //   structure   u8 version | u64 epoch counter | 16 bytes epoch random | varint flags
 //               varint agents | u64 ids | varint rows | varint their size | varint slots

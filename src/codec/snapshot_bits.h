@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The bits of rows and slots in a snapshot. See docs/delta-format.md, *Snapshots*.
+// The bits of rows and slots in a snapshot. See docs/reference/delta-format.md, *Snapshots*.
 #ifndef WEFT_CODEC_SNAPSHOT_BITS_H
 #define WEFT_CODEC_SNAPSHOT_BITS_H
 

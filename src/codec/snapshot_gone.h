@@ -10,8 +10,8 @@
 // deleted slots in document order: first those with text, then those without. The ranges are
 // elements without text that no delete names; in the slots they count as deleted.
 //
-// docs/delta-format.md, *Snapshots*, is normative. The rest of a snapshot is read as if each
-// element without text had a character, which is then dropped. May include: base, crdt, codec.
+// docs/reference/delta-format.md, *Snapshots*, is normative. The rest of a snapshot is read as if
+// each element without text had a character, which is then dropped. May include: base, crdt, codec.
 #ifndef WEFT_CODEC_SNAPSHOT_GONE_H
 #define WEFT_CODEC_SNAPSHOT_GONE_H
 

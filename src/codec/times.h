@@ -4,8 +4,8 @@
 //   agent 7:  [0, 12) at 1795568013   [12, 40) at 1795568020   [40, 41) unknown (0)
 //
 // If two times are known, the earlier one counts. So two nodes with the same information always
-// agree. Older times are less precise, to keep the table small: see docs/storage-format.md. May
-// include: base/, codec/delta.h.
+// agree. Older times are less precise, to keep the table small: see
+// docs/reference/storage-format.md. May include: base/, codec/delta.h.
 #ifndef WEFT_CODEC_TIMES_H
 #define WEFT_CODEC_TIMES_H
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Reads and writes messages between client and node. docs/wire-protocol.md is normative; fields
-// have the same order here as in its tables.
+// Reads and writes messages between client and node. docs/reference/wire-protocol.md is normative;
+// fields have the same order here as in its tables.
 #include "codec/wire.h"
 
 #include <string.h>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Encodes and decodes messages between client and node. docs/wire-protocol.md is normative.
+// Encodes and decodes messages between client and node. docs/reference/wire-protocol.md is
+// normative.
 //
 // Any input gives a message or WEFT_MALFORMED. Decoding allocates nothing and borrows from the
 // input; encoding appends to a buffer. May include: base/, weft/, msgpack, codec/cluster_ids.h.
@@ -99,8 +100,8 @@ struct wire_person {
     struct span state; // nil: left
 };
 
-/// A message. Which fields are used depends on `type`; see the tables in docs/wire-protocol.md.
-/// Spans borrow from the decoded bytes. For nil, `data` is NULL.
+/// A message. Which fields are used depends on `type`; see the tables in
+/// docs/reference/wire-protocol.md. Spans borrow from the decoded bytes. For nil, `data` is NULL.
 struct wire_message {
     enum wire_type type;
     uint32_t version;          // HELLO

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Computes a chain for each agent: a hash of its atoms that does not depend on how runs were
-// divided. Also computes the digest of the document. docs/delta-format.md, *Chains and the digest*,
-// is normative.
+// divided. Also computes the digest of the document. docs/reference/delta-format.md, *Chains and
+// the digest*, is normative.
 //
 //   atoms       0 ......... 1023 | 1024 ...... 2047 | 2048 .. next
 //   chunk           chunk 0      |     chunk 1      |   the rest

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The encoding of text from which some parts were collected (docs/delta-format.md, *Gaps*):
+// The encoding of text from which some parts were collected (docs/reference/delta-format.md,
+// *Gaps*):
 //
 //   text with gaps = characters | ff varint n                      n elements without text
 //                               | fe varint (block << 1 | chunk), 32 bytes

@@ -6,7 +6,8 @@
 // left children of n in ascending order of ids, n, its right children in descending order; id =
 // (Lamport time, agent). Without left children this is exactly RGA. Some elements come after their
 // siblings whatever the ids, so that text stays in its line. The code uses two keys per element
-// instead of traversing a tree; see rga_place.c. docs/crdt.md explains why replicas converge.
+// instead of traversing a tree; see rga_place.c. docs/internals/crdt.md explains why replicas
+// converge.
 //
 //   agents   who took part          log    all operations, in order of arrival
 //   text     text of all elements   tree   all elements in document order
@@ -213,9 +214,9 @@ struct rga_collected {
     uint64_t elements;
     uint64_t bytes;
 };
-/// Drops the text of elements that are deleted at a version, with the exceptions in docs/crdt.md,
-/// *What is collected*. @param filter After filter_build(). @return WEFT_OK, or WEFT_NO_MEMORY:
-/// nothing changed. Cost: O(elements + rows).
+/// Drops the text of elements that are deleted at a version, with the exceptions in
+/// docs/internals/crdt.md, *What is collected*. @param filter After filter_build(). @return
+/// WEFT_OK, or WEFT_NO_MEMORY: nothing changed. Cost: O(elements + rows).
 enum weft_status rga_collect(struct rga *rga, const struct filter *filter,
                              struct rga_collected *collected_out);
 /// Counts the elements without text that no delete names. @return false if memory runs out. Cost:
@@ -272,8 +273,8 @@ uint32_t rga_find_element(struct rga *rga, struct weft_id id);
 /// Returns the place of an element in row `row`.
 struct tree_at rga_locate(struct rga *rga, uint32_t row, uint32_t seq);
 
-/// Checks every invariant; docs/crdt.md numbers them. Allocates memory. @return NULL, or a sentence
-/// about the first one that is violated. Cost: O(n log n).
+/// Checks every invariant; docs/internals/crdt.md numbers them. Allocates memory. @return NULL, or
+/// a sentence about the first one that is violated. Cost: O(n log n).
 const char *rga_check(struct rga *rga);
 
 /// Tells the observer, if there is one.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Checks the invariants of the sequence. The sentences have the numbers of docs/crdt.md.
+// Checks the invariants of the sequence. The sentences have the numbers of docs/internals/crdt.md.
 #include <string.h>
 
 #include "crdt/rga_check.h"

@@ -4,7 +4,7 @@
 //   label    varint wall ms | varint size of the name | name | version vector, or nothing: it goes
 //   author   u64 agent | name
 //
-// docs/delta-format.md is the normative text.
+// docs/reference/delta-format.md is the normative text.
 #include <weft/labels.h>
 
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The node's statistics. Counters only grow; gauges show the state after the last turn. Names
-// follow docs/operations.md (weft_<name>). Includes nothing of weft.
+// follow docs/reference/metrics.md (weft_<name>). Includes nothing of weft.
 #ifndef WEFT_NODE_METRICS_H
 #define WEFT_NODE_METRICS_H
 

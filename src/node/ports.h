@@ -169,7 +169,7 @@ struct links {
     /// more for now. The node then sends it nothing until NODE_CLIENT_WRITABLE.
     bool (*send)(struct links *self, struct client_id client, struct frame *frame);
     /// Sends everything queued, then closes the connection with a code and reason of
-    /// docs/wire-protocol.md. NODE_CLIENT_CLOSED still follows.
+    /// docs/reference/wire-protocol.md. NODE_CLIENT_CLOSED still follows.
     void (*close)(struct links *self, struct client_id client, uint16_t code, const char *reason);
 
     // Requests.

@@ -279,7 +279,7 @@ async function a_full_browser_frees_space_by_evicting_long_unused_documents() {
 // Pages of sites that have nothing to do with the node: site.test was not named to it, as this machine need not be.
 async function the_docs_example_runs_in_a_page_and_a_refused_site_gets_an_error() {
   const [node] = await nodes(), context = await browser.newContext();
-  const docs = await readFile(new URL("../../docs/client.md", import.meta.url), "utf8");
+  const docs = await readFile(new URL("../../docs/guides/client.md", import.meta.url), "utf8");
   const [, example] = /```html\n(.*?)```/s.exec(docs);
   const body = example.replaceAll("http://127.0.0.1:9338", node.origin);
   const site = createServer((_, response) => response.writeHead(200, { "content-type": "text/html" }).end(body));
@@ -316,7 +316,7 @@ async function the_docs_example_runs_in_a_page_and_a_refused_site_gets_an_error(
 
 async function the_docs_editor_can_be_bundled_and_shows_remote_edits() {
   const [node] = await nodes(), context = await browser.newContext();
-  const docs = await readFile(new URL("../../docs/client.md", import.meta.url), "utf8");
+  const docs = await readFile(new URL("../../docs/guides/client.md", import.meta.url), "utf8");
   const [, example] = /`notes.js`.*?```js\n(.*?)```/s.exec(docs), [, html] = /`notes.html` is `(.*?)`/.exec(docs);
   const folder = await mkdtemp(join(tmpdir(), "weft-bundle-")), built = dirname(process.env.WEFT_CORE);
   await cp(join(built, "../weft-client"), join(folder, "node_modules/weft-client"), { recursive: true });

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The walk-throughs of docs/access.md with real nodes: a team with links, a company's login, a product's tokens."""
+"""docs/guides/access.md with real nodes: a team with links, a company's login, a product's tokens."""
 import base64
 import hashlib
 import hmac

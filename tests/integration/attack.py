@@ -31,7 +31,7 @@ PEOPLE = 200
 MEMORY_MB = 600  # documents 1.25 * 128, bodies and answers 4 * 16, unfinished messages 64, and what libraries take
 OPTIONS = ["--max-documents-bytes", "128MiB", "--max-document-bytes", "16MiB"]
 LONG = 1 << 20  # characters of a long line
-ASKED_FOR = ("replace_texts", "crowd")  # only if WEFT_ATTACKS names them: a known limit (docs/guarantees.md)
+ASKED_FOR = ("replace_texts", "crowd")  # only if WEFT_ATTACKS names them: a known limit (docs/reference/guarantees.md)
 
 
 # ---------------------------------------------------------------------------------------------------- the attacker
@@ -67,7 +67,7 @@ def varint(number):
 
 
 def deletions(agent, seq, length, times):
-    """A delta that deletes the agent's first `length` characters again and again (docs/delta-format.md)."""
+    """A delta that deletes the agent's first `length` characters again and again (docs/reference/delta-format.md)."""
     rows = []
     for n in range(times):  # flags: delete; the first row says its seq, and where
         rows.append((varint(1 | (1 << 8 if n == 0 else 0)) + (varint(seq << 1) if n == 0 else b""), varint(length),

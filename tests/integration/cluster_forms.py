@@ -274,8 +274,8 @@ def bench_serve_reaches_every_client():
 
 
 def metrics_are_documented():
-    """docs/operations.md lists the metric families that a node serves, with their types, and no others"""
-    with open(os.path.join(os.environ["WEFT_SOURCE"], "docs/operations.md"), encoding="utf-8") as page:
+    """docs/reference/metrics.md lists the metric families that a node serves, with their types, and no others"""
+    with open(os.path.join(os.environ["WEFT_SOURCE"], "docs/reference/metrics.md"), encoding="utf-8") as page:
         listed = re.findall(r"^\| `((?:weft|process)_\w+)` \| (\w+) \|", page.read(), re.MULTILINE)
     with Cluster(1) as cluster:
         cluster.start()

@@ -48,7 +48,7 @@ def check_says(text):
     assert len(lines) == 2 and lines[0] == lines[1], text
     assert re.fullmatch(r"(w(arp|eft) ){6} [0-9a-f]{8}", lines[0]), text
     assert lines[0].count("warp") == 3, text
-    with open(os.path.join(SOURCE, "docs/libweft.md"), encoding="utf-8") as file:
+    with open(os.path.join(SOURCE, "docs/guides/libweft.md"), encoding="utf-8") as file:
         assert f"    {lines[0]}\n" in file.read(), f"the docs say something else than {lines[0]}"
 
 

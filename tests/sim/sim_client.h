@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A client: a session that speaks docs/wire-protocol.md and holds whole documents.
+// A client: a session that speaks docs/reference/wire-protocol.md and holds whole documents.
 //
 //   session   connect -> HELLO -> rooms -> ... -> break, move or close -> another node, later
 //   rooms     sim_room.h: one document each, with all that was promised about it

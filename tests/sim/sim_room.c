@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The client's half of docs/wire-protocol.md for one room, and the evidence that it yields.
+// The client's half of docs/reference/wire-protocol.md for one room, and the evidence that it
+// yields.
 #include "sim_room.h"
 
 #include <stdio.h>

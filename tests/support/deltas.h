@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// An independent encoder that follows docs/delta-format.md. It writes deltas run by run, so that
-// tests can build deltas that no document would produce.
+// An independent encoder that follows docs/reference/delta-format.md. It writes deltas run by run,
+// so that tests can build deltas that no document would produce.
 #ifndef WEFT_TESTS_DELTAS_H
 #define WEFT_TESTS_DELTAS_H
 

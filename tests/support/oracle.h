@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The reference order of elements, written to be obviously correct rather than fast.
 //
-//   oracle_tree   the definition (docs/crdt.md): the in-order walk of the tree of parents;
+//   oracle_tree   the definition (docs/internals/crdt.md): the in-order walk of the tree of
+//   parents;
 //                 left children ascending by id, the element, right children descending by id
 //   oracle_rga    the textbook: Roh et al. 2011 in the list form of Gomes et al. 2017, for
 //   histories

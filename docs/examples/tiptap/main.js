@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Rich text that several people write, online and offline. docs/client.md explains the provider.
+// Rich text that several people write, online and offline. docs/guides/client.md explains the provider.
 //
 //   weft serve --data /tmp/weft              a node, from ./dev build
 //   npm install && npm run dev               then open the page in two windows

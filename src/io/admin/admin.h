@@ -3,7 +3,7 @@
 //
 //   GET /healthz    200 while the event loop runs
 //   GET /readyz     200, or 503 with the reasons: {"ready":false,"failing":["draining"]}
-//   GET /metrics    Prometheus text 0.0.4; docs/operations.md lists the names
+//   GET /metrics    Prometheus text 0.0.4; docs/reference/metrics.md lists the names
 //
 // May include: node/, io/.
 #ifndef WEFT_IO_ADMIN_ADMIN_H

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Errors over HTTP: problem details (RFC 9457) with the codes of docs/wire-protocol.md.
+// Errors over HTTP: problem details (RFC 9457) with the codes of docs/reference/wire-protocol.md.
 //
 //   {"title":"Not Found","status":404,"code":4404,"reason":"no_document","detail":"..."}
 //

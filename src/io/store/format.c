@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The format record: a number that determines the layout of everything else in the file. See impl.h
-// and docs/storage-format.md.
+// and docs/reference/storage-format.md.
 #include "base/endian.h"
 #include "io/store/store_lmdb.h"
 

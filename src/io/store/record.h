@@ -4,7 +4,7 @@
 //   value in the file = checksum, 8 bytes little-endian | value as the node gave it
 //   checksum = XXH3-64(value, seed = XXH3-64(key, seed = table's number))
 //
-// Normative: docs/storage-format.md. May include: node/ports.h, base/.
+// Normative: docs/reference/storage-format.md. May include: node/ports.h, base/.
 #ifndef WEFT_IO_STORE_RECORD_H
 #define WEFT_IO_STORE_RECORD_H
 

@@ -9,8 +9,8 @@
 //   get/scan/last: a read view, open from the first read of a turn to release()
 //
 // The directory contains data.mdb and lock.mdb, which belong to LMDB, and weft.lock, which the
-// writing process locks. docs/storage-format.md describes data.mdb. May include: node/ports.h,
-// base/, weft/.
+// writing process locks. docs/reference/storage-format.md describes data.mdb. May include:
+// node/ports.h, base/, weft/.
 #ifndef WEFT_IO_STORE_STORE_LMDB_H
 #define WEFT_IO_STORE_STORE_LMDB_H
 

@@ -8,7 +8,7 @@
 //
 // While a group is being written, own edits wait in node->storage.gather, and reads of its
 // documents in node->storage.deferred. Entries from peers are staged into the open group. See
-// docs/architecture.md. Private to node/. May include: node/state.h.
+// docs/internals/architecture.md. Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_JOURNAL_H
 #define WEFT_NODE_JOURNAL_H
 

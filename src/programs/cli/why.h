@@ -14,7 +14,7 @@ struct why_element {
     struct span text;              // its character; borrowed from the history
     const struct history_run *run; // the run that contains it
     uint64_t offset;               // in that run
-    bool outer;                    // outside of the inner siblings (docs/crdt.md)
+    bool outer;                    // outside of the inner siblings (docs/internals/crdt.md)
 };
 
 /// An atom that deletes the element, or one that cancels such an atom.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Records who wrote an agent's edits. This is a separate operation, the agent's first in a document
-// (docs/delta-format.md, kind 6).
+// (docs/reference/delta-format.md, kind 6).
 import { agent_bytes } from "./versions.js";
 
 const NAME_BYTES_MAX = 64;

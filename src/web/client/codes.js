@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Codes of ERROR messages and closed sockets (docs/wire-protocol.md). 44xx is permanent; after 45xx, try again.
+// Codes of ERROR messages and closed sockets (docs/reference/wire-protocol.md). 44xx is permanent; after 45xx, try
+// again.
 
 export const BAD_REQUEST = 4400;
 export const UNAUTHORIZED = 4401;

@@ -12,7 +12,7 @@ import { Text } from "./text.js";
 import { UndoManager } from "./undo.js";
 import { DURABLE, RECEIVED, RIGHTS, WRITE } from "./wire.js";
 
-/** An error in one document. `reason` names a code from docs/wire-protocol.md, or a failure in the client. */
+/** An error in one document. `reason` names a code from docs/reference/wire-protocol.md, or a failure in the client. */
 export class WeftError extends Error {
   constructor({ code = 0, reason, detail = "", permanent = false, retryAfterMs = null }) {
     super(`weft: ${reason}${detail ? `: ${detail}` : ""}`);

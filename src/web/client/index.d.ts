@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Types of weft-client. Positions and lengths count UTF-16 units. docs/client.md explains everything named here.
+// Types of weft-client. Positions and lengths count UTF-16 units. docs/guides/client.md explains everything named here.
 
 export type Status = "connecting" | "connected" | "reconnecting" | "disconnected";
 export type Level = "kept" | "received" | "durable" | "replicated";
@@ -58,7 +58,7 @@ export interface Pending {
 }
 
 export class WeftError extends Error {
-  /** A code from docs/wire-protocol.md, or 0 if the error arose in the client. */
+  /** A code from docs/reference/wire-protocol.md, or 0 if the error arose in the client. */
   code: number;
   reason: string;
   detail: string;

@@ -6,7 +6,7 @@
 //     await doc.ready;
 //     doc.text.insert(0, "Hello");
 //
-// docs/client.md is the reference, index.d.ts has the types.
+// docs/guides/client.md is the reference, index.d.ts has the types.
 import { Core } from "../core/core.js";
 import { core, full_core } from "./core_files.js";
 import { WeftDocument } from "./document.js";

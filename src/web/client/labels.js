@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Reads the labels from a log, for use when no node can be reached. See docs/delta-format.md, Labels.
+// Reads the labels from a log, for use when no node can be reached. See docs/reference/delta-format.md, Labels.
 import { runs_of } from "./phrases.js";
 
 const LABEL = 5; // a kind of run

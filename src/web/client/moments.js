@@ -17,7 +17,7 @@ const ARRIVED_ATOMS = 200; // the same, if it ends inside text that arrived at o
 const TYPED_ATOMS = 40; // more than this in one second is not typing: it arrived at once
 const AWAY_S = 10; // someone who has not received others' edits for so long was not connected
 const SLIPS = 4; // nobody corrects this many typos in one second
-const STEPS = 4096; // above this, nodes merge old time steps (docs/storage-format.md, Times)
+const STEPS = 4096; // above this, nodes merge old time steps (docs/reference/storage-format.md, Times)
 
 // Returns how long a pause must be to end a moment.
 function long_pause(pauses) {

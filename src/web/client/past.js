@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Implements doc.history with the complete core. A version is an encoded version vector (docs/crdt.md), as bytes or as
-// the string that nodes use; a time or a label also works. Getting the text of a version needs no replay.
+// Implements doc.history with the complete core. A version is an encoded version vector (docs/internals/crdt.md), as
+// bytes or as the string that nodes use; a time or a label also works. Getting the text of a version needs no replay.
 import { author_name } from "./author.js";
 import { bytes_of_hex } from "./bytes.js";
 import { labels_of } from "./labels.js";

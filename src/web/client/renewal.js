@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A renewed document starts with its previous text (docs/http-api.md). If someone was typing at that moment, their
-// earlier edits are in that text and the later ones are not. No message says which are missing, so we find out by
+// A renewed document starts with its previous text (docs/reference/http-api.md). If someone was typing at that moment,
+// their earlier edits are in that text and the later ones are not. No message says which are missing, so we find out by
 // undoing edits until the two texts are equal.
 import { read_version, write_version } from "./versions.js";
 

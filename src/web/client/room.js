@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Syncs one document across connections: the client's half of docs/wire-protocol.md, without I/O or a clock.
+// Syncs one document across connections: the client's half of docs/reference/wire-protocol.md, without I/O or a clock.
 //
 //     out --open()--> joining --JOINED--> in: what the node lacks -> DELTA 1, 2, 3 ... (a bounded window)
 //      ^                 |                    what is missing here <- DELTA, POINT, ACK

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Version vectors (docs/delta-format.md) as maps from agent to its next seq, both BigInt.
+// Version vectors (docs/reference/delta-format.md) as maps from agent to its next seq, both BigInt.
 import { MalformedError } from "./msgpack.js";
 
 const OVERLAP_ATOMS = 16n; // atoms that the node already has but gets again, so that it can detect a fork
@@ -58,7 +58,7 @@ export function write_version(version) {
 /**
  * Returns the version from which to send edits to a node that has `version`. It starts a little before what the node
  * lacks, and always includes the last of our own edits, so that the node can check that they continue its history
- * (docs/wire-protocol.md, Forks). next_seq(agent): the agent's next seq in our document.
+ * (docs/reference/wire-protocol.md, Forks). next_seq(agent): the agent's next seq in our document.
  */
 export function overlap_version(version, next_seq, own) {
   const overlapped = new Map();

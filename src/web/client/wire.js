@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Messages between a client and a node (docs/wire-protocol.md), as plain objects with a `type` and its fields by name.
+// Messages between a client and a node (docs/reference/wire-protocol.md), as plain objects with a `type` and its fields
+// by name.
 import { decode, encode, MalformedError } from "./msgpack.js";
 
 export const VERSION = 0;

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A client of the wire protocol (docs/wire-protocol.md) with a replica of its own and a ledger of acks.
+"""A client of the wire protocol (docs/reference/wire-protocol.md) with a replica of its own and a ledger of acks.
 
 It is written from that page alone and shares nothing with the clients of weft but libweft.
 """

@@ -447,7 +447,7 @@ Test(fork, a_delta_with_detached_text_is_refused)
     weft_buffer_init(&delta, NULL);
     weft_buffer_init(&seen, NULL);
     cr_assert_eq(weft_doc_delta_since(&delta, a, NULL, 0), WEFT_OK);
-    delta.data[1] |= 2; // docs/delta-format.md: for snapshots only
+    delta.data[1] |= 2; // docs/reference/delta-format.md: for snapshots only
     cr_assert_eq(weft_doc_check_delta(&at, a, NULL, 0, delta.data, delta.size), WEFT_MALFORMED);
     cr_assert_eq(weft_doc_visit_unlike(a, delta.data, delta.size, note_text, &seen),
                  WEFT_MALFORMED);

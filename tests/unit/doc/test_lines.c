@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Text keeps its line when someone else presses Enter there: docs/crdt.md.
+// Text keeps its line when someone else presses Enter there: docs/internals/crdt.md.
 #include <criterion/criterion.h>
 #include <string.h>
 

@@ -17,5 +17,5 @@ test('node',
     include_directories: [root_inc, include_directories('../../sim')],
     link_args: traced,
     dependencies: [node_dep, test_support_dep, criterion, xxhash], kwargs: quick_build),
-  env: {'WEFT_ARCHITECTURE': meson.project_source_root() / 'docs' / 'architecture.md'},
+  env: {'WEFT_ARCHITECTURE': meson.project_source_root() / 'docs/internals/architecture.md'},
   suite: 'unit', timeout: 300, protocol: 'tap', args: ['--tap=/dev/stdout', '--quiet'])

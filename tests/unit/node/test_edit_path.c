@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The path of an edit through the layers of a node, as docs/architecture.md shows it. The linker
-// redirects calls to the functions below (--wrap), so that the test can record them.
+// The path of an edit through the layers of a node, as docs/internals/architecture.md shows it. The
+// linker redirects calls to the functions below (--wrap), so that the test can record them.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -172,6 +172,6 @@ Test(edit_path, matches_the_architecture_document)
     rig_turn(b);
     end();
     author_finish(&author);
-    cr_assert(is_shown(path ? path : "docs/architecture.md"),
+    cr_assert(is_shown(path ? path : "docs/internals/architecture.md"),
               "the page shows another path than:\n%s", trace);
 }
