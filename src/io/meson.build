@@ -29,7 +29,7 @@ io_sources = files(
   'edge/settings.c',
   'edge/turns.c',
   'http/api.c',
-  'http/ask.c',
+  'http/params.c',
   'http/assets.c',
   'http/chunks.c',
   'http/credential.c',

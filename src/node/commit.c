@@ -22,7 +22,8 @@
 
 bool commit_is_idle(const struct node *node)
 {
-    return node->rooms.open.count == 0 && node->requests.open.count == 0 && waiting_is_empty(node);
+    return node->rooms.open.count == 0 && node->requests.pending.count == 0 &&
+           waiting_is_empty(node);
 }
 
 /// Returns whether the commit can wait. That is so when everything staged is already on another
@@ -31,7 +32,7 @@ bool commit_is_idle(const struct node *node)
 static bool may_wait(const struct node *node)
 {
     return journal_may_gather(node) && !node->cluster.synced_due && !node->draining &&
-           node->requests.open.count == 0 && waiting_is_empty(node);
+           node->requests.pending.count == 0 && waiting_is_empty(node);
 }
 
 void commit_begin(struct node *node)

@@ -167,8 +167,8 @@
 
 // ---------------------------------------------------------------------------------------- requests
 
-#define AUTHORS_MAX 256U           // people who edit over HTTP and have an agent, at the same time
-#define EDIT_ANSWER_AGENTS_MAX 64U // agents in the version that answers an edit
+#define AUTHORS_MAX 256U // people who edit over HTTP and have an agent, at the same time
+#define EDIT_RESPONSE_AGENTS_MAX 64U // agents in the version that answers an edit
 #define LIST_DEFAULT 100U
 #define LIST_MAX 1000U
 #define LIST_SCAN_MAX 10000U             // records read for one page, including deleted documents

@@ -99,7 +99,7 @@ enum node_event_kind {
     NODE_CLIENT_FRAME,     // client, bytes: one whole binary message
     NODE_CLIENT_WRITABLE,  // client: it can take more data
     NODE_CLIENT_CLOSED,    // client
-    NODE_REQUEST,          // request, ask
+    NODE_REQUEST,          // request, params
     NODE_REQUEST_WRITABLE, // request: a stream can take more data
     NODE_REQUEST_CLOSED,   // request: the requester disconnected
     NODE_PEER_UP,          // pipe
@@ -148,7 +148,7 @@ enum node_verb {
 };
 
 /// A request. Spans are borrowed for the step.
-struct node_ask {
+struct request_params {
     enum node_verb verb;
     struct span document;
     struct span body;
@@ -182,7 +182,7 @@ struct node_event {
     struct pipe_id pipe;
     struct answer_id answer;
     struct span bytes; // borrowed for the step
-    const struct node_ask *ask;
+    const struct request_params *params;
     uint64_t ticket;
     uint64_t group;
     uint64_t late_ms; // NODE_TICK: how late the tick is

@@ -252,7 +252,7 @@ void node_step(struct node *node, const struct node_event *event)
         session_closed(node, event->client);
         break;
     case NODE_REQUEST:
-        request_asked(node, event->request, event->ask);
+        request_received(node, event->request, event->params);
         break;
     case NODE_REQUEST_WRITABLE:
         request_writable(node, event->request);

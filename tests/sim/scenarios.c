@@ -406,11 +406,11 @@ static void note_status(void *context, uint64_t tag, const struct sim_request_re
 }
 
 /// Asks a node and waits for its answer. @return its status; 0: there was none.
-static uint16_t ask(struct cluster *cluster, uint32_t slot, const struct node_ask *ask)
+static uint16_t submit(struct cluster *cluster, uint32_t slot, const struct request_params *params)
 {
     struct asked asked = {0};
     uint64_t until_us = cluster->world.now_us + STEP_US_MAX;
-    sim_request_send(cluster->nodes[slot], ask, note_status, &asked, 0);
+    sim_request_send(cluster->nodes[slot], params, note_status, &asked, 0);
     while (!asked.done && cluster->world.now_us < until_us && !cluster->world.failed)
         world_step(&cluster->world);
     if (!asked.done)
@@ -421,11 +421,11 @@ static uint16_t ask(struct cluster *cluster, uint32_t slot, const struct node_as
 /// Whether somebody may do something with a document there.
 static bool may(struct cluster *cluster, uint32_t slot, const char *who, enum node_verb verb)
 {
-    uint16_t status = ask(cluster, slot,
-                          &(struct node_ask){.verb = verb,
-                                             .document = span_of_text("side"),
-                                             .body = span_of_text("by whoever may"),
-                                             .credential = span_of_text(who)});
+    uint16_t status = submit(cluster, slot,
+                             &(struct request_params){.verb = verb,
+                                                      .document = span_of_text("side"),
+                                                      .body = span_of_text("by whoever may"),
+                                                      .credential = span_of_text(who)});
     return status >= 200 && status < 300;
 }
 
@@ -439,11 +439,11 @@ static void expect_right(struct cluster *cluster, uint32_t slot, const char *who
 
 /// Gives somebody a right, or takes it away, for all nodes that can be reached.
 static void change_right(struct cluster *cluster, uint32_t slot, const char *who,
-                         const struct node_ask *how)
+                         const struct request_params *how)
 {
-    struct node_ask change = *how;
+    struct request_params change = *how;
     change.grantee = (struct span){(const uint8_t *)who, strlen(who) - 1};
-    if (ask(cluster, slot, &change) != 200)
+    if (submit(cluster, slot, &change) != 200)
         world_fail(&cluster->world, "n%u changes no rights", slot);
 }
 
@@ -451,10 +451,11 @@ static void change_right(struct cluster *cluster, uint32_t slot, const char *who
 static void rights_change(struct cluster *cluster)
 {
     static char people[24][8]; // a subject and a space: a credential that grants nothing
-    const struct node_ask grant = {
+    const struct request_params grant = {
         .verb = NODE_ASK_GRANT, .right = RIGHT_WRITE, .prefix = span_of_text("si*")};
-    const struct node_ask grant_nothing = {.verb = NODE_ASK_GRANT, .prefix = span_of_text("si*")};
-    const struct node_ask revoke = {.verb = NODE_ASK_REVOKE};
+    const struct request_params grant_nothing = {.verb = NODE_ASK_GRANT,
+                                                 .prefix = span_of_text("si*")};
+    const struct request_params revoke = {.verb = NODE_ASK_REVOKE};
     struct world *world = &cluster->world;
     cluster->network.weather.loss_per_mille = 500;
     start_nodes(cluster);
@@ -499,11 +500,12 @@ static void rights_change(struct cluster *cluster)
 #define LARGE_STEP 170U // bytes between two changes of one edit; of the last one:
 #define LARGE_STEP_MIN 90U
 
-static void ask_large(struct cluster *cluster, uint32_t slot, const struct node_ask *question)
+static void request_large(struct cluster *cluster, uint32_t slot,
+                          const struct request_params *question)
 {
-    struct node_ask large = *question;
+    struct request_params large = *question;
     large.document = span_of_text("large");
-    uint16_t status = ask(cluster, slot, &large);
+    uint16_t status = submit(cluster, slot, &large);
     if (status < 200 || status > 299)
         world_fail(&cluster->world, "n%u answers %u to verb %u", slot, status, question->verb);
     run(cluster, 2 * SECOND_US);
@@ -518,21 +520,21 @@ static void large_document(struct cluster *cluster)
                                            NODE_ASK_PAST,  NODE_ASK_WATCH};
     static uint8_t text[LARGE_BYTES];
     struct world *world = &cluster->world;
-    const struct node_ask put = {.verb = NODE_ASK_PUT, .body = {text, sizeof text}};
+    const struct request_params put = {.verb = NODE_ASK_PUT, .body = {text, sizeof text}};
     start_nodes(cluster);
     start_client(cluster, 0, 0);
     type(cluster, 0, 5);
     for (uint32_t i = 0; i < LARGE_BYTES; i++)
         text[i] = i % 60 == 59 ? '\n' : (uint8_t)('a' + world_random(world, 26));
-    ask_large(cluster, 0, &put);
+    request_large(cluster, 0, &put);
     for (uint32_t round = 0; round < 4; round++) {
         for (uint32_t i = round * LARGE_STEP / 4; i < LARGE_BYTES; i += LARGE_STEP)
             text[i] = 'A';
-        ask_large(cluster, round % 2, &put);
+        request_large(cluster, round % 2, &put);
     }
     for (uint32_t i = 0; i < LARGE_BYTES; i += LARGE_STEP_MIN)
         text[i] = 'B';
-    ask_large(cluster, 0, &put);
+    request_large(cluster, 0, &put);
     sim_node_crash(cluster->nodes[1]); // it loads the document again,
     sim_node_start(cluster->nodes[1]);
     sim_node_crash(cluster->nodes[2]); // and this one fetches it
@@ -540,12 +542,12 @@ static void large_document(struct cluster *cluster)
     sim_node_start(cluster->nodes[2]);
     run(cluster, 10 * SECOND_US);
     for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++)
-        ask_large(cluster, 1 + i % 2,
-                  &(struct node_ask){.verb = verbs[i],
-                                     .label = span_of_text("first"),
-                                     .after = span_of_text("first")});
-    ask_large(cluster, 1, &(struct node_ask){.verb = NODE_ASK_RENEW});
-    ask_large(cluster, 2, &(struct node_ask){.verb = NODE_ASK_DELETE});
+        request_large(cluster, 1 + i % 2,
+                      &(struct request_params){.verb = verbs[i],
+                                               .label = span_of_text("first"),
+                                               .after = span_of_text("first")});
+    request_large(cluster, 1, &(struct request_params){.verb = NODE_ASK_RENEW});
+    request_large(cluster, 2, &(struct request_params){.verb = NODE_ASK_DELETE});
 }
 
 static const struct scenario scenarios[] = {

@@ -13,14 +13,14 @@
 #define WATCH_US_MAX 20000000    // after which a watcher goes away
 #define STREAM_FULL_PER_MILLE 50 // how often a watcher has no room
 
-enum ask_span { ASK_DOCUMENT, ASK_BODY, ASK_PREFIX, ASK_AFTER, ASK_IF_MATCH, ASK_SPANS };
+enum request_span { ASK_DOCUMENT, ASK_BODY, ASK_PREFIX, ASK_AFTER, ASK_IF_MATCH, ASK_SPANS };
 
 struct request {
     struct request *next; // of those that wait at the node
     struct sim_node *node;
     uint64_t boot;
     uint64_t id;
-    struct node_ask ask; // its spans point into `bytes`
+    struct request_params params; // its spans point into `bytes`
     sim_request_done *done;
     void *context;
     uint64_t tag;
@@ -87,19 +87,19 @@ static void arrive(void *context, uint64_t boot, uint64_t id, void *owned)
     if (request == NULL)
         return;
     request->arrived = true;
-    if (request->ask.verb == NODE_ASK_WATCH)
+    if (request->params.verb == NODE_ASK_WATCH)
         world_after(world, world_between(world, 1000, WATCH_US_MAX), stop_watching, node, boot, id,
                     NULL);
-    sim_node_step(
-        node, &(struct node_event){.kind = NODE_REQUEST, .request = {id}, .ask = &request->ask});
+    sim_node_step(node, &(struct node_event){
+                            .kind = NODE_REQUEST, .request = {id}, .params = &request->params});
 }
 
-void sim_request_send(struct sim_node *node, const struct node_ask *ask, sim_request_done *done,
-                      void *context, uint64_t tag)
+void sim_request_send(struct sim_node *node, const struct request_params *params,
+                      sim_request_done *done, void *context, uint64_t tag)
 {
     struct cluster *cluster = node->cluster;
-    struct span spans[ASK_SPANS] = {ask->document, ask->body, ask->prefix, ask->after,
-                                    ask->if_match};
+    struct span spans[ASK_SPANS] = {params->document, params->body, params->prefix, params->after,
+                                    params->if_match};
     size_t size = 0;
     for (int i = 0; i < ASK_SPANS; i++)
         size += spans[i].size;
@@ -108,7 +108,7 @@ void sim_request_send(struct sim_node *node, const struct node_ask *ask, sim_req
                                 .node = node,
                                 .boot = node->boot,
                                 .id = ++cluster->next_request,
-                                .ask = *ask,
+                                .params = *params,
                                 .done = done,
                                 .context = context,
                                 .tag = tag};
@@ -120,12 +120,12 @@ void sim_request_send(struct sim_node *node, const struct node_ask *ask, sim_req
         spans[i].data = spans[i].data == NULL ? NULL : at;
         at += spans[i].size;
     }
-    request->ask.trusted = ask->credential.size == 0;
-    request->ask.document = spans[ASK_DOCUMENT];
-    request->ask.body = spans[ASK_BODY];
-    request->ask.prefix = spans[ASK_PREFIX];
-    request->ask.after = spans[ASK_AFTER];
-    request->ask.if_match = spans[ASK_IF_MATCH];
+    request->params.trusted = params->credential.size == 0;
+    request->params.document = spans[ASK_DOCUMENT];
+    request->params.body = spans[ASK_BODY];
+    request->params.prefix = spans[ASK_PREFIX];
+    request->params.after = spans[ASK_AFTER];
+    request->params.if_match = spans[ASK_IF_MATCH];
     node->requests = request;
     if (node->node == NULL) {
         finish_later(request);

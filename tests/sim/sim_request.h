@@ -25,10 +25,10 @@ struct sim_request_result {
 /// Called once. Spans are borrowed for the call.
 typedef void sim_request_done(void *context, uint64_t tag, const struct sim_request_result *result);
 
-/// Asks; what `ask` names is copied, but for `credential` and `grantee`, which must stay. Without a
-/// credential it comes through the control socket.
-void sim_request_send(struct sim_node *node, const struct node_ask *ask, sim_request_done *done,
-                      void *context, uint64_t tag);
+/// Asks; what `params` names is copied, but for `credential` and `grantee`, which must stay.
+/// Without a credential it comes through the control socket.
+void sim_request_send(struct sim_node *node, const struct request_params *params,
+                      sim_request_done *done, void *context, uint64_t tag);
 
 // The node's side.
 void sim_request_respond(struct sim_node *node, struct request_id id,

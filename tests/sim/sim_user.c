@@ -143,13 +143,13 @@ static void answered(void *context, uint64_t tag, const struct sim_request_resul
     intent_destroy(intent);
 }
 
-static void send(struct sim_node *node, struct intent *intent, struct node_ask *ask)
+static void send(struct sim_node *node, struct intent *intent, struct request_params *params)
 {
-    ask->verb = intent->verb;
-    if (ask->document.size == 0)
-        ask->document = cluster_document_name(intent->document);
+    params->verb = intent->verb;
+    if (params->document.size == 0)
+        params->document = cluster_document_name(intent->document);
     intent->cluster->writes_under_way += is_write(intent->verb);
-    sim_request_send(node, ask, answered, intent, 0);
+    sim_request_send(node, params, answered, intent, 0);
 }
 
 // ----------------------------------------------------------------------------------------- writes
@@ -213,15 +213,15 @@ static void put_back(void *context, uint64_t slot, const struct sim_request_resu
         intent->blind = cluster->plan.blind_puts && world_chance(world, 300);
         change_text(intent, &text);
         append_texts(&body, &intent->body);
-        struct node_ask ask = {.body = {body.data, body.size},
-                               .wait_level = (uint32_t)world_random(world, 4)};
+        struct request_params params = {.body = {body.data, body.size},
+                                        .wait_level = (uint32_t)world_random(world, 4)};
         if (!intent->blind) {
-            ask.if_match = result->etag;
-            loosen_rewritten(&cluster->ledger, result->body, ask.body);
+            params.if_match = result->etag;
+            loosen_rewritten(&cluster->ledger, result->body, params.body);
         } else {
             loosen(intent);
         }
-        send(cluster->nodes[slot], intent, &ask);
+        send(cluster->nodes[slot], intent, &params);
         intent = NULL;
     }
     if (intent != NULL)
@@ -233,8 +233,9 @@ static void put_back(void *context, uint64_t slot, const struct sim_request_resu
 static void read_change_write(struct cluster *cluster, struct sim_node *node, uint32_t document)
 {
     struct intent *intent = intent_create(cluster, NODE_ASK_TEXT, document);
-    struct node_ask ask = {.verb = NODE_ASK_TEXT, .document = cluster_document_name(document)};
-    sim_request_send(node, &ask, put_back, intent, node->slot);
+    struct request_params params = {.verb = NODE_ASK_TEXT,
+                                    .document = cluster_document_name(document)};
+    sim_request_send(node, &params, put_back, intent, node->slot);
 }
 
 void sim_user_insert(struct cluster *cluster, struct sim_node *node, uint32_t document,
@@ -255,9 +256,9 @@ void sim_user_insert(struct cluster *cluster, struct sim_node *node, uint32_t do
     pack_str(&writer, (struct span){text.data, text.size});
     if (pack_writer_end(&writer) != WEFT_OK)
         abort(); // memory of the simulator itself
-    send(
-        node, intent,
-        &(struct node_ask){.body = {body.data, body.size}, .wait_level = wait_level, .json = true});
+    send(node, intent,
+         &(struct request_params){
+             .body = {body.data, body.size}, .wait_level = wait_level, .json = true});
     weft_buffer_finish(&text);
     weft_buffer_finish(&body);
 }
@@ -271,18 +272,18 @@ void sim_user_create_document(struct cluster *cluster, struct sim_node *node, ui
     for (uint32_t i = 0; i < shared->count; i++)
         marker_list_add(&intent->inserted, shared->items[i]);
     append_texts(&body, &intent->inserted);
-    send(node, intent, &(struct node_ask){.body = {body.data, body.size}});
+    send(node, intent, &(struct request_params){.body = {body.data, body.size}});
     weft_buffer_finish(&body);
 }
 
 void sim_user_delete_document(struct cluster *cluster, struct sim_node *node, uint32_t document)
 {
-    send(node, intent_create(cluster, NODE_ASK_DELETE, document), &(struct node_ask){0});
+    send(node, intent_create(cluster, NODE_ASK_DELETE, document), &(struct request_params){0});
 }
 
 void sim_user_renew(struct cluster *cluster, struct sim_node *node, uint32_t document)
 {
-    send(node, intent_create(cluster, NODE_ASK_RENEW, document), &(struct node_ask){0});
+    send(node, intent_create(cluster, NODE_ASK_RENEW, document), &(struct request_params){0});
 }
 
 /// Takes one of the copies that a node lists.
@@ -299,7 +300,7 @@ static void choose_copy(void *context, uint64_t slot, const struct sim_request_r
         epoch_hex(hex, &epoch);
         send(cluster->nodes[slot],
              intent_create(cluster, NODE_ASK_RECOVERY_RESTORE, listed->document),
-             &(struct node_ask){.after = span_of_text(hex)});
+             &(struct request_params){.after = span_of_text(hex)});
     }
     intent_destroy(listed);
 }
@@ -307,9 +308,9 @@ static void choose_copy(void *context, uint64_t slot, const struct sim_request_r
 void sim_user_undelete(struct cluster *cluster, struct sim_node *node, uint32_t document)
 {
     struct intent *intent = intent_create(cluster, NODE_ASK_RECOVERY_LIST, document);
-    struct node_ask ask = {
+    struct request_params params = {
         .verb = NODE_ASK_RECOVERY_LIST, .document = cluster_document_name(document), .limit = 100};
-    sim_request_send(node, &ask, choose_copy, intent, node->slot);
+    sim_request_send(node, &params, choose_copy, intent, node->slot);
 }
 
 // ------------------------------------------------------------------------------------ what is next
@@ -334,7 +335,7 @@ static void do_something(struct cluster *cluster, struct sim_node *node)
         sim_user_delete_document(cluster, node, document);
     } else {
         enum node_verb verb = reads[world_random(world, sizeof(reads) / sizeof(reads[0]))];
-        send(node, intent_create(cluster, verb, document), &(struct node_ask){.limit = 100});
+        send(node, intent_create(cluster, verb, document), &(struct request_params){.limit = 100});
     }
 }
 

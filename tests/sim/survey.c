@@ -126,10 +126,11 @@ void survey_take(struct survey *survey)
     struct cluster *cluster = survey->cluster;
     for (uint32_t n = 0; n < cluster->node_count; n++) {
         for (uint32_t d = 0; d < cluster->document_count; d++) {
-            struct node_ask ask = {.verb = NODE_ASK_TEXT, .document = cluster_document_name(d)};
-            sim_request_send(cluster->nodes[n], &ask, take_text, survey, d);
-            ask.verb = NODE_ASK_DIGEST;
-            sim_request_send(cluster->nodes[n], &ask, take_digest, survey, d);
+            struct request_params params = {.verb = NODE_ASK_TEXT,
+                                            .document = cluster_document_name(d)};
+            sim_request_send(cluster->nodes[n], &params, take_text, survey, d);
+            params.verb = NODE_ASK_DIGEST;
+            sim_request_send(cluster->nodes[n], &params, take_digest, survey, d);
             survey->pending += 2;
         }
     }
@@ -173,11 +174,11 @@ static void take_list(void *context, uint64_t tag, const struct sim_request_resu
         return;
     }
     while ((at = find_string(hex, EPOCH_HEX, "epoch", at, end)) != NULL) {
-        struct node_ask ask = {.verb = NODE_ASK_RECOVERY_TEXT,
-                               .document = cluster_document_name((uint32_t)tag),
-                               .after = {(const uint8_t *)hex, EPOCH_HEX}};
+        struct request_params params = {.verb = NODE_ASK_RECOVERY_TEXT,
+                                        .document = cluster_document_name((uint32_t)tag),
+                                        .after = {(const uint8_t *)hex, EPOCH_HEX}};
         survey->pending++;
-        sim_request_send(cluster->nodes[result->slot], &ask, take_copy, survey, tag);
+        sim_request_send(cluster->nodes[result->slot], &params, take_copy, survey, tag);
     }
 }
 
@@ -188,11 +189,11 @@ void survey_recover(struct survey *survey)
         survey->recovered[d].count = 0;
     for (uint32_t n = 0; n < cluster->node_count; n++) {
         for (uint32_t d = 0; d < cluster->document_count; d++) {
-            struct node_ask ask = {.verb = NODE_ASK_RECOVERY_LIST,
-                                   .document = cluster_document_name(d),
-                                   .limit = 1000};
+            struct request_params params = {.verb = NODE_ASK_RECOVERY_LIST,
+                                            .document = cluster_document_name(d),
+                                            .limit = 1000};
             survey->pending++;
-            sim_request_send(cluster->nodes[n], &ask, take_list, survey, d);
+            sim_request_send(cluster->nodes[n], &params, take_list, survey, d);
         }
     }
     wait_for_next(survey);

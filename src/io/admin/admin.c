@@ -124,8 +124,8 @@ static void began(void *context, struct http_connection *connection, const struc
     }
 }
 
-static void asked(void *context, struct http_connection *connection, const struct http_head *head,
-                  struct span body)
+static void received(void *context, struct http_connection *connection,
+                     const struct http_head *head, struct span body)
 {
     struct admin *admin = context;
     (void)body;
@@ -176,7 +176,7 @@ enum weft_status admin_open(struct admin **admin_out, const struct admin_config 
                                .connections_max = ADMIN_CONNECTIONS_MAX,
                                .held_bytes_max = 16U << 20,
                                .began = began,
-                               .asked = asked,
+                               .received = received,
                                .left = left,
                                .context = admin};
     if (http_create(&admin->http, &http) != WEFT_OK) {

@@ -10,10 +10,10 @@
 
 #include "base/quote.h"
 #include "codec/wire.h"
-#include "io/http/ask.h"
 #include "io/http/credential.h"
 #include "io/http/link.h"
 #include "io/http/page.h"
+#include "io/http/params.h"
 #include "io/http/problem.h"
 #include "io/http/removal.h"
 #include "io/http/requests.h"
@@ -21,7 +21,7 @@
 #include "io/log.h"
 #include "node/node.h"
 
-#define PREFLIGHT_SECONDS 600U // how long a browser may remember the answer
+#define PREFLIGHT_SECONDS 600U // how long a browser may remember the response
 
 #define REFUSED_ORIGINS_MAX 32U // to log, each one once
 #define ORIGIN_BYTES_MAX 128U   // of a logged one
@@ -32,7 +32,7 @@ struct http_api {
     struct http_requests requests;
     struct http_access access;
     bool draining;
-    struct http_ask_buffers buffers; // for the current request
+    struct http_params_buffers buffers; // for the current request
     struct http_removal removal;
     struct http_connection *backup; // waits for the current backup; NULL if it has left
     char refused[REFUSED_ORIGINS_MAX][ORIGIN_BYTES_MAX];
@@ -62,7 +62,7 @@ static bool is_preflight(const struct http_head *head, enum http_route_kind kind
            kind != HTTP_ROUTE_ASSET && kind != HTTP_ROUTE_NONE;
 }
 
-static void answer_preflight(struct http_connection *connection, enum http_route_kind kind)
+static void respond_preflight(struct http_connection *connection, enum http_route_kind kind)
 {
     char fields[HTTP_FIELDS_BYTES_MAX];
     snprintf(fields, sizeof(fields),
@@ -94,7 +94,7 @@ static void log_refused(struct http_api *api, struct span origin)
     log_printf(api->config.log, NODE_LOG_NOTICE, "origin_refused", "origin=%s %s", quoted, help);
 }
 
-static void answer_ready(const struct http_api *api, struct http_connection *connection)
+static void respond_ready(const struct http_api *api, struct http_connection *connection)
 {
     bool ready = api->config.ready(api->config.context);
     http_respond(connection, &(struct http_response){.status = ready ? 200 : 503,
@@ -124,7 +124,7 @@ static void api_began(void *context, struct http_connection *connection,
     if (allowed && route.kind != HTTP_ROUTE_ASSET)
         http_share(connection);
     if (route.kind == HTTP_ROUTE_READY && http_is_safe(head->method)) {
-        answer_ready(api, connection); // a load balancer may use any host name
+        respond_ready(api, connection); // a load balancer may use any host name
     } else if (http_is_proxied(&api->config.origins, head)) {
         http_problem(connection, 403, WIRE_FORBIDDEN,
                      "on this node everybody may do everything, so it answers only this machine "
@@ -153,7 +153,7 @@ static void api_began(void *context, struct http_connection *connection,
                          : "no such path",
                      NULL);
     } else if (allowed && is_preflight(head, route.kind)) {
-        answer_preflight(connection, route.kind);
+        respond_preflight(connection, route.kind);
     } else if (!http_route_has(route.kind, head->method)) {
         refuse_method(connection, route.kind);
     } else if (!http_is_safe(head->method) && !allowed) {
@@ -169,28 +169,29 @@ static void api_began(void *context, struct http_connection *connection,
     }
 }
 
-// ------------------------------------------------------------------------------------------ asking
+// ---------------------------------------------------------------------------------------- requests
 
-static struct http_ask asking_of(struct http_api *api, const struct http_connection *connection)
+static struct http_params_reader reader_of(struct http_api *api,
+                                           const struct http_connection *connection)
 {
-    return (struct http_ask){.head = http_asked(connection),
-                             .buffers = &api->buffers,
-                             .name_bytes_max = api->config.name_bytes_max,
-                             .ask.trusted = http_is_trusted(connection)};
+    return (struct http_params_reader){.head = http_request_head(connection),
+                                       .buffers = &api->buffers,
+                                       .name_bytes_max = api->config.name_bytes_max,
+                                       .params.trusted = http_is_trusted(connection)};
 }
 
 static void serve_page(struct http_api *api, struct http_connection *connection, struct span text)
 {
     char sources[HTTP_ASSET_SOURCES_MAX];
-    const struct http_head *head = http_asked(connection);
+    const struct http_head *head = http_request_head(connection);
     http_origin_sources(sources, sizeof(sources), &api->config.origins);
     http_page_serve(http_asset_find(&api->config.assets, head->path), connection, head, sources,
                     text, api->requests.secret);
 }
 
 /// Answers with a page. If there is a problem with the document, the page itself will report it.
-static void answer_page(void *context, struct http_connection *connection,
-                        const struct node_response *response)
+static void respond_page(void *context, struct http_connection *connection,
+                         const struct node_response *response)
 {
     serve_page(context, connection, response->status == 200 ? response->body : (struct span){0});
 }
@@ -207,21 +208,21 @@ static struct span document_of_page(const struct http_api *api, const struct htt
 }
 
 /// Serves a file. The editor's page waits for the beginning of the text, but not for long.
-static void ask_asset(struct http_api *api, struct http_connection *connection,
-                      const struct http_head *head)
+static void serve_asset(struct http_api *api, struct http_connection *connection,
+                        const struct http_head *head)
 {
     struct span name = document_of_page(api, head);
-    struct http_ask asking = asking_of(api, connection);
-    http_ask_read_document(&asking, name);
-    if (asking.ask.document.size == 0 || asking.status != 0) {
+    struct http_params_reader reader = reader_of(api, connection);
+    http_params_read_document(&reader, name);
+    if (reader.params.document.size == 0 || reader.status != 0) {
         serve_page(api, connection, (struct span){0});
         return;
     }
-    asking.ask.verb = NODE_ASK_TEXT;
-    asking.ask.credential = http_credential(head, HTTP_ROUTE_ASSET);
-    asking.ask.limit = HTTP_PAGE_CHARACTERS;
-    asking.ask.wait_ms = HTTP_PAGE_WAIT_MS;
-    http_requests_ask_for(&api->requests, connection, &asking.ask, answer_page, api);
+    reader.params.verb = NODE_ASK_TEXT;
+    reader.params.credential = http_credential(head, HTTP_ROUTE_ASSET);
+    reader.params.limit = HTTP_PAGE_CHARACTERS;
+    reader.params.wait_ms = HTTP_PAGE_WAIT_MS;
+    http_requests_submit_with(&api->requests, connection, &reader.params, respond_page, api);
 }
 
 /// Starts a backup, if the node said that the client may operate it.
@@ -231,9 +232,9 @@ static void begin_backup(void *context, struct http_connection *connection,
     struct http_api *api = context;
     char path[HTTP_HEAD_BYTES_MAX];
     char error[HTTP_API_ERROR_BYTES];
-    struct http_ask asking = asking_of(api, connection);
-    http_ask_read(&asking, (struct span){NULL, 0});
-    if (asking.status != 0 || response->status >= 400) {
+    struct http_params_reader reader = reader_of(api, connection);
+    http_params_read(&reader, (struct span){NULL, 0});
+    if (reader.status != 0 || response->status >= 400) {
         http_respond(connection,
                      &(struct http_response){.status = response->status,
                                              .content_type = response->content_type,
@@ -243,8 +244,8 @@ static void begin_backup(void *context, struct http_connection *connection,
                                                            : NULL});
         return;
     }
-    snprintf(path, sizeof(path), "%.*s", (int)asking.ask.document.size,
-             (const char *)asking.ask.document.data);
+    snprintf(path, sizeof(path), "%.*s", (int)reader.params.document.size,
+             (const char *)reader.params.document.data);
     enum weft_status status = api->config.backup(api->config.context, path, error);
     if (status == WEFT_OK) {
         api->backup = connection;
@@ -272,20 +273,20 @@ void http_api_backed_up(struct http_api *api, enum weft_status status, const cha
                                          .body = {(const uint8_t *)done, sizeof(done) - 1}});
 }
 
-static void api_asked(void *context, struct http_connection *connection,
-                      const struct http_head *head, struct span body)
+static void api_received(void *context, struct http_connection *connection,
+                         const struct http_head *head, struct span body)
 {
     struct http_api *api = context;
     enum http_route_kind kind = http_route_find(head->path).kind;
     switch (kind) {
     case HTTP_ROUTE_ASSET:
-        ask_asset(api, connection, head);
+        serve_asset(api, connection, head);
         return;
     case HTTP_ROUTE_LINKS:
         http_link_make(connection, &api->access, http_credential(head, HTTP_ROUTE_LINKS), body);
         return;
     case HTTP_ROUTE_LOGIN:
-        http_link_tell_login(connection, &api->access);
+        http_link_respond_login(connection, &api->access);
         return;
     case HTTP_ROUTE_PASS:
         if (head->method == HTTP_DELETE)
@@ -296,21 +297,22 @@ static void api_asked(void *context, struct http_connection *connection,
     default:
         break;
     }
-    struct http_ask asking = asking_of(api, connection);
-    http_ask_read(&asking, body);
-    if (asking.status != 0)
-        http_problem(connection, asking.status, asking.code, asking.problem, NULL);
+    struct http_params_reader reader = reader_of(api, connection);
+    http_params_read(&reader, body);
+    if (reader.status != 0)
+        http_problem(connection, reader.status, reader.code, reader.problem, NULL);
     else if (kind == HTTP_ROUTE_ACCESS && http_is_safe(head->method))
-        http_link_tell_right(connection, &api->access, asking.ask.credential, asking.ask.document);
+        http_link_respond_right(connection, &api->access, reader.params.credential,
+                                reader.params.document);
     else if (kind == HTTP_ROUTE_BACKUP)
-        http_requests_ask_for(&api->requests, connection, &asking.ask, begin_backup, api);
+        http_requests_submit_with(&api->requests, connection, &reader.params, begin_backup, api);
     else if (kind == HTTP_ROUTE_RECOVERIES_REMOVE)
-        http_removal_begin(&api->removal, api->config.loop, connection, &asking.ask);
+        http_removal_begin(&api->removal, api->config.loop, connection, &reader.params);
     else
-        http_requests_ask(&api->requests, connection, &asking.ask);
+        http_requests_submit(&api->requests, connection, &reader.params);
 }
 
-// --------------------------------------------------------------------------------------- answering
+// --------------------------------------------------------------------------------------- responses
 
 static void api_left(void *context, struct http_connection *connection)
 {
@@ -369,7 +371,7 @@ enum weft_status http_api_create(struct http_api **api_out, const struct http_ap
                                .body_bytes_max = config->body_bytes_max,
                                .held_bytes_max = config->held_bytes_max,
                                .began = api_began,
-                               .asked = api_asked,
+                               .received = api_received,
                                .left = api_left,
                                .writable = api_writable,
                                .context = api};

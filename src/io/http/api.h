@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The HTTP API of the clients' port. It turns paths and methods into requests to the node, and
-// sends back the answers.
+// sends back the responses.
 //
 //   GET /  /cluster  /client.js ...        files, see io/http/assets.h
 //   GET /v1/docs?prefix=&after=&limit=     GET|PUT|PATCH|DELETE /v1/docs/{id}
@@ -69,7 +69,7 @@ void http_api_guard(struct http_api *api, const struct http_access *access);
 void http_api_adopt(struct http_api *api, int fd, bool trusted);
 /// Reports that the backup has ended. @param text One line, empty on success.
 void http_api_backed_up(struct http_api *api, enum weft_status status, const char *text);
-/// Ends streams at once, and other connections after their next answer. New requests get 503.
+/// Ends streams at once, and other connections after their next response. New requests get 503.
 void http_api_drain(struct http_api *api);
 struct http_counts http_api_count(const struct http_api *api);
 

@@ -48,14 +48,14 @@ struct http_connection {
     enum http_state state;
     bool feeding;     // http_feed() is running and will continue by itself
     bool stopped;     // reading is stopped
-    bool responded;   // the head of an answer was written
+    bool responded;   // the head of a response was written
     bool keep_alive;  // after this answer
     bool bodiless;    // answers HEAD
     bool chunked;     // the stream is sent in chunks
     bool blocked;     // the stream can take no more data
     bool ended;       // the peer sends nothing more
     bool unread_body; // refused before its body arrived
-    bool shared;      // a page of another origin may read the answer
+    bool shared;      // a page of another origin may read the response
     bool trusted;     // from the control socket
     uint64_t tag;
     uint64_t deadline_ms;  // depends on the state what happens then; 0: nothing

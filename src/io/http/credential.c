@@ -49,7 +49,7 @@ struct span http_credential(const struct http_head *head, enum http_route_kind k
     return found;
 }
 
-// --------------------------------------------------------------------------------------- answering
+// --------------------------------------------------------------------------------------- responses
 
 void http_credential_refuse(struct http_connection *connection, enum verdict verdict,
                             const char *why)
@@ -112,7 +112,7 @@ void http_credential_exchange(struct http_connection *connection, struct access 
         snprintf(fields, sizeof(fields),
                  "Cache-Control: no-store\r\n"
                  "Set-Cookie: " COOKIE "=%s; Path=/; HttpOnly; SameSite=Lax; Max-Age=%u%s\r\n",
-                 pass, ACCESS_PASS_S, is_secure(http_asked(connection)) ? "; Secure" : "");
+                 pass, ACCESS_PASS_S, is_secure(http_request_head(connection)) ? "; Secure" : "");
     }
     char *text = describe(!access ? NULL : pass, &claims);
     if (!text) {

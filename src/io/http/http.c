@@ -150,7 +150,7 @@ void http_bytes_free(struct http_connection *connection, struct http_bytes *byte
 
 // ----------------------------------------------------------------------------------------- closing
 
-static bool is_asking(const struct http_connection *connection)
+static bool is_receiving(const struct http_connection *connection)
 {
     return connection->state == HTTP_WAITING || connection->state == HTTP_STREAMING ||
            connection->state == HTTP_DOWNLOADING;
@@ -178,8 +178,8 @@ void http_close(struct http_connection *connection)
 {
     if (connection->state == HTTP_CLOSING)
         return;
-    connection->responded = !is_asking(connection); // otherwise left() is called
-    if (is_asking(connection)) {
+    connection->responded = !is_receiving(connection); // otherwise left() is called
+    if (is_receiving(connection)) {
         bool was_queued = http_unqueue(connection);
         if (was_queued && connection->state == HTTP_WAITING)
             connection->responded = true; // nobody has seen its request
@@ -227,9 +227,9 @@ static void received(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
     connection->keep_alive &= connection->ahead.size > 0; // answer the earlier requests
     connection->stopped = true;
     uv_read_stop(stream);
-    bool answer_is_due = connection->state == HTTP_WAITING || connection->state == HTTP_WRITING ||
-                         connection->state == HTTP_DOWNLOADING || is_resuming(connection);
-    if (size != UV_EOF || !answer_is_due)
+    bool response_is_due = connection->state == HTTP_WAITING || connection->state == HTTP_WRITING ||
+                           connection->state == HTTP_DOWNLOADING || is_resuming(connection);
+    if (size != UV_EOF || !response_is_due)
         http_close(connection);
 }
 
@@ -260,7 +260,7 @@ static void serve(struct http_connection *connection)
     if (connection->state == HTTP_DOWNLOADING)
         http->config.writable(http->config.context, connection);
     else
-        http->config.asked(http->config.context, connection, &connection->head, body);
+        http->config.received(http->config.context, connection, &connection->head, body);
     struct cost cost = budget_measure_request(http->config.loop, owner, began_ns, body.size);
     http->spent_ns += uv_hrtime() - began_ns;
     if (budget_charge(&http->budget, owner, cost, &rest_ms)) {
@@ -270,7 +270,7 @@ static void serve(struct http_connection *connection)
 }
 
 /// Handles a complete request: serves it now, or in a later turn if this one has taken long.
-static void ask(struct http_connection *connection)
+static void deliver(struct http_connection *connection)
 {
     struct http *http = connection->http;
     connection->state = HTTP_WAITING;
@@ -374,7 +374,7 @@ static void begin(struct http_connection *connection)
     if (connection->state != HTTP_BODY)
         return; // refused
     if (!connection->unread_body) {
-        ask(connection);
+        deliver(connection);
         return;
     }
     connection->deadline_ms = loop_now_ms(http->config.loop) + HTTP_BODY_MS +
@@ -412,7 +412,7 @@ static struct span feed_body(struct http_connection *connection, struct span byt
         } else if (chunked ? chunks->state == HTTP_CHUNKS_DONE
                            : connection->body.size == connection->head.content_length) {
             connection->unread_body = false;
-            ask(connection);
+            deliver(connection);
         } else if (chunked) {
             connection->deadline_ms += piece.size / HTTP_BODY_BYTES_PER_MS;
         }
@@ -430,7 +430,7 @@ void http_feed(struct http_connection *connection, struct span bytes)
                 begin(connection);
         } else if (connection->state == HTTP_BODY) {
             bytes = feed_body(connection, bytes);
-        } else if (is_asking(connection) || connection->state == HTTP_WRITING) {
+        } else if (is_receiving(connection) || connection->state == HTTP_WRITING) {
             keep_ahead(connection, bytes);
             break;
         } else {
@@ -574,7 +574,7 @@ void http_adopt(struct http *http, int fd, bool trusted)
     connection->http = http;
     connection->trusted = trusted;
     connection->stopped = true;
-    connection->responded = true; // nobody waits for an answer yet
+    connection->responded = true; // nobody waits for a response yet
     list_append(&http->connections, &connection->all);
     http->counts.connections++;
     if (uv_tcp_open(&connection->tcp, fd) != 0) {
@@ -658,7 +658,7 @@ struct peer_ip http_peer(const struct http_connection *connection)
     return peer_of(fd);
 }
 
-const struct http_head *http_asked(const struct http_connection *connection)
+const struct http_head *http_request_head(const struct http_connection *connection)
 {
     return &connection->head;
 }

@@ -3,14 +3,14 @@
 // and sends answers at once or later, and event streams. The owner handles the paths (api.h,
 // admin.h).
 //
-//   socket -> head -> began() -> body -> asked() ... http_respond() -> next request
+//   socket -> head -> began() -> body -> received() ... http_respond() -> next request
 //                       |                                | stream
 //                       `-> http_respond(): refused      `-> http_stream()* http_stream_end()
 //
 // The requests of a connection are handled one after the other; later ones wait in the kernel.
-// There are limits for connections, for one body, for all bodies and answers together, and for the
-// time to send a head, to send a body and to read an answer. docs/decisions/0005 explains why this
-// does not use libwebsockets.
+// There are limits for connections, for one body, for all bodies and responses together, and for
+// the time to send a head, to send a body and to read a response. docs/decisions/0005 explains why
+// this does not use libwebsockets.
 //
 // Used only by the loop's thread. The owner may respond inside the callbacks and inside the node's
 // port calls. No function of this module calls a callback. May include: io/loop.h,
@@ -34,8 +34,8 @@
 #define HTTP_IDLE_MS 75000U              // between requests
 #define HTTP_BODY_MS 20000U              // for any body,
 #define HTTP_BODY_BYTES_PER_MS 8U        // plus this much time for long ones: 8 kB/s
-#define HTTP_STALL_MS 30000U             // if nothing of an answer is read
-#define HTTP_LINGER_MS 2000U             // after the last answer, for the client to close
+#define HTTP_STALL_MS 30000U             // if nothing of a response is read
+#define HTTP_LINGER_MS 2000U             // after the last response, for the client to close
 #define HTTP_COMMENT_MS 15000U           // then a quiet stream gets a comment
 #define HTTP_AHEAD_BYTES_MAX (64U << 10) // of later requests that have been read already
 #define HTTP_SMALL_BYTES 8192U           // any connection may hold this much
@@ -48,15 +48,15 @@ struct http_config {
     struct loop *loop;
     uint32_t connections_max;
     uint64_t body_bytes_max; // for one request
-    uint64_t held_bytes_max; // bodies and unread answers of all connections together
+    uint64_t held_bytes_max; // bodies and unread responses of all connections together
     /// Called when a head is complete. To refuse it, respond: the body is then not read, and the
     /// connection ends. Spans point into the connection and are valid until the response.
     void (*began)(void *context, struct http_connection *connection, const struct http_head *head);
     /// Called when the request is complete. Respond at once or later; `body` is valid until then.
-    void (*asked)(void *context, struct http_connection *connection, const struct http_head *head,
-                  struct span body);
-    /// Called when the client leaves before the answer or before the end of its stream. Forget the
-    /// connection.
+    void (*received)(void *context, struct http_connection *connection,
+                     const struct http_head *head, struct span body);
+    /// Called when the client leaves before the response or before the end of its stream. Forget
+    /// the connection.
     void (*left)(void *context, struct http_connection *connection);
     /// Called when a stream can take more data. NULL if there are no streams.
     void (*writable)(void *context, struct http_connection *connection);
@@ -106,7 +106,7 @@ struct peer_ip http_peer(const struct http_connection *connection);
 /// answer.
 void http_drain(struct http *http);
 
-/// Allows a page of another origin to read the answer to this request (CORS).
+/// Allows a page of another origin to read the response to this request (CORS).
 void http_share(struct http_connection *connection);
 void http_respond(struct http_connection *connection, const struct http_response *response);
 /// Adds to a streamed body. @return whether it can take more. After false, writable() follows.
@@ -115,7 +115,7 @@ bool http_stream(struct http_connection *connection, struct span piece);
 void http_stream_end(struct http_connection *connection);
 
 /// Returns the request's head. Valid until the response.
-const struct http_head *http_asked(const struct http_connection *connection);
+const struct http_head *http_request_head(const struct http_connection *connection);
 
 /// Sets a number that the owner uses for this connection's request; 0 at first.
 void http_set_tag(struct http_connection *connection, uint64_t tag);

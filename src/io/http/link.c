@@ -73,8 +73,8 @@ static void respond(struct http_connection *connection, json_t *json)
     free(text);
 }
 
-void http_link_tell_right(struct http_connection *connection, const struct http_access *access,
-                          struct span credential, struct span document)
+void http_link_respond_right(struct http_connection *connection, const struct http_access *access,
+                             struct span credential, struct span document)
 {
     enum right right = !access->access || http_is_trusted(connection)
                            ? RIGHT_MANAGE
@@ -82,7 +82,7 @@ void http_link_tell_right(struct http_connection *connection, const struct http_
     respond(connection, json_pack("{s:s}", "right", claims_right_name(right)));
 }
 
-void http_link_tell_login(struct http_connection *connection, const struct http_access *access)
+void http_link_respond_login(struct http_connection *connection, const struct http_access *access)
 {
     if (!access->issuer || !access->client) {
         http_problem(connection, 404, WIRE_BAD_REQUEST, "this node has no login", NULL);

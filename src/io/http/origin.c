@@ -131,15 +131,15 @@ static bool allows_all(const struct http_origins *origins)
     return false;
 }
 
-static bool is_listed(const struct http_origins *origins, const struct origin *asking)
+static bool is_listed(const struct http_origins *origins, const struct origin *reader)
 {
     struct origin origin;
     const char *page;
     for (size_t i = 0; i < origins->count; i++)
-        if (parse_origin(&origin, span_of_text(origins->allowed[i])) && is_same(&origin, asking))
+        if (parse_origin(&origin, span_of_text(origins->allowed[i])) && is_same(&origin, reader))
             return true;
     for (uint32_t i = 0; (page = page_at(origins, i)); i++)
-        if (parse_origin(&origin, span_of_text(page)) && is_same(&origin, asking))
+        if (parse_origin(&origin, span_of_text(page)) && is_same(&origin, reader))
             return true;
     return false;
 }

@@ -44,9 +44,9 @@ static uint32_t count_copies(struct span body)
 }
 
 void http_removal_begin(struct http_removal *removal, struct loop *loop,
-                        struct http_connection *connection, const struct node_ask *ask)
+                        struct http_connection *connection, const struct request_params *params)
 {
-    struct span body = ask->body;
+    struct span body = params->body;
     uint32_t count = count_copies(body);
     if (count == 0) {
         http_problem(connection, 400, WIRE_BAD_REQUEST,
@@ -62,12 +62,12 @@ void http_removal_begin(struct http_removal *removal, struct loop *loop,
     *removal = (struct http_removal){
         .connection = connection, .serial = (removal->serial + 1) & SERIAL_MASK, .due = count};
     struct request_id id = {(uint64_t)removal->serial << 32 | REMOVAL_MARK};
-    struct node_ask one = *ask;
+    struct request_params one = *params;
     one.verb = NODE_ASK_RECOVERY_REMOVE;
     one.body = (struct span){NULL, 0};
     while (body.size > 0 && next_copy(&body, &one.after, &one.document)) {
         id.value++;
-        loop_step(loop, &(struct node_event){.kind = NODE_REQUEST, .request = id, .ask = &one});
+        loop_step(loop, &(struct node_event){.kind = NODE_REQUEST, .request = id, .params = &one});
     }
 }
 

@@ -77,27 +77,28 @@ void http_requests_finish(struct http_requests *requests)
 
 // ------------------------------------------------------------------------------------------ events
 
-static void ask_node(struct http_requests *requests, const struct http_requests_slot *slot,
-                     const struct node_ask *ask)
+static void submit(struct http_requests *requests, const struct http_requests_slot *slot,
+                   const struct request_params *params)
 {
-    loop_step(
-        requests->loop,
-        &(struct node_event){.kind = NODE_REQUEST, .request = id_of(requests, slot), .ask = ask});
+    loop_step(requests->loop, &(struct node_event){.kind = NODE_REQUEST,
+                                                   .request = id_of(requests, slot),
+                                                   .params = params});
 }
 
-void http_requests_ask(struct http_requests *requests, struct http_connection *connection,
-                       const struct node_ask *ask)
+void http_requests_submit(struct http_requests *requests, struct http_connection *connection,
+                          const struct request_params *params)
 {
-    ask_node(requests, take_slot(requests, connection), ask);
+    submit(requests, take_slot(requests, connection), params);
 }
 
-void http_requests_ask_for(struct http_requests *requests, struct http_connection *connection,
-                           const struct node_ask *ask, http_requests_answer *answer, void *context)
+void http_requests_submit_with(struct http_requests *requests, struct http_connection *connection,
+                               const struct request_params *params,
+                               http_requests_callback *callback, void *context)
 {
     struct http_requests_slot *slot = take_slot(requests, connection);
-    slot->answer = answer;
+    slot->callback = callback;
     slot->context = context;
-    ask_node(requests, slot, ask);
+    submit(requests, slot, params);
 }
 
 void http_requests_left(struct http_requests *requests, struct http_connection *connection)
@@ -158,8 +159,8 @@ void http_requests_respond(struct http_requests *requests, struct request_id id,
     struct http_connection *connection = slot->connection;
     if (!response->stream)
         give_back(requests, slot);
-    if (slot->answer) {
-        slot->answer(slot->context, connection, response);
+    if (slot->callback) {
+        slot->callback(slot->context, connection, response);
         return;
     }
     write_fields(fields, response, requests->secret);

@@ -17,14 +17,14 @@
 #define HTTP_REQUESTS_DIGEST_DIGITS 32
 #define HTTP_REQUESTS_EPOCH_DIGITS 48
 
-/// Writes the answer to a request from what the node returned.
-typedef void http_requests_answer(void *context, struct http_connection *connection,
-                                  const struct node_response *response);
+/// Writes the response to a request from what the node returned.
+typedef void http_requests_callback(void *context, struct http_connection *connection,
+                                    const struct node_response *response);
 
 /// A request in progress.
 struct http_requests_slot {
     struct http_connection *connection; // NULL: free
-    http_requests_answer *answer;       // NULL: send the node's answer unchanged
+    http_requests_callback *callback;   // NULL: send the node's response unchanged
     void *context;
     uint32_t generation; // its lowest 31 bits are in the id
     uint32_t next_free;  // slot number, or the count
@@ -47,12 +47,13 @@ void http_requests_finish(struct http_requests *requests);
 struct http_connection *http_requests_find(struct http_requests *requests, struct request_id id);
 
 /// Sends a request to the node as NODE_REQUEST.
-void http_requests_ask(struct http_requests *requests, struct http_connection *connection,
-                       const struct node_ask *ask);
+void http_requests_submit(struct http_requests *requests, struct http_connection *connection,
+                          const struct request_params *params);
 
-/// The same, if the owner writes the answer itself. Not for streams.
-void http_requests_ask_for(struct http_requests *requests, struct http_connection *connection,
-                           const struct node_ask *ask, http_requests_answer *answer, void *context);
+/// The same, if the owner writes the response itself. Not for streams.
+void http_requests_submit_with(struct http_requests *requests, struct http_connection *connection,
+                               const struct request_params *params,
+                               http_requests_callback *callback, void *context);
 
 // For http_config.left and .writable.
 void http_requests_left(struct http_requests *requests, struct http_connection *connection);

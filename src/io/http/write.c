@@ -174,7 +174,8 @@ static uv_buf_t buffer_of(struct span bytes)
     return uv_buf_init(cast.base, (unsigned)bytes.size);
 }
 
-// --------------------------------------------------------------------------------- after an answer
+// --------------------------------------------------------------------------------- after a
+// response
 
 static void shut_down(uv_shutdown_t *shutdown, int status)
 {
@@ -183,7 +184,7 @@ static void shut_down(uv_shutdown_t *shutdown, int status)
 }
 
 /// Ends our side, and waits a moment for the peer to close. If we closed first and the peer sent
-/// more data, an answer on its way would be lost.
+/// more data, a response on its way would be lost.
 static void linger(struct http_connection *connection)
 {
     uint64_t now_ms = loop_now_ms(connection->http->config.loop);
@@ -206,7 +207,7 @@ void http_written(struct http_connection *connection)
         linger(connection);
 }
 
-// --------------------------------------------------------------------------------------- answering
+// --------------------------------------------------------------------------------------- responses
 
 static const char *date(struct http *http)
 {
@@ -230,7 +231,7 @@ void http_share(struct http_connection *connection)
     connection->shared = connection->head.fields[HTTP_ORIGIN].size <= ORIGIN_BYTES_MAX;
 }
 
-/// Writes the fields that let a page of another origin read the answer and some of its headers.
+/// Writes the fields that let a page of another origin read the response and some of its headers.
 static void write_sharing(char *text, size_t size, const struct http_connection *connection)
 {
     struct span origin = connection->head.fields[HTTP_ORIGIN];

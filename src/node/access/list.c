@@ -216,61 +216,63 @@ static enum weft_status append_escaped(struct weft_buffer *line, struct span who
 /// Writes the line for a request. It is empty if nothing is granted, or if a group loses its
 /// rights.
 static enum weft_status write_line(struct node *node, struct weft_buffer *line,
-                                   const struct node_ask *ask)
+                                   const struct request_params *params)
 {
     char before[48];
-    bool grants = ask->verb == NODE_ASK_GRANT;
-    bool person = ask->grantee.size > 0 && !span_begins(ask->grantee, span_of_text(ACCESS_GROUP)) &&
-                  !span_is(ask->grantee, ACCESS_ANYONE);
-    if (grants ? ask->right == RIGHT_NONE : ask->grantee.size > 0 && !person)
+    bool grants = params->verb == NODE_ASK_GRANT;
+    bool person = params->grantee.size > 0 &&
+                  !span_begins(params->grantee, span_of_text(ACCESS_GROUP)) &&
+                  !span_is(params->grantee, ACCESS_ANYONE);
+    if (grants ? params->right == RIGHT_NONE : params->grantee.size > 0 && !person)
         return WEFT_OK;
     snprintf(before, sizeof(before), " before %" PRIu64, node->clock->wall_ms(node->clock));
-    enum weft_status status = append(line, grants                  ? "grant "
-                                           : ask->grantee.size > 0 ? "revoke "
-                                                                   : "links");
-    status = status ? status : append_escaped(line, ask->grantee);
+    enum weft_status status = append(line, grants                     ? "grant "
+                                           : params->grantee.size > 0 ? "revoke "
+                                                                      : "links");
+    status = status ? status : append_escaped(line, params->grantee);
     status = status ? status : append(line, grants ? " " : before);
-    status = status || !grants ? status : append(line, right_names[ask->right]);
-    if (status == WEFT_OK && (grants || ask->grantee.size == 0)) {
+    status = status || !grants ? status : append(line, right_names[params->right]);
+    if (status == WEFT_OK && (grants || params->grantee.size == 0)) {
         status = append(line, " ");
-        status = status ? status : weft_buffer_append(line, ask->prefix.data, ask->prefix.size);
+        status =
+            status ? status : weft_buffer_append(line, params->prefix.data, params->prefix.size);
     }
     return status ? status : append(line, "\n");
 }
 
 /// Returns whether the new line replaces an existing one, because both are about the same.
-static bool is_replaced(struct span line, const struct node_ask *ask, struct span who)
+static bool is_replaced(struct span line, const struct request_params *params, struct span who)
 {
     struct span verb = span_split(&line, ' ');
     bool grant = span_is(verb, "grant");
-    if (ask->grantee.size == 0) { // links
+    if (params->grantee.size == 0) { // links
         (void)span_split(&line, ' ');
         (void)span_split(&line, ' ');
-        return span_is(verb, "links") && span_equal(line, ask->prefix);
+        return span_is(verb, "links") && span_equal(line, params->prefix);
     }
     // The second word of a line about links is "before", which may also be a name.
     if (span_is(verb, "links") || !span_equal(span_split(&line, ' '), who))
         return false;
     (void)span_split(&line, ' ');
-    return ask->verb == NODE_ASK_REVOKE || (grant && span_equal(line, ask->prefix));
+    return params->verb == NODE_ASK_REVOKE || (grant && span_equal(line, params->prefix));
 }
 
-static bool is_valid(const struct node_ask *ask)
+static bool is_valid(const struct request_params *params)
 {
-    const struct span texts[] = {ask->grantee, ask->prefix};
+    const struct span texts[] = {params->grantee, params->prefix};
     for (size_t i = 0; i < 2; i++) {
         for (size_t at = 0; at < texts[i].size; at++)
             if (texts[i].data[at] < 0x20)
                 return false; // a line break would start another rule
     }
-    bool grants = ask->verb == NODE_ASK_GRANT;
-    return ask->right < RIGHT_COUNT && (!grants || ask->grantee.size > 0) &&
-           (ask->prefix.size > 0 || (!grants && ask->grantee.size > 0));
+    bool grants = params->verb == NODE_ASK_GRANT;
+    return params->right < RIGHT_COUNT && (!grants || params->grantee.size > 0) &&
+           (params->prefix.size > 0 || (!grants && params->grantee.size > 0));
 }
 
 /// Deletes the lines that the new one replaces, and appends it.
-static enum weft_status replace(struct weft_doc *doc, const struct node_ask *ask, struct span line,
-                                struct span who, struct span text)
+static enum weft_status replace(struct weft_doc *doc, const struct request_params *params,
+                                struct span line, struct span who, struct span text)
 {
     uint64_t gone = 0;
     const uint8_t *begin = text.data;
@@ -278,7 +280,7 @@ static enum weft_status replace(struct weft_doc *doc, const struct node_ask *ask
     while (text.size > 0 && status == WEFT_OK) {
         const uint8_t *at = text.data;
         struct span each = span_split(&text, '\n');
-        if (is_replaced(each, ask, who)) {
+        if (is_replaced(each, params, who)) {
             uint64_t size = (uint64_t)(text.data - at);
             status = weft_doc_delete(doc, WEFT_UTF8, (uint64_t)(at - begin) - gone, size);
             gone += size;
@@ -290,28 +292,28 @@ static enum weft_status replace(struct weft_doc *doc, const struct node_ask *ask
                                  line.size);
 }
 
-enum weft_status access_list_edit(struct node *node, struct room *room, const struct node_ask *ask,
-                                  uint64_t agent)
+enum weft_status access_list_edit(struct node *node, struct room *room,
+                                  const struct request_params *params, uint64_t agent)
 {
     struct weft_buffer line;
     struct weft_buffer who;
     struct weft_buffer text;
-    if (!is_valid(ask))
+    if (!is_valid(params))
         return WEFT_MALFORMED;
-    bool removes = ask->verb == NODE_ASK_REVOKE || ask->right == RIGHT_NONE;
+    bool removes = params->verb == NODE_ASK_REVOKE || params->right == RIGHT_NONE;
     // Otherwise it would no longer be possible to lock somebody out.
     if (weft_doc_length(room->doc, WEFT_UTF8) > LIST_BYTES_MAX &&
-        (ask->grantee.size == 0 || !removes))
+        (params->grantee.size == 0 || !removes))
         return WEFT_LIMIT;
     weft_buffer_init(&line, &node->allocator);
     weft_buffer_init(&who, &node->allocator);
     weft_buffer_init(&text, &node->allocator);
-    enum weft_status status = write_line(node, &line, ask);
-    status = status ? status : append_escaped(&who, ask->grantee);
+    enum weft_status status = write_line(node, &line, params);
+    status = status ? status : append_escaped(&who, params->grantee);
     status = status ? status : weft_doc_text(&text, room->doc);
     status = status ? status : weft_doc_set_agent(room->doc, agent);
     status = status ? status
-                    : replace(room->doc, ask, span_of_buffer(&line), span_of_buffer(&who),
+                    : replace(room->doc, params, span_of_buffer(&line), span_of_buffer(&who),
                               span_of_buffer(&text));
     if (status == WEFT_OK)
         node->access.edits++;

@@ -29,7 +29,8 @@ bool access_list_admits_anyone(const struct access *access);
 /// Applies a GRANT or REVOKE to the list, as `agent`. @return WEFT_OK, even if nothing had to
 /// change; WEFT_MALFORMED; WEFT_LIMIT; WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status access_list_edit(struct node *node, struct room *room,
-                                                const struct node_ask *ask, uint64_t agent);
+                                                const struct request_params *params,
+                                                uint64_t agent);
 
 /// Returns the word for a right, as the list spells it.
 const char *access_list_right_name(enum right right);

@@ -15,14 +15,14 @@
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
 
-/// How far a follower has been told: a checkpoint of this node's journal.
+/// How far a follower has got: a checkpoint of this node's journal.
 struct changes_place {
     uint64_t incarnation; // 0: nothing yet
     uint64_t number;
     uint64_t next_ms;          // when the next round may start
     uint64_t round_end;        // the checkpoint at which this round ends
     struct weft_buffer cursor; // where its next page starts; empty: no round is in progress
-    bool told;                 // at least one round has ended
+    bool sent;                 // at least one round has ended
 };
 
 // ------------------------------------------------------------------------------------------ places
@@ -87,9 +87,9 @@ static uint32_t put_names(const struct node *node, struct json *json, const stru
     uint32_t count = 0;
     for (size_t at = 0; at < names->size;) {
         struct span name = span_next(names, &at);
-        if (!span_begins(name, request->ask.prefix))
+        if (!span_begins(name, request->params.prefix))
             continue;
-        if (principal_right(node, request->ask.who, name) < RIGHT_VIEW)
+        if (principal_right(node, request->params.who, name) < RIGHT_VIEW)
             continue;
         json_raw(json, count++ ? "," : "");
         json_put_string(json, name);
@@ -114,23 +114,23 @@ static void send_page(struct node *node, struct request *request, const struct w
         json_raw(&json, "\n");
     }
     json_raw(&json, "\n");
-    if (!json.failed && (count > 0 || (last && !place->told)))
+    if (!json.failed && (count > 0 || (last && !place->sent)))
         request->blocked = !node->links->stream(node->links, request->id, span_of_buffer(&event));
     weft_buffer_finish(&event);
 }
 
 /// Sends the next page of a round. @return Whether there are more.
-static bool tell_page(struct node *node, struct request *request)
+static bool send_next_page(struct node *node, struct request *request)
 {
     struct changes_place *place = request->place;
-    struct peer_message asked = {.checkpoint_incarnation = place->incarnation,
-                                 .checkpoint = place->number,
-                                 .cursor = span_of_buffer(&place->cursor)};
+    struct peer_message copy = {.checkpoint_incarnation = place->incarnation,
+                                .checkpoint = place->number,
+                                .cursor = span_of_buffer(&place->cursor)};
     struct weft_buffer names;
     struct weft_buffer cursor;
     weft_buffer_init(&names, &node->allocator);
     weft_buffer_init(&cursor, &node->allocator);
-    bool done = compare_names(node, &asked, &names, &cursor) == WEFT_OK;
+    bool done = compare_names(node, &copy, &names, &cursor) == WEFT_OK;
     if (done) {
         weft_buffer_finish(&place->cursor);
         place->cursor = cursor;
@@ -141,26 +141,26 @@ static bool tell_page(struct node *node, struct request *request)
     if (done && place->cursor.size == 0) {
         place->incarnation = node->storage.incarnation;
         place->number = place->round_end;
-        place->told = true;
+        place->sent = true;
     }
     weft_buffer_finish(&names);
     return done && place->cursor.size > 0;
 }
 
 /// @param pages How many may still be sent in this tick; updated. @param end_ms None after this.
-static void tell(struct node *node, struct request *request, uint32_t *pages, uint64_t end_ms)
+static void send_due(struct node *node, struct request *request, uint32_t *pages, uint64_t end_ms)
 {
     struct changes_place *place = request->place;
     if (place->cursor.size == 0) {
         uint64_t end = journal_synced(node);
-        bool news = !place->told || end != place->number;
+        bool news = !place->sent || end != place->number;
         if (!news || node->now_ms < place->next_ms)
             return;
         place->round_end = end;
         place->next_ms = node->now_ms + CHANGES_MS;
     }
     for (bool more = true; more && *pages > 0 && !request->blocked;) {
-        more = tell_page(node, request);
+        more = send_next_page(node, request);
         *pages = node->clock->now_ms(node->clock) < end_ms ? *pages - 1 : 0;
     }
 }
@@ -176,22 +176,22 @@ void changes_tick(struct node *node)
         list_append(followers, link); // the next tick begins with those who got nothing
         struct request *request = LIST_ITEM(link, struct request, stream);
         if (!request->blocked)
-            tell(node, request, &pages, end_ms);
+            send_due(node, request, &pages, end_ms);
     }
 }
 
 // ----------------------------------------------------------------------------------------- streams
 
-void changes_begin(struct node *node, struct request_id id, const struct node_ask *ask)
+void changes_begin(struct node *node, struct request_id id, const struct request_params *params)
 {
     static const char hello[] = ": the documents that change\n\n";
     struct changes_place place = {0};
-    if (!read_place(&place, node, ask->after)) {
+    if (!read_place(&place, node, params->after)) {
         request_refuse(node, id, WIRE_BAD_REQUEST,
                        "since must be the id of an event of this stream, or now");
         return;
     }
-    struct request *request = request_create(node, id, ask);
+    struct request *request = request_create(node, id, params);
     if (!request)
         return;
     request->place = node_alloc(node, sizeof(place));

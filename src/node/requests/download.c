@@ -6,18 +6,18 @@
 
 #define SPAN_BYTES 8U // what a text reader needs for each span
 
-bool download_suits(const struct node_ask *ask, const struct weft_doc *doc)
+bool download_suits(const struct request_params *params, const struct weft_doc *doc)
 {
     uint64_t size = weft_doc_length(doc, WEFT_UTF8);
     // If the spans are very short, copying the text is cheaper than noting where they are.
-    return ask->verb == NODE_ASK_TEXT && ask->limit == 0 && size > DOWNLOAD_BYTES_MIN &&
+    return params->verb == NODE_ASK_TEXT && params->limit == 0 && size > DOWNLOAD_BYTES_MIN &&
            weft_doc_stats(doc).spans * SPAN_BYTES < size;
 }
 
-void download_begin(struct node *node, struct request_id id, const struct node_ask *ask,
+void download_begin(struct node *node, struct request_id id, const struct request_params *params,
                     struct room *room, const struct request_head *head)
 {
-    struct request *request = request_create(node, id, ask);
+    struct request *request = request_create(node, id, params);
     if (!request)
         return;
     if (room_read_text(room, &request->reader)) {

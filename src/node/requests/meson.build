@@ -4,7 +4,7 @@ node_sources += files(
   'download.c',
   'request.c',
   'request_access.c',
-  'request_answer.c',
+  'response.c',
   'request_edit.c',
   'request_label.c',
   'request_list.c',

@@ -18,10 +18,11 @@
 
 // ------------------------------------------------------------------------------------------- table
 
-static size_t bytes_of(const struct node_ask *ask)
+static size_t bytes_of(const struct request_params *params)
 {
-    return ask->document.size + ask->prefix.size + ask->after.size + ask->if_match.size +
-           ask->has.size + ask->label.size + ask->author.size + ask->grantee.size;
+    return params->document.size + params->prefix.size + params->after.size +
+           params->if_match.size + params->has.size + params->label.size + params->author.size +
+           params->grantee.size;
 }
 
 static struct span copy_span(struct request *request, size_t *at, struct span from)
@@ -43,9 +44,10 @@ struct request *request_find(struct node *node, struct request_id id)
     return idmap_find(&node->requests.table, id.value);
 }
 
-struct request *request_create(struct node *node, struct request_id id, const struct node_ask *ask)
+struct request *request_create(struct node *node, struct request_id id,
+                               const struct request_params *params)
 {
-    size_t size = bytes_of(ask);
+    size_t size = bytes_of(params);
     size_t at = 0;
     struct request *request = NULL;
     if (node->metrics.requests >= node->limits.requests_max) {
@@ -62,19 +64,19 @@ struct request *request_create(struct node *node, struct request_id id, const st
     }
     request->id = id;
     request->bytes_size = size;
-    request->deadline_ms = ask->wait_ms ? node->now_ms + ask->wait_ms : UINT64_MAX;
-    request->ask = *ask;
-    request->ask.document = copy_span(request, &at, ask->document);
-    request->ask.body = (struct span){0};
-    request->ask.prefix = copy_span(request, &at, ask->prefix);
-    request->ask.after = copy_span(request, &at, ask->after);
-    request->ask.if_match = copy_span(request, &at, ask->if_match);
-    request->ask.has = copy_span(request, &at, ask->has);
-    request->ask.label = copy_span(request, &at, ask->label);
-    request->ask.author = copy_span(request, &at, ask->author);
-    request->ask.grantee = copy_span(request, &at, ask->grantee);
-    request->ask.credential = (struct span){0}; // its claims are known already
-    principal_retain(ask->who);
+    request->deadline_ms = params->wait_ms ? node->now_ms + params->wait_ms : UINT64_MAX;
+    request->params = *params;
+    request->params.document = copy_span(request, &at, params->document);
+    request->params.body = (struct span){0};
+    request->params.prefix = copy_span(request, &at, params->prefix);
+    request->params.after = copy_span(request, &at, params->after);
+    request->params.if_match = copy_span(request, &at, params->if_match);
+    request->params.has = copy_span(request, &at, params->has);
+    request->params.label = copy_span(request, &at, params->label);
+    request->params.author = copy_span(request, &at, params->author);
+    request->params.grantee = copy_span(request, &at, params->grantee);
+    request->params.credential = (struct span){0}; // its claims are known already
+    principal_retain(params->who);
     node->metrics.requests++;
     return request;
 }
@@ -96,7 +98,7 @@ bool request_keep_body(struct node *node, struct request *request, struct span b
     }
     memcpy(request->text, body.data, body.size);
     request->text_size = body.size;
-    request->ask.body = (struct span){request->text, body.size};
+    request->params.body = (struct span){request->text, body.size};
     journal_note_body(node, body.size, 0);
     return true;
 }
@@ -108,14 +110,14 @@ static void request_drop_body(struct node *node, struct request *request)
     node_free(node, request->text, request->text_size);
     request->text = NULL;
     request->text_size = 0;
-    request->ask.body = (struct span){0};
+    request->params.body = (struct span){0};
 }
 
 void request_destroy(struct node *node, struct request *request)
 {
     request_drop_body(node, request);
     idmap_remove(&node->requests.table, request->id.value);
-    principal_release(node, request->ask.who);
+    principal_release(node, request->params.who);
     node->metrics.requests--;
     if (request->room)
         room_unpin(node, request->room);
@@ -137,10 +139,10 @@ void request_enqueue(struct node *node, struct request *request, bool edits)
 
 static void finish(struct node *node, struct request *request, const char *durability)
 {
-    request_audit(node, &request->ask, request->id, &request->epoch, request->created);
+    request_audit(node, &request->params, request->id, &request->epoch, request->created);
     if (!request->gone && room_clean(request->room)) {
         request_respond_state(node, request->id, request->status, request->room,
-                              EDIT_ANSWER_AGENTS_MAX, durability);
+                              EDIT_RESPONSE_AGENTS_MAX, durability);
     } else if (!request->gone) {
         // Later edits are being written, so its present state must not be shown yet.
         struct request_head head = {0};
@@ -154,17 +156,17 @@ static void finish(struct node *node, struct request *request, const char *durab
 /// Answers a request if enough disks have its edit, or if nobody waits any more. After its epoch
 /// has ended, no member is counted: members that compare documents count as having the edit, but
 /// lack this node's recovery copy. @return Whether it was answered.
-static bool answer_if_due(struct node *node, struct request *request)
+static bool respond_if_due(struct node *node, struct request *request)
 {
     char durability[32];
-    if (request_edits_list(&request->ask))
-        return request_answer_spread(node, request);
+    if (request_edits_list(&request->params))
+        return request_respond_spread(node, request);
     bool ended = weft_epoch_compare(&request->epoch, &request->room->head.epoch) != 0;
     replicas_keep(node, &request->barrier);
     uint32_t count = ended ? 1 : replicas_count(node, request->sequence, request->barrier);
     if (ended)
-        request->ask.wait_level = 1;
-    if (count < request->ask.wait_level && node->now_ms < request->deadline_ms && !request->gone)
+        request->params.wait_level = 1;
+    if (count < request->params.wait_level && node->now_ms < request->deadline_ms && !request->gone)
         return false;
     if (count > 1)
         snprintf(durability, sizeof(durability), "replicated:%u", count);
@@ -175,8 +177,8 @@ static bool answer_if_due(struct node *node, struct request *request)
 /// Handles a request whose edit is on disk, in the own feed up to `sequence`.
 static void committed(struct node *node, struct request *request, uint64_t sequence)
 {
-    bool spreads = request_edits_list(&request->ask);
-    bool waits = request->ask.wait_level >= 2 && !request->gone;
+    bool spreads = request_edits_list(&request->params);
+    bool waits = request->params.wait_level >= 2 && !request->gone;
     if (request->unfinished) {
         request->unfinished = false;
         room_unpin(node, request->room);
@@ -193,13 +195,13 @@ static void committed(struct node *node, struct request *request, uint64_t seque
         return;
     }
     if (spreads) {
-        request_audit(node, &request->ask, request->id, &request->epoch, false);
+        request_audit(node, &request->params, request->id, &request->epoch, false);
         request_spread(node, request);
     }
     request->state = REQUEST_AWAITING;
     request->sequence = sequence;
     request->deadline_ms = node->now_ms + (spreads ? ACCESS_WAIT_MS : REPLICATED_WAIT_MS);
-    if (!answer_if_due(node, request)) {
+    if (!respond_if_due(node, request)) {
         request->await_next = node->requests.awaiting;
         node->requests.awaiting = request;
     }
@@ -207,28 +209,29 @@ static void committed(struct node *node, struct request *request, uint64_t seque
 
 enum weft_status request_reserve(struct node *node)
 {
-    struct staged_requests *open = &node->requests.open;
-    return node_grow(node, &open->items, &open->capacity, open->count, sizeof(struct request *));
+    struct request_batch *pending = &node->requests.pending;
+    return node_grow(node, &pending->items, &pending->capacity, pending->count,
+                     sizeof(struct request *));
 }
 
 void request_group_closed(struct node *node)
 {
-    struct staged_requests away = node->requests.open;
-    node->requests.open = node->requests.away; // is empty
-    node->requests.away = away;
+    struct request_batch inflight = node->requests.pending;
+    node->requests.pending = node->requests.inflight; // is empty
+    node->requests.inflight = inflight;
 }
 
 void request_group_committed(struct node *node, uint64_t sequence, bool fenced)
 {
-    struct staged_requests *away = &node->requests.away;
-    for (uint32_t i = 0; i < away->count; i++) {
-        away->items[i]->repeated |= fenced;
-        committed(node, away->items[i], sequence);
+    struct request_batch *inflight = &node->requests.inflight;
+    for (uint32_t i = 0; i < inflight->count; i++) {
+        inflight->items[i]->repeated |= fenced;
+        committed(node, inflight->items[i], sequence);
     }
-    away->count = 0;
+    inflight->count = 0;
 }
 
-static void refuse_all(struct node *node, struct staged_requests *staged, uint32_t code)
+static void refuse_all(struct node *node, struct request_batch *staged, uint32_t code)
 {
     for (uint32_t i = 0; i < staged->count; i++)
         request_fail(node, staged->items[i], code, NULL);
@@ -237,8 +240,8 @@ static void refuse_all(struct node *node, struct staged_requests *staged, uint32
 
 void request_group_failed(struct node *node, uint32_t code)
 {
-    refuse_all(node, &node->requests.away, code);
-    refuse_all(node, &node->requests.open, code);
+    refuse_all(node, &node->requests.inflight, code);
+    refuse_all(node, &node->requests.pending, code);
 }
 
 void request_fail(struct node *node, struct request *request, uint32_t code, const char *detail)
@@ -260,7 +263,7 @@ void request_check_replicas(struct node *node)
     while (*link) {
         struct request *request = *link;
         struct request *next = request->await_next;
-        if (answer_if_due(node, request))
+        if (respond_if_due(node, request))
             *link = next;
         else
             link = &request->await_next;
@@ -307,9 +310,9 @@ void request_await(struct node *node, struct request *request, struct room *room
         return;
     }
     request->state = REQUEST_COMMITTING;
-    struct staged_requests *open = &node->requests.open;
-    assert(open->count < open->capacity);
-    open->items[open->count++] = request;
+    struct request_batch *pending = &node->requests.pending;
+    assert(pending->count < pending->capacity);
+    pending->items[pending->count++] = request;
 }
 
 enum weft_status request_was_created_so(struct node *node, struct span name,

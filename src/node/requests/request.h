@@ -4,7 +4,7 @@
 //
 //   request_take.c     receives them
 //   request.c          the table, waiting
-//   request_answer.c   answers and problems
+//   response.c   answers and problems
 //   request_read.c     TEXT DELTA DIGEST RECOVERY_*
 //   request_list.c     LIST
 //   request_edit.c     PUT PATCH CREATE DELETE RENEW
@@ -23,7 +23,7 @@
 
 #include "node/state.h"
 
-void request_asked(struct node *node, struct request_id id, const struct node_ask *ask);
+void request_received(struct node *node, struct request_id id, const struct request_params *params);
 /// Continues a stream whose requester can take more data.
 void request_writable(struct node *node, struct request_id id);
 void request_closed(struct node *node, struct request_id id);
@@ -49,7 +49,7 @@ void request_finish_all(struct node *node);
 // Used only by the files of requests/.
 
 #define ETAG_BYTES 33
-/// Headers of an answer that describe a document, in hex. Empty ones are not sent.
+/// Headers of a response that describe a document, in hex. Empty ones are not sent.
 struct request_head {
     char etag[ETAG_BYTES];               // the document's digest
     char epoch[2 * WIRE_EPOCH_SIZE + 1]; // the current epoch, or that of a recovery copy
@@ -60,7 +60,8 @@ struct request_head request_head_of(const struct weft_epoch *epoch,
 
 /// Copies a request so that it can wait, without its body. @return NULL if there are too many or
 /// memory runs out; the request was refused then.
-struct request *request_create(struct node *node, struct request_id id, const struct node_ask *ask);
+struct request *request_create(struct node *node, struct request_id id,
+                               const struct request_params *params);
 struct request *request_find(struct node *node, struct request_id id);
 /// Reserves space for one more request in the open group, so that adding it cannot fail: every edit
 /// must be answered.
@@ -75,7 +76,7 @@ void request_destroy(struct node *node, struct request *request);
 void request_fail(struct node *node, struct request *request, uint32_t code, const char *detail);
 /// Refuses a request as request_refuse_memory() does, and frees it.
 void request_fail_memory(struct node *node, struct request *request);
-/// Sends an answer. @param head Describes the document; NULL: nothing.
+/// Sends a response. @param head Describes the document; NULL: nothing.
 void request_respond(struct node *node, struct request_id id, uint16_t status,
                      const char *content_type, struct span body, const struct request_head *head,
                      const char *durability);
@@ -98,7 +99,7 @@ void request_respond_state(struct node *node, struct request_id id, uint16_t sta
                            struct room *room, uint32_t agents_max, const char *durability);
 
 struct json;
-/// Ends the JSON with a line break, sends it as the answer and frees its buffer.
+/// Ends the JSON with a line break, sends it as the response and frees its buffer.
 void request_respond_json(struct node *node, struct request_id id, uint16_t status,
                           struct json *json, const struct request_head *head,
                           const char *durability);
@@ -110,7 +111,8 @@ bool request_put_labels(struct node *node, struct json *json, const struct room 
 /// Applies LABEL or UNLABEL. @return as weft_doc_set_label(); WEFT_NOT_FOUND: no such document;
 /// WEFT_RANGE: no such label; WEFT_CONFLICT: the version is from another epoch.
 WEFT_MUST_USE enum weft_status request_apply_label(struct node *node, struct room *room,
-                                                   const struct node_ask *ask, uint64_t agent);
+                                                   const struct request_params *params,
+                                                   uint64_t agent);
 void request_refuse_label(struct node *node, struct request_id id, enum weft_status status);
 
 /// Reads a version in text form: hex digits, and '@' with the epoch unless that is the first one.
@@ -122,7 +124,8 @@ void request_refuse_version(struct node *node, struct request_id id, enum weft_s
 /// Applies RESTORE. @return as weft_doc_restore(); WEFT_NOT_FOUND: no such document; WEFT_CONFLICT:
 /// the version is from another epoch.
 WEFT_MUST_USE enum weft_status request_apply_restore(struct node *node, struct room *room,
-                                                     const struct node_ask *ask, uint64_t agent);
+                                                     const struct request_params *params,
+                                                     uint64_t agent);
 
 /// Checks whether a document has exactly what creating it with this text gives, so that it was
 /// created before. @return WEFT_OK, WEFT_CONFLICT (it does not), WEFT_LIMIT or WEFT_NO_MEMORY.
@@ -133,26 +136,26 @@ WEFT_MUST_USE enum weft_status request_was_created_so(struct node *node, struct 
 /// with the copy's text), WEFT_CONFLICT (an author's history has two branches), WEFT_LIMIT, or
 /// another error.
 WEFT_MUST_USE enum weft_status request_apply_recovery(struct node *node, struct room *room,
-                                                      const struct node_ask *ask);
+                                                      const struct request_params *params);
 void request_refuse_recovery(struct node *node, struct request_id id, enum weft_status status);
 /// Handles RECOVERY_REMOVE: deletes a copy that the document does not need; taken.
 void request_remove_recovery(struct node *node, struct request *request, struct room *room);
 
-/// Finds out who sent a request and whether they are allowed to. If so, the caller owns ask->who.
-/// The node must have a guard. @return false if the request was refused.
-bool request_authorize(struct node *node, struct request_id id, struct node_ask *ask);
+/// Finds out who sent a request and whether they are allowed to. If so, the caller owns
+/// params->who. The node must have a guard. @return false if the request was refused.
+bool request_authorize(struct node *node, struct request_id id, struct request_params *params);
 /// Writes to the audit log what was done, if it records such events.
-void request_audit(struct node *node, const struct node_ask *ask, struct request_id id,
+void request_audit(struct node *node, const struct request_params *params, struct request_id id,
                    const struct weft_epoch *epoch, bool created);
 /// Answers ACCESS.
 void request_respond_access(struct node *node, struct request_id id);
 /// Returns whether a request edits the access list: GRANT or REVOKE.
-bool request_edits_list(const struct node_ask *ask);
-/// Starts to tell the members about an edit of the access list that is on this disk.
+bool request_edits_list(const struct request_params *params);
+/// Starts to notify the members about an edit of the access list that is on this disk.
 void request_spread(struct node *node, struct request *request);
 /// Answers such a request if all reachable members apply the edit, or if nobody waits any more;
 /// taken. @return Whether it was answered.
-bool request_answer_spread(struct node *node, struct request *request);
+bool request_respond_spread(struct node *node, struct request *request);
 /// Ends the event streams of people who may not have them any more, because the access list changed
 /// or credentials expired.
 void request_review(struct node *node);
@@ -160,28 +163,28 @@ void request_review(struct node *node);
 
 /// Answers a read. @return false if some edits of its document are not on disk: try again after the
 /// commit.
-bool request_read(struct node *node, struct request_id id, const struct node_ask *ask);
+bool request_read(struct node *node, struct request_id id, const struct request_params *params);
 /// Answers LIST.
-void request_list(struct node *node, struct request_id id, const struct node_ask *ask);
+void request_list(struct node *node, struct request_id id, const struct request_params *params);
 /// Returns the most rows that a page may have.
-uint32_t request_list_limit(const struct node_ask *ask);
+uint32_t request_list_limit(const struct request_params *params);
 #define LIST_AFTER_WRONG "after must be the value of next from the page before"
 /// Ends a list. @param next Where the next page begins; empty: there is none.
 void request_put_next(struct json *json, struct span next);
 /// Answers PAST. The room must be clean and have its document.
-void request_past(struct node *node, struct request_id id, const struct node_ask *ask,
+void request_past(struct node *node, struct request_id id, const struct request_params *params,
                   const struct room *room);
 /// Answers MEMBERS, or with `status` STATUS.
 void request_members(struct node *node, struct request_id id, const struct principal *who,
                      bool status);
 /// An edit that was made is answered when its group is on disk; taken.
 void request_await(struct node *node, struct request *request, struct room *room);
-/// Applies an edit, and answers the request now or when the edit is on disk; taken.
+/// Applies an edit, and responses the request now or when the edit is on disk; taken.
 void request_edit(struct node *node, struct request *request);
 /// Returns whether a request is about nodes instead of documents: LEAVE, FORGET, BACKUP.
-bool request_concerns_nodes(const struct node_ask *ask);
+bool request_concerns_nodes(const struct request_params *params);
 /// Handles LEAVE and FORGET, and checks whether a BACKUP may start.
-void request_cluster(struct node *node, struct request_id id, const struct node_ask *ask);
+void request_cluster(struct node *node, struct request_id id, const struct request_params *params);
 
 /// Writes a digest in hex.
 void request_etag(char etag_out[ETAG_BYTES], const struct weft_digest *digest);

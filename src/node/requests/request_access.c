@@ -50,69 +50,71 @@ static const struct {
 
 /// Returns the document that needs the right, or a pattern: then the right is needed for all
 /// documents that match.
-static struct span subject_of(const struct node_ask *ask)
+static struct span subject_of(const struct request_params *params)
 {
-    bool all = ask->verb == NODE_ASK_ACCESS ||
-               (ask->verb == NODE_ASK_REVOKE && ask->grantee.size > 0) ||
-               (ask->verb == NODE_ASK_RECOVERY_LIST && ask->document.size == 0);
-    bool pattern = ask->verb == NODE_ASK_GRANT || ask->verb == NODE_ASK_REVOKE;
-    return all ? span_of_text("*") : pattern ? ask->prefix : ask->document;
+    bool all = params->verb == NODE_ASK_ACCESS ||
+               (params->verb == NODE_ASK_REVOKE && params->grantee.size > 0) ||
+               (params->verb == NODE_ASK_RECOVERY_LIST && params->document.size == 0);
+    bool pattern = params->verb == NODE_ASK_GRANT || params->verb == NODE_ASK_REVOKE;
+    return all ? span_of_text("*") : pattern ? params->prefix : params->document;
 }
 
-static bool is_allowed(const struct node *node, const struct node_ask *ask)
+static bool is_allowed(const struct node *node, const struct request_params *params)
 {
-    enum right least = verbs[ask->verb].right;
+    enum right least = verbs[params->verb].right;
     struct span pattern;
-    if (ask->verb == NODE_ASK_LIST)
+    if (params->verb == NODE_ASK_LIST)
         return true; // names only documents that the requester may see
-    if (ask->verb == NODE_ASK_WATCH && ask->agent)
+    if (params->verb == NODE_ASK_WATCH && params->agent)
         least = RIGHT_READ; // the agent of a first text is its hash, so this would confirm guesses
-    bool welcome = ask->who && !principal_revoked_ms(node, ask->who, (struct span){0});
+    bool welcome = params->who && !principal_revoked_ms(node, params->who, (struct span){0});
     // The same, but an open stream costs the node something.
-    if (ask->verb == NODE_ASK_CHANGES)
+    if (params->verb == NODE_ASK_CHANGES)
         return welcome || principal_next(node, NULL, (struct span){0}, &pattern);
-    if (ask->verb == NODE_ASK_MEMBERS)
+    if (params->verb == NODE_ASK_MEMBERS)
         return welcome || access_list_admits_anyone(&node->access);
-    if (least == RIGHT_OPERATE || (ask->verb == NODE_ASK_GRANT && ask->right == RIGHT_OPERATE))
-        return principal_operates(node, ask->who);
-    return least > RIGHT_NONE && principal_right(node, ask->who, subject_of(ask)) >= least;
+    if (least == RIGHT_OPERATE ||
+        (params->verb == NODE_ASK_GRANT && params->right == RIGHT_OPERATE))
+        return principal_operates(node, params->who);
+    return least > RIGHT_NONE && principal_right(node, params->who, subject_of(params)) >= least;
 }
 
-bool request_authorize(struct node *node, struct request_id id, struct node_ask *ask)
+bool request_authorize(struct node *node, struct request_id id, struct request_params *params)
 {
     enum verdict verdict = VERDICT_INVALID;
-    if (!spread_ready(node) && !ask->trusted) {
+    if (!spread_ready(node) && !params->trusted) {
         request_refuse(node, id, WIRE_AUTH_UNAVAILABLE, NULL);
         return false;
     }
-    if (ask->trusted)
-        ask->who = principal_trusted();
-    else if (ask->credential.size > 0)
-        verdict = principal_verify(node, &ask->who, &ask->credential, 1);
-    if (is_allowed(node, ask)) {
-        if (verbs[ask->verb].right == RIGHT_WRITE)
-            writers_note(node, ask->who, ask->document);
-        if (verbs[ask->verb].right == RIGHT_VIEW || verbs[ask->verb].right == RIGHT_READ) {
-            audit_tell_once(
-                node, ask->who,
-                (struct audit_event){
-                    .event = "opened", .document = ask->document, .request = id, .result = "done"},
-                AUDIT_OPENED_MS);
+    if (params->trusted)
+        params->who = principal_trusted();
+    else if (params->credential.size > 0)
+        verdict = principal_verify(node, &params->who, &params->credential, 1);
+    if (is_allowed(node, params)) {
+        if (verbs[params->verb].right == RIGHT_WRITE)
+            writers_note(node, params->who, params->document);
+        if (verbs[params->verb].right == RIGHT_VIEW || verbs[params->verb].right == RIGHT_READ) {
+            audit_tell_once(node, params->who,
+                            (struct audit_event){.event = "opened",
+                                                 .document = params->document,
+                                                 .request = id,
+                                                 .result = "done"},
+                            AUDIT_OPENED_MS);
         }
         return true;
     }
-    uint32_t code = ask->who                   ? WIRE_FORBIDDEN
+    uint32_t code = params->who                ? WIRE_FORBIDDEN
                     : verdict == VERDICT_LATER ? WIRE_AUTH_UNAVAILABLE
                                                : WIRE_UNAUTHORIZED;
     struct audit_event event = {
         .event = "refused",
-        .document = request_concerns_nodes(ask) ? (struct span){0} : ask->document,
-        .detail = span_of_text(verbs[ask->verb].event ? verbs[ask->verb].event : ""),
+        .document = request_concerns_nodes(params) ? (struct span){0} : params->document,
+        .detail = span_of_text(verbs[params->verb].event ? verbs[params->verb].event : ""),
         .request = id,
         .result = wire_code_reason(code)};
-    audit_tell_once(node, ask->who, event, AUDIT_REFUSED_MS);
+    audit_tell_once(node, params->who, event, AUDIT_REFUSED_MS);
     request_refuse(node, id, code, verdict == VERDICT_EXPIRED ? "expired" : NULL);
-    principal_release(node, ask->who);
+    principal_release(node, params->who);
     return false;
 }
 
@@ -133,30 +135,31 @@ uint64_t node_links_revoked_ms(const struct node *node, struct span pattern)
     return principal_links_revoked_ms(node, pattern);
 }
 
-void request_audit(struct node *node, const struct node_ask *ask, struct request_id id,
+void request_audit(struct node *node, const struct request_params *params, struct request_id id,
                    const struct weft_epoch *epoch, bool created)
 {
-    struct audit_event event = {.event = created ? "document_created" : verbs[ask->verb].event,
-                                .document = request_edits_list(ask) ? ask->prefix : ask->document,
+    struct audit_event event = {.event = created ? "document_created" : verbs[params->verb].event,
+                                .document =
+                                    request_edits_list(params) ? params->prefix : params->document,
                                 .epoch = epoch,
                                 .request = id,
                                 .result = "done",
-                                .detail = ask->grantee};
-    if (request_concerns_nodes(ask)) {
-        event.detail = ask->document;
+                                .detail = params->grantee};
+    if (request_concerns_nodes(params)) {
+        event.detail = params->document;
         event.document = (struct span){0};
     }
-    if (ask->verb == NODE_ASK_GRANT)
-        event.right = access_list_right_name(ask->right);
+    if (params->verb == NODE_ASK_GRANT)
+        event.right = access_list_right_name(params->right);
     if (event.event)
-        audit_tell(node, ask->who, event);
+        audit_tell(node, params->who, event);
 }
 
 // ---------------------------------------------------------------------------------------- the list
 
-bool request_edits_list(const struct node_ask *ask)
+bool request_edits_list(const struct request_params *params)
 {
-    return ask->verb == NODE_ASK_GRANT || ask->verb == NODE_ASK_REVOKE;
+    return params->verb == NODE_ASK_GRANT || params->verb == NODE_ASK_REVOKE;
 }
 
 void request_respond_access(struct node *node, struct request_id id)
@@ -186,7 +189,7 @@ void request_spread(struct node *node, struct request *request)
     spread_changed(node);
 }
 
-bool request_answer_spread(struct node *node, struct request *request)
+bool request_respond_spread(struct node *node, struct request *request)
 {
     if (spread_waits(node, request->list_edits) && node->now_ms < request->deadline_ms &&
         !request->gone)

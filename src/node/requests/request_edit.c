@@ -112,18 +112,19 @@ static enum weft_status create_text(struct node *node, struct room *room, struct
 
 // ----------------------------------------------------------------------------------- DELETE, RENEW
 
-static bool ends_epoch(const struct node_ask *ask)
+static bool ends_epoch(const struct request_params *params)
 {
-    return ask->verb == NODE_ASK_DELETE || ask->verb == NODE_ASK_RENEW ||
-           ask->verb == NODE_ASK_ERASE;
+    return params->verb == NODE_ASK_DELETE || params->verb == NODE_ASK_RENEW ||
+           params->verb == NODE_ASK_ERASE;
 }
 
 /// Ends the epoch: the document's content moves to a recovery copy. If the text stays, the next
 /// epoch begins with it.
-static enum weft_status end_epoch(struct node *node, struct room *room, const struct node_ask *ask)
+static enum weft_status end_epoch(struct node *node, struct room *room,
+                                  const struct request_params *params)
 {
-    bool text_stays = ask->verb == NODE_ASK_RENEW;
-    bool erases = ask->verb == NODE_ASK_ERASE; // a deleted document may have copies too
+    bool text_stays = params->verb == NODE_ASK_RENEW;
+    bool erases = params->verb == NODE_ASK_ERASE; // a deleted document may have copies too
     struct weft_epoch next = epoch_next(node, room, erases);
     struct weft_buffer text;
     struct weft_buffer version;
@@ -137,8 +138,8 @@ static enum weft_status end_epoch(struct node *node, struct room *room, const st
         version.size = 0;
     status = status ? status : epoch_begin(node, room, &next, true, span_of_buffer(&version));
     if (status == WEFT_OK && text_stays) {
-        status =
-            create_text(node, room, span_of_buffer(&text), authors_agent(node, room, ask->author));
+        status = create_text(node, room, span_of_buffer(&text),
+                             authors_agent(node, room, params->author));
         if (status)
             journal_fail(node); // otherwise the text would be lost
     }
@@ -169,9 +170,9 @@ static enum weft_status put(struct room *room, uint64_t agent, struct span text)
 }
 
 /// Returns whether only people who manage all documents may make this change of the access list.
-static bool is_list_reserved(const struct room *room, const struct node_ask *ask)
+static bool is_list_reserved(const struct room *room, const struct request_params *params)
 {
-    bool adds = ask->verb == NODE_ASK_REVOKE || ask->right != RIGHT_NONE;
+    bool adds = params->verb == NODE_ASK_REVOKE || params->right != RIGHT_NONE;
     return weft_doc_stats(room->doc).atoms > LIST_SHARED_ATOMS ||
            (adds && weft_doc_length(room->doc, WEFT_UTF8) > LIST_SHARED_BYTES);
 }
@@ -179,50 +180,50 @@ static bool is_list_reserved(const struct room *room, const struct node_ask *ask
 static enum weft_status apply_edit(struct node *node, struct request *request, struct room *room,
                                    uint64_t agent)
 {
-    const struct node_ask *ask = &request->ask;
-    switch (ask->verb) {
+    const struct request_params *params = &request->params;
+    switch (params->verb) {
     case NODE_ASK_PUT:
-        return put(room, agent, ask->body);
+        return put(room, agent, params->body);
     case NODE_ASK_PATCH:
-        return ask->json ? patch(room, agent, ask->body) : put(room, agent, ask->body);
+        return params->json ? patch(room, agent, params->body) : put(room, agent, params->body);
     case NODE_ASK_CREATE:
-        return create_text(node, room, ask->body, agent);
+        return create_text(node, room, params->body, agent);
     case NODE_ASK_LABEL:
     case NODE_ASK_UNLABEL:
-        return request_apply_label(node, room, ask, agent);
+        return request_apply_label(node, room, params, agent);
     case NODE_ASK_RESTORE:
-        return request_apply_restore(node, room, ask, agent);
+        return request_apply_restore(node, room, params, agent);
     case NODE_ASK_RECOVERY_RESTORE:
-        return request_apply_recovery(node, room, ask);
+        return request_apply_recovery(node, room, params);
     case NODE_ASK_GRANT:
     case NODE_ASK_REVOKE:
-        if (is_list_reserved(room, ask) &&
-            principal_right(node, ask->who, span_of_text("*")) < RIGHT_MANAGE)
+        if (is_list_reserved(room, params) &&
+            principal_right(node, params->who, span_of_text("*")) < RIGHT_MANAGE)
             return WEFT_LIMIT;
-        return access_list_edit(node, room, ask, agent);
+        return access_list_edit(node, room, params, agent);
     default:
-        return end_epoch(node, room, ask);
+        return end_epoch(node, room, params);
     }
 }
 
 /// Returns whether the edit was already made, here or at another node. An agent's operations arrive
 /// in order, so the edit is known if anything of the agent from `seq` on is here. This works only
 /// for edits with an agent.
-static bool is_known(const struct room *room, const struct node_ask *ask)
+static bool is_known(const struct room *room, const struct request_params *params)
 {
-    return ask->agent && weft_doc_next_seq(room->doc, ask->agent) > ask->seq;
+    return params->agent && weft_doc_next_seq(room->doc, params->agent) > params->seq;
 }
 
 /// Records who an agent is, with its first edit. The agent does this itself, unless the requester
 /// counts its seqs.
-static void introduce(struct node *node, struct room *room, const struct node_ask *ask,
+static void introduce(struct node *node, struct room *room, const struct request_params *params,
                       uint64_t agent)
 {
-    if (weft_doc_next_seq(room->doc, agent) == 0 || (ask->agent && ask->author.size == 0))
+    if (weft_doc_next_seq(room->doc, agent) == 0 || (params->agent && params->author.size == 0))
         return;
     authors_introduce(node, room, agent,
-                      ask->agent ? authors_agent(node, room, (struct span){0}) : agent,
-                      ask->author);
+                      params->agent ? authors_agent(node, room, (struct span){0}) : agent,
+                      params->author);
 }
 
 /// Waits a moment for the text that If-Match names. Behind a load balancer, the requester may have
@@ -233,7 +234,7 @@ static bool await_match(struct node *node, struct request *request)
         request->match_ms = node->now_ms + REQUEST_MATCH_MS;
     if (!members_any(node) || node->now_ms >= request->match_ms)
         return false;
-    if (request->text || request_keep_body(node, request, request->ask.body))
+    if (request->text || request_keep_body(node, request, request->params.body))
         request_enqueue(node, request, false);
     return true;
 }
@@ -241,14 +242,14 @@ static bool await_match(struct node *node, struct request *request)
 static bool refuse_unfit(struct node *node, struct request *request, struct room *room)
 {
     uint32_t code;
-    bool grows = !ends_epoch(&request->ask);
+    bool grows = !ends_epoch(&request->params);
     // The access list has limits of its own, which always leave room to lock somebody out.
-    if (grows && !request_edits_list(&request->ask) &&
-        !edit_fits(node, room, request->ask.json ? request->ask.body.size : 0, &code)) {
+    if (grows && !request_edits_list(&request->params) &&
+        !edit_fits(node, room, request->params.json ? request->params.body.size : 0, &code)) {
         request_fail(node, request, code, NULL);
         return true;
     }
-    if (!matches(room, request->ask.if_match)) {
+    if (!matches(room, request->params.if_match)) {
         if (await_match(node, request))
             return true;
         request_refuse_condition(node, request->id, "changed_meanwhile",
@@ -256,13 +257,13 @@ static bool refuse_unfit(struct node *node, struct request *request, struct room
         request_destroy(node, request);
         return true;
     }
-    if (request->ask.agent && heal_is_cut(room, request->ask.agent)) {
+    if (request->params.agent && heal_is_cut(room, request->params.agent)) {
         request_fail(node, request, WIRE_AGENT_CONFLICT,
                      "this X-Weft-Id was used for different edits; choose another");
         return true;
     }
-    if (request->ask.agent &&
-        weft_doc_next_seq(room->doc, request->ask.agent) != request->ask.seq) {
+    if (request->params.agent &&
+        weft_doc_next_seq(room->doc, request->params.agent) != request->params.seq) {
         request_fail(node, request, WIRE_AGENT_CONFLICT,
                      "the earlier edits with this X-Weft-Id differ");
         return true;
@@ -274,16 +275,16 @@ static bool refuse_unfit(struct node *node, struct request *request, struct room
 static void conclude(struct node *node, struct request *request, struct room *room,
                      enum weft_status status)
 {
-    bool label = request->ask.verb == NODE_ASK_LABEL || request->ask.verb == NODE_ASK_UNLABEL;
+    bool label = request->params.verb == NODE_ASK_LABEL || request->params.verb == NODE_ASK_UNLABEL;
     if (status == WEFT_OK) {
         request_await(node, request, room);
         return;
     }
     if (label) {
         request_refuse_label(node, request->id, status);
-    } else if (request->ask.verb == NODE_ASK_RESTORE) {
+    } else if (request->params.verb == NODE_ASK_RESTORE) {
         request_refuse_version(node, request->id, status);
-    } else if (request->ask.verb == NODE_ASK_RECOVERY_RESTORE) {
+    } else if (request->params.verb == NODE_ASK_RECOVERY_RESTORE) {
         request_refuse_recovery(node, request->id, status);
     } else if (status == WEFT_CONFLICT) {
         request_refuse_condition(node, request->id, "exists",
@@ -299,12 +300,12 @@ static void conclude(struct node *node, struct request *request, struct room *ro
 /// Makes an edit and stages it.
 static void make_edit(struct node *node, struct request *request, struct room *room)
 {
-    const struct node_ask *ask = &request->ask;
-    bool ends = ends_epoch(ask);
+    const struct request_params *params = &request->params;
+    bool ends = ends_epoch(params);
     if (heal_is_cut(room, authors_agent(node, room, (struct span){0})) ||
-        heal_is_cut(room, authors_agent(node, room, ask->author)))
+        heal_is_cut(room, authors_agent(node, room, params->author)))
         authors_forget(node); // their edits depended on a removed branch
-    uint64_t agent = ask->agent ? ask->agent : authors_agent(node, room, ask->author);
+    uint64_t agent = params->agent ? params->agent : authors_agent(node, room, params->author);
     uint64_t before = weft_doc_stats(room->doc).atoms;
     bool first = weft_doc_next_seq(room->doc, agent) == 0;
     request->created = before == 0 && !ends;
@@ -313,10 +314,10 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     enum weft_status status = apply_edit(node, request, room, agent);
     if (status == WEFT_OK && ends) {
         before = 0; // all atoms of the next epoch are new
-        agent = authors_agent(node, room, ask->author);
+        agent = authors_agent(node, room, params->author);
     }
     if (status == WEFT_OK && (first || ends))
-        introduce(node, room, ask, agent);
+        introduce(node, room, params, agent);
     // Without a document, starting the next epoch has failed.
     uint64_t after = room->doc ? weft_doc_stats(room->doc).atoms : 0;
     request->repeated = !ends && after == before;
@@ -340,16 +341,16 @@ void request_edit(struct node *node, struct request *request)
         request_fail_memory(node, request);
         return;
     }
-    enum weft_status status = room_open(node, request->ask.document, &room);
+    enum weft_status status = room_open(node, request->params.document, &room);
     if (status) {
         request_fail(node, request, status == WEFT_MALFORMED ? WIRE_QUARANTINED : WIRE_INTERNAL,
                      NULL);
         return;
     }
     request->status = 200;
-    if (request->ask.verb == NODE_ASK_RECOVERY_REMOVE) {
+    if (request->params.verb == NODE_ASK_RECOVERY_REMOVE) {
         request_remove_recovery(node, request, room);
-    } else if (is_known(room, &request->ask)) {
+    } else if (is_known(room, &request->params)) {
         request->repeated = true;
         request_await(node, request, room);
     } else if (!refuse_unfit(node, request, room)) {

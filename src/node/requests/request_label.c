@@ -105,23 +105,23 @@ static enum weft_status find_label(const struct room *room, struct span name)
 }
 
 enum weft_status request_apply_label(struct node *node, struct room *room,
-                                     const struct node_ask *ask, uint64_t agent)
+                                     const struct request_params *params, uint64_t agent)
 {
     enum weft_status status = WEFT_OK;
     node->version.size = 0;
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
-    if (ask->verb == NODE_ASK_LABEL && ask->body.size == 0)
+    if (params->verb == NODE_ASK_LABEL && params->body.size == 0)
         status = weft_doc_version(&node->version, room->doc);
-    else if (ask->verb == NODE_ASK_LABEL)
-        status = request_read_version(&node->version, room, ask->body);
+    else if (params->verb == NODE_ASK_LABEL)
+        status = request_read_version(&node->version, room, params->body);
     else
-        status = find_label(room, ask->label);
+        status = find_label(room, params->label);
     status = status ? status : weft_doc_set_agent(room->doc, agent);
-    return status
-               ? status
-               : weft_doc_set_label(room->doc, ask->label.data, ask->label.size, node->version.data,
-                                    node->version.size, node->clock->wall_ms(node->clock));
+    return status ? status
+                  : weft_doc_set_label(room->doc, params->label.data, params->label.size,
+                                       node->version.data, node->version.size,
+                                       node->clock->wall_ms(node->clock));
 }
 
 void request_refuse_label(struct node *node, struct request_id id, enum weft_status status)

@@ -23,7 +23,7 @@ _Static_assert(RECORD_NAME_BYTES_MAX <= TEXT_BYTES_MAX, "names are searched, too
 
 struct listing {
     struct node *node;
-    const struct node_ask *ask;
+    const struct request_params *params;
     struct json *json;
     struct span only;   // the only name to list; empty: all
     struct span search; // in small letters; empty: all
@@ -109,7 +109,7 @@ static void put_row(struct listing *listing, const struct row *row)
         json_raw(json, ",\"damaged\":true}");
         return;
     }
-    enum right right = principal_right(listing->node, listing->ask->who, row->name);
+    enum right right = principal_right(listing->node, listing->params->who, row->name);
     uint64_t entry_ms =
         row->late ? archive_entry_ms(&listing->node->storage.archive, row->late) : 0;
     json_add_epoch(json, "epoch", &head->epoch);
@@ -138,7 +138,7 @@ static bool contains(struct span text, struct span search)
 static bool is_wanted(const struct listing *listing, struct span name,
                       const struct archive_head *head)
 {
-    return span_begins(name, listing->ask->prefix) &&
+    return span_begins(name, listing->params->prefix) &&
            (contains(name, listing->search) ||
             (head && contains(head->first_line, listing->search)));
 }
@@ -146,10 +146,10 @@ static bool is_wanted(const struct listing *listing, struct span name,
 /// Records where the page ends: after a document that the requester may view.
 static void note_last(struct listing *listing, struct span name, const struct archive_head *head)
 {
-    if (listing->ask->latest && !head)
+    if (listing->params->latest && !head)
         return; // it is damaged, so its place is not known: it may be shown twice
     listing->last_size = 0;
-    if (listing->ask->latest)
+    if (listing->params->latest)
         listing->last_size = (size_t)snprintf((char *)listing->last, sizeof(listing->last), "%llu ",
                                               (unsigned long long)head->wall_ms);
     memcpy(listing->last + listing->last_size, name.data, name.size);
@@ -162,7 +162,7 @@ static bool list_visit(void *context, struct span name, const struct archive_hea
     if (listing->only.size > 0 && !span_equal(name, listing->only))
         return false;
     if (!record_name_valid(name) ||
-        principal_right(listing->node, listing->ask->who, name) < RIGHT_VIEW)
+        principal_right(listing->node, listing->params->who, name) < RIGHT_VIEW)
         return true;
     struct row row = row_of(listing->node, name, head);
     bool shown = !row.empty && is_wanted(listing, name, head);
@@ -182,22 +182,23 @@ static enum weft_status list_allowed(struct listing *listing, struct span after,
                                      bool (*visit)(void *context, struct span name,
                                                    const struct archive_head *head))
 {
-    const struct node_ask *ask = listing->ask;
+    const struct request_params *params = listing->params;
     struct node *node = listing->node;
     uint8_t passed[RECORD_NAME_BYTES_MAX + 1];
     struct span pattern;
     enum weft_status status = WEFT_OK;
-    while (status == WEFT_OK && !listing->more && principal_next(node, ask->who, after, &pattern)) {
+    while (status == WEFT_OK && !listing->more &&
+           principal_next(node, params->who, after, &pattern)) {
         bool open = pattern.data[pattern.size - 1] == '*';
         struct span start = {pattern.data, pattern.size - open};
-        size_t common = start.size < ask->prefix.size ? start.size : ask->prefix.size;
+        size_t common = start.size < params->prefix.size ? start.size : params->prefix.size;
         if (start.size > RECORD_NAME_BYTES_MAX) { // no name is so long: skip all that begin alike
             start.size = RECORD_NAME_BYTES_MAX;
             open = true;
-        } else if (common == 0 || memcmp(start.data, ask->prefix.data, common) == 0) {
+        } else if (common == 0 || memcmp(start.data, params->prefix.data, common) == 0) {
             listing->only = open ? (struct span){0} : start;
             status = archive_list(&node->storage.archive, after,
-                                  start.size > common ? start : ask->prefix, visit, listing);
+                                  start.size > common ? start : params->prefix, visit, listing);
         }
         memcpy(passed, start.data, start.size);
         passed[start.size] = 0xff; // no name contains this byte
@@ -244,7 +245,7 @@ static bool gather_visit(void *context, struct span name, const struct archive_h
     if (listing->only.size > 0 && !span_equal(name, listing->only))
         return false;
     if (record_name_valid(name) && is_wanted(listing, name, head) &&
-        principal_right(listing->node, listing->ask->who, name) >= RIGHT_VIEW) {
+        principal_right(listing->node, listing->params->who, name) >= RIGHT_VIEW) {
         listing->count++;
         listing->json->failed |=
             weft_buffer_append(listing->gathered, &place, sizeof(place)) != WEFT_OK ||
@@ -259,7 +260,7 @@ static void put_places(struct listing *listing, const struct place *places, uint
                        const struct place *after)
 {
     for (uint32_t i = 0; i < count && !listing->more && !listing->json->failed; i++) {
-        if (listing->ask->after.size > 0 && compare_places(&places[i], after) <= 0)
+        if (listing->params->after.size > 0 && compare_places(&places[i], after) <= 0)
             continue;
         listing->only = places[i].name;
         listing->visited = 0;
@@ -269,8 +270,8 @@ static void put_places(struct listing *listing, const struct place *places, uint
 }
 
 /// Lists documents for a person who may see only some. It looks them up by name, up to
-/// LIST_SCAN_MAX, and sorts them. So neither the answer nor its timing reveals anything about other
-/// documents.
+/// LIST_SCAN_MAX, and sorts them. So neither the response nor its timing reveals anything about
+/// other documents.
 static enum weft_status list_allowed_latest(struct listing *listing, const struct place *after)
 {
     struct node *node = listing->node;
@@ -303,7 +304,7 @@ static enum weft_status list_latest(struct listing *listing, const struct place 
 {
     struct span pattern;
     struct node *node = listing->node;
-    bool all = principal_next(node, listing->ask->who, (struct span){0}, &pattern) &&
+    bool all = principal_next(node, listing->params->who, (struct span){0}, &pattern) &&
                span_is(pattern, "*");
     return all ? archive_recent(&node->storage.archive, after->wall_ms, after->name, list_visit,
                                 listing)
@@ -312,36 +313,36 @@ static enum weft_status list_latest(struct listing *listing, const struct place 
 
 // ------------------------------------------------------------------------------------- the request
 
-uint32_t request_list_limit(const struct node_ask *ask)
+uint32_t request_list_limit(const struct request_params *params)
 {
-    uint32_t limit = ask->limit ? ask->limit : LIST_DEFAULT;
+    uint32_t limit = params->limit ? params->limit : LIST_DEFAULT;
     return limit < LIST_MAX ? limit : LIST_MAX;
 }
 
-void request_list(struct node *node, struct request_id id, const struct node_ask *ask)
+void request_list(struct node *node, struct request_id id, const struct request_params *params)
 {
     struct weft_buffer body;
     uint8_t search[LIST_SEARCH_BYTES_MAX];
     struct place after = {0};
-    if (ask->latest && !read_place(&after, ask->after)) {
+    if (params->latest && !read_place(&after, params->after)) {
         request_refuse(node, id, WIRE_BAD_REQUEST, LIST_AFTER_WRONG);
         return;
     }
-    if (ask->label.size > LIST_SEARCH_BYTES_MAX) {
+    if (params->label.size > LIST_SEARCH_BYTES_MAX) {
         request_refuse(node, id, WIRE_BAD_REQUEST, "search must have at most 256 bytes");
         return;
     }
-    fold_text(search, ask->label);
+    fold_text(search, params->label);
     weft_buffer_init(&body, &node->allocator);
     struct json json = {&body, false};
     struct listing listing = {.node = node,
                               .json = &json,
-                              .ask = ask,
-                              .search = {search, ask->label.size},
-                              .limit = request_list_limit(ask)};
+                              .params = params,
+                              .search = {search, params->label.size},
+                              .limit = request_list_limit(params)};
     json_raw(&json, "{\"documents\":[");
-    enum weft_status status = ask->latest ? list_latest(&listing, &after)
-                                          : list_allowed(&listing, ask->after, list_visit);
+    enum weft_status status = params->latest ? list_latest(&listing, &after)
+                                             : list_allowed(&listing, params->after, list_visit);
     json.failed |= status != WEFT_OK;
     request_put_next(&json, listing.more ? (struct span){listing.last, listing.last_size}
                                          : (struct span){0});

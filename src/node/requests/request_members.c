@@ -128,7 +128,7 @@ static void put_status(struct json *json, const struct node *node)
     json_add_u64(json, "commits_ms", metrics->commit_ms.sum_ms);
 }
 
-/// Writes the first line of the answer.
+/// Writes the first line of the response.
 static void put_cluster(struct json *json, const struct cluster_ids *ids)
 {
     json_raw(json, "{\"cluster\":");
@@ -160,25 +160,25 @@ void request_members(struct node *node, struct request_id id, const struct princ
     request_respond_json(node, id, 200, &json, NULL, NULL);
 }
 
-bool request_concerns_nodes(const struct node_ask *ask)
+bool request_concerns_nodes(const struct request_params *params)
 {
-    return ask->verb == NODE_ASK_LEAVE || ask->verb == NODE_ASK_FORGET ||
-           ask->verb == NODE_ASK_BACKUP;
+    return params->verb == NODE_ASK_LEAVE || params->verb == NODE_ASK_FORGET ||
+           params->verb == NODE_ASK_BACKUP;
 }
 
-void request_cluster(struct node *node, struct request_id id, const struct node_ask *ask)
+void request_cluster(struct node *node, struct request_id id, const struct request_params *params)
 {
     bool up = false;
     const char *trouble =
-        ask->verb == NODE_ASK_FORGET ? members_forget(node, ask->document, &up) : NULL;
+        params->verb == NODE_ASK_FORGET ? members_forget(node, params->document, &up) : NULL;
     if (trouble) {
         request_refuse(node, id, WIRE_NO_DOCUMENT, trouble);
         return;
     }
-    request_audit(node, ask, id, NULL, false);
+    request_audit(node, params, id, NULL, false);
     request_respond(node, id, 200, "application/json",
                     span_of_text(up ? "{\"up\":true}\n" : "{}\n"), NULL, NULL);
-    node->leaving |= ask->verb == NODE_ASK_LEAVE; // it drains after this event
+    node->leaving |= params->verb == NODE_ASK_LEAVE; // it drains after this event
 }
 
 uint32_t node_unready(const struct node *node)

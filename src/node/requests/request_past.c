@@ -59,13 +59,13 @@ static enum weft_status read_past(struct weft_buffer *text, struct node *node,
     return status ? status : weft_doc_text_at(text, room->doc, version->data, version->size);
 }
 
-void request_past(struct node *node, struct request_id id, const struct node_ask *ask,
+void request_past(struct node *node, struct request_id id, const struct request_params *params,
                   const struct room *room)
 {
     struct request_head head = {0};
     struct weft_buffer text;
     weft_buffer_init(&text, &node->allocator);
-    enum weft_status status = read_past(&text, node, room, ask->after);
+    enum weft_status status = read_past(&text, node, room, params->after);
     if (status == WEFT_OK) {
         epoch_hex(head.epoch, &room->head.epoch);
         request_respond(node, id, 200, "text/plain; charset=utf-8", span_of_buffer(&text), &head,

@@ -62,45 +62,46 @@ static void respond_labels(struct node *node, struct request_id id, struct room 
     request_respond_json(node, id, 200, &json, &head, room_on_disk(room) ? "durable" : NULL);
 }
 
-static const char *type_of(const struct node_ask *ask)
+static const char *type_of(const struct request_params *params)
 {
-    return ask->verb == NODE_ASK_TEXT ? "text/plain; charset=utf-8" : "application/octet-stream";
+    return params->verb == NODE_ASK_TEXT ? "text/plain; charset=utf-8" : "application/octet-stream";
 }
 
 /// Answers requests that need no body, because the requester has it already or asks only for its
 /// size. Does not read the text.
 static bool respond_without_body(struct node *node, struct request_id id,
-                                 const struct node_ask *ask, uint64_t text_size,
+                                 const struct request_params *params, uint64_t text_size,
                                  const struct request_head *head, const char *durability)
 {
-    bool same = ask->has.size > 0 && span_equal(ask->has, span_of_text(head->etag));
-    if (!same && (!ask->head || ask->verb != NODE_ASK_TEXT))
+    bool same = params->has.size > 0 && span_equal(params->has, span_of_text(head->etag));
+    if (!same && (!params->head || params->verb != NODE_ASK_TEXT))
         return false;
     struct span size = {NULL, same ? 0 : (size_t)text_size};
-    request_respond(node, id, same ? 304 : 200, type_of(ask), size, head, durability);
+    request_respond(node, id, same ? 304 : 200, type_of(params), size, head, durability);
     return true;
 }
 
 /// Answers with the text record, if nothing was journaled since. Nothing has to be decoded then.
-static bool read_cold_text(struct node *node, struct request_id id, const struct node_ask *ask)
+static bool read_cold_text(struct node *node, struct request_id id,
+                           const struct request_params *params)
 {
-    const struct document *document = documents_find(node, ask->document);
+    const struct document *document = documents_find(node, params->document);
     struct archive_head head;
     struct span text;
     if (document && document->room)
         return false;
-    if (archive_head(&head, &node->storage.archive, ask->document) || head.structure_size == 0 ||
+    if (archive_head(&head, &node->storage.archive, params->document) || head.structure_size == 0 ||
         document_last(document) > head.through)
         return false;
-    struct request_head said = request_head_of(&head.epoch, &head.digest);
-    if (respond_without_body(node, id, ask, head.text_size, &said, "durable"))
+    struct request_head headers = request_head_of(&head.epoch, &head.digest);
+    if (respond_without_body(node, id, params, head.text_size, &headers, "durable"))
         return true;
-    if (archive_text(&text, &node->storage.archive, &head, ask->document))
+    if (archive_text(&text, &node->storage.archive, &head, params->document))
         return false;
     uint64_t size;
-    if (ask->limit > 0 && utf8_take(&size, text, ask->limit))
+    if (params->limit > 0 && utf8_take(&size, text, params->limit))
         text.size = (size_t)size;
-    request_respond(node, id, 200, type_of(ask), text, &said, "durable");
+    request_respond(node, id, 200, type_of(params), text, &headers, "durable");
     return true;
 }
 
@@ -127,8 +128,8 @@ static enum weft_status read_text(struct weft_buffer *out, const struct weft_doc
     return status ? status : reading.status;
 }
 
-static void respond_document(struct node *node, struct request_id id, const struct node_ask *ask,
-                             struct room *room)
+static void respond_document(struct node *node, struct request_id id,
+                             const struct request_params *params, struct room *room)
 {
     struct weft_buffer body;
     struct weft_digest digest;
@@ -139,48 +140,49 @@ static void respond_document(struct node *node, struct request_id id, const stru
     struct request_head head = request_head_of(&room->head.epoch, &digest);
     const char *durability = room_on_disk(room) ? "durable" : NULL;
     uint64_t text_size = weft_doc_length(room->doc, WEFT_UTF8);
-    if (respond_without_body(node, id, ask, text_size, &head, durability))
+    if (respond_without_body(node, id, params, text_size, &head, durability))
         return;
-    if (download_suits(ask, room->doc)) {
-        download_begin(node, id, ask, room, &head);
+    if (download_suits(params, room->doc)) {
+        download_begin(node, id, params, room, &head);
         return;
     }
     weft_buffer_init(&body, &node->allocator);
-    if (ask->verb == NODE_ASK_TEXT ? read_text(&body, room->doc, ask->limit)
-                                   : weft_doc_delta_since(&body, room->doc, NULL, 0))
+    if (params->verb == NODE_ASK_TEXT ? read_text(&body, room->doc, params->limit)
+                                      : weft_doc_delta_since(&body, room->doc, NULL, 0))
         request_refuse(node, id, WIRE_INTERNAL, NULL);
     else
-        request_respond_large(node, id, type_of(ask), &body, &head, durability);
+        request_respond_large(node, id, type_of(params), &body, &head, durability);
     weft_buffer_finish(&body);
 }
 
-static bool read_document(struct node *node, struct request_id id, const struct node_ask *ask)
+static bool read_document(struct node *node, struct request_id id,
+                          const struct request_params *params)
 {
     struct room *room;
-    if (ask->verb == NODE_ASK_TEXT && read_cold_text(node, id, ask))
+    if (params->verb == NODE_ASK_TEXT && read_cold_text(node, id, params))
         return true;
-    enum weft_status status = room_open(node, ask->document, &room);
+    enum weft_status status = room_open(node, params->document, &room);
     if (status) {
         request_refuse(node, id, status == WEFT_MALFORMED ? WIRE_QUARANTINED : WIRE_INTERNAL, NULL);
         return true;
     }
     if (!room_clean(room))
         return false;
-    if (ask->verb == NODE_ASK_WATCH) {
-        watch_begin(node, id, ask, room);
+    if (params->verb == NODE_ASK_WATCH) {
+        watch_begin(node, id, params, room);
     } else if (weft_doc_stats(room->doc).atoms == 0) {
         request_refuse(node, id, WIRE_NO_DOCUMENT, NULL);
-    } else if (ask->verb == NODE_ASK_PAST) {
-        request_past(node, id, ask, room);
-    } else if (ask->verb == NODE_ASK_LABELS) {
+    } else if (params->verb == NODE_ASK_PAST) {
+        request_past(node, id, params, room);
+    } else if (params->verb == NODE_ASK_LABELS) {
         respond_labels(node, id, room);
-    } else if (ask->verb == NODE_ASK_TIMES) {
+    } else if (params->verb == NODE_ASK_TIMES) {
         respond_times(node, id, room);
-    } else if (ask->verb == NODE_ASK_DIGEST) {
+    } else if (params->verb == NODE_ASK_DIGEST) {
         request_respond_state(node, id, 200, room, UINT32_MAX,
                               room_on_disk(room) ? "durable" : NULL);
     } else {
-        respond_document(node, id, ask, room);
+        respond_document(node, id, params, room);
     }
     room_settle(node, room);
     return true;
@@ -228,20 +230,22 @@ static bool read_after(struct archive_recovery *after_out, struct span text)
            record_name_valid(after_out->document);
 }
 
-static void read_recoveries(struct node *node, struct request_id id, const struct node_ask *ask)
+static void read_recoveries(struct node *node, struct request_id id,
+                            const struct request_params *params)
 {
     struct weft_buffer body;
     struct archive_recovery after;
-    bool goes_on = ask->after.size > 0;
-    if (goes_on && (ask->after.size <= RECOVERY_EPOCH_DIGITS || !read_after(&after, ask->after))) {
+    bool goes_on = params->after.size > 0;
+    if (goes_on &&
+        (params->after.size <= RECOVERY_EPOCH_DIGITS || !read_after(&after, params->after))) {
         request_refuse(node, id, WIRE_BAD_REQUEST, LIST_AFTER_WRONG);
         return;
     }
     weft_buffer_init(&body, &node->allocator);
     struct json json = {&body, false};
-    struct listing listing = {.json = &json, .limit = request_list_limit(ask)};
+    struct listing listing = {.json = &json, .limit = request_list_limit(params)};
     json_raw(&json, "{\"recovery\":[");
-    if (archive_recoveries(&node->storage.archive, ask->document, goes_on ? &after : NULL,
+    if (archive_recoveries(&node->storage.archive, params->document, goes_on ? &after : NULL,
                            recovery_visit, &listing))
         json.failed = true;
     request_put_next(&json, listing.more ? (struct span){listing.last, listing.last_size}
@@ -249,17 +253,18 @@ static void read_recoveries(struct node *node, struct request_id id, const struc
     request_respond_json(node, id, 200, &json, NULL, NULL);
 }
 
-static void read_recovery(struct node *node, struct request_id id, const struct node_ask *ask)
+static void read_recovery(struct node *node, struct request_id id,
+                          const struct request_params *params)
 {
     struct request_head head = {0};
     struct weft_epoch epoch;
     struct weft_buffer body;
-    if (!epoch_from_hex(&epoch, ask->after)) {
+    if (!epoch_from_hex(&epoch, params->after)) {
         request_refuse(node, id, WIRE_BAD_REQUEST, "epoch must be the 48 hex digits of an epoch");
         return;
     }
     weft_buffer_init(&body, &node->allocator);
-    enum weft_status status = archive_recovery_text(&body, &node->storage.archive, ask->document,
+    enum weft_status status = archive_recovery_text(&body, &node->storage.archive, params->document,
                                                     &epoch, RECOVERY_READ_BYTES);
     if (status) {
         request_refuse(node, id, request_code_of(status),
@@ -268,34 +273,34 @@ static void read_recovery(struct node *node, struct request_id id, const struct 
                                               : NULL);
     } else {
         epoch_hex(head.epoch, &epoch);
-        request_audit(node, ask, id, &epoch, false);
+        request_audit(node, params, id, &epoch, false);
         request_respond(node, id, 200, "text/plain; charset=utf-8", span_of_buffer(&body), &head,
                         "durable");
     }
     weft_buffer_finish(&body);
 }
 
-bool request_read(struct node *node, struct request_id id, const struct node_ask *ask)
+bool request_read(struct node *node, struct request_id id, const struct request_params *params)
 {
-    switch (ask->verb) {
+    switch (params->verb) {
     case NODE_ASK_LIST:
-        request_list(node, id, ask);
+        request_list(node, id, params);
         return true;
     case NODE_ASK_CHANGES:
-        changes_begin(node, id, ask);
+        changes_begin(node, id, params);
         return true;
     case NODE_ASK_RECOVERY_LIST:
-        read_recoveries(node, id, ask);
+        read_recoveries(node, id, params);
         return true;
     case NODE_ASK_RECOVERY_TEXT:
-        read_recovery(node, id, ask);
+        read_recovery(node, id, params);
         return true;
     case NODE_ASK_ACCESS:
         request_respond_access(node, id);
         return true;
     case NODE_ASK_MEMBERS:
     case NODE_ASK_STATUS:
-        request_members(node, id, ask->who, ask->verb == NODE_ASK_STATUS);
+        request_members(node, id, params->who, params->verb == NODE_ASK_STATUS);
         return true;
     case NODE_ASK_TEXT:
     case NODE_ASK_PAST:
@@ -304,7 +309,7 @@ bool request_read(struct node *node, struct request_id id, const struct node_ask
     case NODE_ASK_LABELS:
     case NODE_ASK_TIMES:
     case NODE_ASK_WATCH:
-        return read_document(node, id, ask);
+        return read_document(node, id, params);
     default:
         request_refuse(node, id, WIRE_BAD_REQUEST, "verb");
         return true;

@@ -69,7 +69,8 @@ static enum weft_status rename_times(struct times *times_out, const struct times
 }
 
 /// Adds edits of the copy's epoch that the requester sent.
-static enum weft_status add_of_asker(struct node *node, struct weft_doc *doc, struct span delta)
+static enum weft_status add_from_requester(struct node *node, struct weft_doc *doc,
+                                           struct span delta)
 {
     struct weft_apply_result result;
     struct weft_delta_extent extent;
@@ -91,7 +92,7 @@ static enum weft_status gather(struct weft_doc **doc_out, struct times *times, s
         return status;
     if (status == WEFT_NOT_FOUND)
         status = weft_doc_create(doc_out, options);
-    return status ? status : add_of_asker(node, *doc_out, delta);
+    return status ? status : add_from_requester(node, *doc_out, delta);
 }
 
 /// Reads a copy. @param copy_out The caller must call put_back_finish(), even after an error.
@@ -211,8 +212,8 @@ static enum weft_status check_size(const struct node *node, const struct room *r
 }
 
 /// Applies the operations of a copy that the document lacks.
-static enum weft_status put_in(struct node *node, struct room *room, const struct node_ask *ask,
-                               const struct put_back *copy)
+static enum weft_status put_in(struct node *node, struct room *room,
+                               const struct request_params *params, const struct put_back *copy)
 {
     struct span name = document_name(room->document);
     struct weft_apply_result result = {0};
@@ -229,8 +230,8 @@ static enum weft_status put_in(struct node *node, struct room *room, const struc
     if (status || result.atoms_applied == 0)
         return status;
     node_log_document(node, NODE_LOG_NOTICE, "recovery_restored", name,
-                      "copy=%.*s atoms=%llu left_out=%u", (int)ask->after.size,
-                      (const char *)ask->after.data, (unsigned long long)result.atoms_applied,
+                      "copy=%.*s atoms=%llu left_out=%u", (int)params->after.size,
+                      (const char *)params->after.data, (unsigned long long)result.atoms_applied,
                       result.runs_invalid + result.runs_missing);
     return stage_times(node, room, &copy->times);
 }
@@ -251,17 +252,17 @@ static bool was_renewed(struct node *node, const struct room *room, struct weft_
 }
 
 enum weft_status request_apply_recovery(struct node *node, struct room *room,
-                                        const struct node_ask *ask)
+                                        const struct request_params *params)
 {
     struct weft_epoch epoch;
     struct put_back copy;
-    if (!epoch_from_hex(&epoch, ask->after))
+    if (!epoch_from_hex(&epoch, params->after))
         return WEFT_RANGE;
     if (was_renewed(node, room, epoch))
         return WEFT_INVALID;
-    enum weft_status status = read_copy(&copy, node, room, &epoch, ask->body);
+    enum weft_status status = read_copy(&copy, node, room, &epoch, params->body);
     status = status == WEFT_NOT_FOUND ? WEFT_RANGE : status;
-    status = status ? status : put_in(node, room, ask, &copy);
+    status = status ? status : put_in(node, room, params, &copy);
     put_back_finish(&copy);
     return status;
 }
@@ -302,7 +303,7 @@ void request_refuse_recovery(struct node *node, struct request_id id, enum weft_
 void request_remove_recovery(struct node *node, struct request *request, struct room *room)
 {
     struct weft_epoch copy;
-    if (!epoch_from_hex(&copy, request->ask.after)) {
+    if (!epoch_from_hex(&copy, request->params.after)) {
         request_fail(node, request, WIRE_BAD_REQUEST, "no such epoch");
         return;
     }

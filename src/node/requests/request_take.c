@@ -13,31 +13,31 @@
 #include "node/requests/watch.h"
 #include "node/storage/journal.h"
 
-static bool is_edit(const struct node_ask *ask)
+static bool is_edit(const struct request_params *params)
 {
-    return ask->verb == NODE_ASK_PUT || ask->verb == NODE_ASK_PATCH ||
-           ask->verb == NODE_ASK_CREATE || ask->verb == NODE_ASK_DELETE ||
-           ask->verb == NODE_ASK_ERASE || ask->verb == NODE_ASK_RENEW ||
-           ask->verb == NODE_ASK_RESTORE || ask->verb == NODE_ASK_LABEL ||
-           ask->verb == NODE_ASK_UNLABEL || ask->verb == NODE_ASK_RECOVERY_RESTORE ||
-           ask->verb == NODE_ASK_RECOVERY_REMOVE || request_edits_list(ask);
+    return params->verb == NODE_ASK_PUT || params->verb == NODE_ASK_PATCH ||
+           params->verb == NODE_ASK_CREATE || params->verb == NODE_ASK_DELETE ||
+           params->verb == NODE_ASK_ERASE || params->verb == NODE_ASK_RENEW ||
+           params->verb == NODE_ASK_RESTORE || params->verb == NODE_ASK_LABEL ||
+           params->verb == NODE_ASK_UNLABEL || params->verb == NODE_ASK_RECOVERY_RESTORE ||
+           params->verb == NODE_ASK_RECOVERY_REMOVE || request_edits_list(params);
 }
 
 /// Returns whether a request is accepted although the disk is full, because it frees space,
 /// or locks out whoever filled it.
-static bool makes_room(const struct node_ask *ask)
+static bool makes_room(const struct request_params *params)
 {
-    return ask->verb == NODE_ASK_DELETE || ask->verb == NODE_ASK_ERASE ||
-           ask->verb == NODE_ASK_RECOVERY_REMOVE || ask->verb == NODE_ASK_REVOKE;
+    return params->verb == NODE_ASK_DELETE || params->verb == NODE_ASK_ERASE ||
+           params->verb == NODE_ASK_RECOVERY_REMOVE || params->verb == NODE_ASK_REVOKE;
 }
 
-static bool names_document(const struct node_ask *ask)
+static bool names_document(const struct request_params *params)
 {
-    return (is_edit(ask) && !request_edits_list(ask)) || ask->verb == NODE_ASK_TEXT ||
-           ask->verb == NODE_ASK_PAST || ask->verb == NODE_ASK_DELTA ||
-           ask->verb == NODE_ASK_DIGEST || ask->verb == NODE_ASK_WATCH ||
-           ask->verb == NODE_ASK_LABELS || ask->verb == NODE_ASK_TIMES ||
-           ask->verb == NODE_ASK_RECOVERY_TEXT;
+    return (is_edit(params) && !request_edits_list(params)) || params->verb == NODE_ASK_TEXT ||
+           params->verb == NODE_ASK_PAST || params->verb == NODE_ASK_DELTA ||
+           params->verb == NODE_ASK_DIGEST || params->verb == NODE_ASK_WATCH ||
+           params->verb == NODE_ASK_LABELS || params->verb == NODE_ASK_TIMES ||
+           params->verb == NODE_ASK_RECOVERY_TEXT;
 }
 
 static void take_edit(struct node *node, struct request *request)
@@ -46,9 +46,9 @@ static void take_edit(struct node *node, struct request *request)
     if (node->draining) {
         code = WIRE_DRAINING;
     } else if (journal_writable(node, &code) ||
-               (code == WIRE_STORAGE_FULL && makes_room(&request->ask))) {
+               (code == WIRE_STORAGE_FULL && makes_room(&request->params))) {
         if (journal_accepts(node)) {
-            if (makes_room(&request->ask))
+            if (makes_room(&request->params))
                 node->store->frees(node->store);
             request_edit(node, request);
         } else {
@@ -59,62 +59,64 @@ static void take_edit(struct node *node, struct request *request)
     request_fail(node, request, code, NULL);
 }
 
-static void take(struct node *node, struct request_id id, const struct node_ask *ask)
+static void take(struct node *node, struct request_id id, const struct request_params *params)
 {
     struct request *request;
-    if (is_edit(ask)) {
-        request = request_create(node, id, ask);
+    if (is_edit(params)) {
+        request = request_create(node, id, params);
         if (request && journal_accepts(node)) {
-            request->ask.body = ask->body; // may be a whole document, so it is not copied
+            request->params.body = params->body; // may be a whole document, so it is not copied
             take_edit(node, request);
-        } else if (request && request_keep_body(node, request, ask->body)) {
+        } else if (request && request_keep_body(node, request, params->body)) {
             take_edit(node, request);
         }
-    } else if (request_concerns_nodes(ask)) {
-        request_cluster(node, id, ask);
-    } else if (!node->opened || !request_read(node, id, ask)) {
-        request = request_create(node, id, ask);
+    } else if (request_concerns_nodes(params)) {
+        request_cluster(node, id, params);
+    } else if (!node->opened || !request_read(node, id, params)) {
+        request = request_create(node, id, params);
         if (request)
             request_enqueue(node, request, false);
     }
 }
 
 /// With access control: finds out who sent the request, and continues if they are allowed to.
-static void take_allowed(struct node *node, struct request_id id, const struct node_ask *ask)
+static void take_allowed(struct node *node, struct request_id id,
+                         const struct request_params *params)
 {
-    struct node_ask asked = *ask;
-    if (!request_authorize(node, id, &asked))
+    struct request_params copy = *params;
+    if (!request_authorize(node, id, &copy))
         return;
-    if (request_edits_list(ask)) {
-        asked.document = span_of_text(ACCESS_LIST);
-        asked.agent = node_agent(node); // a new agent, so that no fork can remove the line
-        asked.author = asked.who->all ? (struct span){0} : principal_claims(asked.who).name;
+    if (request_edits_list(params)) {
+        copy.document = span_of_text(ACCESS_LIST);
+        copy.agent = node_agent(node); // a new agent, so that no fork can remove the line
+        copy.author = copy.who->all ? (struct span){0} : principal_claims(copy.who).name;
     }
-    take(node, id, &asked);
-    principal_release(node, asked.who);
+    take(node, id, &copy);
+    principal_release(node, copy.who);
 }
 
-void request_asked(struct node *node, struct request_id id, const struct node_ask *ask)
+void request_received(struct node *node, struct request_id id, const struct request_params *params)
 {
-    bool about_access = request_edits_list(ask) || ask->verb == NODE_ASK_ACCESS;
+    bool about_access = request_edits_list(params) || params->verb == NODE_ASK_ACCESS;
     if (about_access && !node->guard) {
         request_refuse(node, id, WIRE_BAD_REQUEST, "this node has no access control");
-    } else if (names_document(ask) && !record_name_valid(ask->document)) {
+    } else if (names_document(params) && !record_name_valid(params->document)) {
         request_refuse(
             node, id, WIRE_BAD_REQUEST,
             "a document's name must be valid UTF-8 without control characters, and not empty");
-    } else if (names_document(ask) && ask->document.size > node->limits.document_name_bytes_max) {
+    } else if (names_document(params) &&
+               params->document.size > node->limits.document_name_bytes_max) {
         request_refuse(node, id, WIRE_TOO_LARGE, "the name is longer than max_name_bytes");
-    } else if (ask->body.size > node->limits.document_bytes_max) {
+    } else if (params->body.size > node->limits.document_bytes_max) {
         request_refuse(node, id, WIRE_TOO_LARGE, "the body is larger than max_document_bytes");
     } else if (node->guard) {
-        take_allowed(node, id, ask);
-    } else if (is_edit(ask) && principal_right(node, NULL, ask->document) < RIGHT_WRITE) {
+        take_allowed(node, id, params);
+    } else if (is_edit(params) && principal_right(node, NULL, params->document) < RIGHT_WRITE) {
         // Rules written there now would take effect once the node has access control.
         request_refuse(node, id, WIRE_FORBIDDEN,
                        "names that begin with .weft/ are for weft itself");
     } else {
-        take(node, id, ask);
+        take(node, id, params);
     }
 }
 
@@ -122,15 +124,15 @@ void request_deferred(struct node *node, struct request *request)
 {
     if (request->gone) {
         request_destroy(node, request);
-    } else if (is_edit(&request->ask)) {
+    } else if (is_edit(&request->params)) {
         take_edit(node, request);
-    } else if (request_read(node, request->id, &request->ask)) {
+    } else if (request_read(node, request->id, &request->params)) {
         // A watch or a download has created a request of its own with the same id.
         if (request_find(node, request->id) == request) {
             request_destroy(node, request);
         } else {
             node->metrics.requests--;
-            principal_release(node, request->ask.who);
+            principal_release(node, request->params.who);
             node_free(node, request, sizeof(*request) + request->bytes_size);
         }
     } else {
@@ -150,7 +152,7 @@ void request_writable(struct node *node, struct request_id id)
         download_continue(node, request);
 }
 
-/// Ends a request if its answer is a stream. @return false if it is not.
+/// Ends a request if its response is a stream. @return false if it is not.
 static bool end_stream(struct node *node, struct request *request)
 {
     if (request->state == REQUEST_WATCHING)
@@ -178,7 +180,7 @@ void request_review(struct node *node)
         struct request *request = node->requests.table.slots[i].value;
         if (request &&
             (request->state == REQUEST_WATCHING || request->state == REQUEST_DOWNLOADING) &&
-            principal_right(node, request->ask.who, request->ask.document) < RIGHT_VIEW) {
+            principal_right(node, request->params.who, request->params.document) < RIGHT_VIEW) {
             node->links->stream_end(node->links, request->id);
             end_stream(node, request); // another request may take its place in the list
         } else {
@@ -197,8 +199,8 @@ void request_finish_all(struct node *node)
         }
     }
     idmap_finish(&node->requests.table);
-    node_free(node, node->requests.open.items,
-              node->requests.open.capacity * sizeof(struct request *));
-    node_free(node, node->requests.away.items,
-              node->requests.away.capacity * sizeof(struct request *));
+    node_free(node, node->requests.pending.items,
+              node->requests.pending.capacity * sizeof(struct request *));
+    node_free(node, node->requests.inflight.items,
+              node->requests.inflight.capacity * sizeof(struct request *));
 }

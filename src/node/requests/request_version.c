@@ -72,13 +72,13 @@ void request_refuse_version(struct node *node, struct request_id id, enum weft_s
 // --------------------------------------------------------------------------------------- restoring
 
 enum weft_status request_apply_restore(struct node *node, struct room *room,
-                                       const struct node_ask *ask, uint64_t agent)
+                                       const struct request_params *params, uint64_t agent)
 {
     struct weft_buffer *version = &node->version;
     uint64_t bytes = 0;
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
-    enum weft_status status = request_read_version(version, room, ask->body);
+    enum weft_status status = request_read_version(version, room, params->body);
     status = status
                  ? status
                  : weft_doc_length_at(&bytes, room->doc, WEFT_UTF8, version->data, version->size);

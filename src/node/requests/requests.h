@@ -26,16 +26,16 @@ struct changes_place;
 struct request {
     struct request_id id;
     enum request_state state;
-    bool gone;           // the requester disconnected, so no answer is sent
-    struct node_ask ask; // spans point into `bytes`; the body is the requester's or `text`
-    uint8_t *text;       // owned: a copy of the body while the request waits
+    bool gone;                    // the requester disconnected, so no response is sent
+    struct request_params params; // spans point into `bytes`; the body is the requester's or `text`
+    uint8_t *text;                // owned: a copy of the body while the request waits
     size_t text_size;
     struct room *room; // pinned while committing, watching or downloading
     bool created;      // the document did not exist before
     // No entry of its own shows which disks have it, because it changed nothing or was fenced.
     bool repeated;
     bool unfinished;         // more to do once this is on disk
-    uint16_t status;         // for the answer
+    uint16_t status;         // for the response
     struct weft_epoch epoch; // the epoch of its edit
     uint64_t sequence;       // REQUEST_AWAITING: entry of the own feed
     uint64_t barrier;
@@ -54,15 +54,15 @@ struct request {
 };
 
 /// The requests with edits in a group.
-struct staged_requests {
+struct request_batch {
     struct request **items;
     uint32_t count;
     uint32_t capacity;
 };
 
 struct requests {
-    struct staged_requests open;
-    struct staged_requests away;
+    struct request_batch pending;
+    struct request_batch inflight;
     struct idmap table; // by id
     struct request *awaiting;
     struct list followers; // of all documents

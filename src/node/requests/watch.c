@@ -66,8 +66,8 @@ static bool put_change(struct node *node, struct weft_buffer *out, struct room *
 static bool put_end(struct weft_buffer *event, const struct request *request)
 {
     struct json json = {event, false};
-    if (request->ask.agent)
-        json_add_u64(&json, "next", weft_doc_next_seq(request->room->doc, request->ask.agent));
+    if (request->params.agent)
+        json_add_u64(&json, "next", weft_doc_next_seq(request->room->doc, request->params.agent));
     json_raw(&json, "}\n\n");
     return !json.failed;
 }
@@ -82,7 +82,7 @@ static void send(struct node *node, struct request *request, struct weft_buffer 
     event->size = size;
 }
 
-static void remember_told(struct room *room)
+static void remember_sent(struct room *room)
 {
     if (weft_doc_digest(&room->told, room->doc))
         room->patches_lost = true; // no memory: send the whole text next time
@@ -124,7 +124,7 @@ void watch_flush(struct node *node, struct room *room)
     }
     room->patches.size = 0;
     room->patches_lost = false;
-    remember_told(room);
+    remember_sent(room);
     weft_buffer_finish(&change);
     weft_buffer_finish(&text);
 }
@@ -142,17 +142,18 @@ static bool is_current(struct room *room, struct span token)
                       (struct span){(const uint8_t *)etag, ETAG_BYTES - 1});
 }
 
-void watch_begin(struct node *node, struct request_id id, const struct node_ask *ask,
+void watch_begin(struct node *node, struct request_id id, const struct request_params *params,
                  struct room *room)
 {
     struct weft_buffer text;
-    struct request *request = request_create(node, id, ask);
+    struct request *request = request_create(node, id, params);
     if (!request)
         return;
     weft_buffer_init(&text, &node->allocator);
     request->room = room;
     room_pin(node, room);
-    if (!put_text(node, &text, room, !is_current(room, ask->after)) || !put_end(&text, request)) {
+    if (!put_text(node, &text, room, !is_current(room, params->after)) ||
+        !put_end(&text, request)) {
         request_fail_memory(node, request);
         weft_buffer_finish(&text);
         return;
@@ -164,7 +165,7 @@ void watch_begin(struct node *node, struct request_id id, const struct node_ask 
     response.epoch = span_of_text(epoch);
     response.body = span_of_buffer(&text);
     watch_flush(node, room); // earlier changes are not for this watcher
-    remember_told(room);
+    remember_sent(room);
     request->state = REQUEST_WATCHING;
     list_prepend(&room->watchers, &request->stream);
     node->metrics.watchers++;
@@ -191,7 +192,7 @@ void watch_writable(struct node *node, struct request *request)
     struct weft_buffer text;
     if (!request->behind || !room_clean(request->room) || !request->room->doc ||
         request->room->patches.size > 0)
-        return; // it will be told with the next change
+        return; // it gets the text with the next change
     weft_buffer_init(&text, &node->allocator);
     if (put_text(node, &text, request->room, true))
         send(node, request, &text);

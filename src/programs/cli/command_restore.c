@@ -24,18 +24,18 @@ int restore_document(struct remote *remote, struct asked *asked_out,
 {
     // Others may have edited the document after its version was read. Then this tries again.
     for (int i = 1;; i++) {
-        struct remote_ask ask = ask_of(arguments, "/restore");
+        struct remote_ask params = ask_of(arguments, "/restore");
         int code = asked_find(asked_out, arguments, "at");
         if (code != EXIT_FINE || !asked_out->begun)
             return code;
-        ask.body = span_of_buffer(&asked_out->version);
-        ask.fields[1] = asked_out->if_match;
-        code = remote_call(remote, &ask);
+        params.body = span_of_buffer(&asked_out->version);
+        params.fields[1] = asked_out->if_match;
+        code = remote_call(remote, &params);
         if (code == EXIT_FINE && remote->status == 412 && i < TRIES) {
             asked_finish(asked_out);
             continue;
         }
-        return code == EXIT_FINE && remote->status >= 300 ? remote_refusal(remote, &ask) : code;
+        return code == EXIT_FINE && remote->status >= 300 ? remote_refusal(remote, &params) : code;
     }
 }
 
@@ -100,11 +100,11 @@ const struct command restore_command = {
 static int run_renew(const struct arguments *arguments)
 {
     struct remote remote;
-    struct remote_ask ask = ask_of(arguments, "/renew");
+    struct remote_ask params = ask_of(arguments, "/renew");
     int code = remote_init(&remote, arguments_word(arguments, 0));
     if (code != EXIT_FINE)
         return code;
-    code = remote_expect(&remote, &ask);
+    code = remote_expect(&remote, &params);
     if (code == EXIT_FINE)
         remark("%s: renewed, in epoch %s; weft recovery ls lists the copy of what was before",
                arguments_word(arguments, 1), remote.epoch);
@@ -137,8 +137,8 @@ const struct command renew_command = {
 static int run_erase(const struct arguments *arguments)
 {
     const char *name = arguments_word(arguments, 1);
-    struct remote_ask ask = ask_of(arguments, "/erase");
-    int code = remote_once(arguments_word(arguments, 0), &ask, NULL);
+    struct remote_ask params = ask_of(arguments, "/erase");
+    int code = remote_once(arguments_word(arguments, 0), &params, NULL);
     if (code == EXIT_FINE)
         remark("%s: erased here; nodes that are away erase it when they return", name);
     return code;

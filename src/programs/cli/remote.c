@@ -100,49 +100,50 @@ static size_t take_head(char *data, size_t size, size_t count, void *context)
 
 /// Appends the URL and a NUL.
 static enum weft_status put_url(struct weft_buffer *url, const struct remote *remote,
-                                const struct remote_ask *ask)
+                                const struct remote_ask *params)
 {
     const char *base = remote->socket[0] != '\0' ? "http://localhost" : remote->base;
     enum weft_status status = weft_buffer_append(url, base, strlen(base));
-    for (size_t i = 0; ask->path[i] && status == WEFT_OK; i++) {
-        char *escaped = i % 2 != 0 ? curl_easy_escape(NULL, ask->path[i], 0) : NULL;
-        const char *part = i % 2 != 0 ? escaped : ask->path[i];
+    for (size_t i = 0; params->path[i] && status == WEFT_OK; i++) {
+        char *escaped = i % 2 != 0 ? curl_easy_escape(NULL, params->path[i], 0) : NULL;
+        const char *part = i % 2 != 0 ? escaped : params->path[i];
         status = part ? weft_buffer_append(url, part, strlen(part)) : WEFT_NO_MEMORY;
         curl_free(escaped);
     }
     return status == WEFT_OK ? weft_buffer_append(url, "", 1) : status;
 }
 
-static struct curl_slist *make_fields(const struct remote_ask *ask)
+static struct curl_slist *make_fields(const struct remote_ask *params)
 {
     char line[CREDENTIAL_BYTES_MAX + 64];
     struct span token = credential();
-    snprintf(line, sizeof(line), "Accept: %s", ask->accept ? ask->accept : "application/json");
+    snprintf(line, sizeof(line), "Accept: %s",
+             params->accept ? params->accept : "application/json");
     struct curl_slist *fields = curl_slist_append(NULL, line);
     if (token.size > 0) {
         snprintf(line, sizeof(line), "Authorization: Bearer %s", (const char *)token.data);
         fields = curl_slist_append(fields, line);
     }
-    if (ask->author) {
-        char *escaped = curl_easy_escape(NULL, ask->author, 0);
+    if (params->author) {
+        char *escaped = curl_easy_escape(NULL, params->author, 0);
         snprintf(line, sizeof(line), "X-Weft-Author: %s", escaped ? escaped : "");
         fields = curl_slist_append(fields, line);
         curl_free(escaped);
     }
-    if (ask->replicas > 1) {
-        snprintf(line, sizeof(line), "Prefer: wait=replicated:%" PRIu64, ask->replicas);
+    if (params->replicas > 1) {
+        snprintf(line, sizeof(line), "Prefer: wait=replicated:%" PRIu64, params->replicas);
         fields = curl_slist_append(fields, line);
     }
-    for (size_t i = 0; ask->fields[i]; i++)
-        fields = curl_slist_append(fields, ask->fields[i]);
+    for (size_t i = 0; params->fields[i]; i++)
+        fields = curl_slist_append(fields, params->fields[i]);
     // Do not wait for "100 Continue".
     return curl_slist_append(fields, "Expect:");
 }
 
-static void set_options(struct remote *remote, const struct remote_ask *ask, const char *url)
+static void set_options(struct remote *remote, const struct remote_ask *params, const char *url)
 {
     CURL *curl = remote->curl;
-    const char *method = ask->method ? ask->method : "GET";
+    const char *method = params->method ? params->method : "GET";
     curl_easy_reset(curl);
     curl_easy_setopt(curl, CURLOPT_URL, url);
     curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L); // documents may be named . or ..
@@ -161,24 +162,24 @@ static void set_options(struct remote *remote, const struct remote_ask *ask, con
         curl_easy_setopt(curl, CURLOPT_UNIX_SOCKET_PATH, remote->socket);
     if (method[0] == 'P') { // POST and PUT always have a body, even if it is empty
         curl_easy_setopt(curl, CURLOPT_POSTFIELDS,
-                         ask->body.size > 0 ? (const char *)ask->body.data : "");
-        curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)ask->body.size);
+                         params->body.size > 0 ? (const char *)params->body.data : "");
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)params->body.size);
     }
 }
 
-int remote_call(struct remote *remote, const struct remote_ask *ask)
+int remote_call(struct remote *remote, const struct remote_ask *params)
 {
     struct weft_buffer url;
     char reason[CURL_ERROR_SIZE] = "";
     weft_buffer_init(&url, NULL);
-    if (put_url(&url, remote, ask) != WEFT_OK) {
+    if (put_url(&url, remote, params) != WEFT_OK) {
         weft_buffer_finish(&url);
         return complain(EXIT_REFUSED, "out of memory");
     }
-    struct curl_slist *fields = make_fields(ask);
+    struct curl_slist *fields = make_fields(params);
     remote->body.size = 0;
     remote->etag[0] = remote->epoch[0] = remote->durability[0] = '\0';
-    set_options(remote, ask, (const char *)url.data);
+    set_options(remote, params, (const char *)url.data);
     curl_easy_setopt(remote->curl, CURLOPT_HTTPHEADER, fields);
     curl_easy_setopt(remote->curl, CURLOPT_ERRORBUFFER, reason);
     CURLcode code = curl_easy_perform(remote->curl);
@@ -207,7 +208,7 @@ int remote_call(struct remote *remote, const struct remote_ask *ask)
     return complain(EXIT_UNREACHABLE, "%s: %s", remote->base, why);
 }
 
-int remote_refusal(const struct remote *remote, const struct remote_ask *ask)
+int remote_refusal(const struct remote *remote, const struct remote_ask *params)
 {
     char subject[300];
     json_t *problem = json_loadb((const char *)remote->body.data, remote->body.size, 0, NULL);
@@ -215,10 +216,10 @@ int remote_refusal(const struct remote *remote, const struct remote_ask *ask)
     const char *detail = json_string_value(json_object_get(problem, "detail"));
     int code = EXIT_REFUSED;
     bool more = detail && detail[0] != '\0';
-    if (ask->subject)
-        snprintf(subject, sizeof(subject), "%s", ask->subject);
+    if (params->subject)
+        snprintf(subject, sizeof(subject), "%s", params->subject);
     else
-        snprintf(subject, sizeof(subject), "document \"%.200s\"", ask->path[1]);
+        snprintf(subject, sizeof(subject), "document \"%.200s\"", params->path[1]);
     if (more && remote->status == 404 && strcmp(detail, "no such document") == 0)
         more = false; // the subject names the document
     if (remote->status == 404 && (!reason || strcmp(reason, "no_document") != 0)) {
@@ -238,33 +239,35 @@ int remote_refusal(const struct remote *remote, const struct remote_ask *ask)
     return code;
 }
 
-int remote_expect(struct remote *remote, const struct remote_ask *ask)
+int remote_expect(struct remote *remote, const struct remote_ask *params)
 {
-    int code = remote_call(remote, ask);
+    int code = remote_call(remote, params);
     if (code != EXIT_FINE)
         return code;
-    return remote->status >= 200 && remote->status < 300 ? EXIT_FINE : remote_refusal(remote, ask);
+    return remote->status >= 200 && remote->status < 300 ? EXIT_FINE
+                                                         : remote_refusal(remote, params);
 }
 
-int remote_json(struct remote *remote, json_t **json_out, const struct remote_ask *ask)
+int remote_json(struct remote *remote, json_t **json_out, const struct remote_ask *params)
 {
-    int code = remote_expect(remote, ask);
+    int code = remote_expect(remote, params);
     if (code != EXIT_FINE)
         return code;
     json_t *json = json_loadb((const char *)remote->body.data, remote->body.size, 0, NULL);
     if (!json)
         return complain(EXIT_REFUSED, "%s%s: the answer is not JSON; is this a weft node?",
-                        remote->base, ask->path[0]);
+                        remote->base, params->path[0]);
     *json_out = json;
     return EXIT_FINE;
 }
 
-int remote_once(const char *place, const struct remote_ask *ask, json_t **answer_out)
+int remote_once(const char *place, const struct remote_ask *params, json_t **answer_out)
 {
     struct remote remote;
     int code = remote_init(&remote, place);
     if (code == EXIT_FINE)
-        code = answer_out ? remote_json(&remote, answer_out, ask) : remote_expect(&remote, ask);
+        code =
+            answer_out ? remote_json(&remote, answer_out, params) : remote_expect(&remote, params);
     remote_finish(&remote);
     return code;
 }

@@ -183,31 +183,31 @@ static void add_span(char *text, size_t size, const char *name, struct span span
     }
 }
 
-static void describe(char *text, size_t size, const struct node_ask *ask)
+static void describe(char *text, size_t size, const struct request_params *params)
 {
-    snprintf(text, size, "%s%s", verb_name(ask->verb), ask->latest ? " latest" : "");
-    add_span(text, size, "document", ask->document);
-    add_span(text, size, "prefix", ask->prefix);
-    add_span(text, size, "after", ask->after);
-    add_span(text, size, "label", ask->label);
-    add_span(text, size, "if_match", ask->if_match);
-    add_span(text, size, "has", ask->has);
-    add_span(text, size, "credential", ask->credential);
+    snprintf(text, size, "%s%s", verb_name(params->verb), params->latest ? " latest" : "");
+    add_span(text, size, "document", params->document);
+    add_span(text, size, "prefix", params->prefix);
+    add_span(text, size, "after", params->after);
+    add_span(text, size, "label", params->label);
+    add_span(text, size, "if_match", params->if_match);
+    add_span(text, size, "has", params->has);
+    add_span(text, size, "credential", params->credential);
     size_t used = strlen(text);
-    if (ask->agent > 0) {
-        snprintf(text + used, size - used, " id=%llx.%llu", (unsigned long long)ask->agent,
-                 (unsigned long long)ask->seq);
+    if (params->agent > 0) {
+        snprintf(text + used, size - used, " id=%llx.%llu", (unsigned long long)params->agent,
+                 (unsigned long long)params->seq);
         used = strlen(text);
     }
-    snprintf(text + used, size - used, " limit=%u wait=%u body=%zu", ask->limit, ask->wait_level,
-             ask->body.size);
-    if (ask->json) {
-        struct pack_reader reader = pack_reader_of(ask->body);
+    snprintf(text + used, size - used, " limit=%u wait=%u body=%zu", params->limit,
+             params->wait_level, params->body.size);
+    if (params->json) {
+        struct pack_reader reader = pack_reader_of(params->body);
         uint32_t count = pack_read_array(&reader);
         used = strlen(text);
         snprintf(text + used, size - used, " changes=%u", count);
     } else {
-        add_span(text, size, "text", ask->body);
+        add_span(text, size, "text", params->body);
     }
 }
 
@@ -224,35 +224,36 @@ static void watch_on(struct fake_node *fake, struct watcher *watcher)
     }
 }
 
-static void take_request(struct fake_node *fake, struct request_id id, const struct node_ask *ask)
+static void take_request(struct fake_node *fake, struct request_id id,
+                         const struct request_params *params)
 {
     char text[1024];
     struct node_response response = {.status = 200, .content_type = "text/plain; charset=utf-8"};
-    describe(text, sizeof(text), ask);
+    describe(text, sizeof(text), params);
     response.body = (struct span){(const uint8_t *)text, strlen(text)};
-    if (ask->document.size == 4 && memcmp(ask->document.data, "gone", 4) == 0) {
+    if (params->document.size == 4 && memcmp(params->document.data, "gone", 4) == 0) {
         response = (struct node_response){.status = 404};
-    } else if (ask->document.size == 4 && memcmp(ask->document.data, "late", 4) == 0) {
+    } else if (params->document.size == 4 && memcmp(params->document.data, "late", 4) == 0) {
         fake->late = id;
         return;
-    } else if (ask->document.size == 4 && memcmp(ask->document.data, "huge", 4) == 0) {
+    } else if (params->document.size == 4 && memcmp(params->document.data, "huge", 4) == 0) {
         static uint8_t huge[20 << 20];
         uint64_t end_ns = processor_ns() + 25000000; // large texts take time
         while (processor_ns() < end_ns)
             memset(huge, 'h', sizeof(huge));
         response.body = (struct span){huge, sizeof(huge)};
-    } else if (ask->verb == NODE_ASK_WATCH) {
+    } else if (params->verb == NODE_ASK_WATCH) {
         unsigned i = 0;
         while (fake->watchers[i].request.value != 0)
             i++;
         fake->watchers[i] = (struct watcher){.request = id, .left = 3};
         response.content_type = "text/event-stream";
         response.stream = true;
-    } else if (ask->verb == NODE_ASK_TEXT || ask->verb == NODE_ASK_PUT) {
+    } else if (params->verb == NODE_ASK_TEXT || params->verb == NODE_ASK_PUT) {
         response.etag = (struct span){(const uint8_t *)"00112233445566778899aabbccddeeff", 32};
         response.durability = "durable";
-        response.status = span_equal(ask->has, response.etag) ? 304 : 200;
-    } else if (ask->verb == NODE_ASK_DELTA) {
+        response.status = span_equal(params->has, response.etag) ? 304 : 200;
+    } else if (params->verb == NODE_ASK_DELTA) {
         response.epoch =
             (struct span){(const uint8_t *)"000000000000000100112233445566778899aabbccddeeff", 48};
     }
@@ -306,7 +307,7 @@ static void step(void *context, const struct node_event *event)
         break;
     case NODE_REQUEST:
         fake->counts.requests++;
-        take_request(fake, event->request, event->ask);
+        take_request(fake, event->request, event->params);
         break;
     case NODE_REQUEST_CLOSED:
         take_close(fake, event);

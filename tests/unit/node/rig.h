@@ -135,7 +135,7 @@ const struct wire_message *rig_find(struct rig *rig, uint32_t slot, enum wire_ty
 
 // Requests.
 /// Asks, settles, and leaves the answer in rig->response.
-void rig_ask(struct rig *rig, const struct node_ask *ask);
+void rig_submit(struct rig *rig, const struct request_params *params);
 /// The same for a document and a body. @return The status.
 uint16_t rig_request(struct rig *rig, enum node_verb verb, const char *name, const char *body);
 void rig_put(struct rig *rig, const char *name, const char *text);

@@ -9,38 +9,39 @@
 
 #define MANAGER "anna manage:*"
 
-static inline uint16_t ask_as(struct rig *rig, const char *credential, struct node_ask ask)
+static inline uint16_t submit_as(struct rig *rig, const char *credential,
+                                 struct request_params params)
 {
-    ask.credential = rig_text(credential);
-    rig_ask(rig, &ask);
+    params.credential = rig_text(credential);
+    rig_submit(rig, &params);
     return rig->response.status;
 }
 
 static inline uint16_t verb_as(struct rig *rig, const char *credential, enum node_verb verb,
                                const char *name)
 {
-    return ask_as(rig, credential,
-                  (struct node_ask){.verb = verb,
-                                    .document = rig_text(name),
-                                    .body = rig_text("text"),
-                                    .right = RIGHT_READ,
-                                    .grantee = rig_text("eve")});
+    return submit_as(rig, credential,
+                     (struct request_params){.verb = verb,
+                                             .document = rig_text(name),
+                                             .body = rig_text("text"),
+                                             .right = RIGHT_READ,
+                                             .grantee = rig_text("eve")});
 }
 
 static inline uint16_t grant(struct rig *rig, const char *who, enum right right,
                              const char *pattern)
 {
-    return ask_as(rig, MANAGER,
-                  (struct node_ask){.verb = NODE_ASK_GRANT,
-                                    .grantee = rig_text(who),
-                                    .right = right,
-                                    .prefix = rig_text(pattern)});
+    return submit_as(rig, MANAGER,
+                     (struct request_params){.verb = NODE_ASK_GRANT,
+                                             .grantee = rig_text(who),
+                                             .right = right,
+                                             .prefix = rig_text(pattern)});
 }
 
 static inline uint16_t revoke(struct rig *rig, const char *who)
 {
-    return ask_as(rig, MANAGER,
-                  (struct node_ask){.verb = NODE_ASK_REVOKE, .grantee = rig_text(who)});
+    return submit_as(rig, MANAGER,
+                     (struct request_params){.verb = NODE_ASK_REVOKE, .grantee = rig_text(who)});
 }
 
 static inline void join(struct rig *rig, uint32_t slot, const char *name)

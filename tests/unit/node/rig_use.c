@@ -97,45 +97,46 @@ uint32_t rig_join(struct rig *rig, uint32_t slot, const char *name)
     return room;
 }
 
-void rig_ask(struct rig *rig, const struct node_ask *ask)
+void rig_submit(struct rig *rig, const struct request_params *params)
 {
     uint32_t count = rig->response.count;
     rig_step(rig, &(struct node_event){
-                      .kind = NODE_REQUEST, .request = {++rig->next_request}, .ask = ask});
+                      .kind = NODE_REQUEST, .request = {++rig->next_request}, .params = params});
     rig_settle(rig);
     cr_assert_leq(rig->response.count, count + 1, "one answer to each request");
 }
 
 uint16_t rig_request(struct rig *rig, enum node_verb verb, const char *name, const char *body)
 {
-    rig_ask(rig,
-            &(struct node_ask){.verb = verb, .document = rig_text(name), .body = rig_text(body)});
+    rig_submit(rig, &(struct request_params){
+                        .verb = verb, .document = rig_text(name), .body = rig_text(body)});
     return rig->response.status;
 }
 
 void rig_put(struct rig *rig, const char *name, const char *text)
 {
-    rig_ask(rig, &(struct node_ask){
-                     .verb = NODE_ASK_PUT, .document = rig_text(name), .body = rig_text(text)});
+    rig_submit(rig, &(struct request_params){
+                        .verb = NODE_ASK_PUT, .document = rig_text(name), .body = rig_text(text)});
 }
 
 bool rig_shows(struct rig *rig, const char *name, const char *text)
 {
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_TEXT, .document = rig_text(name)});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_TEXT, .document = rig_text(name)});
     return rig->response.status == 200 && strcmp(rig->response.body, text) == 0;
 }
 
 bool rig_keeps(struct rig *rig, const char *text)
 {
     char names[8192];
-    rig_ask(rig, &(struct node_ask){
-                     .verb = NODE_ASK_RECOVERY_LIST, .document = rig_text(document), .limit = 100});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_LIST,
+                                             .document = rig_text(document),
+                                             .limit = 100});
     memcpy(names, rig->response.body, sizeof(names));
     for (const char *at = names; (at = strstr(at, "\"epoch\":\"")) != NULL;) {
         at += strlen("\"epoch\":\"");
-        rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_RECOVERY_TEXT,
-                                        .document = rig_text(document),
-                                        .after = {(const uint8_t *)at, 48}});
+        rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_TEXT,
+                                                 .document = rig_text(document),
+                                                 .after = {(const uint8_t *)at, 48}});
         cr_assert_eq(rig->response.status, 200);
         if (strstr(rig->response.body, text))
             return true;
@@ -181,9 +182,9 @@ void author_type(struct author *author, struct rig *rig, uint32_t slot, uint32_t
 bool rig_agree(struct rig *a, struct rig *b, const char *name)
 {
     char etag[64];
-    struct node_ask ask = {.verb = NODE_ASK_DIGEST, .document = rig_text(name)};
-    rig_ask(a, &ask);
+    struct request_params params = {.verb = NODE_ASK_DIGEST, .document = rig_text(name)};
+    rig_submit(a, &params);
     strcpy(etag, a->response.etag);
-    rig_ask(b, &ask);
+    rig_submit(b, &params);
     return etag[0] != '\0' && strcmp(etag, b->response.etag) == 0;
 }

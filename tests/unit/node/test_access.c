@@ -132,7 +132,7 @@ Test(access, each_verb_needs_its_right)
     cr_expect_eq(verb_as(rig, "17 manage:notes", NODE_ASK_ACCESS, ""), 403);
     cr_expect_eq(verb_as(rig, "17 manage:*", NODE_ASK_PUT, ".weft/access"), 403);
     cr_expect_eq(verb_as(rig, "17 manage:* operate", NODE_ASK_DELETE, ".weft/access"), 403);
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_STATUS, .trusted = true});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_STATUS, .trusted = true});
     cr_expect_eq(rig->response.status, 200, "the control socket may do everything");
 }
 
@@ -148,9 +148,9 @@ Test(access, lists_show_only_viewable_documents_and_end_on_a_viewable_name)
         char found[256] = "";
         char next[64] = "";
         for (int page = 0; page < 10; page++) {
-            struct node_ask ask = {
+            struct request_params params = {
                 .verb = NODE_ASK_LIST, .after = rig_text(next), .limit = 1, .latest = latest};
-            cr_assert_eq(ask_as(rig, "17 read:b/* view:b/2 write:team/x", ask), 200);
+            cr_assert_eq(submit_as(rig, "17 read:b/* view:b/2 write:team/x", params), 200);
             const char *name = strstr(rig->response.body, "\"name\":\"");
             if (name)
                 sscanf(name + 8, "%63[^\"]", found + strlen(found));
@@ -162,11 +162,11 @@ Test(access, lists_show_only_viewable_documents_and_end_on_a_viewable_name)
         }
         cr_expect_str_eq(found, "b/1b/2cteam/x");
     }
-    struct node_ask ask = {.verb = NODE_ASK_LIST, .latest = true};
-    cr_assert_eq(ask_as(rig, "17 view:z", ask), 200);
+    struct request_params params = {.verb = NODE_ASK_LIST, .latest = true};
+    cr_assert_eq(submit_as(rig, "17 view:z", params), 200);
     cr_expect_not_null(strstr(rig->response.body, "\"first_line\""));
     cr_expect_null(strstr(rig->response.body, "changed_by"), "who wrote is not for viewers");
-    cr_assert_eq(ask_as(rig, "17 read:z", ask), 200);
+    cr_assert_eq(submit_as(rig, "17 read:z", params), 200);
     cr_expect_not_null(strstr(rig->response.body, "changed_by"));
 }
 
@@ -177,11 +177,11 @@ Test(access, a_very_long_pattern_does_not_cut_lists_short)
     memset(pattern, 'e', sizeof pattern - 1);
     cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
     rig_wait(rig, 5000);
-    struct node_ask ask = {.verb = NODE_ASK_GRANT,
-                           .grantee = rig_text("anyone"),
-                           .right = RIGHT_VIEW,
-                           .prefix = rig_text(pattern)};
-    cr_assert_eq(ask_as(rig, "eve manage:e*", ask), 200);
+    struct request_params params = {.verb = NODE_ASK_GRANT,
+                                    .grantee = rig_text("anyone"),
+                                    .right = RIGHT_VIEW,
+                                    .prefix = rig_text(pattern)};
+    cr_assert_eq(submit_as(rig, "eve manage:e*", params), 200);
     cr_assert_eq(verb_as(rig, "17 read:notes", NODE_ASK_LIST, ""), 200);
     cr_expect_not_null(strstr(rig->response.body, "\"name\":\"notes\""));
 }
@@ -284,9 +284,10 @@ Test(access, a_revocation_voids_earlier_tokens_and_links_made_with_them)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_WATCH,
-                                    .document = rig_text(document),
-                                    .credential = rig_text("- view:notes by:17 issued:5")});
+    rig_submit(rig,
+               &(struct request_params){.verb = NODE_ASK_WATCH,
+                                        .document = rig_text(document),
+                                        .credential = rig_text("- view:notes by:17 issued:5")});
     cr_assert_eq(rig->response.status, 200);
     uint64_t stream = rig->next_request;
     cr_assert_eq(revoke(rig, "17"), 200);
@@ -300,14 +301,16 @@ Test(access, a_revocation_voids_earlier_tokens_and_links_made_with_them)
     cr_expect_eq(verb_as(rig, "17 write:notes issued:99999999", NODE_ASK_MEMBERS, ""), 200);
     cr_expect_eq(verb_as(rig, "17 write:notes issued:99999999", NODE_ASK_TEXT, document), 200);
     cr_expect_eq(verb_as(rig, "- read:notes by:18 issued:5", NODE_ASK_TEXT, document), 200);
-    cr_assert_eq(ask_as(rig, MANAGER,
-                        (struct node_ask){.verb = NODE_ASK_REVOKE, .prefix = rig_text("notes")}),
-                 200);
+    cr_assert_eq(
+        submit_as(rig, MANAGER,
+                  (struct request_params){.verb = NODE_ASK_REVOKE, .prefix = rig_text("notes")}),
+        200);
     cr_expect_eq(verb_as(rig, "- read:notes by:18 issued:5", NODE_ASK_TEXT, document), 403);
     cr_expect_eq(verb_as(rig, "18 read:notes issued:5", NODE_ASK_TEXT, document), 200);
     cr_expect_eq(verb_as(rig, "- manage:* by:18 issued:5", NODE_ASK_TEXT, document), 200);
     cr_assert_eq(
-        ask_as(rig, MANAGER, (struct node_ask){.verb = NODE_ASK_REVOKE, .prefix = rig_text("*")}),
+        submit_as(rig, MANAGER,
+                  (struct request_params){.verb = NODE_ASK_REVOKE, .prefix = rig_text("*")}),
         200);
     cr_expect_eq(verb_as(rig, "- manage:* by:18 issued:5", NODE_ASK_TEXT, document), 403);
 }
@@ -331,9 +334,9 @@ Test(access, names_that_imitate_list_entries_or_groups_gain_no_rights)
 Test(access, locking_out_someone_called_before_does_not_revive_links)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
-    struct node_ask unshare = {.verb = NODE_ASK_REVOKE, .prefix = rig_text(document)};
+    struct request_params unshare = {.verb = NODE_ASK_REVOKE, .prefix = rig_text(document)};
     cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
-    cr_assert_eq(ask_as(rig, MANAGER, unshare), 200);
+    cr_assert_eq(submit_as(rig, MANAGER, unshare), 200);
     cr_assert_eq(revoke(rig, "before"), 200);
     cr_expect_eq(verb_as(rig, "- read:notes by:18 issued:5", NODE_ASK_TEXT, document), 403);
 }
@@ -351,12 +354,12 @@ Test(access, a_pattern_with_two_stars_does_not_include_the_one_with_one)
 Test(access, a_link_issued_for_an_operator_grants_no_operator_rights)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
-    struct node_ask ask = {.verb = NODE_ASK_GRANT,
-                           .grantee = rig_text("ops"),
-                           .right = RIGHT_OPERATE,
-                           .prefix = rig_text("*")};
-    cr_expect_eq(ask_as(rig, MANAGER, ask), 403);
-    cr_assert_eq(ask_as(rig, "17 operate", ask), 200);
+    struct request_params params = {.verb = NODE_ASK_GRANT,
+                                    .grantee = rig_text("ops"),
+                                    .right = RIGHT_OPERATE,
+                                    .prefix = rig_text("*")};
+    cr_expect_eq(submit_as(rig, MANAGER, params), 403);
+    cr_assert_eq(submit_as(rig, "17 operate", params), 200);
     cr_expect_eq(verb_as(rig, "ops view:notes", NODE_ASK_STATUS, ""), 200);
     cr_expect_eq(verb_as(rig, "ops view:notes by:anna", NODE_ASK_STATUS, ""), 403);
 }
@@ -394,9 +397,10 @@ Test(access, a_viewer_receives_no_deleted_text)
 Test(access, who_may_only_view_cannot_ask_about_an_agent)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
-    struct node_ask ask = {.verb = NODE_ASK_WATCH, .document = rig_text(document), .agent = 5};
-    cr_expect_eq(ask_as(rig, "18 view:notes", ask), 403);
-    cr_expect_eq(ask_as(rig, "18 read:notes", ask), 200);
+    struct request_params params = {
+        .verb = NODE_ASK_WATCH, .document = rig_text(document), .agent = 5};
+    cr_expect_eq(submit_as(rig, "18 view:notes", params), 403);
+    cr_expect_eq(submit_as(rig, "18 read:notes", params), 200);
 }
 
 Test(access, a_full_list_still_locks_people_out)
@@ -411,16 +415,16 @@ Test(access, a_full_list_still_locks_people_out)
     cr_expect_eq(grant(rig, "18", RIGHT_NONE, pattern), 200);
     cr_expect_eq(grant(rig, "18", RIGHT_READ, "notes"), 200);
 
-    struct node_ask ask = {.verb = NODE_ASK_GRANT,
-                           .grantee = rig_text("20"),
-                           .right = RIGHT_READ,
-                           .prefix = rig_text("eve/x")};
-    cr_expect_eq(ask_as(rig, "eve manage:eve/*", ask), 200);
+    struct request_params params = {.verb = NODE_ASK_GRANT,
+                                    .grantee = rig_text("20"),
+                                    .right = RIGHT_READ,
+                                    .prefix = rig_text("eve/x")};
+    cr_expect_eq(submit_as(rig, "eve manage:eve/*", params), 200);
     for (int i = 0; i < 4; i++) { // its history stays
         cr_assert_eq(grant(rig, "18", RIGHT_READ, pattern), 200);
         cr_assert_eq(grant(rig, "18", RIGHT_NONE, pattern), 200);
     }
-    cr_expect_eq(ask_as(rig, "eve manage:eve/*", ask), 413);
+    cr_expect_eq(submit_as(rig, "eve manage:eve/*", params), 413);
     cr_expect_eq(revoke(rig, "eve"), 200);
 }
 
@@ -428,15 +432,16 @@ Test(access, who_manages_one_document_cannot_fill_the_list)
 {
     static char name[300000];
     struct rig *rig = rig_start_guarded("a", NULL);
-    struct node_ask ask = {.verb = NODE_ASK_GRANT, .right = RIGHT_READ, .prefix = rig_text("eve")};
+    struct request_params params = {
+        .verb = NODE_ASK_GRANT, .right = RIGHT_READ, .prefix = rig_text("eve")};
     for (char letter = 'a'; letter < 'f'; letter++) {
-        ask.grantee = (struct span){memset(name, letter, sizeof name), sizeof name};
-        cr_expect_eq(ask_as(rig, "eve manage:eve", ask), letter < 'c' ? 200 : 413);
+        params.grantee = (struct span){memset(name, letter, sizeof name), sizeof name};
+        cr_expect_eq(submit_as(rig, "eve manage:eve", params), letter < 'c' ? 200 : 413);
     }
-    struct node_ask links = {.verb = NODE_ASK_REVOKE, .prefix = rig_text("notes")};
-    cr_expect_eq(ask_as(rig, MANAGER, links), 200);
-    ask.right = RIGHT_NONE;
-    cr_expect_eq(ask_as(rig, "eve manage:eve", ask), 200, "she can still take rights back");
+    struct request_params links = {.verb = NODE_ASK_REVOKE, .prefix = rig_text("notes")};
+    cr_expect_eq(submit_as(rig, MANAGER, links), 200);
+    params.right = RIGHT_NONE;
+    cr_expect_eq(submit_as(rig, "eve manage:eve", params), 200, "she can still take rights back");
 }
 
 Test(access, the_limits_for_documents_do_not_keep_people_from_being_locked_out)
@@ -444,13 +449,13 @@ Test(access, the_limits_for_documents_do_not_keep_people_from_being_locked_out)
     static char name[400000];
     struct rig *a = rig_start_guarded("a", NULL);
     struct rig *b = rig_start_guarded("b", "a");
-    struct node_ask ask = {.verb = NODE_ASK_GRANT,
-                           .grantee = {memset(name, 'x', sizeof name), sizeof name},
-                           .right = RIGHT_READ,
-                           .prefix = rig_text("eve")};
+    struct request_params params = {.verb = NODE_ASK_GRANT,
+                                    .grantee = {memset(name, 'x', sizeof name), sizeof name},
+                                    .right = RIGHT_READ,
+                                    .prefix = rig_text("eve")};
     a->node->limits.document_bytes_max = b->node->limits.document_bytes_max = 64 << 10;
     rig_mesh(8000);
-    (void)ask_as(a, "eve manage:eve", ask);
+    (void)submit_as(a, "eve manage:eve", params);
     rig_mesh(4000);
     cr_assert_eq(a->response.status, 200);
     (void)revoke(a, "eve");
@@ -505,8 +510,8 @@ Test(access, while_the_list_is_damaged_only_the_control_socket_is_served)
     rig_sign_in(rig, 0, MANAGER);
     join(rig, 0, document);
     expect_error(rig, 0, WIRE_AUTH_UNAVAILABLE); // FORBIDDEN would end their local copy
-    rig_ask(rig, &(struct node_ask){
-                     .verb = NODE_ASK_TEXT, .document = rig_text(document), .trusted = true});
+    rig_submit(rig, &(struct request_params){
+                        .verb = NODE_ASK_TEXT, .document = rig_text(document), .trusted = true});
     cr_expect_eq(rig->response.status, 200);
 }
 

@@ -34,10 +34,10 @@ Test(access_cluster, a_revocation_reports_how_many_nodes_enforce_it)
     rig_sign_in(b, 0, "17 write:notes");
     rig_join(b, 0, document);
     uint32_t answers = a->response.count;
-    struct node_ask ask = {
+    struct request_params params = {
         .verb = NODE_ASK_REVOKE, .grantee = rig_text("17"), .credential = rig_text(MANAGER)};
-    rig_step(
-        a, &(struct node_event){.kind = NODE_REQUEST, .request = {++a->next_request}, .ask = &ask});
+    rig_step(a, &(struct node_event){
+                    .kind = NODE_REQUEST, .request = {++a->next_request}, .params = &params});
     rig_settle(a);
     cr_expect_eq(a->response.count, answers, "b has not confirmed it yet");
     rig_mesh(300);
@@ -46,8 +46,8 @@ Test(access_cluster, a_revocation_reports_how_many_nodes_enforce_it)
     cr_expect_eq(verb_as(b, "17 write:notes", NODE_ASK_TEXT, document), 403);
 
     apart(a, b, 5000);
-    rig_step(
-        a, &(struct node_event){.kind = NODE_REQUEST, .request = {++a->next_request}, .ask = &ask});
+    rig_step(a, &(struct node_event){
+                    .kind = NODE_REQUEST, .request = {++a->next_request}, .params = &params});
     apart(a, b, 4000);
     cr_expect_str_eq(a->response.body, "{\"in_force\":1,\"of\":2}\n");
 }
@@ -173,7 +173,7 @@ Test(access_cluster, lists_changed_on_both_sides_of_a_partition_merge)
 
 static bool has_copies(struct rig *rig)
 {
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_RECOVERY_LIST});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_LIST});
     return strstr(rig->response.body, "\"epoch\"") != NULL;
 }
 
@@ -216,11 +216,13 @@ Test(access_cluster, erasing_leaves_nothing_on_any_node_however_long_it_was_away
         rig_mesh(100);
     }
     rig_put(c, document, "a secret kept");
-    rig_ask(a, &(struct node_ask){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
-    rig_ask(a, &(struct node_ask){.verb = NODE_ASK_ERASE, .document = rig_text(document)});
+    rig_submit(a,
+               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
+    rig_submit(a, &(struct request_params){.verb = NODE_ASK_ERASE, .document = rig_text(document)});
     cr_assert_eq(a->response.status, 200);
     rig_put(a, document, "new");
-    rig_ask(a, &(struct node_ask){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
+    rig_submit(a,
+               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
     rig_restart(b);
     rig_mesh(20000);
     struct rig *const rigs[] = {a, b, c};

@@ -195,10 +195,10 @@ Test(hostile, peer_messages, .timeout = 60)
         weft_buffer_init(&said.bus[type], NULL);
     rig_put(a, document, "text");
     rig_mesh(1000);
-    rig_ask(a, &(struct node_ask){.verb = NODE_ASK_PUT,
-                                  .document = rig_text(document),
-                                  .body = rig_text("text two"),
-                                  .wait_level = 2});
+    rig_submit(a, &(struct request_params){.verb = NODE_ASK_PUT,
+                                           .document = rig_text(document),
+                                           .body = rig_text("text two"),
+                                           .wait_level = 2});
     listen(&said, a);
     rig_mesh(50);
     rig_wait(b, 20);

@@ -15,11 +15,12 @@ Test(journal, edits_acked_as_durable_survive_a_kill)
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_put(rig, document, "kept");
     cr_assert_str_eq(rig->response.durability, "durable");
-    rig_step(rig, &(struct node_event){.kind = NODE_REQUEST,
-                                       .request = {++rig->next_request},
-                                       .ask = &(struct node_ask){.verb = NODE_ASK_PUT,
-                                                                 .document = rig_text("other"),
-                                                                 .body = rig_text("not yet")}});
+    rig_step(rig,
+             &(struct node_event){.kind = NODE_REQUEST,
+                                  .request = {++rig->next_request},
+                                  .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                                                                     .document = rig_text("other"),
+                                                                     .body = rig_text("not yet")}});
     rig_turn(rig); // killed before that group reaches the disk
     rig_restart(rig);
     cr_assert(rig_shows(rig, document, "kept"));
@@ -64,10 +65,10 @@ Test(journal, one_group_merges_only_one_large_document)
     cr_assert_not_null(text);
     memset(text, 'a', size);
     for (name[0] = '0'; name[0] < '0' + documents; name[0]++) { // all in one turn
-        struct node_ask put = {
+        struct request_params put = {
             .verb = NODE_ASK_PUT, .document = rig_text(name), .body = rig_text(text)};
         rig_step(rig, &(struct node_event){
-                          .kind = NODE_REQUEST, .request = {++rig->next_request}, .ask = &put});
+                          .kind = NODE_REQUEST, .request = {++rig->next_request}, .params = &put});
     }
     rig_settle(rig);
     cr_expect_eq(rig->response.count, documents);
@@ -97,12 +98,12 @@ Test(journal, a_large_text_is_not_rewritten_for_every_small_change)
     cr_expect_gt(node_metrics(rig->node)->merges, before);
     cr_expect_leq(node_metrics(rig->node)->merges - before, 2);
     free(text);
-    struct node_ask ask = {.verb = NODE_ASK_DIGEST, .document = rig_text(document)};
+    struct request_params params = {.verb = NODE_ASK_DIGEST, .document = rig_text(document)};
     char digest[sizeof(rig->response.body)];
-    rig_ask(rig, &ask);
+    rig_submit(rig, &params);
     memcpy(digest, rig->response.body, sizeof(digest));
     rig_restart(rig);
-    rig_ask(rig, &ask);
+    rig_submit(rig, &params);
     cr_expect_str_eq(rig->response.body, digest);
 }
 
@@ -127,13 +128,13 @@ Test(journal, a_full_disk_still_serves_reads_and_recovers_automatically)
     rig_put(rig, document, "more");
     cr_assert_eq(rig->response.status, 507);
     // What makes room is taken all the same.
-    struct node_ask ask = {.verb = NODE_ASK_DELETE, .document = rig_text(document)};
-    rig_ask(rig, &ask);
+    struct request_params params = {.verb = NODE_ASK_DELETE, .document = rig_text(document)};
+    rig_submit(rig, &params);
     cr_assert_eq(rig->response.status, 200);
     cr_assert(rig_keeps(rig, "kept"));
-    ask.verb = NODE_ASK_RECOVERY_REMOVE;
-    ask.after = rig_text("000000000000000000000000000000000000000000000000");
-    rig_ask(rig, &ask);
+    params.verb = NODE_ASK_RECOVERY_REMOVE;
+    params.after = rig_text("000000000000000000000000000000000000000000000000");
+    rig_submit(rig, &params);
     cr_assert_eq(rig->response.status, 200);
     cr_assert_not(rig_keeps(rig, "kept"));
     rig_wait(rig, SPACE_PROBE_MS);
@@ -150,10 +151,10 @@ Test(journal, a_full_disk_still_serves_reads_and_recovers_automatically)
 Test(journal, a_hanging_disk_is_reported_until_the_next_fast_write)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
-    struct node_ask put = {
+    struct request_params put = {
         .verb = NODE_ASK_PUT, .document = rig_text(document), .body = rig_text("slow")};
     rig_step(rig, &(struct node_event){
-                      .kind = NODE_REQUEST, .request = {++rig->next_request}, .ask = &put});
+                      .kind = NODE_REQUEST, .request = {++rig->next_request}, .params = &put});
     rig_turn(rig);
     rig->now_ms += COMMIT_LATE_MS;
     rig_step(rig, &(struct node_event){.kind = NODE_TICK});
@@ -194,10 +195,10 @@ Test(journal, a_failed_commit_that_merged_and_pruned_loses_nothing)
 {
     struct rig *rig = rig_start("a", &(struct node_limits){.journal_bytes_max = 1}, NULL);
     struct node_event event = {.kind = NODE_COMMITTED};
-    struct node_ask put = {
+    struct request_params put = {
         .verb = NODE_ASK_PUT, .document = rig_text(document), .body = rig_text("kept")};
     rig_step(rig, &(struct node_event){
-                      .kind = NODE_REQUEST, .request = {++rig->next_request}, .ask = &put});
+                      .kind = NODE_REQUEST, .request = {++rig->next_request}, .params = &put});
     rig_turn(rig);
     cr_assert(sim_store_sync(rig->store));
     cr_assert(sim_store_next(rig->store, &event.group, &event.status));
@@ -279,7 +280,8 @@ Test(journal, lookups_of_missing_documents_hold_no_memory)
     for (int i = 0; i < 20; i++) {
         char name[16];
         snprintf(name, sizeof(name), "none %d", i);
-        rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_DIGEST, .document = rig_text(name)});
+        rig_submit(rig,
+                   &(struct request_params){.verb = NODE_ASK_DIGEST, .document = rig_text(name)});
         cr_assert_eq(rig->response.status, 404);
     }
     rig_wait(rig, 100);
@@ -318,12 +320,12 @@ Test(journal, every_edit_is_answered_even_when_memory_runs_out)
         for (int i = 0; i < EDITS; i++) {
             char text[16];
             snprintf(text, sizeof(text), "edit %d", i);
-            rig_step(rig,
-                     &(struct node_event){.kind = NODE_REQUEST,
-                                          .request = {++rig->next_request},
-                                          .ask = &(struct node_ask){.verb = NODE_ASK_PUT,
-                                                                    .document = rig_text(document),
-                                                                    .body = rig_text(text)}});
+            rig_step(rig, &(struct node_event){
+                              .kind = NODE_REQUEST,
+                              .request = {++rig->next_request},
+                              .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                                                                 .document = rig_text(document),
+                                                                 .body = rig_text(text)}});
         }
         rig->memory.fail_from = UINT64_MAX;
         rig_settle(rig);

@@ -12,24 +12,24 @@ TestSuite(lists, .fini = rig_finish_all);
 
 static void put_as(struct rig *rig, const char *name, const char *text, const char *author)
 {
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_PUT,
-                                    .document = rig_text(name),
-                                    .body = rig_text(text),
-                                    .author = rig_text(author)});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PUT,
+                                             .document = rig_text(name),
+                                             .body = rig_text(text),
+                                             .author = rig_text(author)});
     cr_assert_lt(rig->response.status, 300);
 }
 
 /// The names that a list has, page after page, and whether each page is as long as it may be.
-static const char *names(struct rig *rig, struct node_ask ask)
+static const char *names(struct rig *rig, struct request_params params)
 {
     static char found[512];
     char after[128] = "";
     found[0] = '\0';
-    ask.verb = NODE_ASK_LIST;
-    ask.latest = true;
+    params.verb = NODE_ASK_LIST;
+    params.latest = true;
     for (int page = 0; page < 100; page++) {
-        ask.after = rig_text(after);
-        rig_ask(rig, &ask);
+        params.after = rig_text(after);
+        rig_submit(rig, &params);
         cr_assert_eq(rig->response.status, 200, "%s", rig->response.body);
         for (const char *at = rig->response.body; (at = strstr(at, "{\"name\":\"")); at++)
             sscanf(at + 9, "%63[^\"]", strcat(found, " ") + strlen(found));
@@ -43,7 +43,8 @@ static const char *names(struct rig *rig, struct node_ask ask)
 
 static bool says(struct rig *rig, const char *name, const char *what)
 {
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_LIST, .prefix = rig_text(name), .limit = 1});
+    rig_submit(
+        rig, &(struct request_params){.verb = NODE_ASK_LIST, .prefix = rig_text(name), .limit = 1});
     return strstr(rig->response.body, what) != NULL;
 }
 
@@ -62,14 +63,15 @@ static struct rig *start_with_three(void)
 Test(lists, recently_changed_documents_come_first_with_author_and_first_line)
 {
     struct rig *rig = start_with_three();
-    const struct node_ask all = {.limit = 2};
+    const struct request_params all = {.limit = 2};
     cr_expect_str_eq(names(rig, all), " Old Minutes Plan");
     for (int life = 0; life < 2; life++) {
         put_as(rig, "Plan", life ? "Freeze later." : "Freeze on the 5th.", "Ada");
         cr_expect_str_eq(names(rig, all), " Plan Old Minutes");
         cr_expect(says(rig, "Plan", ",\"changed_by\":\"Ada\",\"first_line\":\"Freeze "));
         cr_expect(says(rig, "Old", ",\"changed_by\":\"Eve\",\"first_line\":\"x\"}"));
-        rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_DELETE, .document = rig_text("Old")});
+        rig_submit(rig,
+                   &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text("Old")});
         rig_wait(rig, 2000);
         cr_expect_str_eq(names(rig, all), " Plan Minutes");
         rig_restart(rig);
@@ -77,8 +79,8 @@ Test(lists, recently_changed_documents_come_first_with_author_and_first_line)
         put_as(rig, "Old", "x", "Eve");
         rig_wait(rig, 2000);
     }
-    rig_ask(rig,
-            &(struct node_ask){.verb = NODE_ASK_LIST, .latest = true, .after = rig_text("Plan")});
+    rig_submit(rig, &(struct request_params){
+                        .verb = NODE_ASK_LIST, .latest = true, .after = rig_text("Plan")});
     cr_expect_eq(rig->response.status, 400);
 }
 
@@ -104,9 +106,9 @@ Test(lists, searching_names_and_first_lines_ignores_case)
                     {"then wait", ""}};
     struct rig *rig = start_with_three();
     for (size_t i = 0; i < sizeof searches / sizeof *searches; i++)
-        cr_expect_str_eq(names(rig, (struct node_ask){.label = rig_text(searches[i].search)}),
+        cr_expect_str_eq(names(rig, (struct request_params){.label = rig_text(searches[i].search)}),
                          searches[i].names, "%s", searches[i].search);
-    cr_expect_str_eq(names(rig, (struct node_ask){.prefix = rig_text("M")}), " Minutes");
+    cr_expect_str_eq(names(rig, (struct request_params){.prefix = rig_text("M")}), " Minutes");
 }
 
 /// Makes a directory what version 0.1 would have left.
@@ -130,7 +132,7 @@ Test(lists, documents_from_an_older_release_are_added_after_startup)
 {
     struct rig *rig = start_with_three();
     struct store *store = sim_store_port(rig->store);
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_DELETE, .document = rig_text("Old")});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text("Old")});
     rig_wait(rig, 2000);
     cr_assert_eq(store->scan(store, STORE_DOCUMENTS, (struct span){0}, make_old, store), WEFT_OK);
     store->commit(store);
@@ -139,7 +141,7 @@ Test(lists, documents_from_an_older_release_are_added_after_startup)
     cr_assert_eq(sim_store_count(rig->store, STORE_RECENT), 0);
     for (int i = 0; i < 5; i++)
         rig_wait(rig, 100);
-    cr_expect_str_eq(names(rig, (struct node_ask){0}), " Minutes Plan");
+    cr_expect_str_eq(names(rig, (struct request_params){0}), " Minutes Plan");
     cr_expect(says(rig, "Plan", ",\"changed_by\":\"Ben\",\"first_line\":\"Freeze on the 4th.\""));
     cr_expect_eq(sim_store_count(rig->store, STORE_RECENT), 2);
 }
@@ -165,7 +167,7 @@ Test(lists, a_page_that_ends_with_a_damaged_document_is_not_the_last_one)
                  WEFT_OK);
     store->commit(store);
     cr_assert(sim_store_sync(rig->store));
-    cr_expect_str_eq(names(rig, (struct node_ask){.limit = 2}), " Old Minutes Minutes Plan");
+    cr_expect_str_eq(names(rig, (struct request_params){.limit = 2}), " Old Minutes Minutes Plan");
 }
 
 Test(lists, lists_are_paginated)
@@ -174,13 +176,14 @@ Test(lists, lists_are_paginated)
     rig_put(rig, "a/1", "x");
     rig_put(rig, "a/2", "x");
     rig_put(rig, "b/1", "x");
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_LIST, .prefix = rig_text("a/"), .limit = 1});
+    rig_submit(
+        rig, &(struct request_params){.verb = NODE_ASK_LIST, .prefix = rig_text("a/"), .limit = 1});
     cr_assert_not_null(strstr(rig->response.body, "\"a/1\""));
     cr_assert_not_null(strstr(rig->response.body, "\"next\":\"a/1\""));
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_LIST,
-                                    .prefix = rig_text("a/"),
-                                    .limit = 1,
-                                    .after = rig_text("a/1")});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LIST,
+                                             .prefix = rig_text("a/"),
+                                             .limit = 1,
+                                             .after = rig_text("a/1")});
     cr_assert_not_null(strstr(rig->response.body, "\"a/2\""));
     cr_assert_not_null(strstr(rig->response.body, "\"next\":null"));
     cr_assert_null(strstr(rig->response.body, "b/1"));
@@ -190,7 +193,7 @@ Test(lists, lists_are_paginated)
 static unsigned long long changed(struct rig *rig, const char *name)
 {
     unsigned long long ms = 0;
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_LIST, .prefix = rig_text(name)});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LIST, .prefix = rig_text(name)});
     const char *said = strstr(rig->response.body, "\"changed_ms\":");
     cr_assert(said && sscanf(said, "\"changed_ms\":%llu", &ms) == 1, "%s", rig->response.body);
     return ms / 1000;
@@ -221,7 +224,7 @@ Test(lists, lists_show_the_time_of_the_last_edit_not_of_the_last_merge)
 
 static bool is_listed(struct rig *rig, const char *name)
 {
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_LIST});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LIST});
     cr_assert_eq(rig->response.status, 200);
     return strstr(rig->response.body, name) != NULL;
 }
@@ -234,8 +237,8 @@ Test(lists, lists_omit_deleted_documents_even_after_a_restart)
     rig_mesh(2000);
     rig_put(a, "gone", "x");
     rig_put(a, "again", "x");
-    rig_ask(a, &(struct node_ask){.verb = NODE_ASK_DELETE, .document = rig_text("gone")});
-    rig_ask(a, &(struct node_ask){.verb = NODE_ASK_DELETE, .document = rig_text("again")});
+    rig_submit(a, &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text("gone")});
+    rig_submit(a, &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text("again")});
     rig_put(a, "again", "anew");
     rig_mesh(2000);
     for (int i = 0; i < 2; i++) {
@@ -244,7 +247,8 @@ Test(lists, lists_omit_deleted_documents_even_after_a_restart)
         cr_assert(!is_listed(both[i], "gone") && is_listed(both[i], "again"));
         rig_put(both[i], "gone", "x");
         cr_assert(is_listed(both[i], "gone"));
-        rig_ask(both[i], &(struct node_ask){.verb = NODE_ASK_DELETE, .document = rig_text("gone")});
+        rig_submit(both[i],
+                   &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text("gone")});
     }
 }
 
@@ -255,11 +259,11 @@ Test(lists, a_list_may_begin_after_something_longer_than_a_name)
     memset(text, 'm', sizeof(text) - 1);
     rig_put(rig, "last", "x");
     rig_put(rig, "next", "x");
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_LIST, .after = rig_text(text)});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LIST, .after = rig_text(text)});
     cr_assert_eq(rig->response.status, 200);
     cr_assert_null(strstr(rig->response.body, "\"last\""));
     cr_assert_not_null(strstr(rig->response.body, "\"name\":\"next\""));
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_LIST, .prefix = rig_text(text)});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LIST, .prefix = rig_text(text)});
     cr_assert_eq(rig->response.status, 200);
     cr_assert_null(strstr(rig->response.body, "name"));
 }

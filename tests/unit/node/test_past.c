@@ -22,9 +22,9 @@ Test(past, deleted_text_stays_readable_as_a_recovery_copy)
     cr_assert_eq(rig_request(rig, NODE_ASK_TEXT, document, ""), 404);
     cr_assert_eq(rig_request(rig, NODE_ASK_RECOVERY_LIST, document, ""), 200);
     cr_assert_not_null(strstr(rig->response.body, first_epoch));
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_RECOVERY_TEXT,
-                                    .document = rig_text(document),
-                                    .after = rig_text(first_epoch)});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_TEXT,
+                                             .document = rig_text(document),
+                                             .after = rig_text(first_epoch)});
     cr_assert_eq(rig->response.status, 200);
     cr_assert_str_eq(rig->response.body, "old text");
     cr_assert_str_eq(rig->response.epoch, first_epoch);
@@ -62,10 +62,11 @@ Test(past, restoring_a_version_is_an_edit_that_can_be_undone)
 }
 
 /// The text of the document as it was. @return the status.
-static uint16_t ask_past(struct rig *rig, const char *at)
+static uint16_t request_past_text(struct rig *rig, const char *at)
 {
-    rig_ask(rig, &(struct node_ask){
-                     .verb = NODE_ASK_PAST, .document = rig_text(document), .after = rig_text(at)});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PAST,
+                                             .document = rig_text(document),
+                                             .after = rig_text(at)});
     return rig->response.status;
 }
 
@@ -79,22 +80,22 @@ Test(past, text_can_be_read_at_a_version_a_time_or_a_label)
     read_version(version, rig);
     cr_assert_eq(rig_request(rig, NODE_ASK_TIMES, document, ""), 200);
     cr_assert_eq(sscanf(strstr(rig->response.body, "[["), "[[%*u,%llu", &second), 1);
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_LABEL,
-                                    .document = rig_text(document),
-                                    .label = rig_text("first draft")});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LABEL,
+                                             .document = rig_text(document),
+                                             .label = rig_text("first draft")});
     rig_wait(rig, 5000);
     rig_put(rig, document, "today's text");
     time_format(then, 1000 * second + 2000);
     const char *const ways[] = {version, then, "first draft"};
     for (size_t i = 0; i < sizeof(ways) / sizeof(*ways); i++) {
-        cr_assert_eq(ask_past(rig, ways[i]), 200, "%s: %s", ways[i], rig->response.body);
+        cr_assert_eq(request_past_text(rig, ways[i]), 200, "%s: %s", ways[i], rig->response.body);
         cr_assert_str_eq(rig->response.body, "yesterday's text", "%s", ways[i]);
         cr_assert_str_eq(rig->response.etag, "");
     }
     time_format(then, 1000 * second - 3600000);
-    cr_assert_eq(ask_past(rig, then), 404);
-    cr_assert_eq(ask_past(rig, "second draft"), 404);
-    cr_assert_eq(ask_past(rig, "01ffffffffffffffff01"), 422);
+    cr_assert_eq(request_past_text(rig, then), 404);
+    cr_assert_eq(request_past_text(rig, "second draft"), 404);
+    cr_assert_eq(request_past_text(rig, "01ffffffffffffffff01"), 422);
 }
 
 Test(past, restoring_a_version_is_refused_if_too_long_or_of_another_epoch)
@@ -124,9 +125,9 @@ Test(past, a_renewed_document_keeps_its_text_and_loses_its_past)
     rig_mesh(2000);
     cr_assert(rig_shows(b, document, "what stays"));
     cr_assert_str_eq(a->response.etag, b->response.etag);
-    rig_ask(a, &(struct node_ask){.verb = NODE_ASK_RECOVERY_TEXT,
-                                  .document = rig_text(document),
-                                  .after = rig_text(first_epoch)});
+    rig_submit(a, &(struct request_params){.verb = NODE_ASK_RECOVERY_TEXT,
+                                           .document = rig_text(document),
+                                           .after = rig_text(first_epoch)});
     cr_assert_str_eq(a->response.body, "what stays");
     rig_restart(a);
     cr_assert(rig_shows(a, document, "what stays"));
@@ -164,8 +165,8 @@ Test(past, the_list_of_recovery_copies_is_paginated)
     }
     for (int i = 0; i < 3; i++) {
         char quoted[32];
-        rig_ask(rig, &(struct node_ask){
-                         .verb = NODE_ASK_RECOVERY_LIST, .after = rig_text(after), .limit = 1});
+        rig_submit(rig, &(struct request_params){
+                            .verb = NODE_ASK_RECOVERY_LIST, .after = rig_text(after), .limit = 1});
         snprintf(quoted, sizeof(quoted), "\"document\":\"%s\"", names[i]);
         char *row = strstr(rig->response.body, quoted);
         cr_assert_not_null(row, "page %d: %s", i, rig->response.body);
@@ -174,8 +175,10 @@ Test(past, the_list_of_recovery_copies_is_paginated)
         cr_assert_not_null(next);
         cr_assert_eq(sscanf(next, "\"next\":\"%100[^\"]", after), 1);
     }
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_RECOVERY_LIST, .after = rig_text(after)});
+    rig_submit(rig,
+               &(struct request_params){.verb = NODE_ASK_RECOVERY_LIST, .after = rig_text(after)});
     cr_assert_not_null(strstr(rig->response.body, "\"recovery\":[],\"next\":null"));
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_RECOVERY_LIST, .after = rig_text("b")});
+    rig_submit(rig,
+               &(struct request_params){.verb = NODE_ASK_RECOVERY_LIST, .after = rig_text("b")});
     cr_assert_eq(rig->response.status, 400);
 }

@@ -22,7 +22,7 @@ static uint16_t delete (struct rig *rig)
 static bool first_copy(struct rig *rig, char epoch_out[49])
 {
     static const char field[] = "\"epoch\":\"";
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_RECOVERY_LIST});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_LIST});
     const char *epoch = strstr(rig->response.body, field);
     if (epoch) {
         memcpy(epoch_out, epoch + strlen(field), 48);
@@ -33,9 +33,9 @@ static bool first_copy(struct rig *rig, char epoch_out[49])
 
 static uint16_t take_away(struct rig *rig, const char *epoch)
 {
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_RECOVERY_REMOVE,
-                                    .document = rig_text(document),
-                                    .after = rig_text(epoch)});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_REMOVE,
+                                             .document = rig_text(document),
+                                             .after = rig_text(epoch)});
     return rig->response.status;
 }
 
@@ -154,17 +154,17 @@ Test(recovery, other_documents_still_get_a_share_when_one_has_used_all_the_space
 
 static uint16_t put_back(struct rig *rig, const char *epoch)
 {
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_RECOVERY_RESTORE,
-                                    .document = rig_text(document),
-                                    .after = rig_text(epoch)});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_RESTORE,
+                                             .document = rig_text(document),
+                                             .after = rig_text(epoch)});
     return rig->response.status;
 }
 
 static uint16_t create(struct rig *rig, const char *text)
 {
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_CREATE,
-                                    .document = rig_text(document),
-                                    .body = rig_text(text)});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_CREATE,
+                                             .document = rig_text(document),
+                                             .body = rig_text(text)});
     return rig->response.status;
 }
 
@@ -194,13 +194,13 @@ Test(recovery, a_deleted_document_is_restored_with_its_history)
     char after[sizeof rig->response.body];
     cr_assert_eq(create(rig, "It was so.\n"), 201);
     rig_wait(rig, 5000);
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_LABEL,
-                                    .document = rig_text(document),
-                                    .label = rig_text("first")});
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_PUT,
-                                    .document = rig_text(document),
-                                    .body = rig_text("It was so, and more.\n"),
-                                    .author = rig_text("Ada")});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LABEL,
+                                             .document = rig_text(document),
+                                             .label = rig_text("first")});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PUT,
+                                             .document = rig_text(document),
+                                             .body = rig_text("It was so, and more.\n"),
+                                             .author = rig_text("Ada")});
     read_times(rig, before);
     rig_wait(rig, 5000);
     cr_assert_eq(delete (rig), 200);
@@ -219,9 +219,9 @@ Test(recovery, a_deleted_document_is_restored_with_its_history)
     cr_assert_eq(put_back(rig, epoch), 200, "twice is once");
     cr_assert(labels_say(rig, "\"label\":\"first\""));
     cr_assert_str_eq(rig->response.etag, etag);
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_RESTORE,
-                                    .document = rig_text(document),
-                                    .body = rig_text(version)});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RESTORE,
+                                             .document = rig_text(document),
+                                             .body = rig_text(version)});
     cr_assert_eq(rig->response.status, 200);
     cr_assert(rig_shows(rig, document, "It was so.\n"), "the label names its version");
     rig_restart(rig);
@@ -304,11 +304,11 @@ Test(recovery, an_impossible_restore_is_refused_and_changes_nothing)
         rig_put(rig, document, "");
         rig_request(rig, NODE_ASK_DIGEST, document, "");
         strcpy(etag, rig->response.etag);
-        rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_PUT,
-                                        .document = rig_text(document),
-                                        .body = rig_text(i == 0 ? "one" : "two"),
-                                        .if_match = rig_text(etag),
-                                        .agent = 77});
+        rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PUT,
+                                                 .document = rig_text(document),
+                                                 .body = rig_text(i == 0 ? "one" : "two"),
+                                                 .if_match = rig_text(etag),
+                                                 .agent = 77});
         cr_assert_eq(rig->response.status, 200);
         strcpy(i == 0 ? epoch : etag, rig->response.epoch);
         if (i == 0)
@@ -371,20 +371,21 @@ Test(recovery, a_restore_includes_the_edits_that_only_the_requester_has)
     cr_assert_eq(weft_doc_insert(author.doc, WEFT_SCALARS, 61, (const uint8_t *)"and more.", 9),
                  WEFT_OK);
     cr_assert_eq(weft_doc_delta_since(&all, author.doc, NULL, 0), WEFT_OK);
-    struct node_ask asked = {.verb = NODE_ASK_RECOVERY_RESTORE,
-                             .document = rig_text(document),
-                             .body = rig_text("no delta"),
-                             .after = rig_text("000000000000000000000000000000000000000000000000")};
-    rig_ask(rig, &asked);
+    struct request_params asked = {
+        .verb = NODE_ASK_RECOVERY_RESTORE,
+        .document = rig_text(document),
+        .body = rig_text("no delta"),
+        .after = rig_text("000000000000000000000000000000000000000000000000")};
+    rig_submit(rig, &asked);
     cr_assert_eq(rig->response.status, 400);
     cr_assert_eq(put_back(rig, (const char *)asked.after.data), 201);
     asked.body = span_of_buffer(&all);
-    rig_ask(rig, &asked);
+    rig_submit(rig, &asked);
     cr_assert_eq(rig->response.status, 200);
     cr_assert(rig_shows(rig, document, whole));
     // A node that has no copy.
     struct rig *other = rig_start("b", NULL, NULL);
-    rig_ask(other, &asked);
+    rig_submit(other, &asked);
     cr_assert_eq(other->response.status, 201);
     cr_assert(rig_shows(other, document, whole));
     weft_buffer_finish(&all);

@@ -19,15 +19,17 @@ Test(replicated, an_edit_of_an_ended_epoch_is_not_reported_as_replicated)
     struct rig *b = rig_start("b", NULL, "a");
     rig_mesh(2000);
     rig_cut(a, b);
-    rig_step(a, &(struct node_event){.kind = NODE_REQUEST,
-                                     .request = {++a->next_request},
-                                     .ask = &(struct node_ask){.verb = NODE_ASK_PUT,
-                                                               .document = rig_text(document),
-                                                               .body = rig_text("text"),
-                                                               .wait_level = 2}});
+    rig_step(a,
+             &(struct node_event){.kind = NODE_REQUEST,
+                                  .request = {++a->next_request},
+                                  .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                                                                     .document = rig_text(document),
+                                                                     .body = rig_text("text"),
+                                                                     .wait_level = 2}});
     rig_settle(a);
     uint32_t answers = a->response.count;
-    rig_ask(a, &(struct node_ask){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
+    rig_submit(a,
+               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
     rig_wait(a, 100);
     cr_assert_eq(a->response.count, answers + 2, "it waits for who may never have it");
     cr_assert_str_eq(a->response.durability, "durable");
@@ -96,10 +98,10 @@ Test(replicated, a_disk_that_returns_at_another_address_counts_once)
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
     rig_mesh(1000);
-    rig_ask(a, &(struct node_ask){.verb = NODE_ASK_PUT,
-                                  .document = rig_text(document),
-                                  .body = rig_text("text"),
-                                  .wait_level = 3});
+    rig_submit(a, &(struct request_params){.verb = NODE_ASK_PUT,
+                                           .document = rig_text(document),
+                                           .body = rig_text("text"),
+                                           .wait_level = 3});
     rig_mesh(500);
     b->gossip[strlen(b->gossip) - 1] ^= 1;
     rig_cut(a, b);
@@ -152,12 +154,13 @@ Test(replicated, a_request_that_changes_nothing_still_waits_for_replicas)
     rig_mesh(3000);
     rig_put(b, document, "text");
     rig_hear(a, b); // in memory, not on a's disk; c has not heard of it
-    rig_step(a, &(struct node_event){.kind = NODE_REQUEST,
-                                     .request = {++a->next_request},
-                                     .ask = &(struct node_ask){.verb = NODE_ASK_PUT,
-                                                               .document = rig_text(document),
-                                                               .body = rig_text("text"),
-                                                               .wait_level = 2}});
+    rig_step(a,
+             &(struct node_event){.kind = NODE_REQUEST,
+                                  .request = {++a->next_request},
+                                  .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                                                                     .document = rig_text(document),
+                                                                     .body = rig_text("text"),
+                                                                     .wait_level = 2}});
     rig_settle(a);
     rig_wait(c, 1000);
     rig_hear(a, c);

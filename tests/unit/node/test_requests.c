@@ -21,8 +21,8 @@ struct change {
 };
 
 /// PATCH with changes. @param id Its author, seq and what it was made on, or all zero.
-static uint16_t patch_as(struct rig *rig, const struct node_ask *id, const struct change *changes,
-                         uint32_t count)
+static uint16_t patch_as(struct rig *rig, const struct request_params *id,
+                         const struct change *changes, uint32_t count)
 {
     struct weft_buffer body;
     weft_buffer_init(&body, NULL);
@@ -35,19 +35,19 @@ static uint16_t patch_as(struct rig *rig, const struct node_ask *id, const struc
         pack_literal(&writer, changes[i].text);
     }
     cr_assert_eq(pack_writer_end(&writer), WEFT_OK);
-    struct node_ask ask = *id;
-    ask.verb = NODE_ASK_PATCH;
-    ask.document = rig_text(document);
-    ask.body = (struct span){body.data, body.size};
-    ask.json = true;
-    rig_ask(rig, &ask);
+    struct request_params params = *id;
+    params.verb = NODE_ASK_PATCH;
+    params.document = rig_text(document);
+    params.body = (struct span){body.data, body.size};
+    params.json = true;
+    rig_submit(rig, &params);
     weft_buffer_finish(&body);
     return rig->response.status;
 }
 
 static uint16_t patch(struct rig *rig, uint64_t index, uint64_t deleted, const char *text)
 {
-    return patch_as(rig, &(struct node_ask){0}, &(struct change){index, deleted, text}, 1);
+    return patch_as(rig, &(struct request_params){0}, &(struct change){index, deleted, text}, 1);
 }
 
 Test(requests, put_creates_and_changes_documents_and_is_idempotent)
@@ -86,10 +86,10 @@ Test(requests, every_refusal_has_a_detail)
     };
     cr_assert_eq(rig_request(rig, NODE_ASK_PUT, "notes", "a"), 201);
     for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
-        rig_ask(rig, &(struct node_ask){.verb = bad[i].verb,
-                                        .document = rig_text(bad[i].document),
-                                        .label = rig_text("label"),
-                                        .body = rig_text(bad[i].body)});
+        rig_submit(rig, &(struct request_params){.verb = bad[i].verb,
+                                                 .document = rig_text(bad[i].document),
+                                                 .label = rig_text("label"),
+                                                 .body = rig_text(bad[i].body)});
         cr_assert_eq(rig->response.status, bad[i].status, "%zu: %u", i, rig->response.status);
         cr_assert(strstr(rig->response.body, "\"detail\":\""), "%zu", i);
         cr_assert_not(strstr(rig->response.body, "\"detail\":\"\""), "%zu", i);
@@ -145,15 +145,15 @@ Test(requests, questions_that_need_no_text_do_not_read_it)
     for (int cold = 0; cold < 2; cold++) {
         size_t used = rig->memory.used;
         test_allocator_reset_peak(&rig->memory);
-        rig_ask(rig, &(struct node_ask){
-                         .verb = NODE_ASK_TEXT, .document = rig_text(document), .head = true});
+        rig_submit(rig, &(struct request_params){
+                            .verb = NODE_ASK_TEXT, .document = rig_text(document), .head = true});
         cr_assert_eq(rig->response.status, 200);
         cr_assert_eq(rig->response.body_size, sizeof(text) - 1);
         char etag[64];
         strcpy(etag, rig->response.etag);
-        rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_TEXT,
-                                        .document = rig_text(document),
-                                        .has = rig_text(etag)});
+        rig_submit(rig, &(struct request_params){.verb = NODE_ASK_TEXT,
+                                                 .document = rig_text(document),
+                                                 .has = rig_text(etag)});
         cr_assert_eq(rig->response.status, 304);
         cr_assert_eq(rig->response.body_size, 0);
         cr_assert_lt(rig->memory.peak - used, 10000, "%zu", rig->memory.peak - used);
@@ -168,13 +168,13 @@ Test(requests, the_answer_to_an_edit_stays_short_with_many_authors)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     char name[16];
-    for (uint32_t i = 0; i < 2 * EDIT_ANSWER_AGENTS_MAX; i++) {
+    for (uint32_t i = 0; i < 2 * EDIT_RESPONSE_AGENTS_MAX; i++) {
         snprintf(name, sizeof(name), "person-%u", i);
-        rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_PUT,
-                                        .document = rig_text(document),
-                                        .body = rig_text(name),
-                                        .author = rig_text(name)});
-        bool whole = i < EDIT_ANSWER_AGENTS_MAX / 2;
+        rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PUT,
+                                                 .document = rig_text(document),
+                                                 .body = rig_text(name),
+                                                 .author = rig_text(name)});
+        bool whole = i < EDIT_RESPONSE_AGENTS_MAX / 2;
         cr_assert(!whole || strstr(rig->response.body, "\"version\":\""));
     }
     cr_assert(strstr(rig->response.body, "\"version\":null,"), "%s", rig->response.body);
@@ -194,9 +194,9 @@ Test(requests, an_excerpt_ends_between_characters)
         {0, "t\xc3\xa4glich"}, {2, "t\xc3\xa4"}, {7, "t\xc3\xa4glich"}, {99, "t\xc3\xa4glich"}};
     for (int cold = 0; cold < 2; cold++) {
         for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-            rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_TEXT,
-                                            .document = rig_text(document),
-                                            .limit = cases[i].limit});
+            rig_submit(rig, &(struct request_params){.verb = NODE_ASK_TEXT,
+                                                     .document = rig_text(document),
+                                                     .limit = cases[i].limit});
             cr_assert_str_eq(rig->response.body, cases[i].text);
         }
         cr_assert(!cold || node_metrics(rig->node)->documents_loads == 0);
@@ -223,10 +223,10 @@ Test(requests, patch_applies_all_changes_or_none)
     cr_assert(rig_shows(rig, document, "hi"));
     cr_assert_eq(patch(rig, 3, 0, "x"), 422);
     cr_assert_eq(patch(rig, 1, UINT64_MAX, "x"), 422);
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_PATCH,
-                                    .document = rig_text(document),
-                                    .body = rig_text("\xdd\xff\xff\xff\xff"),
-                                    .json = true});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PATCH,
+                                             .document = rig_text(document),
+                                             .body = rig_text("\xdd\xff\xff\xff\xff"),
+                                             .json = true});
     cr_assert_eq(rig->response.status, 400);
     cr_assert(rig_shows(rig, document, "hi"));
 }
@@ -234,10 +234,10 @@ Test(requests, patch_applies_all_changes_or_none)
 Test(requests, an_empty_patch_creates_a_missing_document)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
-    cr_assert_eq(patch_as(rig, &(struct node_ask){0}, NULL, 0), 201);
+    cr_assert_eq(patch_as(rig, &(struct request_params){0}, NULL, 0), 201);
     cr_assert_neq(rig->response.etag[0], '\0');
     cr_assert(rig_shows(rig, document, ""));
-    cr_assert_eq(patch_as(rig, &(struct node_ask){0}, NULL, 0), 200);
+    cr_assert_eq(patch_as(rig, &(struct request_params){0}, NULL, 0), 200);
     cr_assert_eq(rig_request(rig, NODE_ASK_PATCH, "other", ""), 201);
     cr_assert_eq(rig_request(rig, NODE_ASK_TEXT, "other", ""), 200);
 }
@@ -251,16 +251,16 @@ Test(requests, if_match_waits_for_a_version_that_another_node_has)
     rig_put(a, document, "one");
     memcpy(etag, a->response.etag, sizeof(etag));
     uint32_t count = b->response.count;
-    struct node_ask ask = {.verb = NODE_ASK_PUT,
-                           .document = rig_text(document),
-                           .body = rig_text("two"),
-                           .if_match = rig_text(etag)};
-    rig_ask(b, &ask);
+    struct request_params params = {.verb = NODE_ASK_PUT,
+                                    .document = rig_text(document),
+                                    .body = rig_text("two"),
+                                    .if_match = rig_text(etag)};
+    rig_submit(b, &params);
     cr_assert_eq(b->response.count, count, "it may be on its way");
     rig_mesh(200);
     cr_assert_eq(b->response.count, count + 1);
     cr_assert_eq(b->response.status, 200);
-    rig_ask(b, &ask);
+    rig_submit(b, &params);
     cr_assert_eq(b->response.count, count + 1);
     rig_mesh(REQUEST_MATCH_MS + 200);
     cr_assert_eq(b->response.count, count + 2);
@@ -274,13 +274,13 @@ Test(requests, if_match_prevents_overwriting_later_edits)
     char etag[64];
     rig_put(rig, document, "one");
     strcpy(etag, rig->response.etag);
-    struct node_ask put = {.verb = NODE_ASK_PUT,
-                           .document = rig_text(document),
-                           .body = rig_text("two"),
-                           .if_match = rig_text(etag)};
-    rig_ask(rig, &put);
+    struct request_params put = {.verb = NODE_ASK_PUT,
+                                 .document = rig_text(document),
+                                 .body = rig_text("two"),
+                                 .if_match = rig_text(etag)};
+    rig_submit(rig, &put);
     cr_assert_eq(rig->response.status, 200);
-    rig_ask(rig, &put);
+    rig_submit(rig, &put);
     cr_assert_eq(rig->response.status, 412);
 }
 
@@ -290,7 +290,7 @@ Test(requests, an_edit_with_an_id_is_applied_once)
     char etag[64];
     rig_put(rig, document, "hello");
     strcpy(etag, rig->response.etag);
-    struct node_ask id = {.agent = 7, .seq = 0, .if_match = rig_text(etag)};
+    struct request_params id = {.agent = 7, .seq = 0, .if_match = rig_text(etag)};
     struct change change = {1, 4, "i"};
     cr_assert_eq(patch_as(rig, &id, &change, 1), 200);
     cr_assert(rig_shows(rig, document, "hi"));
@@ -312,7 +312,7 @@ Test(requests, an_edit_with_an_id_must_follow_its_authors_earlier_ones)
     char before[64];
     rig_put(rig, document, "text");
     strcpy(before, rig->response.etag);
-    struct node_ask id = {.agent = 7, .seq = 0, .if_match = rig_text(before)};
+    struct request_params id = {.agent = 7, .seq = 0, .if_match = rig_text(before)};
     cr_assert_eq(patch_as(rig, &id, &(struct change){0, 0, "ab"}, 1), 200);
     strcpy(etag, rig->response.etag);
     id.seq = 2;
@@ -324,7 +324,7 @@ Test(requests, an_edit_with_an_id_must_follow_its_authors_earlier_ones)
     cr_assert_eq(patch_as(rig, &id, &(struct change){0, 0, "c"}, 1), 200);
     cr_assert(rig_shows(rig, document, "cabtext"));
     strcpy(etag, rig->response.etag);
-    id = (struct node_ask){.agent = UINT64_MAX, .if_match = rig_text(etag)};
+    id = (struct request_params){.agent = UINT64_MAX, .if_match = rig_text(etag)};
     cr_assert_eq(patch_as(rig, &id, &(struct change){0, 0, "x"}, 1), 422, "a reserved agent");
     cr_assert(rig_shows(rig, document, "cabtext"));
 }
@@ -337,7 +337,7 @@ Test(requests, an_edit_that_failed_for_lack_of_memory_can_be_sent_again)
         char etag[64];
         rig_put(rig, document, "--here");
         strcpy(etag, rig->response.etag);
-        struct node_ask id = {.agent = 7, .if_match = rig_text(etag)};
+        struct request_params id = {.agent = 7, .if_match = rig_text(etag)};
         rig->memory.fail_from = rig->memory.calls + after;
         patch_as(rig, &id, changes, 3);
         rig->memory.fail_from = UINT64_MAX;
@@ -356,9 +356,9 @@ Test(requests, missing_documents_are_404)
                                            NODE_ASK_DELETE};
     for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
         cr_assert_eq(rig_request(rig, verbs[i], document, ""), 404, "verb %d", verbs[i]);
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_RECOVERY_TEXT,
-                                    .document = rig_text(document),
-                                    .after = rig_text(first_epoch)});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_TEXT,
+                                             .document = rig_text(document),
+                                             .after = rig_text(first_epoch)});
     cr_assert_eq(rig->response.status, 404);
     cr_assert_eq(rig_request(rig, NODE_ASK_FORGET, "nobody", ""), 404);
     rig_wait(rig, 100);
@@ -375,19 +375,19 @@ Test(requests, names_and_sizes_are_checked)
     cr_assert_eq(rig_request(rig, NODE_ASK_PUT, "ninechars", "x"), 413);
     cr_assert_eq(rig_request(rig, NODE_ASK_PUT, document, "more than sixteen bytes"), 413);
     cr_assert_eq(rig_request(rig, NODE_ASK_PUT, document, "\xff\xfe"), 400);
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_RECOVERY_TEXT,
-                                    .document = rig_text(document),
-                                    .after = rig_text("xyz")});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_TEXT,
+                                             .document = rig_text(document),
+                                             .after = rig_text("xyz")});
     cr_assert_eq(rig->response.status, 400);
 }
 
 Test(requests, with_too_few_replicas_the_answer_says_how_durable_an_edit_is)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_PUT,
-                                    .document = rig_text(document),
-                                    .body = rig_text("x"),
-                                    .wait_level = 2});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PUT,
+                                             .document = rig_text(document),
+                                             .body = rig_text("x"),
+                                             .wait_level = 2});
     cr_assert_eq(rig->response.count, 0, "it waits");
     rig_wait(rig, REPLICATED_WAIT_MS);
     cr_assert_eq(rig->response.count, 1);
@@ -397,11 +397,12 @@ Test(requests, with_too_few_replicas_the_answer_says_how_durable_an_edit_is)
 Test(requests, closed_requests_get_no_answer)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
-    rig_step(rig, &(struct node_event){.kind = NODE_REQUEST,
-                                       .request = {++rig->next_request},
-                                       .ask = &(struct node_ask){.verb = NODE_ASK_PUT,
-                                                                 .document = rig_text(document),
-                                                                 .body = rig_text("x")}});
+    rig_step(rig,
+             &(struct node_event){.kind = NODE_REQUEST,
+                                  .request = {++rig->next_request},
+                                  .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                                                                     .document = rig_text(document),
+                                                                     .body = rig_text("x")}});
     rig_step(rig,
              &(struct node_event){.kind = NODE_REQUEST_CLOSED, .request = {rig->next_request}});
     rig_settle(rig);
@@ -415,12 +416,12 @@ Test(requests, a_read_with_a_time_limit_does_not_wait_for_a_hanging_disk)
     enum { WAIT_MS = 200 };
     struct rig *rig = rig_start("a", NULL, NULL);
     struct node_event event = {.kind = NODE_REQUEST,
-                               .ask = &(struct node_ask){.verb = NODE_ASK_PUT,
-                                                         .document = rig_text(document),
-                                                         .body = rig_text("x")}};
+                               .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                                                                  .document = rig_text(document),
+                                                                  .body = rig_text("x")}};
     event.request.value = ++rig->next_request;
     rig_step(rig, &event);
-    event.ask = &(struct node_ask){
+    event.params = &(struct request_params){
         .verb = NODE_ASK_TEXT, .document = rig_text(document), .wait_ms = WAIT_MS};
     event.request.value = ++rig->next_request;
     rig_step(rig, &event);
@@ -456,12 +457,12 @@ Test(requests, texts_that_wait_for_a_commit_are_limited_in_bytes)
     struct span text = {(const uint8_t *)bytes, TEXT};
     size_t before = rig->memory.used;
     for (int i = 0; i < TEXTS; i++) { // the first is committed meanwhile
-        rig_step(rig, &(struct node_event){
-                          .kind = NODE_REQUEST,
-                          .request = {++rig->next_request},
-                          .ask = &(struct node_ask){.verb = NODE_ASK_PUT,
-                                                    .document = rig_text(document),
-                                                    .body = i ? text : rig_text("first")}});
+        rig_step(rig, &(struct node_event){.kind = NODE_REQUEST,
+                                           .request = {++rig->next_request},
+                                           .params = &(struct request_params){
+                                               .verb = NODE_ASK_PUT,
+                                               .document = rig_text(document),
+                                               .body = i ? text : rig_text("first")}});
         rig_turn(rig);
     }
     cr_assert_eq(rig->response.count, TEXTS - 1 - GATHER_BYTES_MAX / TEXT, "the others at once");
@@ -472,8 +473,8 @@ Test(requests, texts_that_wait_for_a_commit_are_limited_in_bytes)
     rig_settle(rig);
     cr_assert_eq(rig->response.count, TEXTS);
     cr_assert_eq(node_metrics(rig->node)->gathered_bytes, 0);
-    rig_ask(rig,
-            &(struct node_ask){.verb = NODE_ASK_PUT, .document = rig_text(document), .body = text});
+    rig_submit(rig, &(struct request_params){
+                        .verb = NODE_ASK_PUT, .document = rig_text(document), .body = text});
     cr_assert_eq(rig->response.status, 200);
     free(bytes);
 }

@@ -187,10 +187,11 @@ Test(rooms, deleting_ends_the_room_once_it_is_on_disk)
     uint32_t room = rig_join(rig, 0, document);
     author_type(&author, rig, 0, room, "old");
     rig_settle(rig);
-    rig_step(rig, &(struct node_event){.kind = NODE_REQUEST,
-                                       .request = {++rig->next_request},
-                                       .ask = &(struct node_ask){.verb = NODE_ASK_DELETE,
-                                                                 .document = rig_text(document)}});
+    rig_step(rig,
+             &(struct node_event){.kind = NODE_REQUEST,
+                                  .request = {++rig->next_request},
+                                  .params = &(struct request_params){
+                                      .verb = NODE_ASK_DELETE, .document = rig_text(document)}});
     rig_turn(rig);
     cr_assert_null(rig_find(rig, 0, WIRE_NEW_EPOCH));
     rig_settle(rig);
@@ -220,11 +221,11 @@ Test(rooms, edits_concurrent_with_a_deletion_wait_for_its_outcome)
         uint32_t room = rig_join(rig, 0, document);
         author_type(&author, rig, 0, room, "old ");
         rig_settle(rig);
-        rig_step(rig,
-                 &(struct node_event){.kind = NODE_REQUEST,
-                                      .request = {++rig->next_request},
-                                      .ask = &(struct node_ask){.verb = NODE_ASK_DELETE,
-                                                                .document = rig_text(document)}});
+        rig_step(rig, &(struct node_event){
+                          .kind = NODE_REQUEST,
+                          .request = {++rig->next_request},
+                          .params = &(struct request_params){.verb = NODE_ASK_DELETE,
+                                                             .document = rig_text(document)}});
         author_type(&author, rig, 0, room, "new");
         if (fails)
             sim_store_fail_next(rig->store, WEFT_NO_MEMORY);
@@ -254,7 +255,8 @@ Test(rooms, orphans_of_an_ended_epoch_are_readable_as_a_recovery_copy)
     author_init(&author, document, 7);
     rig_greet(rig, 0, 0);
     rig_put(rig, document, "other");
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
+    rig_submit(rig,
+               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
     cr_assert_eq(weft_doc_insert(author.doc, WEFT_SCALARS, 0, (const uint8_t *)"mine", 4), WEFT_OK);
     cr_assert_eq(weft_doc_delta_own(&author.delta, author.doc, 7, 0), WEFT_OK);
     rig_send(rig, 0,
@@ -269,9 +271,9 @@ Test(rooms, orphans_of_an_ended_epoch_are_readable_as_a_recovery_copy)
     const struct wire_message *ack = rig_find(rig, 0, WIRE_ACK);
     cr_assert_not_null(ack);
     cr_assert_eq(ack->number, 3);
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_RECOVERY_TEXT,
-                                    .document = rig_text(document),
-                                    .after = rig_text(zeros)});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_TEXT,
+                                             .document = rig_text(document),
+                                             .after = rig_text(zeros)});
     cr_assert_eq(rig->response.status, 200);
     cr_assert_not_null(strstr(rig->response.body, "mine"));
     cr_assert_str_eq(rig->response.epoch, zeros);

@@ -304,12 +304,14 @@ Test(sessions, a_client_that_rejoins_gets_no_ack_for_edits_gathered_before_it_le
     author_init(&author, document, 7);
     rig_greet(rig, 0, 0);
     uint32_t room = rig_join(rig, 0, document);
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_TEXT, .document = rig_text(document)});
-    rig_step(rig, &(struct node_event){.kind = NODE_REQUEST,
-                                       .request = {++rig->next_request},
-                                       .ask = &(struct node_ask){.verb = NODE_ASK_PUT,
-                                                                 .document = rig_text("other"),
-                                                                 .body = rig_text("text")}});
+    rig_submit(rig,
+               &(struct request_params){.verb = NODE_ASK_TEXT, .document = rig_text(document)});
+    rig_step(rig,
+             &(struct node_event){.kind = NODE_REQUEST,
+                                  .request = {++rig->next_request},
+                                  .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                                                                     .document = rig_text("other"),
+                                                                     .body = rig_text("text")}});
     rig_turn(rig); // a commit of another document is under way
     author_type(&author, rig, 0, room, "one");
     author_type(&author, rig, 0, room, "two");

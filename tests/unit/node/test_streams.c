@@ -16,11 +16,12 @@ Test(streams, a_watcher_gets_changes_once_they_are_on_disk)
     cr_assert_eq(rig_request(rig, NODE_ASK_WATCH, document, ""), 200);
     cr_assert_not_null(strstr(rig->response.body, "\"text\":\"one\""));
     struct request_id watch = {rig->next_request};
-    rig_step(rig, &(struct node_event){.kind = NODE_REQUEST,
-                                       .request = {++rig->next_request},
-                                       .ask = &(struct node_ask){.verb = NODE_ASK_PUT,
-                                                                 .document = rig_text(document),
-                                                                 .body = rig_text("one two")}});
+    rig_step(rig,
+             &(struct node_event){.kind = NODE_REQUEST,
+                                  .request = {++rig->next_request},
+                                  .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                                                                     .document = rig_text(document),
+                                                                     .body = rig_text("one two")}});
     rig_turn(rig);
     cr_assert_eq(rig->streamed.count, 0);
     rig_settle(rig);
@@ -39,16 +40,16 @@ Test(streams, a_watcher_can_follow_the_edits_of_one_agent)
     rig_put(rig, document, "one");
     char etag[64];
     strcpy(etag, rig->response.etag);
-    rig_ask(rig,
-            &(struct node_ask){.verb = NODE_ASK_WATCH, .document = rig_text(document), .agent = 7});
+    rig_submit(rig, &(struct request_params){
+                        .verb = NODE_ASK_WATCH, .document = rig_text(document), .agent = 7});
     cr_assert_not_null(strstr(rig->response.body, "\"text\":\"one\",\"next\":0}\n\n"));
     cr_assert_eq(rig_request(rig, NODE_ASK_WATCH, document, ""), 200);
     cr_assert_null(strstr(rig->response.body, "next"));
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_PUT,
-                                    .document = rig_text(document),
-                                    .body = rig_text("One"),
-                                    .if_match = rig_text(etag),
-                                    .agent = 7});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PUT,
+                                             .document = rig_text(document),
+                                             .body = rig_text("One"),
+                                             .if_match = rig_text(etag),
+                                             .agent = 7});
     cr_assert_eq(rig->response.status, 200);
     cr_assert_eq(rig->streamed.count, 2);
     int told = 0;
@@ -78,7 +79,7 @@ static void expect_changes(struct rig *rig, const char *expected, char *place_ou
 
 static void follow(struct rig *rig, const char *since)
 {
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_CHANGES, .after = rig_text(since)});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_CHANGES, .after = rig_text(since)});
     cr_assert_eq(rig->response.status, 200, "%s", rig->response.body);
     rig_wait(rig, 100);
 }
@@ -112,7 +113,8 @@ Test(streams, a_program_can_follow_changes_and_switch_nodes)
     expect_changes(b, "\"three\"", place);
     follow(b, "now");
     expect_changes(b, "", NULL);
-    rig_ask(b, &(struct node_ask){.verb = NODE_ASK_CHANGES, .after = rig_text("yesterday")});
+    rig_submit(b,
+               &(struct request_params){.verb = NODE_ASK_CHANGES, .after = rig_text("yesterday")});
     cr_assert_eq(b->response.status, 400);
 }
 
@@ -124,16 +126,16 @@ Test(streams, a_program_can_follow_changes_and_switch_nodes)
 static struct request_id begin_download(struct rig *rig, const char *credential)
 {
     static uint8_t text[LARGE_BYTES];
-    struct node_ask ask = {.verb = NODE_ASK_PUT,
-                           .document = rig_text(document),
-                           .body = {text, sizeof text},
-                           .credential = rig_text(credential)};
+    struct request_params params = {.verb = NODE_ASK_PUT,
+                                    .document = rig_text(document),
+                                    .body = {text, sizeof text},
+                                    .credential = rig_text(credential)};
     memset(text, 'x', sizeof text);
-    rig_ask(rig, &ask);
+    rig_submit(rig, &params);
     rig->streams_full = true;
-    ask.verb = NODE_ASK_TEXT;
-    ask.body = (struct span){0};
-    rig_ask(rig, &ask);
+    params.verb = NODE_ASK_TEXT;
+    params.body = (struct span){0};
+    rig_submit(rig, &params);
     cr_assert_eq(rig->response.status, 200);
     cr_assert_eq(rig->streamed.count, 1);
     return (struct request_id){rig->next_request};
@@ -175,9 +177,9 @@ Test(streams, a_download_ends_early_if_its_reader_is_locked_out)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     struct request_id id = begin_download(rig, "17 write:*");
-    rig_ask(rig, &(struct node_ask){.verb = NODE_ASK_REVOKE,
-                                    .grantee = rig_text("17"),
-                                    .credential = rig_text("1 manage:*")});
+    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_REVOKE,
+                                             .grantee = rig_text("17"),
+                                             .credential = rig_text("1 manage:*")});
     cr_assert_eq(rig->response.status, 200);
     cr_assert_eq(finish_download(rig, id), rig->streamed.items[0].size);
 }

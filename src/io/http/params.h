@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Translates an HTTP request into a question for the node, from its path, query, header fields and
+// Translates an HTTP request into a request to the node, from its path, query, header fields and
 // body.
 //
-//   PUT /v1/docs/notes?..., If-Match: "..."  ->  struct node_ask, or an error
+//   PUT /v1/docs/notes?..., If-Match: "..."  ->  struct request_params, or an error
 //
 // May include: io/http/head.h, node/node.h, and the modules that parse parts of a request.
-#ifndef WEFT_IO_HTTP_ASK_H
-#define WEFT_IO_HTTP_ASK_H
+#ifndef WEFT_IO_HTTP_PARAMS_H
+#define WEFT_IO_HTTP_PARAMS_H
 
 #include <stddef.h>
 #include <stdint.h>
@@ -16,26 +16,26 @@
 #include "io/http/head.h"
 #include "node/node.h"
 
-/// Reused for each request. The resulting node_ask points into them.
-struct http_ask_buffers {
+/// Reused for each request. The resulting request_params points into them.
+struct http_params_buffers {
     struct weft_buffer names; // decoded
     struct weft_buffer patch; // as msgpack
 };
 
 /// The caller sets the first three fields.
-struct http_ask {
+struct http_params_reader {
     const struct http_head *head;
-    struct http_ask_buffers *buffers;
+    struct http_params_buffers *buffers;
     size_t name_bytes_max; // of a document
-    struct node_ask ask;
+    struct request_params params;
     uint16_t status; // of the error, or 0
     uint32_t code;
     const char *problem;
     char text[96]; // for an error text that quotes the request
 };
 
-void http_ask_read(struct http_ask *asking, struct span body);
+void http_params_read(struct http_params_reader *reader, struct span body);
 /// Reads only a document's name. @param name Percent-encoded.
-void http_ask_read_document(struct http_ask *asking, struct span name);
+void http_params_read_document(struct http_params_reader *reader, struct span name);
 
 #endif
