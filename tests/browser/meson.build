@@ -1,16 +1,21 @@
 # SPDX-License-Identifier: MIT
-# Tests the browser side in Chromium, driven by playwright-core; skipped if either is missing. ./dev test release also
-# runs them in the whole browser instead of its headless shell, and the suite `bindings` in other browsers.
+# Tests the browser side in Chromium, driven by playwright-core; skipped if either is missing. ./dev test runs three
+# programs in the headless shell, and ./dev test full the others in the whole browser. ./dev test release also runs the
+# suite `bindings` in other browsers.
 chromium = find_program('chromium-headless-shell', 'chromium', required: false)
 if web_found and chromium.found()
   browser_env = {
     'WEFT_BINARY': weft_binary.full_path(),
     'WEFT_CORE': core_modules['weft_core'].full_path(),
   }
+  browser_first_tier = ['client', 'bindings_codemirror', 'editor_tools']
   foreach name : ['editor', 'editor_tools', 'editor_offline', 'editor_documents', 'client', 'cluster',
       'bindings_textarea', 'bindings_monaco', 'bindings_codemirror', 'markdown', 'login', 'random']
+    suites = ['browser']
+    suites += name.startswith('bindings') or name == 'random' ? ['bindings'] : []
+    suites += name in browser_first_tier ? [] : ['full']
     test('browser_' + name, web_node, args: files(name + '.mjs'), env: browser_env,
       depends: [weft_binary, core_modules['weft_core']], timeout: 600, protocol: 'tap', priority: 20,
-      suite: name.startswith('bindings') or name == 'random' ? ['browser', 'bindings'] : 'browser')
+      suite: suites)
   endforeach
 endif

@@ -7,5 +7,5 @@ if installable and budget_valgrind.found()
     dependencies: [trace_dep, message_dep])
   test('budget', find_program('budget.py'),
     args: [budget_replay, files('budget.txt'), meson.current_build_dir()],
-    suite: 'budget', timeout: 300, protocol: 'tap')
+    suite: ['budget', 'full'], timeout: 300, protocol: 'tap')
 endif

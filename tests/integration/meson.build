@@ -56,10 +56,12 @@ scenarios = [
   ['deploy', 'deploy.py', {}, {}],
   ['edges', 'edges.py', {}, {}],
 ]
+long_scenarios = ['kills']
 foreach scenario : scenarios
   test(scenario[0], python, args: files(scenario[1]), env: scenario_env + scenario[2],
     depends: [weft_binary, libweft, weft_recorder],
-    suite: 'integration', timeout: 300, protocol: 'tap', priority: 5)
+    suite: scenario[0] in long_scenarios ? ['integration', 'full'] : 'integration',
+    timeout: 300, protocol: 'tap', priority: 5)
   if scenario[3] != {}
     test('torture_' + scenario[0], python, args: files(scenario[1]), env: scenario_env + scenario[3],
       depends: [weft_binary, libweft, weft_recorder],

@@ -10,20 +10,19 @@ foreach name : ['build', 'history', 'interleaving', 'memory', 'model']
   properties += {name + '_small':
     executable('test_property_' + name + '_small', 'test_' + name + '.c', dependencies: test_small_dep)}
 endforeach
-# These stop after so many atoms of either policy; in ./dev torture, after a million.
-atoms = {'model': '500000', 'model_small': '200000'}
+# The model runs a million atoms of either policy: half of them in ./dev test, and the other half, from another seed, in
+# the suite `full`.
+half_of_the_atoms = {'WEFT_ATOMS': '500000'}
 foreach name, program : properties
-  test(name, program, env: name in atoms ? {'WEFT_ATOMS': atoms[name]} : {},
-    suite: 'property', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
-  if name in atoms
-    test('torture_' + name, program,
-      suite: 'torture', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
-  endif
+  test(name, program, env: name == 'model' ? half_of_the_atoms : {},
+    suite: name.endswith('_small') ? ['property', 'full'] : 'property',
+    args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
 endforeach
+if get_option('b_sanitize') == 'none'
+  test('model_second_half', properties['model'], env: half_of_the_atoms,
+    suite: ['property', 'full'], args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
+endif
 
-# Two of the recorded histories take twice as long as the seven others together.
 traces = executable('test_property_traces', 'test_traces.c', dependencies: [test_support_dep, trace_dep])
-test('traces', traces, env: {'WEFT_LEAVE_OUT': 'egwalker git-makefile'},
-  suite: 'traces', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 600)
-test('torture_traces', traces,
-  suite: 'torture', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 600)
+test('traces', traces,
+  suite: ['traces', 'full'], args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 600)

@@ -200,15 +200,6 @@ static bool is_too_long(const struct trace *trace)
     return true;
 }
 
-static bool is_left_out(const struct trace *trace)
-{
-    const char *names = getenv("WEFT_LEAVE_OUT");
-    if (names == NULL || strstr(names, trace->name) == NULL)
-        return false;
-    printf("# left to ./dev torture: %s, %u edits\n", trace->name, trace->patch_count);
-    return true;
-}
-
 Test(traces, recorded_histories_give_the_expected_text_however_they_are_replayed, .timeout = 600)
 {
     struct property p = property_start("recorded traces", 1);
@@ -223,7 +214,7 @@ Test(traces, recorded_histories_give_the_expected_text_however_they_are_replayed
         struct trace trace;
         char error[TRACE_ERROR_SIZE] = "";
         cr_assert_eq(trace_load(&trace, files.paths[i], error), WEFT_OK, "%s", error);
-        if (!is_too_long(&trace) && !is_left_out(&trace))
+        if (!is_too_long(&trace))
             check_policies(&p, &trace);
         trace_finish(&trace);
     }

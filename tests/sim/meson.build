@@ -59,25 +59,19 @@ executable('sim_cost', 'cost.c', sim_sources,
   override_options: hot,
   build_by_default: false)
 
-# Two shards, so that two cores share them; the first one also runs the kept seeds.
-kept_seeds = files('kept_seeds.txt')
 test('sim scenarios', sim, suite: 'sim', timeout: 300, args: ['--scenarios'])
-test('sim 1 of 2', sim, suite: 'sim', timeout: 900,
-  args: ['--kept', kept_seeds, '--seeds', '1..200', '--shard', '0/2'])
-test('sim 2 of 2', sim, suite: 'sim', timeout: 900,
-  args: ['--seeds', '1..200', '--shard', '1/2'])
+test('sim', sim, suite: 'sim', timeout: 900, args: ['--kept', files('kept_seeds.txt'), '--seeds', '1..50'])
+# Two shards, so that two cores share them.
+test('sim 1 of 2', sim, suite: ['sim', 'full'], timeout: 900, args: ['--seeds', '51..200', '--shard', '0/2'])
+test('sim 2 of 2', sim, suite: ['sim', 'full'], timeout: 900, args: ['--seeds', '51..200', '--shard', '1/2'])
 
-# Name, options, the first seed, and how many there are. The optimised run takes the first third of the seeds, and
-# ./dev torture all of them. A sanitized run takes every sixteenth of all.
+# Name, options, the first seed, and how many there are. A sanitized run takes every sixteenth seed.
 foreach variant : [
   ['forks', ['--kept', files('kept_seeds_forks.txt'), '--forks'], 100, 100],
   ['undeletes', ['--undeletes'], 1, 100],
   ['renews', ['--kept', files('kept_seeds_renews.txt'), '--renews'], 300, 100],
 ]
   first = variant[2]
-  count = get_option('b_sanitize') == 'none' ? variant[3] / 3 : variant[3]
-  test('sim ' + variant[0], sim, suite: 'sim', timeout: 300,
-    args: [variant[1], '--seeds', '@0@..@1@'.format(first, first + count - 1)])
-  test('torture_sim ' + variant[0], sim, suite: 'torture', timeout: 300,
+  test('sim ' + variant[0], sim, suite: ['sim', 'full'], timeout: 900,
     args: [variant[1], '--seeds', '@0@..@1@'.format(first, first + variant[3] - 1)])
 endforeach

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""Sums up meson's test logs. Prints `PASSED FAILED SKIPPED` for all tests in the given logs, and the output of each
-failed test on stderr.
+"""Sums up meson's test logs. Prints `PASSED FAILED SKIPPED` for all tests in the given logs, and then the name of each
+failed test on a line of its own. The output of the failed tests, and the slowest programs, go to stderr.
 
 A program that prints TAP counts as the number of tests it reports; any other counts as one. A crash, a timeout or fewer
 results than planned counts as one extra failure.
@@ -57,21 +57,33 @@ def explain(entry):
           sep="\n", file=sys.stderr)
 
 
+def failed_names(entry):
+    """The failed tests of a program, or the program itself if it crashed or timed out before it reported one."""
+    names = [re.sub(r"^not ok[ \d]*(- )?", "", line) for line in entry.get("stdout", "").splitlines()
+             if line.startswith("not ok")]
+    return [f"{entry['name']}: {name}" for name in names or [entry["result"]]]
+
+
 def main(paths):
     sums = [0, 0, 0]
-    seen = 0
+    durations, failures = [], []
     for path in paths:
         with open(path, encoding="utf-8") as log:
             for line in log:
-                seen += 1
                 entry = json.loads(line)
+                durations.append((entry["duration"], entry["name"].split(" / ")[-1]))
                 counts = count(entry)
                 sums = [a + b for a, b in zip(sums, counts)]
                 if counts[1] > 0:
                     explain(entry)
-    if seen == 0:
+                    failures += failed_names(entry)
+    if not durations:
         sys.exit("no test was run")
+    slowest = sorted(durations, reverse=True)[:3]
+    print("slowest:", ", ".join(f"{name} {seconds:.0f} s" for seconds, name in slowest), file=sys.stderr)
     print(*sums)
+    for name in failures:
+        print(name)
 
 
 main(sys.argv[1:])

@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: MIT
+# shellcheck shell=bash
+# ./dev test release, and its parts: ./dev torture, ./dev fuzz and ./dev fallback.
+# ./dev sources this file, so it runs at the top of the checkout and uses the functions defined there.
+
+source src/packages/commands.sh
+
+# Builds the last release (the newest commit named in the changelog) in build/last, without pages.
+build_last_release() {
+  local commit folder=build/last
+  commit=$(grep -om 1 'commit `[0-9a-f]*`' CHANGELOG.md | grep -o '[0-9a-f]\{7,\}') ||
+    fail "CHANGELOG.md names no commit"
+  git cat-file -e "$commit" 2>/dev/null || fail "commit $commit is missing: run git fetch --unshallow"
+  if [ "$(cat $folder/commit 2>/dev/null)" != "$commit" ]; then
+    rm -rf $folder
+    mkdir -p $folder/source
+    git archive "$commit" | tar -x -C $folder/source
+    echo "$commit" >$folder/commit
+  fi
+  export GIT_CEILING_DIRECTORIES=$PWD/build # so that it doesn't get this checkout's version
+  [ -e $folder/build/build.ninja ] ||
+    meson setup $folder/build $folder/source --buildtype=release -Dtests=disabled -Dwasm=disabled \
+      -Dweb=disabled >/dev/null
+  ninja_in $folder/build weft
+}
+
+# Runs the first tier's browser tests in the full Chromium too, and the bindings' tests in Firefox and in WebKitGTK.
+other_browsers() {
+  local browser
+  need chromium firefox-esr webkit2gtk-driver xvfb
+  phase "browser tests in the full Chromium"
+  WEFT_CHROMIUM=chromium run_suites build --suite browser --no-suite full
+  for browser in firefox webkit; do
+    phase "editor bindings in $browser"
+    WEFT_BROWSER=$browser run_suites build --suite bindings
+  done
+}
+
+torture_suites() {
+  build_tests
+  need gcc-s390x-linux-gnu libc6-dev-s390x-cross qemu-user # a big-endian machine
+  grep -q big_endian_history build/build.ninja || reconfigure -Dtests=enabled
+  ninja_in build
+  phase "torture: the long tests"
+  run_suites build --setup long --suite torture
+}
+
+# Runs each libFuzzer target for the given number of seconds.
+fuzz() {
+  local target seconds=${1:-60} name corpus
+  need "${packages_build[@]}" "${packages_test[@]}"
+  CC=clang configure build-fuzz --buildtype=debugoptimized -Dfuzz=true \
+    -Db_sanitize=address,undefined -Db_lundef=false -Dwerror=true -Dwasm=disabled
+  ninja_in build-fuzz fuzzers
+  tests/fuzz/seeds.py tests/golden build-fuzz/seeds
+  for target in build-fuzz/tests/fuzz/fuzz_*; do
+    [ -f "$target" ] && [ -x "$target" ] || continue
+    name=$(basename "$target")
+    say "fuzzing $name for $seconds s"
+    mkdir -p "build-fuzz/corpus/$name"
+    corpus=("build-fuzz/corpus/$name" "build-fuzz/seeds/${name#fuzz_}")
+    [ -d "tests/fuzz/corpus/$name" ] && corpus+=("tests/fuzz/corpus/$name")
+    "$target" -max_total_time="$seconds" -timeout=10 -rss_limit_mb=2048 -verbosity=0 \
+      -print_final_stats=1 -artifact_prefix="build-fuzz/$name-" "${corpus[@]}" \
+      >"build-fuzz/$name.log" 2>&1 ||
+      { tail -n 40 "build-fuzz/$name.log" >&2; return 1; }
+    grep -E 'number_of_executed_units' "build-fuzz/$name.log" >&2 || true
+  done
+}
+
+# Builds with only the wrapped packages and no network, and tests the code that uses them.
+fallback_build() {
+  local dir=build-fallback wrapped=lmdb,nng,msgpack,libwebsockets
+  need "${packages_build[@]}" "${packages_test[@]}"
+  as_root rm -rf $dir
+  mkdir $dir
+  as_root unshare -n sh -c "ip link set lo up && meson setup $dir -Dwerror=true \
+      --force-fallback-for=$wrapped && meson compile -C $dir weft:shared_library &&
+      meson test -C $dir clients peers store" >$dir/fallback.log 2>&1 &&
+    ! ldd $dir/libweft.so $dir/tests/unit/io/test_{clients,peers} $dir/tests/contract/test_store |
+      grep -E 'lib(lmdb|nng|msgpackc|websockets)\.so' >&2 ||
+    { tail -n 30 $dir/fallback.log >&2; return 1; }
+}
+
+test_release() {
+  test_default
+  test_rest
+  other_browsers
+  phase "building the last release"
+  if (build_last_release); then check "last release" 0; else check "last release" 1; fi
+  phase "installing the packages, upgrading a cluster"
+  need mmdebstrap systemd-container prometheus
+  if (package >/dev/null); then run_suites build --setup long --suite release; else check "./dev package" 1; fi
+  phase "building from subprojects/ without network"
+  if packagecache && fallback_build; then check fallback 0; else check "subprojects/ fallback" 1; fi
+  torture_suites
+  phase "fuzzing"
+  if fuzz 30; then check fuzz 0; else check fuzz 1; fi
+}
