@@ -65,7 +65,6 @@ subdir('src/doc')
 subdir('src/node')
 subdir('src/io')
 subdir('src/web')
-subdir('bench/client')
 subdir('src/programs')
 subdir('bench')
 

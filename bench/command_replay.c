@@ -15,11 +15,13 @@
 #include <unistd.h>
 
 #include "base/utf8.h"
-#include "bench/client/follow.h"
+#include "bench/client/client.h"
 #include "bench/commands.h"
 #include "bench/trace/replay.h"
 #include "bench/trace/trace.h"
+#include "codec/wire.h"
 #include "io/system/clock.h"
+#include "programs/cli/credential.h"
 #include "programs/cli/interrupt.h"
 #include "programs/cli/output.h"
 
@@ -50,6 +52,43 @@ struct playing {
     bool shows_progress;
     bool verbose;
 };
+
+/// Creates a client for the document `name` at the nodes in `urls`, which are separated by commas.
+/// @return An exit code; errors have been printed.
+static int create_client(struct client **client_out, struct client_options *options,
+                         const char *urls, const char *name)
+{
+    const char *list[CLIENT_URLS_MAX];
+    char error[CLIENT_ERROR_BYTES];
+    char *copy = strdup(urls);
+    char *rest = NULL;
+    if (!copy)
+        return complain(EXIT_REFUSED, "out of memory");
+    options->url_count = 0;
+    for (char *url = strtok_r(copy, ",", &rest); url && options->url_count < CLIENT_URLS_MAX;
+         url = strtok_r(NULL, ",", &rest))
+        list[options->url_count++] = url;
+    options->urls = list;
+    options->credential = credential();
+    options->document = span_of_text(name);
+    if (options->url_count == 0) {
+        free(copy);
+        return complain(EXIT_USAGE, "\"%s\" names no node", urls);
+    }
+    enum weft_status status = client_create(client_out, options, error);
+    free(copy);
+    if (status == WEFT_OK)
+        return EXIT_FINE;
+    return complain(status == WEFT_INVALID ? EXIT_USAGE : EXIT_REFUSED, "%s", error);
+}
+
+/// Prints why a client ended, and returns the exit code for it.
+static int report_end(const struct client *client)
+{
+    uint32_t code = client_error_code(client);
+    return complain(code == WIRE_NO_DOCUMENT ? EXIT_DIFFERENT : EXIT_REFUSED, "%s",
+                    client_error(client));
+}
 
 // ---------------------------------------------------------------------------------------- progress
 
@@ -99,7 +138,7 @@ static uint64_t count_durable(const struct playing *playing)
 static int step(struct playing *playing, uint32_t timeout_ms)
 {
     if (client_wait(playing->client, timeout_ms) == CLIENT_ENDED)
-        return follow_ended(playing->client);
+        return report_end(playing->client);
     struct client_stats stats = client_stats(playing->client);
     if (stats.acked_durable + stats.connections != playing->acked ||
         !client_sending(playing->client)) {
@@ -292,7 +331,7 @@ static int open_client(struct playing *playing, const char *urls, const char *na
         return complain(EXIT_REFUSED, "the system provides no random numbers");
     playing->agent = (playing->agent & ~WEFT_AGENT_RESERVED_BIT) | 1; // never 0
     options.agent = playing->agent;
-    return follow_create(&playing->client, &options, urls, name);
+    return create_client(&playing->client, &options, urls, name);
 }
 
 int run_replay(const struct arguments *arguments)

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: MIT
+subdir('client')
 subdir('trace')
 
 # The program behind `weft bench`, `weft trace` and `weft replay`.

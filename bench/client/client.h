@@ -63,7 +63,6 @@ struct client_options {
     struct span credential;  // a token, a pass or a link's key; borrowed; empty: none
     const char *program;     // the caller's name in the nodes' logs; borrowed
     uint64_t agent;          // for edits of the caller, set on the document; 0: there will be none
-    bool follow_epochs; // continue with an empty replica if the document was deleted or rebuilt
     void (*notice)(void *context, const struct client_notice *notice); // may be NULL
     void *context;
 };

@@ -29,7 +29,7 @@ static bool holds_nothing(const struct client *client)
 /// Ends the client, or lets it start over, after the orphans were sent.
 static void client_epoch_over(struct client *client)
 {
-    if (!client->options.follow_epochs && !holds_nothing(client)) {
+    if (!holds_nothing(client)) {
         client_end(client, WIRE_EPOCH_MISMATCH,
                    "the document was deleted or replaced meanwhile; see weft recovery ls %s",
                    client_url(client));

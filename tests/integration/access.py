@@ -482,6 +482,9 @@ def a_product_with_its_own_users():
         renewed = node.request("POST", "/v1/pass", body=short)
         may(node, json.loads(expect(renewed, 200).body)["pass"], "notes/7", reads=False, writes=False)
 
+        # The benchmark's clients sign in, too.
+        weft("bench", "serve", "-c", "10", "-d", "1", "-s", "1", "--token", "-", node.url, stdin=admin.encode())
+
 
 run(a_team_with_links, links_and_revocations, guessing_deleted_text, another_cluster_key, open_to_this_machine_only,
     a_company_with_a_login, a_product_with_its_own_users)

@@ -5,6 +5,7 @@ import gzip
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 
@@ -108,7 +109,7 @@ def interrupted():
 
 
 def crowded():
-    """a client following a document with more authors than fit in a frame resumes when its node comes back"""
+    """weft watch of a document with thousands of authors resumes when its node comes back"""
     authors = 8000
     with Cluster(1) as cluster:
         cluster.start()
@@ -127,7 +128,7 @@ def crowded():
             watch.stderr.readline()  # that it watches
             node.kill()
             node.start()
-            wait_until(lambda: "weft_clients 1\n" in node.get("/metrics", port=9340).body.decode(), 10,
+            wait_until(lambda: "weft_watchers 1\n" in node.get("/metrics", port=9340).body.decode(), 10,
                        "it is back")
             node.request("PUT", node.document("crowded"), body=b"new" + b"x" * authors)
             output, said = watch.communicate(timeout=20 * slow())
@@ -137,5 +138,43 @@ def crowded():
             watch.kill()
 
 
+def watch_misses_nothing():
+    """weft watch prints patches, and after moving to the next node it prints what changed meanwhile"""
+    with Cluster(2) as cluster:
+        cluster.start()
+        first, second = cluster
+        first.request("PUT", first.document("notes"), body="grün é".encode())
+        cluster.wait_equal("notes")
+        command = [BINARY, "watch", f"{first.url},{second.url}", "notes", "-n", "2", "-o", "ndjson"]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=environment()) as watch:
+            try:
+                seen = [watch.stderr.readline().decode()]
+                first.request("PATCH", first.document("notes"), body=b'[[0,0,"sehr "]]',
+                              headers={"Content-Type": "application/json"})
+                seen.append(json.loads(watch.stdout.readline()))
+                cluster.wait_equal("notes")
+                first.pause()
+                second.request("PATCH", second.document("notes"), body='[[10,1,"è"]]'.encode(),
+                               headers={"Content-Type": "application/json"})
+                first.kill()
+                seen.append(json.loads(watch.communicate(timeout=20 * slow())[0]))
+            finally:
+                watch.kill()
+        if seen != [f"watching at {first.url}: 6 characters\n", {"index": 0, "deleted": 0, "text": "sehr "},
+                    {"index": 10, "deleted": 1, "text": "è"}]:
+            raise Failed(f"{seen}")
+
+
+def bench_program_is_found():
+    """weft runs weft-bench from its own folder or from the PATH, and says so if it is missing"""
+    with Cluster(0) as cluster:
+        command = [shutil.copy(BINARY, cluster.folder), "trace", "generate", "--edits", "10"]
+        missing = subprocess.run(command, capture_output=True, env=environment(PATH=cluster.folder), check=False)
+        if missing.returncode != 4 or b"needs the program weft-bench" not in missing.stderr:
+            raise Failed(f"{missing}")
+        subprocess.run(command, capture_output=True, env=environment(PATH=os.path.dirname(BINARY)), check=True)
+
+
 # Sanitized, the paper would take longer than all the rest.
-run(*([generated] if sanitized() else [generated, paper]), interrupted, crowded)
+run(*([generated] if sanitized() else [generated, paper]), interrupted, crowded, watch_misses_nothing,
+    bench_program_is_found)

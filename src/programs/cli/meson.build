@@ -25,7 +25,6 @@ cli_lib = static_library('weft_cli',
     'commands.c',
     'credential.c',
     'diff_text.c',
-    '../../../bench/client/follow.c',
     'history.c',
     'ids.c',
     'interrupt.c',
@@ -42,10 +41,10 @@ cli_lib = static_library('weft_cli',
     'why.c',
   ),
   include_directories: root_inc,
-  dependencies: [io_dep, config_dep, client_dep, curl, jansson, xxhash, threads],
+  dependencies: [io_dep, config_dep, curl, jansson, xxhash, threads],
   gnu_symbol_visibility: 'hidden')
 cli_dep = declare_dependency(
   link_with: cli_lib,
   include_directories: root_inc,
-  dependencies: [serve_dep, io_dep, config_dep, client_dep, curl, jansson, xxhash, threads])
+  dependencies: [serve_dep, io_dep, config_dep, curl, jansson, xxhash, threads])
 cli_main = files('main.c')

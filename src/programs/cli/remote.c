@@ -167,28 +167,66 @@ static void set_options(struct remote *remote, const struct remote_ask *params, 
     }
 }
 
-int remote_call(struct remote *remote, const struct remote_ask *params)
+static size_t on_stream_data(char *data, size_t size, size_t count, void *context)
+{
+    struct remote *remote = context;
+    struct span bytes = {(const uint8_t *)data, size * count};
+    curl_easy_getinfo(remote->curl, CURLINFO_RESPONSE_CODE, &remote->status);
+    if (remote->status != 200)
+        return take_body(data, size, count, remote);
+    return remote->stream->receive(remote->stream->context, bytes) ? bytes.size : 0;
+}
+
+static int on_stream_progress(void *context, curl_off_t expected, curl_off_t received,
+                              curl_off_t to_send, curl_off_t sent)
+{
+    struct remote_stream *stream = context;
+    (void)expected;
+    (void)received;
+    (void)to_send;
+    (void)sent;
+    return stream->poll(stream->context) ? 0 : 1;
+}
+
+/// Sends a request and receives the response.
+/// @param error_out Why that failed.
+static CURLcode perform(struct remote *remote, const struct remote_ask *request,
+                        char error_out[CURL_ERROR_SIZE])
 {
     struct weft_buffer url;
-    char reason[CURL_ERROR_SIZE] = "";
     weft_buffer_init(&url, NULL);
-    if (put_url(&url, remote, params) != WEFT_OK) {
+    remote->status = 0;
+    if (put_url(&url, remote, request) != WEFT_OK) {
         weft_buffer_finish(&url);
-        return complain(EXIT_REFUSED, "out of memory");
+        return CURLE_OUT_OF_MEMORY;
     }
-    struct curl_slist *fields = make_fields(params);
+    struct curl_slist *fields = make_fields(request);
     remote->body.size = 0;
-    remote->etag[0] = remote->epoch[0] = remote->durability[0] = '\0';
-    set_options(remote, params, (const char *)url.data);
+    remote->etag[0] = remote->epoch[0] = remote->durability[0] = error_out[0] = '\0';
+    set_options(remote, request, (const char *)url.data);
     curl_easy_setopt(remote->curl, CURLOPT_HTTPHEADER, fields);
-    curl_easy_setopt(remote->curl, CURLOPT_ERRORBUFFER, reason);
+    curl_easy_setopt(remote->curl, CURLOPT_ERRORBUFFER, error_out);
+    if (remote->stream) {
+        curl_easy_setopt(remote->curl, CURLOPT_WRITEFUNCTION, on_stream_data);
+        curl_easy_setopt(remote->curl, CURLOPT_XFERINFOFUNCTION, on_stream_progress);
+        curl_easy_setopt(remote->curl, CURLOPT_XFERINFODATA, remote->stream);
+        curl_easy_setopt(remote->curl, CURLOPT_NOPROGRESS, 0L);
+        curl_easy_setopt(remote->curl, CURLOPT_LOW_SPEED_LIMIT, 0L); // a stream may be quiet
+    }
     CURLcode code = curl_easy_perform(remote->curl);
     curl_easy_getinfo(remote->curl, CURLINFO_RESPONSE_CODE, &remote->status);
     curl_slist_free_all(fields);
     weft_buffer_finish(&url);
-    if (code == CURLE_OK)
-        return EXIT_FINE;
-    const char *why = reason[0] != '\0' ? reason : curl_easy_strerror(code);
+    if (error_out[0] == '\0')
+        snprintf(error_out, CURL_ERROR_SIZE, "%s", curl_easy_strerror(code));
+    return code;
+}
+
+/// Prints why a request failed, and returns the exit code for it.
+static int report_failure(const struct remote *remote, CURLcode code, const char *why)
+{
+    if (code == CURLE_OUT_OF_MEMORY)
+        return complain(EXIT_REFUSED, "out of memory");
     if (code == CURLE_URL_MALFORMAT)
         return complain(EXIT_USAGE, "%s: must look like http://HOST:PORT (%s)", remote->base, why);
     if (code == CURLE_WRITE_ERROR)
@@ -206,6 +244,39 @@ int remote_call(struct remote *remote, const struct remote_ask *params)
                         "http:// for a node",
                         remote->base);
     return complain(EXIT_UNREACHABLE, "%s: %s", remote->base, why);
+}
+
+int remote_call(struct remote *remote, const struct remote_ask *request)
+{
+    char error[CURL_ERROR_SIZE];
+    CURLcode code = perform(remote, request, error);
+    return code == CURLE_OK ? EXIT_FINE : report_failure(remote, code, error);
+}
+
+int remote_follow(struct remote *remote, const struct remote_ask *request,
+                  struct remote_stream *stream)
+{
+    remote->stream = stream;
+    CURLcode code = perform(remote, request, stream->error);
+    remote->stream = NULL;
+    switch (code) {
+    case CURLE_OK:
+        snprintf(stream->error, sizeof(stream->error), "the node closed the connection");
+        return EXIT_FINE;
+    case CURLE_COULDNT_CONNECT: // libcurl's own text differs with each attempt
+        snprintf(stream->error, sizeof(stream->error), "cannot connect");
+        return EXIT_FINE;
+    case CURLE_SSL_CONNECT_ERROR:
+    case CURLE_SSL_CACERT_BADFILE:
+    case CURLE_PEER_FAILED_VERIFICATION:
+    case CURLE_URL_MALFORMAT:
+    case CURLE_UNSUPPORTED_PROTOCOL:
+    case CURLE_WEIRD_SERVER_REPLY:
+    case CURLE_OUT_OF_MEMORY:
+        return report_failure(remote, code, stream->error);
+    default:
+        return EXIT_FINE;
+    }
 }
 
 int remote_refusal(const struct remote *remote, const struct remote_ask *params)

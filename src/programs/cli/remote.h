@@ -27,12 +27,21 @@ struct remote {
     char base[REMOTE_URL_BYTES];   // http://HOST:PORT without a slash at the end, or the directory
     char socket[LOCAL_PATH_BYTES]; // for a directory; otherwise empty
     int directory_fd;              // keeps `socket` valid
+    struct remote_stream *stream;  // during remote_follow()
     // From the last answer:
     long status;
     struct weft_buffer body;
     char etag[40];       // digest in hex, or empty
     char epoch[52];      // in hex, or empty
     char durability[32]; // durable, replicated:N, or empty
+};
+
+/// Receives a response that does not end. Both functions return false to close the connection.
+struct remote_stream {
+    bool (*receive)(void *context, struct span bytes);
+    bool (*poll)(void *context); // called at least once a second
+    void *context;
+    char error[CURL_ERROR_SIZE]; // why the connection ended
 };
 
 /// A request to a node. Every second part of the path is escaped: {"/v1/docs/", name, "/digest"}.
@@ -61,6 +70,11 @@ int remote_expect(struct remote *remote, const struct remote_ask *ask);
 int remote_json(struct remote *remote, json_t **json_out, const struct remote_ask *ask);
 /// Sends a single request to `place`. @param answer_out As for remote_json(); NULL: not needed.
 int remote_once(const char *place, const struct remote_ask *ask, json_t **answer_out);
+/// Sends a request, and passes the body of a 200 response to `stream` as it arrives.
+/// @return EXIT_FINE once the connection has ended or failed: see `remote->status`, which is 0 if
+///         there was no response. Another code, after printing the reason, if a retry cannot help.
+int remote_follow(struct remote *remote, const struct remote_ask *request,
+                  struct remote_stream *stream);
 /// Prints why the last request was refused. @return the exit code for it.
 int remote_refusal(const struct remote *remote, const struct remote_ask *ask);
 
