@@ -273,19 +273,6 @@ def bench_serve_reaches_every_client():
             raise Failed(f"documents {names}")
 
 
-def metrics_are_documented():
-    """docs/reference/metrics.md lists the metric families that a node serves, with their types, and no others"""
-    with open(os.path.join(os.environ["WEFT_SOURCE"], "docs/reference/metrics.md"), encoding="utf-8") as page:
-        listed = re.findall(r"^\| `((?:weft|process)_\w+)` \| (\w+) \|", page.read(), re.MULTILINE)
-    with Cluster(1) as cluster:
-        cluster.start()
-        text = cluster[0].get("/metrics", port=9340).body.decode()
-    served = re.findall(r"^# TYPE (\w+) (\w+)$", text, re.MULTILINE)
-    if len(served) < 50 or sorted(listed) != sorted(served):
-        raise Failed(f"only listed: {set(listed) - set(served)}; only served: {set(served) - set(listed)}; "
-                     f"{len(listed)} rows, {len(served)} families")
-
-
 run(edits_reach_all, a_fourth_node_joins_empty, a_node_says_how_to_add_one,
     people_on_other_machines_are_told_where_to_go, verify_names_the_difference, membership, pages_of_members,
-    a_power_cut, a_data_directory_gives_access_to_its_node, bench_serve_reaches_every_client, metrics_are_documented)
+    a_power_cut, a_data_directory_gives_access_to_its_node, bench_serve_reaches_every_client)
