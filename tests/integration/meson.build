@@ -54,6 +54,7 @@ scenarios = [
   ['http_edits', 'http_edits.py', {}, {}],
   ['access', 'access.py', {}, {}],
   ['deploy', 'deploy.py', {}, {}],
+  ['readme', 'readme.py', {}, {}],
   ['edges', 'edges.py', {}, {}],
 ]
 long_scenarios = ['kills']
