@@ -9,7 +9,7 @@ import os from "node:os";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 
-import { find, name_of, read } from "./trace.mjs";
+import { find, nameOf, read } from "./trace.mjs";
 
 const PEERS = ["weft", "weft_snapshot", "diamond_types", "json_joy", "yjs", "ywasm", "loro", "automerge"];
 const PACKAGES = { yjs: "yjs", ywasm: "ywasm", loro: "loro-crdt", automerge: "@automerge/automerge",
@@ -33,7 +33,7 @@ function fail(message) {
   process.exit(2);
 }
 
-function arguments_of(settings) {
+function argumentsOf(settings) {
   try {
     return parseArgs(settings);
   } catch (error) {
@@ -41,7 +41,7 @@ function arguments_of(settings) {
   }
 }
 
-const { values: options, positionals } = arguments_of({
+const { values: options, positionals } = argumentsOf({
   allowPositionals: true,
   options: {
     output: { type: "string", short: "o", default: "table" }, seconds: { type: "string", short: "s", default: "2" },
@@ -57,7 +57,7 @@ for (const peer of peers) if (!PEERS.includes(peer)) fail(`-p takes some of ${PE
 const all = positionals.length === 0 && !options.from && options.peers === PEERS.join();
 if (all) options.plot ??= fileURLToPath(new URL("../../docs/compare.svg", import.meta.url));
 
-const version_of = (peer) => peer in PACKAGES
+const versionOf = (peer) => peer in PACKAGES
   ? JSON.parse(fs.readFileSync(new URL("package.json", import.meta.url))).dependencies[PACKAGES[peer]] : "";
 
 // One library on one trace: { trace, peer, tasks... }.
@@ -71,7 +71,7 @@ async function measure(peer, file) {
   child.stderr.on("data", (text) => { error = (error + text).slice(-2000); });
   const [status, signal] = await new Promise((done) => child.on("close", (...ended) => done(ended)));
   clearTimeout(timer);
-  const result = { trace: name_of(file), peer, version: version_of(peer) };
+  const result = { trace: nameOf(file), peer, version: versionOf(peer) };
   for (const line of out.split("\n").slice(0, -1)) {
     if (!line.startsWith("{")) continue; // the library's own output
     const { task, ...figures } = JSON.parse(line);
@@ -84,7 +84,7 @@ async function measure(peer, file) {
 }
 
 // Measures the same trace with `weft bench core`, which names its figures differently.
-function measure_native(file) {
+function measureNative(file) {
   const program = process.env.WEFT ?? fileURLToPath(new URL("../../build/weft", import.meta.url));
   const line = execFileSync(program, ["bench", "core", "-o", "ndjson", "--seconds", options.seconds, file],
     { stdio: ["ignore", "pipe", "ignore"] }).toString();
@@ -93,7 +93,7 @@ function measure_native(file) {
     const times = figures[`${name}_ms`];
     return times ? { ms: times.min, median_ms: times.median } : undefined;
   };
-  const result = (peer, notes, tasks) => ({ trace: name_of(file), peer, version: "", code: "native", notes, ...tasks,
+  const result = (peer, notes, tasks) => ({ trace: nameOf(file), peer, version: "", code: "native", notes, ...tasks,
     failed: figures.text_ok ? undefined : "another text" });
   return [
     result("weft_native", "all deleted text kept", {
@@ -139,7 +139,7 @@ function table(results) {
   return lines.join("\n");
 }
 
-function files_of(words) {
+function filesOf(words) {
   try {
     return find(words);
   } catch (error) {
@@ -159,8 +159,8 @@ if (options.help) {
   if (options.from) {
     for (const line of fs.readFileSync(options.from, "utf8").trim().split("\n")) tell(JSON.parse(line));
   } else {
-    for (const file of files_of(positionals.length > 0 ? positionals : DEFAULT_TRACES)) {
-      measure_native(file).forEach(tell);
+    for (const file of filesOf(positionals.length > 0 ? positionals : DEFAULT_TRACES)) {
+      measureNative(file).forEach(tell);
       for (const peer of peers) tell(await measure(peer, file));
     }
   }

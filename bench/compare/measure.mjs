@@ -40,7 +40,7 @@ WebAssembly.instantiate = async (...given) => {
 
 const { default: peer } = await import(`./peers/${name}.mjs`);
 if (kept) {
-  measure_memory(v8.deserialize(fs.readFileSync(kept)));
+  measureMemory(v8.deserialize(fs.readFileSync(kept)));
   process.exit(0);
 }
 const trace = read(file);
@@ -50,7 +50,7 @@ function tell(task, figures) {
   console.log(JSON.stringify({ task, ...figures }));
 }
 
-function bytes_used() {
+function bytesUsed() {
   globalThis.gc();
   globalThis.gc();
   const { heapUsed, arrayBuffers } = process.memoryUsage();
@@ -58,19 +58,19 @@ function bytes_used() {
 }
 
 // Measures documents that were loaded from the bytes and read once, not counting the first.
-function measure_memory(bytes) {
+function measureMemory(bytes) {
   const open = () => {
     const opened = peer.open(bytes);
     peer.text(opened);
     return opened;
   };
-  const held = [open()], before = bytes_used();
+  const held = [open()], before = bytesUsed();
   for (let i = 0; i < COPIES; i++) held.push(open());
-  tell("memory", { bytes: Math.round((bytes_used() - before) / COPIES), documents: held.length });
+  tell("memory", { bytes: Math.round((bytesUsed() - before) / COPIES), documents: held.length });
 }
 
 // The same in another process, which prints it.
-function measure_memory_apart(bytes) {
+function measureMemoryApart(bytes) {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "weft-compare-")), saved = path.join(folder, "bytes");
   try {
     fs.writeFileSync(saved, v8.serialize(bytes));
@@ -82,7 +82,7 @@ function measure_memory_apart(bytes) {
 }
 
 // Processor time in ms since `then`, for all threads of the process.
-function processor_ms(then) {
+function processorMs(then) {
   const { user, system } = process.cpuUsage(then);
   return (user + system) / 1000;
 }
@@ -94,7 +94,7 @@ function repeat(task, check) {
   do {
     const then = process.cpuUsage(), start = performance.now(), result = task();
     clock.push(performance.now() - start);
-    times.push(processor_ms(then));
+    times.push(processorMs(then));
     check(result);
   } while (performance.now() < until && times.length < REPETITIONS_MAX);
   times.sort((a, b) => a - b);
@@ -108,7 +108,7 @@ function right(doc) {
   expected ??= peer.text(doc);
   if (peer.text(doc) !== expected) throw new Error(`${name}: ${trace.name}: another text`);
 }
-const right_and_free = (doc) => (right(doc), peer.free(doc));
+const rightAndFree = (doc) => (right(doc), peer.free(doc));
 
 function build(message) {
   if (!trace.sequential) return replay(trace, peer, message);
@@ -117,7 +117,7 @@ function build(message) {
   return doc;
 }
 
-const is_snapshot = name.endsWith("_snapshot"); // a variant of a library that is also measured
+const isSnapshot = name.endsWith("_snapshot"); // a variant of a library that is also measured
 tell("about", { code: peer.code, notes: peer.notes });
 let doc;
 if (trace.sequential) {
@@ -127,7 +127,7 @@ if (trace.sequential) {
     for (const edit of edits) peer.edit(made, edit);
     return made;
   };
-  if (!is_snapshot) tell("local", repeat(local, right_and_free));
+  if (!isSnapshot) tell("local", repeat(local, rightAndFree));
   doc = local();
 } else {
   doc = build(() => {});
@@ -144,11 +144,11 @@ tell("load", repeat(() => {
   const opened = peer.open(bytes);
   peer.text(opened);
   return opened;
-}, right_and_free));
+}, rightAndFree));
 
-measure_memory_apart(bytes);
+measureMemoryApart(bytes);
 
-if (!is_snapshot) {
+if (!isSnapshot) {
   const updates = [];
   peer.free(build((_, update) => updates.push(update)));
   const size = updates.reduce((sum, update) => sum + (update?.length ?? 0), 0);
@@ -157,6 +157,6 @@ if (!is_snapshot) {
       const target = peer.create(trace.agents + 2);
       for (const update of updates) peer.apply(target, update);
       return target;
-    }, right_and_free), updates: updates.length, bytes: size,
+    }, rightAndFree), updates: updates.length, bytes: size,
   });
 }

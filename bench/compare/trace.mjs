@@ -10,14 +10,14 @@ export function find(words) {
   const root = process.env.WEFT_TRACES ?? fileURLToPath(new URL("../../../shared/traces", import.meta.url));
   if (!fs.existsSync(root)) throw new Error(`no traces in ${root}: set WEFT_TRACES`);
   const all = fs.readdirSync(root, { recursive: true }).filter((name) => /\.json(\.gz)?$/.test(name)).sort();
-  const exact = (word) => all.some((name) => name_of(name) === word); // friendsforever is not friendsforever_flat
-  const is = (name, word) => exact(word) ? name_of(name) === word : name_of(name).includes(word);
+  const exact = (word) => all.some((name) => nameOf(name) === word); // friendsforever is not friendsforever_flat
+  const is = (name, word) => exact(word) ? nameOf(name) === word : nameOf(name).includes(word);
   const found = all.filter((name) => words.length === 0 || words.some((word) => is(name, word)));
   if (found.length === 0) throw new Error(`no trace of ${words.join(" ")} in ${root}`);
   return found.map((name) => path.join(root, name));
 }
 
-export const name_of = (file) => path.basename(file).replace(/\.json(\.gz)?$/, "");
+export const nameOf = (file) => path.basename(file).replace(/\.json(\.gz)?$/, "");
 
 // { name, end, sequential, txns: [{ agent, parents, edits: [{ at, deleted, text, at16, deleted16 }] }] }
 //
@@ -40,7 +40,7 @@ export function read(file) {
     return made;
   };
   return {
-    name: name_of(file), end: json.endContent, sequential, agents: json.numAgents ?? 1,
+    name: nameOf(file), end: json.endContent, sequential, agents: json.numAgents ?? 1,
     txns: json.txns.map(({ agent = 0, parents = null, patches }) => ({ agent, parents, edits: patches.map(edit) })),
   };
 }
@@ -60,18 +60,18 @@ export function replay(trace, peer, message) {
     }
     for (const index of missing.sort((a, b) => a - b)) peer.apply(replica.doc, updates[index]);
   };
-  const replica_of = (agent) => {
+  const replicaOf = (agent) => {
     if (!replicas.has(agent)) replicas.set(agent, { doc: peer.create(agent + 1), has: new Uint8Array(txns.length) });
     return replicas.get(agent);
   };
   txns.forEach(({ agent, parents, edits }, index) => {
-    const replica = replica_of(agent);
+    const replica = replicaOf(agent);
     bring(replica, parents);
     updates[index] = peer.transaction(replica.doc, trace.clamp ? clamped(peer, replica.doc, edits) : edits);
     replica.has[index] = 1;
     message(index, updates[index]);
   });
-  const all = replica_of(trace.agents);
+  const all = replicaOf(trace.agents);
   bring(all, txns.map((_, index) => index));
   for (const [agent, { doc }] of replicas) if (agent !== trace.agents) peer.free(doc);
   return all.doc;

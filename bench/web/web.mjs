@@ -7,7 +7,7 @@
 import { execFileSync } from "node:child_process";
 import { createServer } from "node:http";
 import { cpus, loadavg } from "node:os";
-import { find, name_of } from "../compare/trace.mjs";
+import { find, nameOf } from "../compare/trace.mjs";
 import { launch } from "../../tests/browser/support/browser.mjs";
 import { Cluster, sleep, until } from "../../tests/browser/support/cluster.mjs";
 import { Device } from "../../tests/client/support.mjs";
@@ -147,7 +147,7 @@ function perKey(events) {
   const begins = keys.map(({ ts }) => ofKey(ts));
   const ends = begins.map((begin) => begin + BEHIND_MS * 1000), nexts = [...begins.slice(1), Infinity];
   const behind = (pieces, until) => begins.map((begin, index) => spent(pieces, begin, until[index]) / 1000);
-  return { script: behind(scripts, ends), script_all: behind(scripts, nexts), task: behind(tasks, ends),
+  return { script: behind(scripts, ends), scriptAll: behind(scripts, nexts), task: behind(tasks, ends),
     fixed: page.filter(({ name }) => name === FIXED).map(({ tdur }) => tdur / 1000) };
 }
 
@@ -210,13 +210,13 @@ try {
     { stdio: ["ignore", "ignore", "inherit"] });
   await cluster.equal("paper");
   const { plain, read, edited, again } = await measureOpening("paper"), key = await measureTyping("paper");
-  console.log(`${name_of(trace)}, Chromium ${browser.version()}, ${cpus().length} x ${cpus()[0].model}, load ${
+  console.log(`${nameOf(trace)}, Chromium ${browser.version()}, ${cpus().length} x ${cpus()[0].model}, load ${
     loadavg()[0].toFixed(1)}\n`);
   print("ms", "best", "median", "99 %", "worst");
   const rows = {
     "first byte to text": read, "  opened again": again,
     "  a page of text alone": plain, "first byte to editor": edited,
-    "a key, script": key.script, "  until the next key": key.script_all, "a key, all tasks": key.task,
+    "a key, script": key.script, "  until the next key": key.scriptAll, "a key, all tasks": key.task,
     "  a fixed piece of script": key.fixed,
   };
   for (const [name, values] of Object.entries(rows))

@@ -14,12 +14,12 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSyn
 import { dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { constants, deflateRawSync, gzipSync } from "node:zlib";
-import { gzipAsync as gzip_slowly } from "@gfx/zopfli";
+import { gzipAsync as gzipSlowly } from "@gfx/zopfli";
 import { build } from "esbuild";
-import { minify as minify_again } from "terser";
+import { minify as minifyAgain } from "terser";
 
 const web = dirname(fileURLToPath(import.meta.url));
-const [c_path, bin_path, depfile_path, core_path, core_full_path] = process.argv.slice(2);
+const [cPath, binPath, depfilePath, corePath, coreFullPath] = process.argv.slice(2);
 
 // No polyfills: browsers that lack these features also lack WebAssembly with bulk memory.
 const TARGET = ["chrome100", "firefox100", "safari15.4"];
@@ -29,7 +29,7 @@ const TYPES = {
 };
 // Scripts may come only from this node; inline ones are allowed by hash. CodeMirror writes its styles into the page.
 // The node appends the other cluster members to the end of the policy.
-const policy_of = (scripts, images) => `default-src 'none'; script-src 'self' 'wasm-unsafe-eval'${scripts}; ` +
+const policyOf = (scripts, images) => `default-src 'none'; script-src 'self' 'wasm-unsafe-eval'${scripts}; ` +
   `style-src 'self' 'unsafe-inline'; img-src 'self' data:${images}; worker-src 'self'; manifest-src 'self'; ` +
   "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'";
 
@@ -56,8 +56,8 @@ const files = {
   "/cluster": join(web, "cluster/index.html"),
   "/icon.svg": join(web, "editor/icon.svg"),
   "/weft.webmanifest": join(web, "editor/weft.webmanifest"),
-  "/weft_core.wasm": resolve(core_path),
-  "/weft_core_full.wasm": resolve(core_full_path),
+  "/weft_core.wasm": resolve(corePath),
+  "/weft_core_full.wasm": resolve(coreFullPath),
 };
 
 // CodeMirror creates a segmenter for commands that the editor doesn't use, which costs 20 ms on every page load.
@@ -85,23 +85,23 @@ async function bundle(path, source, { minify = true, define = {}, plugins = [] }
     if (!input.startsWith("<")) inputs.add(join(web, input));
   const [{ contents, text }] = result.outputFiles;
   if (!minify || !SMALLER.has(path)) return Buffer.from(contents);
-  return Buffer.from((await minify_again(text, { module: true, ecma: 2021, compress: { passes: 2 } })).code);
+  return Buffer.from((await minifyAgain(text, { module: true, ecma: 2021, compress: { passes: 2 } })).code);
 }
 
 // Tries zlib with several block sizes, since each block has its own codes, and keeps the smallest result.
 const smallest = (compress, bytes, options = {}) =>
   [7, 8, 9].map((memLevel) => compress(bytes, { ...options, level: 9, memLevel }))
     .reduce((least, each) => (each.length < least.length ? each : least));
-const gzip_of = (bytes) => smallest(gzipSync, bytes);
+const gzipOf = (bytes) => smallest(gzipSync, bytes);
 
 // The same in two separately compressed parts. The node inserts its own blocks at the byte boundary between them.
 const GZIP_TRAILER_BYTES = 8;
-const gzip_around = (bytes, at) => [
+const gzipAround = (bytes, at) => [
   smallest(gzipSync, bytes.subarray(0, at), { finishFlush: constants.Z_SYNC_FLUSH }),
   Buffer.concat([smallest(deflateRawSync, bytes.subarray(at)), gzipSync(bytes).subarray(-GZIP_TRAILER_BYTES)]),
 ];
 
-const hash_of = (bytes) => createHash("sha256").update(bytes).digest("hex").slice(0, 32);
+const hashOf = (bytes) => createHash("sha256").update(bytes).digest("hex").slice(0, 32);
 
 for (const [path, source] of Object.entries(modules))
   if (existsSync(join(web, source))) assets.set(path, await bundle(path, source, { define: defines[path] }));
@@ -121,36 +121,36 @@ const begin = taken("/early.js");
 assets.set("/", Buffer.from(assets.get("/").toString()
   .replace('<script src="/early.js"></script>', () => `<script>${begin}</script>`)
   .replace(/<link rel="stylesheet" href="(.*)">/g, (_, path) => `<style>${taken(path)}</style>`)));
-const page = assets.get("/"), text_at = page.indexOf(TEXT);
-assets.set("/", Buffer.concat([page.subarray(0, text_at), page.subarray(text_at + TEXT.length)]));
-const policies = { "/cluster": policy_of("", ""), // pictures can come from anywhere: see editor/drawn.js
-  "/": policy_of(` 'sha256-${createHash("sha256").update(begin).digest("base64")}'`, " https:") };
+const page = assets.get("/"), textAt = page.indexOf(TEXT);
+assets.set("/", Buffer.concat([page.subarray(0, textAt), page.subarray(textAt + TEXT.length)]));
+const policies = { "/cluster": policyOf("", ""), // pictures can come from anywhere: see editor/drawn.js
+  "/": policyOf(` 'sha256-${createHash("sha256").update(begin).digest("base64")}'`, " https:") };
 
 // The files that the pages need offline. A change to any of them changes the service worker.
 const offline = ["/", "/editor.js", "/cluster", "/cluster.js", "/cluster.css", "/icon.svg",
   "/weft.webmanifest", "/weft_core.wasm", "/weft_core_full.wasm"];
 const define = {
   FILES: JSON.stringify(offline),
-  BUILD: JSON.stringify(hash_of(offline.map((path) => hash_of(assets.get(path))).join(""))),
+  BUILD: JSON.stringify(hashOf(offline.map((path) => hashOf(assets.get(path))).join(""))),
 };
 assets.set("/sw.js", await bundle("/sw.js", "editor/sw.js", { define }));
 
 // -------------------------------------------------------------------------------------------------------- output
 
-const folder = join(dirname(resolve(c_path)), "assets");
+const folder = join(dirname(resolve(cPath)), "assets");
 rmSync(folder, { recursive: true, force: true });
 const pieces = [];
 let size = 0;
 const smaller = new Map();
-for (const path of SMALLER) smaller.set(path, Buffer.from(await gzip_slowly(assets.get(path), {})));
+for (const path of SMALLER) smaller.set(path, Buffer.from(await gzipSlowly(assets.get(path), {})));
 const rows = [...assets].map(([path, bytes]) => {
   const name = path === "/" ? "index.html" : path === "/cluster" ? "cluster.html" : path.slice(1);
-  const [start, end] = path === "/" ? gzip_around(bytes, text_at)
-    : [smaller.get(path) ?? gzip_of(bytes), Buffer.alloc(0)];
+  const [start, end] = path === "/" ? gzipAround(bytes, textAt)
+    : [smaller.get(path) ?? gzipOf(bytes), Buffer.alloc(0)];
   const compressed = Buffer.concat([start, end]);
   const gzip = compressed.length < bytes.length ? compressed : Buffer.alloc(0);
   const type = TYPES[name.split(".").pop()];
-  const hash = hash_of(bytes);
+  const hash = hashOf(bytes);
   const policy = path in policies ? `\n     "${policies[path]}"` : "NULL";
   const at = size;
   mkdirSync(dirname(join(folder, name)), { recursive: true });
@@ -158,43 +158,43 @@ const rows = [...assets].map(([path, bytes]) => {
   pieces.push(bytes, gzip);
   size += bytes.length + gzip.length;
   return `    {"${path}", "${type}", "${hash}", ${policy},\n     {web_bytes + ${at}, ${bytes.length}}, ` +
-    `{web_bytes + ${at + bytes.length}, ${gzip.length}}, ${path === "/" ? `${text_at}, ${start.length}` : "0, 0"}},\n`;
+    `{web_bytes + ${at + bytes.length}, ${gzip.length}}, ${path === "/" ? `${textAt}, ${start.length}` : "0, 0"}},\n`;
 });
 
 // The npm package. Its modules are not minified, so that stack traces are readable. Its client embeds the core.
-const core_inside = { name: "core inside", setup: ({ onResolve }) => {
+const coreInside = { name: "core inside", setup: ({ onResolve }) => {
   onResolve({ filter: /core_files\.js$/ }, () => ({ path: join(web, "client/core_inside.js") }));
   onResolve({ filter: /weft_core/ }, ({ path }) => ({ path, external: true }));
 } };
-const package_folder = join(dirname(folder), "weft-client");
-rmSync(package_folder, { recursive: true, force: true });
-mkdirSync(join(package_folder, "bindings"), { recursive: true });
+const packageFolder = join(dirname(folder), "weft-client");
+rmSync(packageFolder, { recursive: true, force: true });
+mkdirSync(join(packageFolder, "bindings"), { recursive: true });
 for (const [path, bytes] of assets) {
   if (!/^\/(client\.js|history\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path)) continue;
-  writeFileSync(join(package_folder, path),
-    path in modules ? await bundle(path, modules[path], { minify: false, plugins: [core_inside] }) : bytes);
+  writeFileSync(join(packageFolder, path),
+    path in modules ? await bundle(path, modules[path], { minify: false, plugins: [coreInside] }) : bytes);
   if (!path.endsWith(".wasm")) continue;
-  writeFileSync(join(package_folder, path.replace(".wasm", ".js")), `export default "${bytes.toString("base64")}";\n`);
+  writeFileSync(join(packageFolder, path.replace(".wasm", ".js")), `export default "${bytes.toString("base64")}";\n`);
 }
 for (const path of ["/bindings/react.js", "/bindings/yjs.js"]) // no node serves these
-  writeFileSync(join(package_folder, path), await bundle(path, path.slice(1), { minify: false }));
+  writeFileSync(join(packageFolder, path), await bundle(path, path.slice(1), { minify: false }));
 for (const [source, name] of [
   ...["package.json", "index.d.ts", "README.md"].map((name) => [join("client", name), name]),
   ...["codemirror", "monaco", "textarea", "react", "yjs"].map((name) => Array(2).fill(`bindings/${name}.d.ts`)),
 ]) {
   inputs.add(join(web, source));
-  copyFileSync(join(web, source), join(package_folder, name));
+  copyFileSync(join(web, source), join(packageFolder, name));
 }
 execFileSync("tar", ["--sort=name", "--mtime=1985-10-26", "--owner=0", "--group=0", "--numeric-owner",
-  "--mode=u=rwX,go=rX", "--transform=s,^weft-client,package,", "-C", dirname(package_folder),
-  "-czf", `${package_folder}.tgz`, "weft-client"]);
+  "--mode=u=rwX,go=rX", "--transform=s,^weft-client,package,", "-C", dirname(packageFolder),
+  "-czf", `${packageFolder}.tgz`, "weft-client"]);
 
-writeFileSync(bin_path, Buffer.concat(pieces));
-writeFileSync(c_path, `#include "web/web.h"
+writeFileSync(binPath, Buffer.concat(pieces));
+writeFileSync(cPath, `#include "web/web.h"
 
 __asm__(".section .rodata\\n"
         ".globl web_bytes\\n.hidden web_bytes\\n"
-        "web_bytes: .incbin \\"${resolve(bin_path)}\\"\\n"
+        "web_bytes: .incbin \\"${resolve(binPath)}\\"\\n"
         ".previous\\n");
 extern const uint8_t web_bytes[];
 
@@ -206,5 +206,5 @@ struct http_assets web_assets(void)
     return (struct http_assets){items, sizeof(items) / sizeof(items[0])};
 }
 `);
-writeFileSync(depfile_path, `${relative(process.cwd(), resolve(c_path))}: ` +
+writeFileSync(depfilePath, `${relative(process.cwd(), resolve(cPath))}: ` +
   [...inputs].map((path) => path.replaceAll(" ", "\\ ")).join(" ") + "\n");

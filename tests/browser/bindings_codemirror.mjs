@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // The CodeMirror binding, tested on documents without a connection.
-import { caret, composition, line_ends, random_edits, test_binding, texts, undo_keys } from "./support/bindings.mjs";
+import { caret, composition, lineEnds, randomEdits, testBinding, texts, undoKeys } from "./support/bindings.mjs";
 import { until } from "./support/cluster.mjs";
 import { expect } from "./support/tap.mjs";
 
 // Who types at one place with another does not have their letters in between, whatever is shown when.
-async function typed_text_stays_together_while_others_type_at_the_cursor(page) {
+async function typedTextStaysTogetherWhileOthersTypeAtTheCursor(page) {
   await page.evaluate(() => make(["patient", "plain"]));
   const text = await page.evaluate(async () => {
     for (const letter of "brightly") {
@@ -25,7 +25,7 @@ async function typed_text_stays_together_while_others_type_at_the_cursor(page) {
 }
 
 // The view measures itself after each.
-async function a_burst_of_remote_edits_is_shown_in_few_updates(page) {
+async function aBurstOfRemoteEditsIsShownInFewUpdates(page) {
   await page.evaluate(() => make(["patient", "plain"]));
   await page.evaluate(() => {
     const { view } = editors[0], { dispatch } = view;
@@ -45,7 +45,7 @@ async function a_burst_of_remote_edits_is_shown_in_few_updates(page) {
 }
 
 // An edit that comes while a cursor waits to be shown waits for itself: else it would be shown right behind a key.
-async function remote_edits_wait_after_a_keystroke_even_if_a_cursor_update_is_pending(page) {
+async function remoteEditsWaitAfterAKeystrokeEvenIfACursorUpdateIsPending(page) {
   await page.evaluate(() => make(["patient", "plain"]));
   const shown = await page.evaluate(() => {
     const { setTimeout } = globalThis, { view } = editors[0], timers = [], texts = [];
@@ -77,7 +77,7 @@ async function remote_edits_wait_after_a_keystroke_even_if_a_cursor_update_is_pe
   expect(/^k,k,k,kk,kk,\w*o\w*$/.test(shown), shown);
 }
 
-async function remote_carets_are_drawn_with_names_and_the_local_caret_is_shared(page) {
+async function remoteCaretsAreDrawnWithNamesAndTheLocalCaretIsShared(page) {
   await page.evaluate(() => make(["codemirror"]));
   await page.evaluate(() => editors[0].view.focus());
   await page.keyboard.type("hello world");
@@ -100,7 +100,7 @@ async function remote_carets_are_drawn_with_names_and_the_local_caret_is_shared(
   expect(told?.anchor === 11 && told.head === 11, JSON.stringify(told));
 }
 
-async function a_name_covers_the_text_only_on_arrival_or_hover(page) {
+async function aNameCoversTheTextOnlyOnArrivalOrHover(page) {
   await page.evaluate(() => make(["codemirror", "plain"]));
   await page.evaluate(() => editors[0].edit(0, 0, "hello world\nhello world"));
   const write = () => page.evaluate(() => {
@@ -134,7 +134,7 @@ async function a_name_covers_the_text_only_on_arrival_or_hover(page) {
   await until("it is gone again", async () => !await named());
 }
 
-async function names_beside_the_text_are_level_with_their_carets(page) {
+async function namesBesideTheTextAreLevelWithTheirCarets(page) {
   await page.evaluate(() => make(["beside"]));
   await page.evaluate(() => {
     const [{ view, edit }] = editors, at = { Ada: 1, Ben: 15, Bea: 17, Cleo: 19, Dan: 21, Eve: 22 };
@@ -164,7 +164,7 @@ async function names_beside_the_text_are_level_with_their_carets(page) {
 }
 
 // Their text comes behind the caret, whose place was in front of something else.
-async function a_caret_is_resent_when_others_type_at_it(page) {
+async function aCaretIsResentWhenOthersTypeAtIt(page) {
   await page.evaluate(() => make(["codemirror", "plain"]));
   await page.evaluate(() => editors[0].view.focus());
   await page.keyboard.type("ab");
@@ -178,7 +178,7 @@ async function a_caret_is_resent_when_others_type_at_it(page) {
   expect(told.join() === "nothing,3", JSON.stringify(told));
 }
 
-async function pasted_text_has_uniform_line_endings_and_no_lone_surrogates(page) {
+async function pastedTextHasUniformLineEndingsAndNoLoneSurrogates(page) {
   await page.evaluate(() => make(["codemirror"]));
   await page.evaluate(() => {
     editors[0].focus();
@@ -191,7 +191,7 @@ async function pasted_text_has_uniform_line_endings_and_no_lone_surrogates(page)
   expect(shown === "a\nb\nc\ufffd" && text === shown, JSON.stringify([shown, text]));
 }
 
-async function a_refused_edit_is_reverted_in_the_view(page) {
+async function aRefusedEditIsRevertedInTheView(page) {
   await page.evaluate(() => make(["codemirror"]));
   await page.evaluate(() => {
     editors[0].edit(0, 0, "good");
@@ -210,7 +210,7 @@ async function a_refused_edit_is_reverted_in_the_view(page) {
 }
 
 // An app's filters protect text from those who type here. What others wrote is in the document already.
-async function app_filters_apply_only_to_local_typing(page) {
+async function appFiltersApplyOnlyToLocalTyping(page) {
   await page.evaluate(() => make(["codemirror", "plain"]));
   await page.evaluate(() => editors[0].focus());
   await page.keyboard.type("HEADER");
@@ -227,12 +227,12 @@ async function app_filters_apply_only_to_local_typing(page) {
       exchange(docs);
       docs[1].text.replace(3, 0, "_NEW_");
       exchange(docs);
-      if (!is_equal(editors[0], 0)) return `of others: ${editors[0].shown()}`;
+      if (!isEqual(editors[0], 0)) return `of others: ${editors[0].shown()}`;
       for (let at = 0; at < many; at++) docs[1].text.replace(at % 2, 0, "x"); // more than are shown one by one
       exchange(docs);
-      if (!is_equal(editors[0], 0)) return "of very many";
+      if (!isEqual(editors[0], 0)) return "of very many";
       docs[0].undo.undo();
-      return is_equal(editors[0], 0) ? "" : `undo: ${editors[0].shown()}`;
+      return isEqual(editors[0], 0) ? "" : `undo: ${editors[0].shown()}`;
     }, index === 0 ? 5000 : 0);
     expect(wrong === "", `${filter}: ${wrong}`);
     await page.evaluate(() => docs[0].undo.redo());
@@ -241,7 +241,7 @@ async function app_filters_apply_only_to_local_typing(page) {
   expect(!(await texts(page))[1][0].startsWith("no"), "typing was not filtered");
 }
 
-async function a_read_only_user_cannot_undo(page) {
+async function aReadOnlyUserCannotUndo(page) {
   const locks = [() => EditorState.readOnly.of(true), () => EditorView.editable.of(false), () => {
     docs[0].allow("read");
     return [];
@@ -274,7 +274,7 @@ async function a_read_only_user_cannot_undo(page) {
 }
 
 // CodeMirror refuses changes while it tells its listeners of one.
-async function listeners_may_edit_and_undo(page) {
+async function listenersMayEditAndUndo(page) {
   const ways = {
     document: (answer) => docs[0].on("change", ({ origin }) => origin === "local" && answer()),
     view: (answer) => editors[0].extend(EditorView.updateListener.of(({ docChanged }) => docChanged && answer())),
@@ -300,7 +300,7 @@ async function listeners_may_edit_and_undo(page) {
     }`);
     for (const key of "x7") {
       await page.keyboard.type(key);
-      await page.waitForFunction(() => is_equal(editors[0], 0));
+      await page.waitForFunction(() => isEqual(editors[0], 0));
     }
     const [[shown]] = await texts(page);
     expect(shown === wanted, `${name} in a listener of the ${way}: ${JSON.stringify(shown)}`);
@@ -308,7 +308,7 @@ async function listeners_may_edit_and_undo(page) {
 }
 
 // The listener hears of an edit before the binding does.
-async function a_listener_may_write_in_the_view(page) {
+async function aListenerMayWriteInTheView(page) {
   await page.evaluate(() => make(["heard", "plain"]));
   await page.evaluate(() => {
     editors[0].edit(0, 0, "one two");
@@ -317,12 +317,12 @@ async function a_listener_may_write_in_the_view(page) {
     docs[1].text.replace(0, 0, "others: ");
     exchange(docs);
   });
-  await page.waitForFunction(() => is_equal(editors[0], 0));
+  await page.waitForFunction(() => isEqual(editors[0], 0));
   expect((await texts(page))[1][0] === "others: one! two", JSON.stringify(await texts(page)));
 }
 
 // Such an edit is told of as the program's.
-async function the_view_may_be_edited_in_a_transaction_of_the_document(page) {
+async function theViewMayBeEditedInATransactionOfTheDocument(page) {
   await page.evaluate(() => make(["codemirror"]));
   await page.evaluate(() => editors[0].edit(0, 0, "one two"));
   for (const change of [[0, 3, ""], [0, 0, "three"], [0, 9, ""]]) {
@@ -338,7 +338,7 @@ async function the_view_may_be_edited_in_a_transaction_of_the_document(page) {
 
 const WINDOWS = "one\r\ntwo\r\n\r\nthree\r\n";
 
-async function keys_in_a_Windows_document_do_what_they_do_in_any(page) {
+async function keysInAWindowsDocumentDoWhatTheyDoInAny(page) {
   const keys = {
     "End Enter": "one\r\n\r\ntwo\r\n\r\nthree\r\n",
     "ArrowDown Home Backspace": "onetwo\r\n\r\nthree\r\n",
@@ -358,14 +358,14 @@ async function keys_in_a_Windows_document_do_what_they_do_in_any(page) {
       editors[0].select(0);
     }, WINDOWS);
     for (const key of pressed.split(" ")) await page.keyboard.press(key);
-    await page.waitForFunction(() => is_equal(editors[0], 0));
+    await page.waitForFunction(() => isEqual(editors[0], 0));
     const [[shown], [text]] = await texts(page);
     expect(text === wanted && !shown.includes("\r"), `${pressed}: ${JSON.stringify([shown, text])}`);
   }
 }
 
 // The text of a document may be given to a view as it is.
-async function a_view_made_with_a_Windows_text_shows_its_lines_and_edits_nothing(page) {
+async function aViewMadeWithAWindowsTextShowsItsLinesAndEditsNothing(page) {
   const [lines, text, edits] = await page.evaluate(async (windows) => {
     await make(["plain"]);
     const [doc] = docs;
@@ -384,7 +384,7 @@ async function a_view_made_with_a_Windows_text_shows_its_lines_and_edits_nothing
   expect(text === WINDOWS && edits === 0, `${edits} edits: ${JSON.stringify(text)}`);
 }
 
-async function carets_in_a_Windows_document_are_where_their_people_are(page) {
+async function caretsInAWindowsDocumentAreWhereTheirPeopleAre(page) {
   await page.evaluate(async (text) => {
     await make(["codemirror", "plain"]);
     docs[1].text.replace(0, 0, text);
@@ -406,43 +406,43 @@ async function carets_in_a_Windows_document_are_where_their_people_are(page) {
   expect(anchor === 5 && head === 8, `what is told of the selection: ${anchor} to ${head}`);
 }
 
-await test_binding("bindings_codemirror_page.js", [
-  function two_views_match_their_documents_after_random_edits(page) {
-    return random_edits(page, ["codemirror", "codemirror", "plain"], [1, 2, 3, 4]);
+await testBinding("bindings_codemirror_page.js", [
+  function twoViewsMatchTheirDocumentsAfterRandomEdits(page) {
+    return randomEdits(page, ["codemirror", "codemirror", "plain"], [1, 2, 3, 4]);
   },
-  function views_match_their_documents_while_remote_edits_are_delayed(page) {
-    return random_edits(page, ["patient", "patient", "codemirror"], [13, 14, 15, 16, 17, 18]);
+  function viewsMatchTheirDocumentsWhileRemoteEditsAreDelayed(page) {
+    return randomEdits(page, ["patient", "patient", "codemirror"], [13, 14, 15, 16, 17, 18]);
   },
-  typed_text_stays_together_while_others_type_at_the_cursor,
-  a_burst_of_remote_edits_is_shown_in_few_updates,
-  remote_edits_wait_after_a_keystroke_even_if_a_cursor_update_is_pending,
-  function a_composition_continues_while_others_edit_its_line(page) {
+  typedTextStaysTogetherWhileOthersTypeAtTheCursor,
+  aBurstOfRemoteEditsIsShownInFewUpdates,
+  remoteEditsWaitAfterAKeystrokeEvenIfACursorUpdateIsPending,
+  function aCompositionContinuesWhileOthersEditItsLine(page) {
     return composition(page, "codemirror");
   },
-  function undo_keys_revert_only_local_edits(page) {
-    return undo_keys(page, "codemirror");
+  function undoKeysRevertOnlyLocalEdits(page) {
+    return undoKeys(page, "codemirror");
   },
-  function remote_line_endings_are_preserved_and_counted(page) {
-    return line_ends(page, "codemirror");
+  function remoteLineEndingsArePreservedAndCounted(page) {
+    return lineEnds(page, "codemirror");
   },
-  function a_caret_stays_where_it_is_when_others_write_before_it(page) {
+  function aCaretStaysWhereItIsWhenOthersWriteBeforeIt(page) {
     return caret(page, "codemirror");
   },
-  remote_carets_are_drawn_with_names_and_the_local_caret_is_shared,
-  a_name_covers_the_text_only_on_arrival_or_hover,
-  names_beside_the_text_are_level_with_their_carets,
-  a_caret_is_resent_when_others_type_at_it,
-  pasted_text_has_uniform_line_endings_and_no_lone_surrogates,
-  a_refused_edit_is_reverted_in_the_view,
-  app_filters_apply_only_to_local_typing,
-  a_read_only_user_cannot_undo,
-  listeners_may_edit_and_undo,
-  a_listener_may_write_in_the_view,
-  the_view_may_be_edited_in_a_transaction_of_the_document,
-  function random_edits_in_Windows_documents_are_those_of_their_documents(page) {
-    return random_edits(page, ["codemirror", "patient", "plain"], [21, 22, 23, 24], true);
+  remoteCaretsAreDrawnWithNamesAndTheLocalCaretIsShared,
+  aNameCoversTheTextOnlyOnArrivalOrHover,
+  namesBesideTheTextAreLevelWithTheirCarets,
+  aCaretIsResentWhenOthersTypeAtIt,
+  pastedTextHasUniformLineEndingsAndNoLoneSurrogates,
+  aRefusedEditIsRevertedInTheView,
+  appFiltersApplyOnlyToLocalTyping,
+  aReadOnlyUserCannotUndo,
+  listenersMayEditAndUndo,
+  aListenerMayWriteInTheView,
+  theViewMayBeEditedInATransactionOfTheDocument,
+  function randomEditsInWindowsDocumentsAreThoseOfTheirDocuments(page) {
+    return randomEdits(page, ["codemirror", "patient", "plain"], [21, 22, 23, 24], true);
   },
-  keys_in_a_Windows_document_do_what_they_do_in_any,
-  a_view_made_with_a_Windows_text_shows_its_lines_and_edits_nothing,
-  carets_in_a_Windows_document_are_where_their_people_are,
+  keysInAWindowsDocumentDoWhatTheyDoInAny,
+  aViewMadeWithAWindowsTextShowsItsLinesAndEditsNothing,
+  caretsInAWindowsDocumentAreWhereTheirPeopleAre,
 ]);

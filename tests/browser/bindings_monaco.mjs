@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The Monaco binding, tested on documents without a connection.
-import { caret, composition, half_a_character, line_ends, random_edits, test_binding, undo_keys } from
+import { caret, composition, halfACharacter, lineEnds, randomEdits, testBinding, undoKeys } from
   "./support/bindings.mjs";
 import { expect } from "./support/tap.mjs";
 
@@ -9,16 +9,16 @@ const equal = (came, wanted) =>
 
 // ---------------------------------------------------------------------------------------------------------------- text
 
-async function two_people_converge_after_typing_pasting_undoing_and_switching_line_endings(page) {
+async function twoPeopleConvergeAfterTypingPastingUndoingAndSwitchingLineEndings(page) {
   const first = Number(process.env.WEFT_SEED ?? 1);
   for (let seed = first; seed < first + 4; seed++) {
     await page.evaluate(() => make(["monaco", "monaco"]));
-    const wrong = await page.evaluate((number) => work_together(150, number), seed);
+    const wrong = await page.evaluate((number) => workTogether(150, number), seed);
     expect(wrong === "", `WEFT_SEED=${seed}: ${wrong}`);
   }
 }
 
-async function keys_land_at_the_caret_whatever_line_ends_the_model_has(page) {
+async function keysLandAtTheCaretWhateverLineEndsTheModelHas(page) {
   for (const change of ["setEOL(1)", "pushEOL(1)", "setValue('one\\r\\ntwo\\r\\n')", "setEOL(0)"]) {
     await page.evaluate(() => make(["monaco", "plain"]));
     const came = await page.evaluate((call) => {
@@ -37,7 +37,7 @@ async function keys_land_at_the_caret_whatever_line_ends_the_model_has(page) {
   }
 }
 
-async function another_model_shows_the_document_too(page) {
+async function anotherModelShowsTheDocumentToo(page) {
   await page.evaluate(() => make(["monaco", "plain"]));
   const came = await page.evaluate(() => {
     const { editor } = editors[0], before = monaco.editor.createModel("");
@@ -53,7 +53,7 @@ async function another_model_shows_the_document_too(page) {
 }
 
 // An app may react to each edit, before or after the binding hears of it.
-async function edits_in_listeners_reach_everybody(page) {
+async function editsInListenersReachEverybody(page) {
   for (const of of ["editor", "model", "document"]) {
     await page.evaluate(() => make(["monaco", "plain"]));
     const came = await page.evaluate(async (kind) => {
@@ -80,7 +80,7 @@ async function edits_in_listeners_reach_everybody(page) {
   }
 }
 
-async function a_refused_edit_is_reverted(page) {
+async function aRefusedEditIsReverted(page) {
   await page.evaluate(() => make(["monaco"]));
   equal(await page.evaluate(async () => {
     editors[0].edit(0, 0, "good");
@@ -98,7 +98,7 @@ async function a_refused_edit_is_reverted(page) {
 
 // ---------------------------------------------------------------------------------------------------------------- undo
 
-async function every_way_to_undo_reverts_only_local_edits_in_the_right_editor(page) {
+async function everyWayToUndoRevertsOnlyLocalEditsInTheRightEditor(page) {
   const ways = ["editor.trigger('toolbar', 'undo')", "editor.getAction('undo').run()", "editor.getModel().undo()"];
   for (const way of ways) {
     await page.evaluate(() => make(["monaco", "monaco"]));
@@ -118,7 +118,7 @@ async function every_way_to_undo_reverts_only_local_edits_in_the_right_editor(pa
   }
 }
 
-async function a_read_only_editor_shows_what_others_write_and_changes_nothing(page) {
+async function aReadOnlyEditorShowsWhatOthersWriteAndChangesNothing(page) {
   for (const lock of [() => editors[0].editor.updateOptions({ readOnly: true }), () => docs[0].allow("read")]) {
     await page.evaluate(() => make(["monaco", "plain"]));
     await page.evaluate(() => {
@@ -143,7 +143,7 @@ async function a_read_only_editor_shows_what_others_write_and_changes_nothing(pa
 
 // ------------------------------------------------------------------------------------------------------------- others
 
-async function a_batch_of_changes_is_one_edit_and_does_not_scroll_the_view(page) {
+async function aBatchOfChangesIsOneEditAndDoesNotScrollTheView(page) {
   await page.evaluate(() => make(["monaco", "plain"]));
   const came = await page.evaluate(() => {
     const { editor } = editors[0], model = editor.getModel();
@@ -166,7 +166,7 @@ async function a_batch_of_changes_is_one_edit_and_does_not_scroll_the_view(page)
 }
 
 // Else the next letter would stand behind what they wrote, and Delete would delete it.
-async function remote_text_at_a_caret_or_selection_stays_outside_it(page) {
+async function remoteTextAtACaretOrSelectionStaysOutsideIt(page) {
   await page.evaluate(() => make(["monaco", "plain"]));
   equal(await page.evaluate(() => {
     const { editor } = editors[0], type = (text) => editor.trigger("keyboard", "type", { text });
@@ -186,7 +186,7 @@ async function remote_text_at_a_caret_or_selection_stays_outside_it(page) {
 }
 
 // An input method finds the line as it left it; others see each step.
-async function remote_text_next_to_a_composition_appears_when_it_ends(page) {
+async function remoteTextNextToACompositionAppearsWhenItEnds(page) {
   await page.evaluate(() => make(["monaco", "plain"]));
   const seen = await page.evaluate(async () => {
     const { editor } = editors[0], seen = [];
@@ -208,7 +208,7 @@ async function remote_text_next_to_a_composition_appears_when_it_ends(page) {
   equal(seen, [["", ""], ["k", "k"], ["\u304b", both], [both, both]]);
 }
 
-async function remote_carets_have_names_and_colors_and_the_local_caret_is_shared(page) {
+async function remoteCaretsHaveNamesAndColorsAndTheLocalCaretIsShared(page) {
   await page.evaluate(() => make(["monaco"]));
   await page.evaluate(() => editors[0].focus());
   await page.keyboard.type("hello\nworld");
@@ -241,10 +241,10 @@ async function remote_carets_have_names_and_colors_and_the_local_caret_is_shared
 
 // ------------------------------------------------------------------------------------------------------------ the end
 
-async function bindings_can_end_in_any_order_and_the_latest_one_wins(page) {
+async function bindingsCanEndInAnyOrderAndTheLatestOneWins(page) {
   await page.evaluate(() => make(["monaco", "monaco"]));
   equal(await page.evaluate(async () => {
-    const [{ editor, unbind }, { editor: other, unbind: unbind_other }] = editors, said = [];
+    const [{ editor, unbind }, { editor: other, unbind: unbindOther }] = editors, said = [];
     const type = (text) => editor.trigger("keyboard", "type", { text });
     const stop = bindMonaco(monaco, editor, docs[0]);
     type("a");
@@ -252,28 +252,28 @@ async function bindings_can_end_in_any_order_and_the_latest_one_wins(page) {
     unbind();
     type("b");
     said.push(docs[0].text.toString()); // the former binding's end is not that of the new one
-    const stop_second = bindMonaco(monaco, editor, docs[1]);
+    const stopSecond = bindMonaco(monaco, editor, docs[1]);
     stop();
     type("c");
     said.push(docs[0].text.toString(), docs[1].text.toString());
     docs[1].destroyed = true;
     type("d");
-    stop_second();
+    stopSecond();
     bindMonaco(monaco, editor, docs[1])();
     type("e");
     await null;
     said.push(editor.getValue(), docs[1].text.toString());
     other.getModel().dispose();
     other.dispose();
-    unbind_other();
-    unbind_other();
+    unbindOther();
+    unbindOther();
     return said;
   }), ["a", "ab", "ab", "c", "cde", "c"]);
   equal(await page.evaluate(() => new Promise((done) => setTimeout(() => done(errors.splice(0))))), []);
 }
 
 // Two views of one file.
-async function two_editors_of_one_model_write_each_letter_once(page) {
+async function twoEditorsOfOneModelWriteEachLetterOnce(page) {
   await page.evaluate(() => make(["monaco"]));
   equal(await page.evaluate(() => {
     const [{ editor, unbind }] = editors;
@@ -290,36 +290,36 @@ async function two_editors_of_one_model_write_each_letter_once(page) {
   }), "ab");
 }
 
-await test_binding("bindings_monaco_page.js", [
-  function editors_match_their_documents_after_random_edits(page) {
-    return random_edits(page, ["monaco", "monaco", "plain"], [9, 10], true);
+await testBinding("bindings_monaco_page.js", [
+  function editorsMatchTheirDocumentsAfterRandomEdits(page) {
+    return randomEdits(page, ["monaco", "monaco", "plain"], [9, 10], true);
   },
-  two_people_converge_after_typing_pasting_undoing_and_switching_line_endings,
-  keys_land_at_the_caret_whatever_line_ends_the_model_has,
-  another_model_shows_the_document_too,
-  edits_in_listeners_reach_everybody,
-  a_refused_edit_is_reverted,
-  function undo_keys_revert_only_local_edits(page) {
-    return undo_keys(page, "monaco");
+  twoPeopleConvergeAfterTypingPastingUndoingAndSwitchingLineEndings,
+  keysLandAtTheCaretWhateverLineEndsTheModelHas,
+  anotherModelShowsTheDocumentToo,
+  editsInListenersReachEverybody,
+  aRefusedEditIsReverted,
+  function undoKeysRevertOnlyLocalEdits(page) {
+    return undoKeys(page, "monaco");
   },
-  every_way_to_undo_reverts_only_local_edits_in_the_right_editor,
-  a_read_only_editor_shows_what_others_write_and_changes_nothing,
-  function composition_continues_while_others_edit_its_line(page) {
+  everyWayToUndoRevertsOnlyLocalEditsInTheRightEditor,
+  aReadOnlyEditorShowsWhatOthersWriteAndChangesNothing,
+  function compositionContinuesWhileOthersEditItsLine(page) {
     return composition(page, "monaco");
   },
-  remote_text_next_to_a_composition_appears_when_it_ends,
-  a_batch_of_changes_is_one_edit_and_does_not_scroll_the_view,
-  function a_caret_stays_where_it_is_when_others_write_before_it(page) {
+  remoteTextNextToACompositionAppearsWhenItEnds,
+  aBatchOfChangesIsOneEditAndDoesNotScrollTheView,
+  function aCaretStaysWhereItIsWhenOthersWriteBeforeIt(page) {
     return caret(page, "monaco");
   },
-  remote_text_at_a_caret_or_selection_stays_outside_it,
-  function remote_line_endings_are_preserved_and_counted(page) {
-    return line_ends(page, "monaco");
+  remoteTextAtACaretOrSelectionStaysOutsideIt,
+  function remoteLineEndingsArePreservedAndCounted(page) {
+    return lineEnds(page, "monaco");
   },
-  function a_lone_surrogate_does_not_block_later_typing(page) {
-    return half_a_character(page, "monaco");
+  function aLoneSurrogateDoesNotBlockLaterTyping(page) {
+    return halfACharacter(page, "monaco");
   },
-  bindings_can_end_in_any_order_and_the_latest_one_wins,
-  two_editors_of_one_model_write_each_letter_once,
-  remote_carets_have_names_and_colors_and_the_local_caret_is_shared, // with a policy that stays
+  bindingsCanEndInAnyOrderAndTheLatestOneWins,
+  twoEditorsOfOneModelWriteEachLetterOnce,
+  remoteCaretsHaveNamesAndColorsAndTheLocalCaretIsShared, // with a policy that stays
 ]);

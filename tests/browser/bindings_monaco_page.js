@@ -26,7 +26,7 @@ const DEEDS = [
 ];
 
 /** Two people edit, and undo what they did. Answers what is wrong. */
-async function work_together(rounds, seed) {
+async function workTogether(rounds, seed) {
   let state = seed;
   const random = (below) => {
     state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
@@ -42,14 +42,14 @@ async function work_together(rounds, seed) {
     } else DEEDS[random(DEEDS.length)](editor, random, "ab"[who]);
     await null; // what listeners did is found a moment later
     if (random(3) === 0) exchange(docs);
-    const wrong = editors.findIndex((editor, index) => !is_equal(editor, index));
+    const wrong = editors.findIndex((editor, index) => !isEqual(editor, index));
     if (wrong >= 0) return `round ${round}: ${JSON.stringify([editors[wrong].shown(), texts()[wrong]])}`;
   }
   exchange(docs);
   return texts()[0] === texts()[1] ? "" : `they differ: ${JSON.stringify(texts())}`;
 }
 
-Object.assign(globalThis, { monaco, bindMonaco, work_together });
+Object.assign(globalThis, { monaco, bindMonaco, workTogether });
 
 serve({
   monaco(doc) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The textarea binding, tested on documents without a connection.
 import {
-  caret, composition, half_a_character, line_ends, random_edits, test_binding, texts, undo_keys,
+  caret, composition, halfACharacter, lineEnds, randomEdits, testBinding, texts, undoKeys,
 } from "./support/bindings.mjs";
 import { BROWSER } from "./support/fixture.mjs";
 import { expect } from "./support/tap.mjs";
@@ -32,7 +32,7 @@ async function agreed(page) {
 }
 
 // In each, another person writes in the second and the third line before they hear of the edit.
-async function an_edit_lands_in_the_right_place_even_among_identical_lines(page) {
+async function anEditLandsInTheRightPlaceEvenAmongIdenticalLines(page) {
   for (const [keys, start, end, wanted] of [
     [["Delete"], 0, 3, "abA\nabB\n"],
     [["Backspace"], 3, 6, "ab\nAabB\n"], // A is left of its line
@@ -52,7 +52,7 @@ async function an_edit_lands_in_the_right_place_even_among_identical_lines(page)
 }
 
 // The same, by buttons of the page.
-async function a_scripted_edit_lands_in_the_right_place_even_among_identical_lines(page) {
+async function aScriptedEditLandsInTheRightPlaceEvenAmongIdenticalLines(page) {
   for (const [script, caret, wanted] of [
     ["area.setRangeText('', 0, 3)", 9, "abA\nabB\n"],
     ["area.setRangeText('ab\\n', 3, 3)", 0, "ab\nab\nabA\nabB\n"],
@@ -70,7 +70,7 @@ async function a_scripted_edit_lands_in_the_right_place_even_among_identical_lin
 }
 
 // A formatter that listens to the document must not move the caret of who types.
-async function the_caret_stays_after_letters_that_a_listener_replaces(page) {
+async function theCaretStaysAfterLettersThatAListenerReplaces(page) {
   await begin(page, "");
   await page.evaluate(() => docs[0].on("change", ({ changes }) => {
     for (const { index, text } of changes)
@@ -80,7 +80,7 @@ async function the_caret_stays_after_letters_that_a_listener_replaces(page) {
   equal(await agreed(page), "HELLO");
 }
 
-async function text_that_is_dragged_moves_to_where_it_is_dropped(page) {
+async function textThatIsDraggedMovesToWhereItIsDropped(page) {
   if (BROWSER !== "chromium") return `a test cannot drag text in ${BROWSER}`;
   await begin(page, "- \n- \n- \n", 0, 3);
   await page.evaluate(() => (area.rows = 5));
@@ -95,7 +95,7 @@ async function text_that_is_dragged_moves_to_where_it_is_dropped(page) {
   return undefined;
 }
 
-async function remote_edits_appear_when_the_input_method_goes_idle(page) {
+async function remoteEditsAppearWhenTheInputMethodGoesIdle(page) {
   if (BROWSER !== "chromium") return `in ${BROWSER} the input method would keep the keys of later tests`;
   await begin(page, "");
   await page.evaluate(() => {
@@ -115,7 +115,7 @@ async function remote_edits_appear_when_the_input_method_goes_idle(page) {
   return undefined;
 }
 
-async function a_textarea_has_one_binding_that_any_owner_can_end(page) {
+async function aTextareaHasOneBindingThatAnyOwnerCanEnd(page) {
   await begin(page, "");
   await page.evaluate(() => {
     globalThis.stops = [editors[0].stop, bindTextarea(area, docs[0])];
@@ -138,7 +138,7 @@ async function a_textarea_has_one_binding_that_any_owner_can_end(page) {
 }
 
 // And what another person writes meanwhile is not lost.
-async function text_set_by_a_script_reaches_the_document(page) {
+async function textSetByAScriptReachesTheDocument(page) {
   for (const [set, wanted] of [
     ["area.value = '**note**'", "!**note**"],
     ["area.setRangeText('s', 4, 4)", "!notes"],
@@ -165,7 +165,7 @@ async function text_set_by_a_script_reaches_the_document(page) {
 }
 
 // Events of a form do not leave the web component that it is in.
-async function a_form_in_a_web_component_is_reset_for_everybody(page) {
+async function aFormInAWebComponentIsResetForEverybody(page) {
   await begin(page, "note");
   await page.evaluate(async () => {
     const root = document.body.appendChild(document.createElement("div")).attachShadow({ mode: "open" });
@@ -178,7 +178,7 @@ async function a_form_in_a_web_component_is_reset_for_everybody(page) {
 }
 
 // As React does, which keeps the text of an area by itself.
-async function a_script_is_notified_of_remote_edits(page) {
+async function aScriptIsNotifiedOfRemoteEdits(page) {
   await begin(page, "");
   const heard = await page.evaluate(() => {
     const said = [];
@@ -190,7 +190,7 @@ async function a_script_is_notified_of_remote_edits(page) {
   equal(heard, ["news"]);
 }
 
-async function a_read_only_area_changes_nothing_and_shows_what_others_write(page) {
+async function aReadOnlyAreaChangesNothingAndShowsWhatOthersWrite(page) {
   for (const property of ["readOnly", "disabled", "access"]) {
     await begin(page, "");
     await page.keyboard.type("mine");
@@ -206,7 +206,7 @@ async function a_read_only_area_changes_nothing_and_shows_what_others_write(page
   }
 }
 
-async function a_selection_stays_as_it_is_while_others_write_at_its_ends(page) {
+async function aSelectionStaysAsItIsWhileOthersWriteAtItsEnds(page) {
   await begin(page, "one two");
   for (let letters = 0; letters < 3; letters++) await page.keyboard.press("Shift+ArrowLeft");
   await page.evaluate(() => {
@@ -220,7 +220,7 @@ async function a_selection_stays_as_it_is_while_others_write_at_its_ends(page) {
   equal(await selected(), "<two");
 }
 
-async function lines_stay_on_the_screen_while_others_write_above_and_below(page) {
+async function linesStayOnTheScreenWhileOthersWriteAboveAndBelow(page) {
   await begin(page, "a line\n".repeat(100), 0);
   const scrolled = (code) => page.evaluate(async (call) => {
     await eval(call);
@@ -241,7 +241,7 @@ async function lines_stay_on_the_screen_while_others_write_above_and_below(page)
   expect(left < 2, `what was undone is ${left} pixels below`);
 }
 
-async function a_refused_edit_is_reverted(page) {
+async function aRefusedEditIsReverted(page) {
   await begin(page, "good");
   await page.evaluate(() => {
     const { transact } = docs[0];
@@ -257,7 +257,7 @@ async function a_refused_edit_is_reverted(page) {
   equal(await page.evaluate(() => errors.splice(0).length), 1, "errors that the page hears of:");
 }
 
-async function a_surrogate_pair_may_arrive_in_two_halves(page) {
+async function aSurrogatePairMayArriveInTwoHalves(page) {
   await begin(page, "ab", 1);
   for (const half of "\u{1f600}".split("")) {
     await page.evaluate((code) => {
@@ -268,7 +268,7 @@ async function a_surrogate_pair_may_arrive_in_two_halves(page) {
   equal(await agreed(page), "a\u{1f600}b");
 }
 
-async function a_single_line_field_preserves_remote_line_endings(page) {
+async function aSingleLineFieldPreservesRemoteLineEndings(page) {
   await begin(page, "");
   const said = await page.evaluate(() => {
     area.replaceWith(globalThis.area = document.createElement("input"));
@@ -323,7 +323,7 @@ function person(page, ime, random, letters) {
   };
 }
 
-async function no_character_is_lost_or_duplicated_whatever_two_people_do(page) {
+async function noCharacterIsLostOrDuplicatedWhateverTwoPeopleDo(page) {
   const ime = BROWSER === "chromium" ? await page.context().newCDPSession(page) : null;
   for (let seed = 1; seed <= 2; seed++) {
     await begin(page, "");
@@ -369,42 +369,42 @@ async function no_character_is_lost_or_duplicated_whatever_two_people_do(page) {
   }
 }
 
-await test_binding("bindings_textarea_page.js", [
-  function editors_match_their_documents_after_random_edits(page) {
-    return random_edits(page, ["textarea", "textarea", "plain"], [5, 6]);
+await testBinding("bindings_textarea_page.js", [
+  function editorsMatchTheirDocumentsAfterRandomEdits(page) {
+    return randomEdits(page, ["textarea", "textarea", "plain"], [5, 6]);
   },
-  function random_edits_of_a_Windows_text_are_those_of_the_documents(page) {
-    return random_edits(page, ["textarea", "textarea", "plain"], [7, 8], true);
+  function randomEditsOfAWindowsTextAreThoseOfTheDocuments(page) {
+    return randomEdits(page, ["textarea", "textarea", "plain"], [7, 8], true);
   },
-  function a_composition_continues_while_others_edit(page) {
+  function aCompositionContinuesWhileOthersEdit(page) {
     return composition(page, "textarea");
   },
-  function undo_keys_revert_only_local_edits(page) {
-    return undo_keys(page, "textarea");
+  function undoKeysRevertOnlyLocalEdits(page) {
+    return undoKeys(page, "textarea");
   },
-  function remote_line_endings_are_preserved_and_counted(page) {
-    return line_ends(page, "textarea");
+  function remoteLineEndingsArePreservedAndCounted(page) {
+    return lineEnds(page, "textarea");
   },
-  function a_caret_stays_where_it_is_when_others_write_before_it(page) {
+  function aCaretStaysWhereItIsWhenOthersWriteBeforeIt(page) {
     return caret(page, "textarea");
   },
-  function a_lone_surrogate_does_not_block_later_typing(page) {
-    return half_a_character(page, "textarea");
+  function aLoneSurrogateDoesNotBlockLaterTyping(page) {
+    return halfACharacter(page, "textarea");
   },
-  an_edit_lands_in_the_right_place_even_among_identical_lines,
-  a_scripted_edit_lands_in_the_right_place_even_among_identical_lines,
-  the_caret_stays_after_letters_that_a_listener_replaces,
-  text_that_is_dragged_moves_to_where_it_is_dropped,
-  remote_edits_appear_when_the_input_method_goes_idle,
-  a_textarea_has_one_binding_that_any_owner_can_end,
-  text_set_by_a_script_reaches_the_document,
-  a_form_in_a_web_component_is_reset_for_everybody,
-  a_script_is_notified_of_remote_edits,
-  a_read_only_area_changes_nothing_and_shows_what_others_write,
-  a_selection_stays_as_it_is_while_others_write_at_its_ends,
-  lines_stay_on_the_screen_while_others_write_above_and_below,
-  a_refused_edit_is_reverted,
-  a_surrogate_pair_may_arrive_in_two_halves,
-  a_single_line_field_preserves_remote_line_endings,
-  no_character_is_lost_or_duplicated_whatever_two_people_do,
+  anEditLandsInTheRightPlaceEvenAmongIdenticalLines,
+  aScriptedEditLandsInTheRightPlaceEvenAmongIdenticalLines,
+  theCaretStaysAfterLettersThatAListenerReplaces,
+  textThatIsDraggedMovesToWhereItIsDropped,
+  remoteEditsAppearWhenTheInputMethodGoesIdle,
+  aTextareaHasOneBindingThatAnyOwnerCanEnd,
+  textSetByAScriptReachesTheDocument,
+  aFormInAWebComponentIsResetForEverybody,
+  aScriptIsNotifiedOfRemoteEdits,
+  aReadOnlyAreaChangesNothingAndShowsWhatOthersWrite,
+  aSelectionStaysAsItIsWhileOthersWriteAtItsEnds,
+  linesStayOnTheScreenWhileOthersWriteAboveAndBelow,
+  aRefusedEditIsReverted,
+  aSurrogatePairMayArriveInTwoHalves,
+  aSingleLineFieldPreservesRemoteLineEndings,
+  noCharacterIsLostOrDuplicatedWhateverTwoPeopleDo,
 ]);

@@ -42,14 +42,14 @@ const SCRIPT = `
 
 // The page comes from the test itself, so that it is there when no node is, as an installed one.
 async function serve(node) {
-  return serve_files({
+  return serveFiles({
     "/": ["text/html", `<!doctype html><meta charset="utf-8"><script type="module">${SCRIPT}</script>`],
     "/client.js": ["text/javascript", await (await node.get("/client.js")).text()],
     "/weft_core.wasm": ["application/wasm", Buffer.from(await (await node.get("/weft_core.wasm")).arrayBuffer())],
   });
 }
 
-async function serve_files(files) {
+async function serveFiles(files) {
   const server = createServer(({ url }, response) => {
     const [type, body] = files[url] ?? [];
     response.writeHead(body === undefined ? 404 : 200, { "content-type": type ?? "text/plain" }).end(body);
@@ -78,7 +78,7 @@ async function nodes() {
   return cluster.nodes;
 }
 
-const text_of = (page) => page.evaluate(() => doc.text.toString());
+const textOf = (page) => page.evaluate(() => doc.text.toString());
 const pieces = (who, count, from = 0) => Array.from({ length: count }, (_, index) => `<${who}${from + index}>`);
 
 // All pages and nodes come to hold the same, with just these pieces, each once.
@@ -86,7 +86,7 @@ async function agree(name, pages, expected, among = cluster) {
   for (const page of pages) await page.waitForFunction(() => doc.synced);
   const text = await among.equal(name);
   for (const page of pages) {
-    assert.equal(await text_of(page), text);
+    assert.equal(await textOf(page), text);
     assert.deepEqual(page.errors, []);
   }
   assert.deepEqual(text.match(PIECE).sort(), [...expected].sort());
@@ -94,7 +94,7 @@ async function agree(name, pages, expected, among = cluster) {
   return text;
 }
 
-async function edits_made_by_two_people_while_offline_are_merged_and_reported() {
+async function editsMadeByTwoPeopleWhileOfflineAreMergedAndReported() {
   const [near, far] = await nodes(), way = await Way.to(near);
   const mine = await browser.newContext(), theirs = await browser.newContext();
   try {
@@ -106,7 +106,7 @@ async function edits_made_by_two_people_while_offline_are_merged_and_reported() 
     const cut = Date.now();
     await Promise.all([page.evaluate(() => write("a", 10, 210)), other.evaluate(() => write("b", 0, 200))]);
     assert.equal(await page.evaluate(() => doc.synced), false);
-    const before = await text_of(page);
+    const before = await textOf(page);
     await page.close();
 
     page = await visit(mine, [way], "cut");
@@ -126,7 +126,7 @@ async function edits_made_by_two_people_while_offline_are_merged_and_reported() 
   }
 }
 
-async function killing_a_node_during_fast_typing_loses_nothing() {
+async function killingANodeDuringFastTypingLosesNothing() {
   const [node, second] = await nodes();
   const context = await browser.newContext(), other = await browser.newContext();
   try {
@@ -135,7 +135,7 @@ async function killing_a_node_during_fast_typing_loses_nothing() {
     await page.waitForFunction(() => doc.text.length > 1500);
     await node.kill();
     await typing;
-    await until("all of it is there", async () => await text_of(reader) === pieces("a", 600).join(""));
+    await until("all of it is there", async () => await textOf(reader) === pieces("a", 600).join(""));
     await node.start();
     const text = await agree("killed", [page, reader], pieces("a", 600));
     assert.equal(text, pieces("a", 600).join(""), "in order");
@@ -145,14 +145,14 @@ async function killing_a_node_during_fast_typing_loses_nothing() {
 }
 
 // All processes of a browser that has its profile in a folder, as when the machine takes them.
-async function kill_browser(folder) {
+async function killBrowser(folder) {
   for (const pid of (await readdir("/proc")).filter((name) => /^\d+$/.test(name))) {
     const words = await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "");
     if (words.includes(`--user-data-dir=${folder}`)) process.kill(Number(pid), "SIGKILL");
   }
 }
 
-async function killed_tabs_copied_or_cleared_profiles_and_an_old_backup_all_converge() {
+async function killedTabsCopiedOrClearedProfilesAndAnOldBackupAllConverge() {
   const alone = await Cluster.start(1), [node] = alone.nodes, folder = await mkdtemp(join(tmpdir(), "weft-profile-"));
   const open = (profile) => launchProfile(join(folder, profile));
   let contexts = [await open("one")];
@@ -167,7 +167,7 @@ async function killed_tabs_copied_or_cleared_profiles_and_an_old_backup_all_conv
     await Promise.all(tabs.map((tab, index) => tab.evaluate((who) => write(who, 60, 90), `t${index}x`)));
     expected.push(...pieces("t0x", 30, 60), ...pieces("t1x", 30, 60));
     await until("tabs tell each other without a node", async () =>
-      await text_of(tabs[0]) === await text_of(tabs[1]) && (await text_of(tabs[0])).match(PIECE).length === 180);
+      await textOf(tabs[0]) === await textOf(tabs[1]) && (await textOf(tabs[0])).match(PIECE).length === 180);
     await node.start();
     await agree("profiles", tabs, expected, alone);
     await node.kill();
@@ -177,7 +177,7 @@ async function killed_tabs_copied_or_cleared_profiles_and_an_old_backup_all_conv
     tabs[0].evaluate(() => write("k", 0, 100000, 15)).catch(() => {}); // it ends with the browser
     const before = expected.join("").length;
     await until("some are kept", () => kept > before + 200);
-    await kill_browser(join(folder, "one"));
+    await killBrowser(join(folder, "one"));
     const said = kept;
     await contexts[0].close();
     const unlocked = (path) => !path.includes("Singleton"); // whom it belonged to is gone
@@ -201,13 +201,13 @@ async function killed_tabs_copied_or_cleared_profiles_and_an_old_backup_all_conv
   }
 }
 
-async function undo_keeps_remote_text_even_after_a_reconnect() {
+async function undoKeepsRemoteTextEvenAfterAReconnect() {
   const [node] = await nodes(), way = await Way.to(node);
   const context = await browser.newContext(), theirs = await browser.newContext();
   try {
     const page = await visit(context, [way], "undo"), other = await visit(theirs, [node], "undo");
     const shows = (text) => until(`both show ${text}`, async () =>
-      await text_of(page) === text && await text_of(other) === text);
+      await textOf(page) === text && await textOf(other) === text);
     await page.evaluate(() => doc.text.insert(0, "one two"));
     await shows("one two");
     await other.evaluate(() => doc.text.insert(4, "THEIRS "));
@@ -235,7 +235,7 @@ async function undo_keeps_remote_text_even_after_a_reconnect() {
 }
 
 // Runs in a page: sets when each kept document was used, and gives what is known of them, by name.
-async function kept_documents(used) {
+async function keptDocuments(used) {
   const done = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
   const database = await done(indexedDB.open("weft")), known = {};
   const store = database.transaction("documents", "readwrite").objectStore("documents");
@@ -247,44 +247,44 @@ async function kept_documents(used) {
   return known;
 }
 
-async function a_full_browser_frees_space_by_evicting_long_unused_documents() {
+async function aFullBrowserFreesSpaceByEvictingLongUnusedDocuments() {
   const [node] = await nodes(), context = await browser.newContext(), month = 30 * 86400000;
   const guard = await context.newPage(), storage = await context.newCDPSession(guard); // for as long as it is there
   await storage.send("Storage.overrideQuotaForOrigin", { quotaSize: 8000000,
     origin: `http://127.0.0.1:${server.address().port}` });
-  const write_much = (page, words) => page.evaluate((count) => {
+  const writeMuch = (page, words) => page.evaluate((count) => {
     const random = () => Math.random().toString(36).slice(2, 10).padEnd(8);
     doc.text.insert(0, Array.from({ length: count }, random).join(""));
   }, words);
   // What is written anew is there twice for a while: that has to fit, too.
   for (const [name, words] of [["older", 200000], ["old", 200000], ["recent", 1000]]) {
     const page = await visit(context, [node], name);
-    await write_much(page, words);
+    await writeMuch(page, words);
     await until("it is known to be on the node", async () =>
-      (await page.evaluate(kept_documents, {}))[name]?.version?.length > 1);
+      (await page.evaluate(keptDocuments, {}))[name]?.version?.length > 1);
     await page.close();
   }
   const page = await visit(context, [node], "new", { connect: false });
-  await page.evaluate(kept_documents, { older: Date.now() - 2 * month, old: Date.now() - month });
-  await write_much(page, 700000);
+  await page.evaluate(keptDocuments, { older: Date.now() - 2 * month, old: Date.now() - month });
+  await writeMuch(page, 700000);
   // That makes room, as soon as the browser has counted what there is.
   await until("the oldest went", async () => {
-    await write_much(page, 1);
-    return (await page.evaluate(kept_documents, {})).older === undefined;
+    await writeMuch(page, 1);
+    return (await page.evaluate(keptDocuments, {})).older === undefined;
   });
-  assert((await page.evaluate(kept_documents, {})).recent?.version.length > 1, "others stay");
+  assert((await page.evaluate(keptDocuments, {})).recent?.version.length > 1, "others stay");
   await context.close();
 }
 
 // Pages of sites that have nothing to do with the node: site.test was not named to it, as this machine need not be.
-async function the_docs_example_runs_in_a_page_and_a_refused_site_gets_an_error() {
+async function theDocsExampleRunsInAPageAndARefusedSiteGetsAnError() {
   const [node] = await nodes(), context = await browser.newContext();
   const docs = await readFile(new URL("../../docs/guides/client.md", import.meta.url), "utf8");
   const [, example] = /```html\n(.*?)```/s.exec(docs);
   const body = example.replaceAll("http://127.0.0.1:9338", node.origin);
   const site = createServer((_, response) => response.writeHead(200, { "content-type": "text/html" }).end(body));
   await new Promise((done) => site.listen(0, "127.0.0.1", done));
-  const visit_page = async (url) => {
+  const visitPage = async (url) => {
     const page = await context.newPage();
     const told = new Promise((done) => page.on("console", (message) => /weft:/.test(message.text()) &&
       done(message.text())));
@@ -292,7 +292,7 @@ async function the_docs_example_runs_in_a_page_and_a_refused_site_gets_an_error(
     return { page, told };
   };
   const [one, two, stranger] = await Promise.all(["localhost", "127.0.0.1", "site.test"].map((host) =>
-    visit_page(`http://${host}:${site.address().port}`)));
+    visitPage(`http://${host}:${site.address().port}`)));
   const shown = ({ page }) => page.inputValue("textarea");
   await until("the other page shows it", async () => { // once both are ready
     await one.page.fill("textarea", "Written together");
@@ -303,7 +303,7 @@ async function the_docs_example_runs_in_a_page_and_a_refused_site_gets_an_error(
   assert.match(await stranger.told, /unreachable: ws:.* refuses pages of http:\/\/site\.test:\d+ .*--allow-origin/);
   const folder = await mkdtemp(join(tmpdir(), "weft-file-"));
   await writeFile(join(folder, "notes.html"), body);
-  const file = await visit_page(pathToFileURL(join(folder, "notes.html")));
+  const file = await visitPage(pathToFileURL(join(folder, "notes.html")));
   assert.match(await file.told, /unreachable: ws:.* refuses files as pages: serve them over http$/);
   const logged = (await cluster.log(node)).match(/origin_refused.*/g);
   assert.equal(logged.length, 2);
@@ -314,7 +314,7 @@ async function the_docs_example_runs_in_a_page_and_a_refused_site_gets_an_error(
   site.close();
 }
 
-async function the_docs_editor_can_be_bundled_and_shows_remote_edits() {
+async function theDocsEditorCanBeBundledAndShowsRemoteEdits() {
   const [node] = await nodes(), context = await browser.newContext();
   const docs = await readFile(new URL("../../docs/guides/client.md", import.meta.url), "utf8");
   const [, example] = /`notes.js`.*?```js\n(.*?)```/s.exec(docs), [, html] = /`notes.html` is `(.*?)`/.exec(docs);
@@ -323,7 +323,7 @@ async function the_docs_editor_can_be_bundled_and_shows_remote_edits() {
   const { outputFiles: [{ text }] } = await esbuild.build({ bundle: true, minify: true, format: "esm", write: false,
     stdin: { contents: example.replace("http://127.0.0.1:9338", node.origin), resolveDir: folder },
     nodePaths: [fileURLToPath(new URL("../../src/web/node_modules", import.meta.url))] });
-  const site = await serve_files({ "/": ["text/html", html], "/notes.js": ["text/javascript", text] });
+  const site = await serveFiles({ "/": ["text/html", html], "/notes.js": ["text/javascript", text] });
   const pages = await Promise.all([1, 2].map(() => context.newPage()));
   for (const page of pages) await page.goto(`http://127.0.0.1:${site.address().port}`);
   for (const page of pages) await page.waitForSelector(".cm-content");
@@ -337,13 +337,13 @@ async function the_docs_editor_can_be_bundled_and_shows_remote_edits() {
 }
 
 await run([
-  edits_made_by_two_people_while_offline_are_merged_and_reported,
-  killing_a_node_during_fast_typing_loses_nothing,
-  killed_tabs_copied_or_cleared_profiles_and_an_old_backup_all_converge,
-  undo_keeps_remote_text_even_after_a_reconnect,
-  a_full_browser_frees_space_by_evicting_long_unused_documents,
-  the_docs_example_runs_in_a_page_and_a_refused_site_gets_an_error,
-  the_docs_editor_can_be_bundled_and_shows_remote_edits,
+  editsMadeByTwoPeopleWhileOfflineAreMergedAndReported,
+  killingANodeDuringFastTypingLosesNothing,
+  killedTabsCopiedOrClearedProfilesAndAnOldBackupAllConverge,
+  undoKeepsRemoteTextEvenAfterAReconnect,
+  aFullBrowserFreesSpaceByEvictingLongUnusedDocuments,
+  theDocsExampleRunsInAPageAndARefusedSiteGetsAnError,
+  theDocsEditorCanBeBundledAndShowsRemoteEdits,
 ], { skip });
 await Promise.all([browser?.close(), cluster?.stop()]);
 server?.close();

@@ -24,7 +24,7 @@ const reach = (page, url) => page.evaluate(async (node) => {
   return [edited, read, opened].join();
 }, url);
 
-async function a_page_may_reach_all_nodes_of_its_cluster_and_nothing_else() {
+async function aPageMayReachAllNodesOfItsClusterAndNothingElse() {
   const cluster = await Cluster.start(3, { named: true });
   const stranger = await Cluster.start(1, { named: true });
   const page = await browser.newPage();
@@ -72,7 +72,7 @@ const row = (page, name, words) => until(`${name}: ${words}`, async () => {
   return true;
 });
 
-async function the_cluster_page_shows_dead_nodes_and_whether_documents_match() {
+async function theClusterPageShowsDeadNodesAndWhetherDocumentsMatch() {
   const cluster = await Cluster.start(3, { named: true });
   const page = await browser.newPage();
   const errors = [];
@@ -114,7 +114,7 @@ async function the_cluster_page_shows_dead_nodes_and_whether_documents_match() {
 }
 
 await run([
-  a_page_may_reach_all_nodes_of_its_cluster_and_nothing_else,
-  the_cluster_page_shows_dead_nodes_and_whether_documents_match,
+  aPageMayReachAllNodesOfItsClusterAndNothingElse,
+  theClusterPageShowsDeadNodesAndWhetherDocumentsMatch,
 ], { skip });
 await browser?.close();

@@ -18,7 +18,7 @@ const PASTE_BYTES = 5 << 20;
 const folder = process.env.WEFT_SCREENSHOTS;
 const PHONE = { viewport: { width: 390, height: 640 }, isMobile: true, hasTouch: true };
 
-async function two_people_type_into_one_paragraph_at_once() {
+async function twoPeopleTypeIntoOneParagraphAtOnce() {
   const pages = await meet("paragraph");
   const typed = ["All that Ada types stands together. ", "What Ben types does as well. "];
   await Promise.all(pages.map((page, index) => page.keyboard.type(typed[index], { delay: 15 })));
@@ -34,7 +34,7 @@ async function two_people_type_into_one_paragraph_at_once() {
   await leave(...pages);
 }
 
-async function people_see_each_others_names_and_cursors() {
+async function peopleSeeEachOthersNamesAndCursors() {
   const [ada, ben] = await meet("seen");
   await ada.keyboard.type("One line");
   for (const [page, other] of [[ada, OWL], [ben, FOX]]) {
@@ -57,7 +57,7 @@ async function people_see_each_others_names_and_cursors() {
   await leave(ada, await newPage(ben.context()));
 }
 
-async function tabs_in_one_browser_are_one_person_but_namesakes_are_two() {
+async function tabsInOneBrowserAreOnePersonButNamesakesAreTwo() {
   const [ada, ben] = await meet("tabs-of-one"), again = await newPage(ada.context());
   const here = (page, count) => until(`${count} are here`, async () =>
     await page.getAttribute("#people", "aria-label") === `${count} people here` &&
@@ -80,7 +80,7 @@ async function tabs_in_one_browser_are_one_person_but_namesakes_are_two() {
   await again.close();
 }
 
-async function a_newcomer_gets_an_unused_colour() {
+async function aNewcomerGetsAnUnusedColour() {
   const ada = await come(0), cleo = await somebody({ name: "Cleo", color: FOX.color });
   await open(ada, cluster.nodes[0], "colours");
   await ada.evaluate(() => localStorage.setItem("weft.colored", true)); // she chose hers
@@ -106,7 +106,7 @@ async function a_newcomer_gets_an_unused_colour() {
   await leave(ada, cleo);
 }
 
-async function tab_stays_in_the_text_until_escape_is_pressed() {
+async function tabStaysInTheTextUntilEscapeIsPressed() {
   const page = await come(0);
   await open(page, cluster.nodes[0], "tabs");
   await page.keyboard.type("one\n");
@@ -131,7 +131,7 @@ async function tab_stays_in_the_text_until_escape_is_pressed() {
   await leave(page);
 }
 
-async function a_link_in_the_text_opens_in_a_new_tab() {
+async function aLinkInTheTextOpensInANewTab() {
   const page = await come(0), [node] = cluster.nodes, url = `${node.origin}/?doc=linked`;
   await open(page, node, "links");
   await page.keyboard.type(`See (${url}), and https://example.org/a_(b).`);
@@ -147,7 +147,7 @@ async function a_link_in_the_text_opens_in_a_new_tab() {
   await leave(page);
 }
 
-async function any_text_arrives_as_it_was_typed() {
+async function anyTextArrivesAsItWasTyped() {
   await cluster.nodes[0].put("a/../b", "one\r\ntwo\r\n");
   const [ada, ben] = await meet("a/../b");
   const pieces = ["😀", "👩‍👩‍👧‍👦", "🏳️‍🌈", "👍🏽", "e\u0301\u0323", "שלום, עולם", "مرحبا", "日本語", "\u200f!"];
@@ -164,7 +164,7 @@ async function any_text_arrives_as_it_was_typed() {
   await leave(ada, ben);
 }
 
-async function five_megabytes_can_be_pasted() {
+async function fiveMegabytesCanBePasted() {
   const [ada, ben] = await meet("long");
   const line = "A line of a long text, which somebody has copied from elsewhere. 🙂\n";
   const text = line.repeat(Math.ceil(PASTE_BYTES / Buffer.byteLength(line)));
@@ -179,7 +179,7 @@ async function five_megabytes_can_be_pasted() {
   await leave(ada, ben);
 }
 
-async function a_composition_continues_while_others_edit_its_line() {
+async function aCompositionContinuesWhileOthersEditItsLine() {
   const [ada, ben] = await meet("composed");
   await ada.keyboard.type("one line");
   await showing(ben, "one line");
@@ -196,7 +196,7 @@ async function a_composition_continues_while_others_edit_its_line() {
   await leave(ada, ben);
 }
 
-async function undo_reverts_local_edits_even_after_a_reconnect() {
+async function undoRevertsLocalEditsEvenAfterAReconnect() {
   const [ada, ben] = await meet("undone");
   await ada.keyboard.insertText("mine "); // one step, however slow the machine is
   await showing(ben, "mine ");
@@ -215,7 +215,7 @@ async function undo_reverts_local_edits_even_after_a_reconnect() {
   await leave(ada, ben);
 }
 
-async function the_layout_handles_a_long_name_and_a_narrow_page() {
+async function theLayoutHandlesALongNameAndANarrowPage() {
   const page = await come(0), name = "Minutes of the harbour board, with all that was said ".repeat(3);
   await open(page, cluster.nodes[0], name.trim());
   expect(await page.isHidden("#state"), "there is nothing to save yet");
@@ -248,7 +248,7 @@ async function the_layout_handles_a_long_name_and_a_narrow_page() {
 }
 
 // Nothing takes the keys of whoever clicks into a text and types.
-async function unnamed_people_are_asked_for_a_name_once_and_can_be_told_apart() {
+async function unnamedPeopleAreAskedForANameOnceAndCanBeToldApart() {
   const pages = [], words = ["one ", "two "], [node] = cluster.nodes;
   for (const word of words) {
     const context = await browser.newContext();
@@ -280,7 +280,7 @@ async function unnamed_people_are_asked_for_a_name_once_and_can_be_told_apart() 
 }
 
 // As far as axe can tell, for screen readers, keyboards and weak eyes.
-async function the_page_is_accessible() {
+async function thePageIsAccessible() {
   const page = await come(0), [node] = cluster.nodes, faults = [];
   const views = { // how one gets there; Escape leads back
     text: () => page.click(CONTENT),
@@ -329,7 +329,7 @@ async function the_page_is_accessible() {
   await leave(page);
 }
 
-async function printing_shows_the_whole_document_and_nothing_else() {
+async function printingShowsTheWholeDocumentAndNothingElse() {
   const page = await come(0), [node] = cluster.nodes;
   await node.put("on paper", "A line.\n".repeat(600));
   await open(page, node, "on paper");
@@ -344,7 +344,7 @@ async function printing_shows_the_whole_document_and_nothing_else() {
   await leave(page);
 }
 
-async function a_search_without_matches_says_so() {
+async function aSearchWithoutMatchesSaysSo() {
   const page = await come(0), [node] = cluster.nodes, said = "#paper .cm-search [role=status]";
   await node.put("searched", "The tide is out.");
   await open(page, node, "searched");
@@ -364,7 +364,7 @@ async function a_search_without_matches_says_so() {
   await leave(page);
 }
 
-async function the_page_and_its_assets_are_small() {
+async function thePageAndItsAssetsAreSmall() {
   const files = ["/", "/editor.js", "/icon.svg", "/weft_core.wasm"];
   const sizes = await Promise.all(files.map(async (path) =>
     gzipSync(Buffer.from(await (await cluster.nodes[0].get(path)).arrayBuffer()), { level: 9 }).length));
@@ -380,7 +380,7 @@ async function overDays(route) {
   await route.fulfill({ json });
 }
 
-async function pictures_are_taken() {
+async function picturesAreTaken() {
   await mkdir(folder, { recursive: true });
   const [node] = cluster.nodes, name = "Harbour rules";
   const text = "# Harbour rules\n\nThe harbour opens at six and closes at sunset. Boats that draw more than **two " +
@@ -426,21 +426,21 @@ async function pictures_are_taken() {
 }
 
 await runWithPeople([
-  two_people_type_into_one_paragraph_at_once,
-  people_see_each_others_names_and_cursors,
-  tabs_in_one_browser_are_one_person_but_namesakes_are_two,
-  a_newcomer_gets_an_unused_colour,
-  tab_stays_in_the_text_until_escape_is_pressed,
-  a_link_in_the_text_opens_in_a_new_tab,
-  any_text_arrives_as_it_was_typed,
-  five_megabytes_can_be_pasted,
-  a_composition_continues_while_others_edit_its_line,
-  undo_reverts_local_edits_even_after_a_reconnect,
-  the_layout_handles_a_long_name_and_a_narrow_page,
-  unnamed_people_are_asked_for_a_name_once_and_can_be_told_apart,
-  the_page_is_accessible,
-  printing_shows_the_whole_document_and_nothing_else,
-  a_search_without_matches_says_so,
-  the_page_and_its_assets_are_small,
-  ...(folder ? [pictures_are_taken] : []),
+  twoPeopleTypeIntoOneParagraphAtOnce,
+  peopleSeeEachOthersNamesAndCursors,
+  tabsInOneBrowserAreOnePersonButNamesakesAreTwo,
+  aNewcomerGetsAnUnusedColour,
+  tabStaysInTheTextUntilEscapeIsPressed,
+  aLinkInTheTextOpensInANewTab,
+  anyTextArrivesAsItWasTyped,
+  fiveMegabytesCanBePasted,
+  aCompositionContinuesWhileOthersEditItsLine,
+  undoRevertsLocalEditsEvenAfterAReconnect,
+  theLayoutHandlesALongNameAndANarrowPage,
+  unnamedPeopleAreAskedForANameOnceAndCanBeToldApart,
+  thePageIsAccessible,
+  printingShowsTheWholeDocumentAndNothingElse,
+  aSearchWithoutMatchesSaysSo,
+  thePageAndItsAssetsAreSmall,
+  ...(folder ? [picturesAreTaken] : []),
 ]);

@@ -9,7 +9,7 @@ import {
 } from "./support/people.mjs";
 import { expect } from "./support/tap.mjs";
 
-async function an_open_document_offers_a_restore_only_when_text_is_missing() {
+async function anOpenDocumentOffersARestoreOnlyWhenTextIsMissing() {
   const page = await come(0), [node] = cluster.nodes, notices = () => page.textContent("#notices");
   await node.put("anew", "The text");
   await open(page, node, "anew");
@@ -36,7 +36,7 @@ async function an_open_document_offers_a_restore_only_when_text_is_missing() {
 const rows = (page) => page.$$eval("#documents li", (items) => items.map((item) =>
   [...item.querySelectorAll(".name, .line, .when")].map(({ textContent }) => textContent).join("|")));
 
-async function documents_are_found_by_name_or_first_line_and_open_under_any_name() {
+async function documentsAreFoundByNameOrFirstLineAndOpenUnderAnyName() {
   const page = await come(0), [node, other] = cluster.nodes;
   for (const name of ["Plan", "Minutes of May", "Minutes of June"])
     await node.put(name, `# ${name}\n\n- [ ] Of ${name}`);
@@ -91,7 +91,7 @@ async function documents_are_found_by_name_or_first_line_and_open_under_any_name
   await leave(page);
 }
 
-async function a_document_is_deleted_for_everyone_after_confirmation() {
+async function aDocumentIsDeletedForEveryoneAfterConfirmation() {
   const [ada, ben] = await meet("to go"), [node] = cluster.nodes;
   await ada.keyboard.type("Not wanted");
   await showing(ben, "Not wanted");
@@ -134,7 +134,7 @@ async function a_document_is_deleted_for_everyone_after_confirmation() {
   await leave(ada, ben);
 }
 
-async function typing_during_a_deletion_does_not_recreate_the_document() {
+async function typingDuringADeletionDoesNotRecreateTheDocument() {
   const page = await come(1), [, node] = cluster.nodes, url = `${node.origin}/v1/docs/under-hand`;
   await open(page, node, "under-hand");
   await page.keyboard.type("All that was there");
@@ -180,7 +180,7 @@ async function typing_during_a_deletion_does_not_recreate_the_document() {
   await leave(page);
 }
 
-async function reopening_a_deleted_document_asks_what_to_do_with_it() {
+async function reopeningADeletedDocumentAsksWhatToDoWithIt() {
   const page = await come(0), [node] = cluster.nodes, url = `${node.origin}/v1/docs/came-back`;
   const isAsked = () => page.waitForSelector("#gone >> text=This document was deleted");
   await node.put("came-back", "Some text");
@@ -215,7 +215,7 @@ async function reopening_a_deleted_document_asks_what_to_do_with_it() {
   await leave(page);
 }
 
-async function typing_resumes_at_the_same_place_after_a_restore() {
+async function typingResumesAtTheSamePlaceAfterARestore() {
   const page = await come(0), [node] = cluster.nodes, url = `${node.origin}/v1/docs/written-on`;
   const putBack = async () => {
     expect((await fetch(url, { method: "DELETE" })).ok, "it is not deleted");
@@ -236,7 +236,7 @@ async function typing_resumes_at_the_same_place_after_a_restore() {
   await leave(page);
 }
 
-async function undo_reverts_a_whole_offline_restore() {
+async function undoRevertsAWholeOfflineRestore() {
   const page = await come(0), [node] = cluster.nodes;
   await node.put("apart", "Old.");
   await open(page, node, "apart");
@@ -255,7 +255,7 @@ async function undo_reverts_a_whole_offline_restore() {
   await leave(page);
 }
 
-async function a_phone_can_type_immediately_after_starting_over() {
+async function aPhoneCanTypeImmediatelyAfterStartingOver() {
   const page = await somebody(FOX, { hasTouch: true, isMobile: true, viewport: { width: 390, height: 700 } });
   const [node] = cluster.nodes;
   await node.put("by-thumb", "Some text");
@@ -267,7 +267,7 @@ async function a_phone_can_type_immediately_after_starting_over() {
   await leave(page);
 }
 
-async function the_offline_editor_promises_only_what_it_can_do() {
+async function theOfflineEditorPromisesOnlyWhatItCanDo() {
   const page = await come(0), [node] = cluster.nodes;
   await node.put("far-away", "Some text");
   await open(page, node, "far-away");
@@ -308,7 +308,7 @@ const versionsOf = (page) => page.$$eval("#past_list button", (rows) => rows.map
 const marked = (page, kind) => page.$$eval(`${BESIDE} .${kind}`, (pieces) =>
   pieces.map(({ textContent }) => textContent).join("|"));
 
-async function the_visible_text_can_be_downloaded() {
+async function theVisibleTextCanBeDownloaded() {
   const page = await come(0), [node] = cluster.nodes;
   const download = async () => {
     const [file] = await Promise.all([page.waitForEvent("download"), (async () => {
@@ -323,7 +323,7 @@ async function the_visible_text_can_be_downloaded() {
   await leave(page);
 }
 
-async function edits_after_a_rename_use_the_new_name() {
+async function editsAfterARenameUseTheNewName() {
   const page = await somebody(FOX), [node] = cluster.nodes;
   await open(page, node, "renamed");
   await offline(page, true); // so that this device alone has what she wrote before
@@ -357,7 +357,7 @@ async function openHistory(page) {
   await page.waitForSelector(`${CHOSEN}:focus`);
 }
 
-async function the_history_shows_what_each_version_changed_and_restores_it() {
+async function theHistoryShowsWhatEachVersionChangedAndRestoresIt() {
   const page = await come(0), [node] = cluster.nodes;
   await open(page, node, "past");
   await page.click("#history");
@@ -405,7 +405,7 @@ async function the_history_shows_what_each_version_changed_and_restores_it() {
   await leave(page);
 }
 
-async function history_works_without_timestamps_from_a_node() {
+async function historyWorksWithoutTimestampsFromANode() {
   const page = await come(0), [node] = cluster.nodes;
   const lines = Array.from({ length: 40 }, (_, i) => `Boat ${i} has to wait.`);
   await node.put("far-past", lines.join("\n"));
@@ -431,7 +431,7 @@ async function history_works_without_timestamps_from_a_node() {
   await leave(page);
 }
 
-async function others_see_who_restored_an_earlier_version() {
+async function othersSeeWhoRestoredAnEarlierVersion() {
   const [ada, ben] = await meet("gone-back");
   await ada.keyboard.insertText("First.");
   await saying(ada, /on 2 of 2 servers/);
@@ -456,7 +456,7 @@ async function others_see_who_restored_an_earlier_version() {
   await leave(ada, ben);
 }
 
-async function back_closes_the_history_before_leaving_the_document() {
+async function backClosesTheHistoryBeforeLeavingTheDocument() {
   const page = await come(0), [node] = cluster.nodes;
   await node.put("returned", "Some text");
   await page.goto(node.origin);
@@ -481,7 +481,7 @@ async function back_closes_the_history_before_leaving_the_document() {
   await leave(page);
 }
 
-async function renewing_a_document_closes_its_history() {
+async function renewingADocumentClosesItsHistory() {
   const page = await come(0), [node] = cluster.nodes;
   await open(page, node, "renewed-past");
   await page.keyboard.type("First. ");
@@ -496,7 +496,7 @@ async function renewing_a_document_closes_its_history() {
   await leave(page);
 }
 
-async function escape_closes_the_history_wherever_the_focus_is() {
+async function escapeClosesTheHistoryWhereverTheFocusIs() {
   const page = await come(0), [node] = cluster.nodes;
   await node.put("one-moment", "Written at once");
   await open(page, node, "one-moment");
@@ -526,10 +526,10 @@ const aboutLinks = (rights) => (method, path, body, { host, authorization }) => 
   return { json: { pass: `P${body}`, expires, name: null, person: "", can: { shared: body } } };
 };
 
-async function a_link_grants_its_rights_and_is_removed_from_the_address_bar() {
+async function aLinkGrantsItsRightsAndIsRemovedFromTheAddressBar() {
   const rights = { Pwrite: WRITE, Pread: READ, Pview: VIEW }, [node] = cluster.nodes, page = await somebody(FOX);
-  const right_of = (passes) => Math.max(...passes.map((pass) => rights[pass])) || null;
-  const at = await gate(node, { right_of, answer: aboutLinks(rights) });
+  const rightOf = (passes) => Math.max(...passes.map((pass) => rights[pass])) || null;
+  const at = await gate(node, { rightOf, answer: aboutLinks(rights) });
   await node.put("shared", "We meet on Tuesday.");
   await page.goto(`${at.origin}/?doc=shared`);
   await page.waitForSelector("text=You need a link to open this document");
@@ -589,22 +589,22 @@ async function a_link_grants_its_rights_and_is_removed_from_the_address_bar() {
 }
 
 await runWithPeople([
-  a_link_grants_its_rights_and_is_removed_from_the_address_bar,
-  an_open_document_offers_a_restore_only_when_text_is_missing,
-  documents_are_found_by_name_or_first_line_and_open_under_any_name,
-  a_document_is_deleted_for_everyone_after_confirmation,
-  typing_during_a_deletion_does_not_recreate_the_document,
-  reopening_a_deleted_document_asks_what_to_do_with_it,
-  typing_resumes_at_the_same_place_after_a_restore,
-  undo_reverts_a_whole_offline_restore,
-  a_phone_can_type_immediately_after_starting_over,
-  the_offline_editor_promises_only_what_it_can_do,
-  the_visible_text_can_be_downloaded,
-  edits_after_a_rename_use_the_new_name,
-  the_history_shows_what_each_version_changed_and_restores_it,
-  back_closes_the_history_before_leaving_the_document,
-  renewing_a_document_closes_its_history,
-  escape_closes_the_history_wherever_the_focus_is,
-  history_works_without_timestamps_from_a_node,
-  others_see_who_restored_an_earlier_version,
+  aLinkGrantsItsRightsAndIsRemovedFromTheAddressBar,
+  anOpenDocumentOffersARestoreOnlyWhenTextIsMissing,
+  documentsAreFoundByNameOrFirstLineAndOpenUnderAnyName,
+  aDocumentIsDeletedForEveryoneAfterConfirmation,
+  typingDuringADeletionDoesNotRecreateTheDocument,
+  reopeningADeletedDocumentAsksWhatToDoWithIt,
+  typingResumesAtTheSamePlaceAfterARestore,
+  undoRevertsAWholeOfflineRestore,
+  aPhoneCanTypeImmediatelyAfterStartingOver,
+  theOfflineEditorPromisesOnlyWhatItCanDo,
+  theVisibleTextCanBeDownloaded,
+  editsAfterARenameUseTheNewName,
+  theHistoryShowsWhatEachVersionChangedAndRestoresIt,
+  backClosesTheHistoryBeforeLeavingTheDocument,
+  renewingADocumentClosesItsHistory,
+  escapeClosesTheHistoryWhereverTheFocusIs,
+  historyWorksWithoutTimestampsFromANode,
+  othersSeeWhoRestoredAnEarlierVersion,
 ]);

@@ -11,7 +11,7 @@ import { expect } from "./support/tap.mjs";
 
 const PHONE = { viewport: { width: 390, height: 640 }, isMobile: true, hasTouch: true };
 
-async function reopening_offline_loses_nothing_and_shows_what_was_merged() {
+async function reopeningOfflineLosesNothingAndShowsWhatWasMerged() {
   const [ada, ben] = await meet("away");
   await ada.keyboard.type("Before.\n");
   await showing(ben, "Before.\n");
@@ -41,7 +41,7 @@ async function reopening_offline_loses_nothing_and_shows_what_was_merged() {
   await leave(again, ben);
 }
 
-async function a_page_reloaded_offline_shows_at_once_how_many_nodes_have_its_edits() {
+async function aPageReloadedOfflineShowsAtOnceHowManyNodesHaveItsEdits() {
   const page = await come(0), [node] = cluster.nodes;
   await open(page, node, "reloaded");
   await page.keyboard.insertText("On both"); // at once: else a part of it may be what is saved
@@ -63,7 +63,7 @@ async function a_page_reloaded_offline_shows_at_once_how_many_nodes_have_its_edi
 }
 
 // A cut line says nothing, and the client waits for 5 to 12 s before it is sure.
-async function losing_the_network_immediately_shows_where_edits_are_saved() {
+async function losingTheNetworkImmediatelyShowsWhereEditsAreSaved() {
   const way = await Way.to(cluster.nodes[0]), page = await come(0);
   await open(page, way, "cut");
   await page.keyboard.type("Before, at the usual pace.", { delay: 20 });
@@ -79,7 +79,7 @@ async function losing_the_network_immediately_shows_where_edits_are_saved() {
   await way.stop();
 }
 
-async function being_offline_is_shown_before_anything_is_typed() {
+async function beingOfflineIsShownBeforeAnythingIsTyped() {
   const far = await Cluster.start(1, { named: true }), page = await come(0);
   await open(page, { origin: far.nodes[0].url }, "cut-off");
   await page.context().setOffline(true);
@@ -92,7 +92,7 @@ async function being_offline_is_shown_before_anything_is_typed() {
   await far.stop();
 }
 
-async function typing_survives_a_killed_node() {
+async function typingSurvivesAKilledNode() {
   const [ada, ben] = await meet("killed");
   const typed = Array.from({ length: 60 }, (_, index) => `<${index}>`).join("");
   const typing = ada.keyboard.type(typed, { delay: 8 });
@@ -106,7 +106,7 @@ async function typing_survives_a_killed_node() {
   await leave(ada, ben);
 }
 
-async function offline_edits_sync_even_after_leaving_the_document() {
+async function offlineEditsSyncEvenAfterLeavingTheDocument() {
   let page = await come(0);
   const context = page.context();
   for (const name of ["on-the-way", "on-the-way-too"]) {
@@ -136,7 +136,7 @@ async function offline_edits_sync_even_after_leaving_the_document() {
   await leave(page);
 }
 
-async function a_document_new_to_this_device_is_not_shown_as_empty_or_merged() {
+async function aDocumentNewToThisDeviceIsNotShownAsEmptyOrMerged() {
   const page = await come(0), [node] = cluster.nodes;
   await node.put("unseen", "What others wrote. ");
   await open(page, node, "another");
@@ -152,7 +152,7 @@ async function a_document_new_to_this_device_is_not_shown_as_empty_or_merged() {
   await leave(page);
 }
 
-async function offline_mode_applies_to_all_tabs_and_survives_a_reload() {
+async function offlineModeAppliesToAllTabsAndSurvivesAReload() {
   const page = await come(0), tab = await newPage(page.context()), [node] = cluster.nodes;
   for (const each of [page, tab]) await open(each, node, "held-back");
   await page.keyboard.type("For all. ");
@@ -177,7 +177,7 @@ async function offline_mode_applies_to_all_tabs_and_survives_a_reload() {
   await leave(page);
 }
 
-async function a_document_without_local_storage_stays_open_until_a_node_has_it() {
+async function aDocumentWithoutLocalStorageStaysOpenUntilANodeHasIt() {
   const page = await somebody(FOX);
   await page.addInitScript(() => Object.defineProperty(globalThis, "indexedDB", { value: undefined }));
   await open(page, cluster.nodes[0], "kept-nowhere");
@@ -240,7 +240,7 @@ We meet on **Thursdays at *ten***, see the [plan for \`2027\`](https://example.o
 ## Lines
 `;
 
-async function text_is_readable_before_the_editor_loads_and_does_not_shift() {
+async function textIsReadableBeforeTheEditorLoadsAndDoesNotShift() {
   const lines = Array.from({ length: 60 }, (_, line) => `Line ${line}.\t${"It has some words. ".repeat(line % 13)}\n`);
   await cluster.nodes[0].put("early", (MARKDOWN + lines.join("")).replaceAll("\n", "\r\n"));
   const [desktop, tablet] = [{}, PHONE].map((device) => ({ ...device, viewport: { width: 820, height: 500 } }));
@@ -280,18 +280,18 @@ async function text_is_readable_before_the_editor_loads_and_does_not_shift() {
   await Promise.all(contexts.map((context) => context.close()));
 }
 
-async function the_initial_preview_includes_unsent_edits() {
+async function theInitialPreviewIncludesUnsentEdits() {
   const context = await browser.newContext({ serviceWorkers: "block" }), page = await newPage(context);
   await cluster.nodes[0].put("unsent", "Of the node. ");
   await open(page, cluster.nodes[0], "unsent");
   await showing(page, "Of the node. ");
   await offline(page, true);
-  const text_comes = async () => (await (await page.reload()).text()).includes("Of the node");
-  expect(!await text_comes(), "who works offline is shown what others wrote since");
+  const textComes = async () => (await (await page.reload()).text()).includes("Of the node");
+  expect(!await textComes(), "who works offline is shown what others wrote since");
   await showing(page, "Of the node. ");
   await page.keyboard.press("Control+End");
   await page.keyboard.type("Of this device.");
-  expect(!await text_comes(), "the node's text comes with a reload at once");
+  expect(!await textComes(), "the node's text comes with a reload at once");
   const beside = await newPage(context); // at another port, which shares the cookies
   await open(beside, cluster.nodes[1], "beside");
   await offline(beside, true);
@@ -314,7 +314,7 @@ async function the_initial_preview_includes_unsent_edits() {
 }
 
 // Over plain http there is no worker: the page is what the browser kept of it.
-async function a_document_reopens_offline_as_it_was_left() {
+async function aDocumentReopensOfflineAsItWasLeft() {
   const context = await browser.newContext({ serviceWorkers: "block" }), page = await newPage(context);
   const [node] = cluster.nodes;
   await page.addInitScript(() => addEventListener("DOMContentLoaded", () =>
@@ -335,7 +335,7 @@ async function a_document_reopens_offline_as_it_was_left() {
   await leave(page);
 }
 
-async function documents_are_listed_when_the_home_node_or_all_nodes_are_down() {
+async function documentsAreListedWhenTheHomeNodeOrAllNodesAreDown() {
   const page = await somebody(FOX), [own, other] = cluster.nodes;
   await open(page, own, "read here");
   await other.put("listed", "By the other node.");
@@ -359,7 +359,7 @@ async function documents_are_listed_when_the_home_node_or_all_nodes_are_down() {
 }
 
 // Another project may run at an address that a browser knows, and a server may come back without its data.
-async function text_from_another_cluster_is_offered_and_restored_once() {
+async function textFromAnotherClusterIsOfferedAndRestoredOnce() {
   const own = await Cluster.start(1), [node] = own.nodes, [ada, ben] = [await come(0), await come(1)];
   try {
     await open(ben, node, "plans");
@@ -390,18 +390,18 @@ async function text_from_another_cluster_is_offered_and_restored_once() {
 }
 
 await runWithPeople([
-  reopening_offline_loses_nothing_and_shows_what_was_merged,
-  a_page_reloaded_offline_shows_at_once_how_many_nodes_have_its_edits,
-  losing_the_network_immediately_shows_where_edits_are_saved,
-  being_offline_is_shown_before_anything_is_typed,
-  typing_survives_a_killed_node,
-  offline_edits_sync_even_after_leaving_the_document,
-  a_document_new_to_this_device_is_not_shown_as_empty_or_merged,
-  offline_mode_applies_to_all_tabs_and_survives_a_reload,
-  a_document_without_local_storage_stays_open_until_a_node_has_it,
-  text_is_readable_before_the_editor_loads_and_does_not_shift,
-  the_initial_preview_includes_unsent_edits,
-  a_document_reopens_offline_as_it_was_left,
-  documents_are_listed_when_the_home_node_or_all_nodes_are_down,
-  text_from_another_cluster_is_offered_and_restored_once,
+  reopeningOfflineLosesNothingAndShowsWhatWasMerged,
+  aPageReloadedOfflineShowsAtOnceHowManyNodesHaveItsEdits,
+  losingTheNetworkImmediatelyShowsWhereEditsAreSaved,
+  beingOfflineIsShownBeforeAnythingIsTyped,
+  typingSurvivesAKilledNode,
+  offlineEditsSyncEvenAfterLeavingTheDocument,
+  aDocumentNewToThisDeviceIsNotShownAsEmptyOrMerged,
+  offlineModeAppliesToAllTabsAndSurvivesAReload,
+  aDocumentWithoutLocalStorageStaysOpenUntilANodeHasIt,
+  textIsReadableBeforeTheEditorLoadsAndDoesNotShift,
+  theInitialPreviewIncludesUnsentEdits,
+  aDocumentReopensOfflineAsItWasLeft,
+  documentsAreListedWhenTheHomeNodeOrAllNodesAreDown,
+  textFromAnotherClusterIsOfferedAndRestoredOnce,
 ]);

@@ -13,7 +13,7 @@ const TOOLS = "#paper .tools", COUNT = "#paper .count";
 const tool = (name) => `${TOOLS} [aria-label="${name}"]`;
 const writing = (page) => page.$eval(CONTENT, (content) => document.activeElement === content);
 
-async function buttons_beside_a_selection_format_it() {
+async function buttonsBesideASelectionFormatIt() {
   const page = await come(0);
   await cluster.nodes[0].put("formatted", "Title\n\nOne word here\nand more\n");
   await open(page, cluster.nodes[0], "formatted");
@@ -51,7 +51,7 @@ async function buttons_beside_a_selection_format_it() {
   await leave(page);
 }
 
-async function a_touch_screen_has_buttons_above_its_keyboard() {
+async function aTouchScreenHasButtonsAboveItsKeyboard() {
   const page = await somebody(FOX, PHONE), [node] = cluster.nodes;
   await node.put("tapped", `Shopping\n\n${"A line.\n".repeat(40)}milk`);
   await open(page, node, "tapped");
@@ -79,7 +79,7 @@ async function a_touch_screen_has_buttons_above_its_keyboard() {
   await leave(page);
 }
 
-async function words_are_counted_when_typing_pauses() {
+async function wordsAreCountedWhenTypingPauses() {
   const page = await come(0);
   await open(page, cluster.nodes[0], "counted");
   await paste(page, "- [x] Don't *mark* 3.50 # a[x] 日本\n".repeat(1000));
@@ -95,7 +95,7 @@ async function words_are_counted_when_typing_pauses() {
   await leave(page);
 }
 
-async function keyboard_help_returns_focus_to_the_text() {
+async function keyboardHelpReturnsFocusToTheText() {
   const page = await come(0);
   await open(page, cluster.nodes[0], "helped");
   await page.keyboard.type("one two");
@@ -168,14 +168,14 @@ async function visit(name, options = {}) {
   await leave(page, colleague);
 }
 
-const a_first_visit_succeeds = () => visit("first-visit");
-const a_first_visit_succeeds_on_a_phone = () => visit("first-visit-by-phone", PHONE);
+const aFirstVisitSucceeds = () => visit("first-visit");
+const aFirstVisitSucceedsOnAPhone = () => visit("first-visit-by-phone", PHONE);
 
 await runWithPeople([
-  buttons_beside_a_selection_format_it,
-  a_touch_screen_has_buttons_above_its_keyboard,
-  words_are_counted_when_typing_pauses,
-  keyboard_help_returns_focus_to_the_text,
-  a_first_visit_succeeds,
-  a_first_visit_succeeds_on_a_phone,
+  buttonsBesideASelectionFormatIt,
+  aTouchScreenHasButtonsAboveItsKeyboard,
+  wordsAreCountedWhenTypingPauses,
+  keyboardHelpReturnsFocusToTheText,
+  aFirstVisitSucceeds,
+  aFirstVisitSucceedsOnAPhone,
 ]);

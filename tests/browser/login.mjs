@@ -61,7 +61,7 @@ class Issuer {
   }
 }
 
-async function people_sign_in_with_their_account_and_stay_signed_in() {
+async function peopleSignInWithTheirAccountAndStaySignedIn() {
   const issuer = new Issuer();
   await issuer.start();
   const cluster = await Cluster.start(1, { options: ["--auth-issuer", issuer.url, "--auth-client", "weft"] });
@@ -140,4 +140,4 @@ async function people_sign_in_with_their_account_and_stay_signed_in() {
   }
 }
 
-await run([people_sign_in_with_their_account_and_stay_signed_in], { skip: there() ? null : "no chromium" });
+await run([peopleSignInWithTheirAccountAndStaySignedIn], { skip: there() ? null : "no chromium" });

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // How the editor shows Markdown, on documents without a connection.
-import { composition, random_edits, test_binding, undo_keys } from "./support/bindings.mjs";
+import { composition, randomEdits, testBinding, undoKeys } from "./support/bindings.mjs";
 import { expect } from "./support/tap.mjs";
 
 const SEED = Number(process.env.WEFT_SEED ?? Math.floor(Math.random() * 2 ** 31));
@@ -8,11 +8,11 @@ const SPLIT_CELL_SEED = 70390492; // an edit in a bold link split the table cell
 const TEXTS = 40;
 
 // Editors draw what others wrote in the line in which the caret is.
-async function rendering_never_changes_the_text_whoever_edits_it(page) {
-  await random_edits(page, ["markdown", "markdown", "plain"], [SEED, SEED + 1, SEED + 2]);
+async function renderingNeverChangesTheTextWhoeverEditsIt(page) {
+  await randomEdits(page, ["markdown", "markdown", "plain"], [SEED, SEED + 1, SEED + 2]);
 }
 
-async function lines_in_the_first_frame_match_their_positions_in_the_editor(page) {
+async function linesInTheFirstFrameMatchTheirPositionsInTheEditor(page) {
   for (const width of [1280, 390]) {
     await page.setViewportSize({ width, height: 800 });
     const found = await page.evaluate(([seed, count]) => differences(seed, count), [SEED + width, TEXTS]);
@@ -20,25 +20,25 @@ async function lines_in_the_first_frame_match_their_positions_in_the_editor(page
   }
 }
 
-async function edited_text_renders_the_same_as_freshly_loaded_text(page) {
+async function editedTextRendersTheSameAsFreshlyLoadedText(page) {
   for (const seed of [SEED, SPLIT_CELL_SEED]) {
     const found = await page.evaluate((each) => stale(each, 30), seed);
     expect(found.length === 0, `seed ${seed}: ${found.length} differ, as ${JSON.stringify(found[0])}`);
   }
 }
 
-async function every_word_can_be_read(page) {
+async function everyWordCanBeRead(page) {
   const found = await page.evaluate(([seed, count]) => unread(seed, count), [SEED, TEXTS]);
   expect(found.length === 0, `seed ${SEED}: ${found.length} of ${TEXTS}, as ${JSON.stringify(found[0], null, 2)}`);
 }
 
-async function a_keystroke_costs_no_more_in_a_long_text_than_in_a_short_one(page) {
+async function aKeystrokeCostsNoMoreInALongTextThanInAShortOne(page) {
   const cost = await page.evaluate(() => costOfKeys("# A title\n\nA paragraph with **some** words.\n\n".repeat(10000)));
   expect(cost < 0.02, `${100 * cost} % of the time for all of the text`);
 }
 
 // Each of these took minutes, or ended the browser.
-async function no_text_can_freeze_the_browser(page) {
+async function noTextCanFreezeTheBrowser(page) {
   for (const piece of ["[a](", ">", "- ", "`a", "> ".repeat(4000) + "\n"]) {
     const begin = Date.now(), depth = await page.evaluate((text) => depthOf(text), piece.repeat(100000 / piece.length));
     expect(depth < 200 && Date.now() - begin < 5000, `${piece.slice(0, 5)}: ${depth} deep, ${Date.now() - begin} ms`);
@@ -67,7 +67,7 @@ const seen = (page) => page.evaluate(() => view.contentDOM.innerText.replace(/\n
 const equal = (came, wanted, what) =>
   expect(came === wanted, `${what}: wanted ${JSON.stringify(wanted)}, came ${JSON.stringify(came)}`);
 
-async function markup_shows_only_at_the_caret_and_not_while_a_button_is_down(page) {
+async function markupShowsOnlyAtTheCaretAndNotWhileAButtonIsDown(page) {
   await begin(page, "Some **bold** and *slanted* words|");
   equal(await seen(page), "Some bold and slanted words", "elsewhere");
   const [x, y] = await page.evaluate(() => {
@@ -84,7 +84,7 @@ async function markup_shows_only_at_the_caret_and_not_while_a_button_is_down(pag
 }
 
 // Others write in the line at the same time.
-async function an_input_method_works_inside_and_next_to_a_phrase(page) {
+async function anInputMethodWorksInsideAndNextToAPhrase(page) {
   for (const place of ["Some **bo|ld** words", "Some **bold**| x", "- [ ] |a task", "# |Title", "[li|nk](/x) `y`"]) {
     await begin(page, place);
     await page.evaluate(() => {
@@ -100,12 +100,12 @@ async function an_input_method_works_inside_and_next_to_a_phrase(page) {
     }
     equal(await page.evaluate(() => ended), 0, `${place}: compositions that were ended`);
     await page.commit("日本");
-    await page.waitForFunction(() => editors.every(is_equal) && view.state.sliceDoc().endsWith("!!"));
+    await page.waitForFunction(() => editors.every(isEqual) && view.state.sliceDoc().endsWith("!!"));
     equal(await marked(page), `${place.replace("|", "日本|")}!!`, "in the end");
   }
 }
 
-async function keys_write_markdown(page) {
+async function keysWriteMarkdown(page) {
   for (const [before, keys, after] of [
     ["[]|", [" "], "- [ ] |"], ["- a|", ["Enter"], "- a\n- |"], ["- [x] a|", ["Enter"], "- [x] a\n- [ ] |"],
     ["- a\n- |", ["Enter"], "- a\n\n|"], ["- [ ] a\n- [ ] |", ["Enter"], "- [ ] a\n\n|"], ["- |", ["Enter"], "|"],
@@ -124,7 +124,7 @@ async function keys_write_markdown(page) {
   }
 }
 
-async function buttons_toggle_line_prefixes(page) {
+async function buttonsToggleLinePrefixes(page) {
   for (const [before, name, after] of [
     ["|a\n\nb|", "list", "- |a\n\n- b|"], ["- |a\n\n- b|", "list", "|a\n\nb|"],
     ["- |a\nb|", "task", "- [ ] |a\n- [ ] b|"],
@@ -136,27 +136,27 @@ async function buttons_toggle_line_prefixes(page) {
   }
 }
 
-async function clicking_ticks_a_checkbox(page) {
+async function clickingTicksACheckbox(page) {
   await begin(page, "|Tasks\n- [ ] one\n- [x] two");
   for (const box of await page.$$(".md-box")) await box.click();
   equal(await marked(page), "|Tasks\n- [x] one\n- [ ] two", "clicked");
 }
 
-const remote_edits_do_not_end_a_composition = (page) => composition(page, "markdown");
-const undo_reverts_local_edits = (page) => undo_keys(page, "markdown");
+const remoteEditsDoNotEndAComposition = (page) => composition(page, "markdown");
+const undoRevertsLocalEdits = (page) => undoKeys(page, "markdown");
 
-await test_binding("markdown_page.js", [
-  rendering_never_changes_the_text_whoever_edits_it,
-  lines_in_the_first_frame_match_their_positions_in_the_editor,
-  edited_text_renders_the_same_as_freshly_loaded_text,
-  every_word_can_be_read,
-  a_keystroke_costs_no_more_in_a_long_text_than_in_a_short_one,
-  no_text_can_freeze_the_browser,
-  markup_shows_only_at_the_caret_and_not_while_a_button_is_down,
-  an_input_method_works_inside_and_next_to_a_phrase,
-  keys_write_markdown,
-  buttons_toggle_line_prefixes,
-  clicking_ticks_a_checkbox,
-  remote_edits_do_not_end_a_composition,
-  undo_reverts_local_edits,
+await testBinding("markdown_page.js", [
+  renderingNeverChangesTheTextWhoeverEditsIt,
+  linesInTheFirstFrameMatchTheirPositionsInTheEditor,
+  editedTextRendersTheSameAsFreshlyLoadedText,
+  everyWordCanBeRead,
+  aKeystrokeCostsNoMoreInALongTextThanInAShortOne,
+  noTextCanFreezeTheBrowser,
+  markupShowsOnlyAtTheCaretAndNotWhileAButtonIsDown,
+  anInputMethodWorksInsideAndNextToAPhrase,
+  keysWriteMarkdown,
+  buttonsToggleLinePrefixes,
+  clickingTicksACheckbox,
+  remoteEditsDoNotEndAComposition,
+  undoRevertsLocalEdits,
 ]);

@@ -7,14 +7,14 @@
 import assert from "node:assert/strict";
 
 import { Cluster } from "./support/cluster.mjs";
-import { open_page } from "./support/fixture.mjs";
+import { openPage } from "./support/fixture.mjs";
 import { run, say } from "./support/tap.mjs";
 
 const STEPS = 400;
 const rounds = Math.ceil(Number(process.env.WEFT_ROUNDS ?? 1) / 20);
-const first_seed = Number(process.env.WEFT_SEED ?? Math.floor(Math.random() * 2 ** 31));
+const firstSeed = Number(process.env.WEFT_SEED ?? Math.floor(Math.random() * 2 ** 31));
 
-const [cluster, page] = await Promise.all([Cluster.start(2), open_page("random_page.js")]);
+const [cluster, page] = await Promise.all([Cluster.start(2), openPage("random_page.js")]);
 const [near, far] = cluster.nodes.map(({ origin }) => origin);
 
 async function course(seed) {
@@ -29,8 +29,8 @@ async function course(seed) {
 }
 
 await run([
-  async function nothing_is_lost_or_duplicated_while_editors_come_and_go() {
-    for (let round = 0; round < rounds; round++) await course(first_seed + round);
+  async function nothingIsLostOrDuplicatedWhileEditorsComeAndGo() {
+    for (let round = 0; round < rounds; round++) await course(firstSeed + round);
   },
-], { each_ms: 90000 * rounds });
+], { eachMs: 90000 * rounds });
 await Promise.all([page.close(), cluster.stop()]);

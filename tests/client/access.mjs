@@ -7,9 +7,9 @@ import { connect, forget } from "../../src/web/client/index.js";
 import { until } from "../browser/support/cluster.mjs";
 import { AUTH, DELTA, gate, HELLO, JOIN, NONE, ORPHANS, READ, WRITE } from "../browser/support/gate.mjs";
 import { run } from "../browser/support/tap.mjs";
-import { IDBFactory, modules, same_text, synced, two_nodes, WebSocket } from "./support.mjs";
+import { IDBFactory, modules, sameText, synced, twoNodes, WebSocket } from "./support.mjs";
 
-const { first, device, stop } = await two_nodes();
+const { first, device, stop } = await twoNodes();
 const gates = [];
 
 async function begin(rules) {
@@ -20,14 +20,14 @@ async function begin(rules) {
 const sent = ({ heard }, ...types) => heard.filter(([type]) => types.includes(type)).length;
 
 // A JWT that lives for so many seconds. Nobody checks its signature here.
-const jwt = (id, life_s) => {
+const jwt = (id, lifeS) => {
   const now = Date.now() / 1000, part = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
-  return `${part({ alg: "none" })}.${part({ sub: "Ada Ł", id, iat: now, exp: now + life_s })}.c2ln`;
+  return `${part({ alg: "none" })}.${part({ sub: "Ada Ł", id, iat: now, exp: now + lifeS })}.c2ln`;
 };
 
 // ------------------------------------------------------------------------------------------------------------- tokens
 
-async function documents_with_separate_tokens_share_a_socket_and_send_them_with_requests() {
+async function documentsWithSeparateTokensShareASocketAndSendThemWithRequests() {
   const asked = [], at = await begin({ answer: (method, path, body, headers) => {
     asked.push(headers.authorization);
     return {};
@@ -44,7 +44,7 @@ async function documents_with_separate_tokens_share_a_socket_and_send_them_with_
   assert.equal(asked.at(-1), "Bearer for b");
 }
 
-async function a_token_is_renewed_on_the_open_socket_before_it_expires() {
+async function aTokenIsRenewedOnTheOpenSocketBeforeItExpires() {
   const at = await begin(), begun = Date.now();
   let count = 0;
   const doc = await device([at]).open("renewed", { token: async () => jwt(++count, 3) });
@@ -55,8 +55,8 @@ async function a_token_is_renewed_on_the_open_socket_before_it_expires() {
   assert.deepEqual([at.sockets, doc.status], [1, "connected"]);
 }
 
-async function edits_made_without_a_token_are_sent_later() {
-  const at = await begin({ right_of: ([token]) => (token === "good" ? WRITE : null) }), ada = device([at]);
+async function editsMadeWithoutATokenAreSentLater() {
+  const at = await begin({ rightOf: ([token]) => (token === "good" ? WRITE : null) }), ada = device([at]);
   let login = false;
   const get = async () => {
     if (!login) throw new Error("the login is down");
@@ -71,7 +71,7 @@ async function edits_made_without_a_token_are_sent_later() {
   assert.equal(await first.text("no-login"), "typed meanwhile");
 }
 
-async function a_document_with_an_expired_token_stays_open_until_it_gets_a_new_one() {
+async function aDocumentWithAnExpiredTokenStaysOpenUntilItGetsANewOne() {
   const at = await begin(), ada = device([at]), name = "expired";
   let login = true;
   const get = () => (login ? jwt("expired", 2) : Promise.reject(new Error("the login is down")));
@@ -92,30 +92,30 @@ async function a_document_with_an_expired_token_stays_open_until_it_gets_a_new_o
 
 // ------------------------------------------------------------------------------------------------------------- rights
 
-async function a_reader_reads_and_sends_no_edits() {
-  const at = await begin({ right_of: () => READ }), writer = await device().open("read"), told = [];
+async function aReaderReadsAndSendsNoEdits() {
+  const at = await begin({ rightOf: () => READ }), writer = await device().open("read"), told = [];
   writer.text.insert(0, "Hello");
   await writer.flush();
   const reader = await device([at]).open("read");
   reader.on("access", (access) => told.push(access));
-  await same_text([reader], "Hello");
+  await sameText([reader], "Hello");
   await synced(reader);
   assert.deepEqual([reader.access, told], ["read", ["read"]]);
   assert.throws(() => reader.text.insert(0, "no"), /forbidden/);
   assert.equal(reader.undo.undo(), false);
   writer.text.insert(5, ", world");
-  await same_text([reader], "Hello, world");
+  await sameText([reader], "Hello, world");
   at.allow(WRITE);
   await until("it is told", () => reader.access === "write");
   reader.text.insert(0, "> ");
-  await same_text([writer], "> Hello, world");
+  await sameText([writer], "> Hello, world");
   at.allow(READ);
   await until("it is told", () => reader.access === "read");
   await synced(reader);
   assert.deepEqual([reader.text.toString(), reader.refused], ["> Hello, world", []]);
 }
 
-async function offline_edits_without_permission_are_refused_but_kept() {
+async function offlineEditsWithoutPermissionAreRefusedButKept() {
   const at = await begin(), ada = device([at]), name = "refused";
   let doc = await ada.open(name);
   doc.text.insert(0, "We offer 60 days.\n");
@@ -125,10 +125,10 @@ async function offline_edits_without_permission_are_refused_but_kept() {
   doc.text.insert(doc.text.length, "Ada's last words");
   doc.text.delete(0, 3);
   await ada.close(doc);
-  at.right_of = () => READ;
+  at.rightOf = () => READ;
   at.heard.length = 0;
   doc = await ada.open(name);
-  await same_text([doc], "We offer 60 days.\n");
+  await sameText([doc], "We offer 60 days.\n");
   await synced(doc);
   assert.deepEqual([doc.refused.map(({ text }) => text), doc.pending.count], [["only \nAda's last words"], 0]);
   await ada.close(doc);
@@ -139,7 +139,7 @@ async function offline_edits_without_permission_are_refused_but_kept() {
   assert.deepEqual(doc.refused, []);
 }
 
-async function losing_all_rights_deletes_the_local_copy_except_for_unsent_edits() {
+async function losingAllRightsDeletesTheLocalCopyExceptForUnsentEdits() {
   const at = await begin(), ada = device([at]), name = "secret";
   let doc = await ada.open(name);
   doc.text.insert(0, "The secret. ");
@@ -149,12 +149,12 @@ async function losing_all_rights_deletes_the_local_copy_except_for_unsent_edits(
   assert.deepEqual([doc.access, doc.text.toString(), doc.refused], ["none", "", []]);
   assert.throws(() => doc.text.insert(0, "no"), /forbidden/);
   await ada.close(doc);
-  at.right_of = () => WRITE;
+  at.rightOf = () => WRITE;
   doc = await ada.open(name);
-  await same_text([doc], "The secret. ");
+  await sameText([doc], "The secret. ");
   doc.disconnect();
   doc.text.insert(12, "And mine");
-  at.right_of = () => NONE;
+  at.rightOf = () => NONE;
   doc.connect();
   await until("it is empty", () => doc.text.length === 0);
   assert.deepEqual(doc.refused.map(({ text }) => text), ["And mine"]);
@@ -166,7 +166,7 @@ async function losing_all_rights_deletes_the_local_copy_except_for_unsent_edits(
 
 // ------------------------------------------------------------------------------------------------------------- people
 
-async function edits_saved_by_another_user_are_not_sent() {
+async function editsSavedByAnotherUserAreNotSent() {
   const at = await begin({ person: 1 }), browser = device([at]), name = "of Ada";
   const doc = await browser.open(name);
   await synced(doc);
@@ -187,7 +187,7 @@ async function edits_saved_by_another_user_are_not_sent() {
   assert.equal(await first.text(name), "Dear diary, today");
 }
 
-async function signing_out_sends_pending_edits_and_deletes_local_data() {
+async function signingOutSendsPendingEditsAndDeletesLocalData() {
   globalThis.indexedDB = new IDBFactory();
   const at = await begin(), names = async () => (await indexedDB.databases()).map((database) => database.name);
   const open = (name, options) =>
@@ -215,15 +215,15 @@ async function signing_out_sends_pending_edits_and_deletes_local_data() {
 }
 
 await run([
-  documents_with_separate_tokens_share_a_socket_and_send_them_with_requests,
-  a_token_is_renewed_on_the_open_socket_before_it_expires,
-  edits_made_without_a_token_are_sent_later,
-  a_document_with_an_expired_token_stays_open_until_it_gets_a_new_one,
-  a_reader_reads_and_sends_no_edits,
-  offline_edits_without_permission_are_refused_but_kept,
-  losing_all_rights_deletes_the_local_copy_except_for_unsent_edits,
-  edits_saved_by_another_user_are_not_sent,
-  signing_out_sends_pending_edits_and_deletes_local_data,
-], { each_ms: 30000 });
+  documentsWithSeparateTokensShareASocketAndSendThemWithRequests,
+  aTokenIsRenewedOnTheOpenSocketBeforeItExpires,
+  editsMadeWithoutATokenAreSentLater,
+  aDocumentWithAnExpiredTokenStaysOpenUntilItGetsANewOne,
+  aReaderReadsAndSendsNoEdits,
+  offlineEditsWithoutPermissionAreRefusedButKept,
+  losingAllRightsDeletesTheLocalCopyExceptForUnsentEdits,
+  editsSavedByAnotherUserAreNotSent,
+  signingOutSendsPendingEditsAndDeletesLocalData,
+], { eachMs: 30000 });
 await stop();
 for (const each of gates) each.stop();

@@ -8,15 +8,15 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 
-import { decode_message, encode_message } from "../../src/web/client/wire.js";
+import { decodeMessage, encodeMessage } from "../../src/web/client/wire.js";
 import { decode } from "../../src/web/client/msgpack.js";
 import { Core, Document } from "../../src/web/core/core.js";
 import { Cluster, copyData, sleep, until } from "../browser/support/cluster.mjs";
 import { esbuild } from "../browser/support/fixture.mjs";
 import { run, say } from "../browser/support/tap.mjs";
-import { modules, next, same_text, synced, two_nodes, WebSocket, WebSocketServer, ws_path } from "./support.mjs";
+import { modules, next, sameText, synced, twoNodes, WebSocket, WebSocketServer, wsPath } from "./support.mjs";
 
-const { pair, first, second, device, stop } = await two_nodes();
+const { pair, first, second, device, stop } = await twoNodes();
 const counted = () => class extends WebSocket {
   static made = 0;
 
@@ -28,14 +28,14 @@ const counted = () => class extends WebSocket {
 
 // ------------------------------------------------------------------------------------------------------------ together
 
-async function two_writers_converge_and_are_synced_when_digests_match() {
+async function twoWritersConvergeAndAreSyncedWhenDigestsMatch() {
   const one = await device(first).open("together"), two = await device(second).open("together");
   one.text.insert(0, "Hello");
   assert.equal(one.synced, false);
-  await same_text([two], "Hello");
+  await sameText([two], "Hello");
   two.text.insert(5, ", world");
   one.text.insert(0, "> ");
-  await same_text([one, two], "> Hello, world");
+  await sameText([one, two], "> Hello, world");
   await Promise.all([synced(one), synced(two)]);
   assert.deepEqual([await first.text("together"), await second.text("together")], Array(2).fill("> Hello, world"));
   const told = next(two, "synced");
@@ -45,7 +45,7 @@ async function two_writers_converge_and_are_synced_when_digests_match() {
   assert.equal(two.text.toString(), "Hello, world");
 }
 
-async function pending_reports_the_count_age_and_progress_of_edits() {
+async function pendingReportsTheCountAgeAndProgressOfEdits() {
   const one = await device(pair.nodes).open("pending", { replicas: 2 }), begun = Date.now();
   one.disconnect();
   one.text.insert(0, "a");
@@ -64,7 +64,7 @@ async function pending_reports_the_count_age_and_progress_of_edits() {
   await assert.rejects(() => one.flush({ level: "everywhere" }), RangeError);
 }
 
-async function disk_counts_are_correct_even_for_edits_from_an_earlier_page() {
+async function diskCountsAreCorrectEvenForEditsFromAnEarlierPage() {
   const at = device(), options = { replicas: 3 }; // of two nodes
   const one = await at.open("some-disks", options);
   one.text.insert(0, "a");
@@ -88,7 +88,7 @@ async function disk_counts_are_correct_even_for_edits_from_an_earlier_page() {
   assert.equal(enough.pending.durable, 0);
 }
 
-async function disk_counts_survive_a_restart() {
+async function diskCountsSurviveARestart() {
   const at = device(pair.nodes), one = await at.open("as-before", { replicas: 2 });
   const kept = async () => (await one.storage.load("as-before")).meta;
   second.process.kill("SIGSTOP");
@@ -105,7 +105,7 @@ async function disk_counts_survive_a_restart() {
   assert.deepEqual([again.pending.count, again.pending.replicated], [0, 2]);
 }
 
-async function edits_from_another_page_have_their_own_disk_count() {
+async function editsFromAnotherPageHaveTheirOwnDiskCount() {
   const at = device(), options = { tabs: true, replicas: 2 }, one = await at.open("whose-disks", options);
   one.text.insert(0, "on both ");
   await one.flush({ level: "replicated" });
@@ -117,7 +117,7 @@ async function edits_from_another_page_have_their_own_disk_count() {
   await at.close(two);
   await synced(one);
   other.text.insert(0, "others' ");
-  await same_text([one], "others' on one on both ");
+  await sameText([one], "others' on one on both ");
   await synced(one);
   await until("it notes that the node has all", async () =>
     String((await one.storage.load("whose-disks")).meta.version) === String(one.version()));
@@ -127,7 +127,7 @@ async function edits_from_another_page_have_their_own_disk_count() {
   assert.equal(again.pending.replicated, 1);
 }
 
-async function documents_share_one_socket_but_not_their_errors() {
+async function documentsShareOneSocketButNotTheirErrors() {
   const at = device(), Counted = counted();
   const open = (name) => at.open(name, { WebSocket: Counted });
   const good = await open("shared-1"), other = await open("shared-2"), bad = await open("n".repeat(257));
@@ -148,7 +148,7 @@ async function documents_share_one_socket_but_not_their_errors() {
   assert.equal(Counted.made, 1);
 }
 
-async function a_document_closed_and_reopened_at_once_still_gets_updates() {
+async function aDocumentClosedAndReopenedAtOnceStillGetsUpdates() {
   const at = device(), other = await at.open("strict-other"); // keeps the socket
   for (let i = 0; i < 5; i++) {
     const brief = await at.open("strict");
@@ -171,7 +171,7 @@ async function a_document_closed_and_reopened_at_once_still_gets_updates() {
 
 // ---------------------------------------------------------------------------------------------------------- size, text
 
-async function large_edits_are_sent_in_parts_without_looping() {
+async function largeEditsAreSentInPartsWithoutLooping() {
   const at = device(), one = await at.open("large"), two = await device(second).open("large");
   const text = Array.from({ length: 30000 }, (_, line) => `line ${line} äöü 😀 of a long text\n`).join("");
   one.text.insert(0, "before ");
@@ -184,7 +184,7 @@ async function large_edits_are_sent_in_parts_without_looping() {
 }
 
 // As many people write a document in one go, each a letter.
-async function write_as_a_crowd(node, name, count) {
+async function writeAsACrowd(node, name, count) {
   const doc = (await Core.load(await readFile(process.env.WEFT_CORE))).create({ name });
   for (let i = 1n; i <= count; i++) {
     doc.setAgent(i << 40n);
@@ -193,12 +193,12 @@ async function write_as_a_crowd(node, name, count) {
   const deltas = [...doc.deltas(new Uint8Array(), 60000)];
   const socket = new WebSocket(node.origin.replace("http", "ws"), "weft.v1");
   socket.binaryType = "arraybuffer";
-  const send = (message) => socket.send(encode_message(message));
+  const send = (message) => socket.send(encodeMessage(message));
   socket.onopen = () => send({ type: "HELLO", version: 0, client: "crowd", replicas: 0, secret: null, connection: 0 });
   await new Promise((done, fail) => {
     socket.onclose = (event) => fail(new Error(`closed: ${event.code} ${event.reason}`));
     socket.onmessage = ({ data }) => {
-      const message = decode_message(new Uint8Array(data));
+      const message = decodeMessage(new Uint8Array(data));
       if (message.type === "HELLO")
         send({ type: "JOIN", ref: 1, document: name, epoch: null, version: new Uint8Array([0]), token: null });
       if (message.type === "JOINED")
@@ -210,9 +210,9 @@ async function write_as_a_crowd(node, name, count) {
   socket.close();
 }
 
-async function a_document_with_more_authors_than_fit_in_a_frame_can_be_rejoined() {
+async function aDocumentWithMoreAuthorsThanFitInAFrameCanBeRejoined() {
   const at = device();
-  await write_as_a_crowd(first, "crowded", 8000);
+  await writeAsACrowd(first, "crowded", 8000);
   let one = await at.open("crowded");
   await synced(one);
   one.disconnect();
@@ -220,7 +220,7 @@ async function a_document_with_more_authors_than_fit_in_a_frame_can_be_rejoined(
   await second.put("crowded", `${"x".repeat(8000)} elsewhere`);
   one.connect();
   const text = `written offline ${"x".repeat(8000)} elsewhere`;
-  await same_text([one], text);
+  await sameText([one], text);
   await synced(one);
   await at.close(one);
   one = await at.open("crowded");
@@ -229,7 +229,7 @@ async function a_document_with_more_authors_than_fit_in_a_frame_can_be_rejoined(
   assert.deepEqual(at.errors, []);
 }
 
-async function lone_surrogates_are_refused_and_change_nothing() {
+async function loneSurrogatesAreRefusedAndChangeNothing() {
   const one = await device().open("halves");
   one.text.insert(0, "a😀b");
   const wrong = [[0, 0, "\ud83d"], [0, 0, "x\ude00y"], [2, 0, "x"], [0, 2, ""], [2, 2, "x"], [5, 0, "x"], [-1, 0, "x"],
@@ -245,7 +245,7 @@ async function lone_surrogates_are_refused_and_change_nothing() {
 
 // --------------------------------------------------------------------------------------------------------------- nodes
 
-async function killing_a_node_during_typing_loses_and_duplicates_nothing() {
+async function killingANodeDuringTypingLosesAndDuplicatesNothing() {
   const cluster = await Cluster.start(2);
   try {
     const at = device(cluster.nodes), one = await at.open("typed"), two = await device(cluster.nodes[1]).open("typed");
@@ -257,7 +257,7 @@ async function killing_a_node_during_typing_loses_and_duplicates_nothing() {
       if (i === 150) await cluster.nodes[0].kill();
       await sleep(1);
     }
-    await same_text([one, two], typed);
+    await sameText([one, two], typed);
     await cluster.nodes[0].start();
     await synced(one);
     assert.equal(await cluster.equal("typed"), typed);
@@ -267,7 +267,7 @@ async function killing_a_node_during_typing_loses_and_duplicates_nothing() {
   }
 }
 
-async function a_restarted_or_restored_node_is_sent_the_edits_it_lacks() {
+async function aRestartedOrRestoredNodeIsSentTheEditsItLacks() {
   const cluster = await Cluster.start(1), [node] = cluster.nodes;
   try {
     const one = await device(node).open("backup"), two = await device(node).open("backup");
@@ -278,7 +278,7 @@ async function a_restarted_or_restored_node_is_sent_the_edits_it_lacks() {
     one.text.insert(4, "two ");
     await node.start();
     await synced(one);
-    await same_text([two], "one two ");
+    await sameText([two], "one two ");
     await node.kill();
     await rm(node.data, { recursive: true });
     await copyData(`${node.data}-backup`, node.data);
@@ -286,7 +286,7 @@ async function a_restarted_or_restored_node_is_sent_the_edits_it_lacks() {
     await Promise.all([synced(one), synced(two)]);
     assert.equal(await node.text("backup"), "one two ");
     two.text.insert(0, "zero ");
-    await same_text([one], "zero one two ");
+    await sameText([one], "zero one two ");
     await Promise.all([synced(one), synced(two)]);
   } finally {
     await cluster.stop();
@@ -294,7 +294,7 @@ async function a_restarted_or_restored_node_is_sent_the_edits_it_lacks() {
 }
 
 // A socket server of the test's own, for what no node says yet. answer(socket, protocols).
-async function with_server(answer, call) {
+async function withServer(answer, call) {
   const server = new WebSocketServer({ port: 0, host: "127.0.0.1" });
   await new Promise((done) => server.on("listening", done));
   server.on("connection", (socket, request) => answer(socket, request.headers["sec-websocket-protocol"].split(/, ?/)));
@@ -306,10 +306,10 @@ async function with_server(answer, call) {
   }
 }
 
-async function a_permanently_closed_socket_ends_with_an_error() {
+async function aPermanentlyClosedSocketEndsWithAnError() {
   let sockets = 0;
   const bad = (socket) => sockets++ < 9 && socket.close(4403, "forbidden");
-  await with_server(bad, async (origin) => {
+  await withServer(bad, async (origin) => {
     const at = device([origin]), one = await at.open("closed"), two = await at.open("closed-2");
     await until("both are told", () => at.errors.length === 2);
     const [{ code, reason, permanent }] = at.errors;
@@ -323,13 +323,13 @@ async function a_permanently_closed_socket_ends_with_an_error() {
   });
 }
 
-async function an_expired_token_is_refreshed_once() {
+async function anExpiredTokenIsRefreshedOnce() {
   const seen = [];
   const guard = (socket) => socket.on("message", (bytes) => {
     seen.push(decode(bytes)[6]);
     socket.close(4401, "unauthorized");
   });
-  await with_server(guard, async (origin) => {
+  await withServer(guard, async (origin) => {
     const at = device([origin]);
     let tokens = 0;
     const one = await at.open("token", { token: async () => `t${++tokens}` });
@@ -344,7 +344,7 @@ async function an_expired_token_is_refreshed_once() {
 // ---------------------------------------------------------------------------------------------------------------- undo
 
 // Of a document of any length a key reads what is at its place, and no more.
-async function a_keystroke_does_not_read_the_whole_document() {
+async function aKeystrokeDoesNotReadTheWholeDocument() {
   const one = await device().open("quick"), two = await device(second).open("quick");
   one.text.insert(0, "some text ".repeat(20000));
   await Promise.all([synced(one), synced(two)]);
@@ -372,7 +372,7 @@ async function a_keystroke_does_not_read_the_whole_document() {
 }
 
 // A node that names the epoch makes the client move its edits to a new document. A new name means a new agent.
-async function undo_and_redo_survive_learning_the_epoch_and_a_rename() {
+async function undoAndRedoSurviveLearningTheEpochAndARename() {
   await first.put("undo-on", "");
   assert((await fetch(`${first.origin}/v1/docs/undo-on`, { method: "DELETE" })).ok);
   await first.put("undo-on", "");
@@ -401,7 +401,7 @@ async function undo_and_redo_survive_learning_the_epoch_and_a_rename() {
   assert.deepEqual([one.undo.redo(), await first.text("undo-on"), at.errors], [false, before, []]);
 }
 
-async function edits_after_a_rename_reach_the_same_ack_level_as_earlier_ones() {
+async function editsAfterARenameReachTheSameAckLevelAsEarlierOnes() {
   const at = device(pair.nodes), one = await at.open("names", { replicas: 2, author: "Ada" });
   const two = await device(second).open("names");
   for (let i = 0; i < 40; i++) {
@@ -411,7 +411,7 @@ async function edits_after_a_rename_reach_the_same_ack_level_as_earlier_ones() {
   }
   await one.flush({ level: "replicated" });
   assert.deepEqual([one.pending.count, one.pending.durable], [0, 0]);
-  await same_text([two], one.text.toString());
+  await sameText([two], one.text.toString());
   await Promise.all([synced(one), synced(two)]);
   one.disconnect();
   one.author = "Eve";
@@ -425,23 +425,23 @@ async function edits_after_a_rename_reach_the_same_ack_level_as_earlier_ones() {
   assert.deepEqual(at.errors, []);
 }
 
-async function undo_reverts_local_edits_across_a_reconnect() {
+async function undoRevertsLocalEditsAcrossAReconnect() {
   const at = device(), one = await at.open("undo"), two = await device(second).open("undo");
   one.text.insert(0, "mine");
-  await same_text([two], "mine");
+  await sameText([two], "mine");
   two.text.insert(2, "THEIRS");
-  await same_text([one], "miTHEIRSne");
+  await sameText([one], "miTHEIRSne");
   one.disconnect();
   assert.equal(one.undo.undo(), true);
   assert.equal(one.text.toString(), "THEIRS");
   one.connect();
-  await same_text([two], "THEIRS");
+  await sameText([two], "THEIRS");
   assert.equal(one.undo.redo(), true);
-  await same_text([one, two], "miTHEIRSne");
+  await sameText([one, two], "miTHEIRSne");
   two.text.delete(0, 2);
-  await same_text([one], "THEIRSne");
+  await sameText([one], "THEIRSne");
   one.undo.undo();
-  await same_text([one, two], "THEIRS");
+  await sameText([one, two], "THEIRS");
   assert.equal(one.undo.undo(), false);
   await Promise.all([synced(one), synced(two)]);
 }
@@ -449,15 +449,15 @@ async function undo_reverts_local_edits_across_a_reconnect() {
 // ------------------------------------------------------------------------------------------------------------- package
 
 // As someone else's program has it, under its name.
-const package_folder = join(dirname(process.env.WEFT_CORE), "../weft-client");
+const packageFolder = join(dirname(process.env.WEFT_CORE), "../weft-client");
 
-async function the_package_example_runs() {
+async function thePackageExampleRuns() {
   const folder = await mkdtemp(join(tmpdir(), "weft-package-")), modules = join(folder, "node_modules");
   try {
-    await cp(package_folder, join(modules, "weft-client"), { recursive: true });
+    await cp(packageFolder, join(modules, "weft-client"), { recursive: true });
     const [, example] = /```js\n(.*?)```/s.exec(await readFile(join(modules, "weft-client/README.md"), "utf8"));
     const socket = `import { createRequire } from "node:module";
-      globalThis.WebSocket ??= createRequire(${JSON.stringify(import.meta.url)})(${JSON.stringify(ws_path)});\n`;
+      globalThis.WebSocket ??= createRequire(${JSON.stringify(import.meta.url)})(${JSON.stringify(wsPath)});\n`;
     await writeFile(join(folder, "example.mjs"), socket + example.replace("http://127.0.0.1:9338", first.origin));
     const { stdout } = await promisify(execFile)(process.execPath, [join(folder, "example.mjs")], { timeout: 20000 });
     assert.match(stdout, /Hello, world\n 0\n/);
@@ -467,8 +467,8 @@ async function the_package_example_runs() {
   }
 }
 
-async function the_package_can_be_bundled_for_browsers_even_twice_and_stays_readable() {
-  const client = join(package_folder, "client.js"), options = { bundle: true, format: "esm", write: false };
+async function thePackageCanBeBundledForBrowsersEvenTwiceAndStaysReadable() {
+  const client = join(packageFolder, "client.js"), options = { bundle: true, format: "esm", write: false };
   const longest = Math.max(...(await readFile(client, "utf8")).split("\n").map(({ length }) => length));
   assert(longest < 1000, `a line of ${longest} characters`);
   for (const minify of [false, true]) {
@@ -479,7 +479,7 @@ async function the_package_can_be_bundled_for_browsers_even_twice_and_stays_read
 
 // ------------------------------------------------------------------------------------------------------------- history
 
-async function versions_listed_by_nodes_are_accepted_in_any_epoch() {
+async function versionsListedByNodesAreAcceptedInAnyEpoch() {
   await first.put("labelled", "");
   assert((await fetch(`${first.origin}/v1/docs/labelled`, { method: "DELETE" })).ok);
   const one = await device(first).open("labelled"), { history } = one;
@@ -499,7 +499,7 @@ async function versions_listed_by_nodes_are_accepted_in_any_epoch() {
   assert.equal(one.text.toString(), "one");
 }
 
-async function a_version_is_found_by_its_label_its_time_and_its_moment() {
+async function aVersionIsFoundByItsLabelItsTimeAndItsMoment() {
   const one = await device(first).open("moments", { author: "Ada" }), { history } = one;
   assert.deepEqual(await history.moments(), []);
   one.text.insert(0, "one");
@@ -530,10 +530,10 @@ async function a_version_is_found_by_its_label_its_time_and_its_moment() {
 
 // ------------------------------------------------------------------------------------------------------------ presence
 
-async function people_on_any_node_appear_once_with_their_names_and_cursors() {
+async function peopleOnAnyNodeAppearOnceWithTheirNamesAndCursors() {
   const one = await device(first).open("meeting"), two = await device(second).open("meeting");
   one.text.insert(0, "Hello");
-  await same_text([two], "Hello");
+  await sameText([two], "Hello");
   one.presence.set({ name: "Ann", color: "red", cursor: { anchor: 1, head: 5 } });
   two.presence.set({ name: "Bob" });
   await until("both are seen", () => one.presence.others.length === 1 && two.presence.others.length === 1);
@@ -559,7 +559,7 @@ async function people_on_any_node_appear_once_with_their_names_and_cursors() {
   assert.equal(one.status, "connected");
 }
 
-async function a_caret_follows_typing_and_is_sent_only_once() {
+async function aCaretFollowsTypingAndIsSentOnlyOnce() {
   const one = await device(first).open("typing"), two = await device(second).open("typing");
   one.text.insert(0, "Hello!");
   one.presence.set({ cursor: { anchor: 5 } });
@@ -569,7 +569,7 @@ async function a_caret_follows_typing_and_is_sent_only_once() {
     one.presence.set({ cursor: { anchor: 6 + index } });
   }
   assert.equal(one.presence.timer, null);
-  await same_text([two], "Hello you!");
+  await sameText([two], "Hello you!");
   assert.deepEqual(two.presence.others[0].cursor, { anchor: 9, head: 9 });
 }
 
@@ -577,7 +577,7 @@ async function a_caret_follows_typing_and_is_sent_only_once() {
 
 const SIZE_MAX = 46.5 * 1024; // bytes on their way to a page
 
-async function the_browser_download_is_small() {
+async function theBrowserDownloadIsSmall() {
   const sizes = await Promise.all(["/client.js", "/weft_core.wasm"].map((path) => new Promise((done, fail) => {
     get(first.origin + path, { headers: { "accept-encoding": "gzip" } }, async (response) => {
       let size = 0;
@@ -590,30 +590,30 @@ async function the_browser_download_is_small() {
 }
 
 await run([
-  the_browser_download_is_small,
-  the_package_example_runs,
-  the_package_can_be_bundled_for_browsers_even_twice_and_stays_readable,
-  versions_listed_by_nodes_are_accepted_in_any_epoch,
-  a_version_is_found_by_its_label_its_time_and_its_moment,
-  two_writers_converge_and_are_synced_when_digests_match,
-  pending_reports_the_count_age_and_progress_of_edits,
-  disk_counts_are_correct_even_for_edits_from_an_earlier_page,
-  disk_counts_survive_a_restart,
-  edits_from_another_page_have_their_own_disk_count,
-  documents_share_one_socket_but_not_their_errors,
-  a_document_closed_and_reopened_at_once_still_gets_updates,
-  large_edits_are_sent_in_parts_without_looping,
-  a_document_with_more_authors_than_fit_in_a_frame_can_be_rejoined,
-  lone_surrogates_are_refused_and_change_nothing,
-  killing_a_node_during_typing_loses_and_duplicates_nothing,
-  a_restarted_or_restored_node_is_sent_the_edits_it_lacks,
-  a_permanently_closed_socket_ends_with_an_error,
-  an_expired_token_is_refreshed_once,
-  a_keystroke_does_not_read_the_whole_document,
-  undo_reverts_local_edits_across_a_reconnect,
-  undo_and_redo_survive_learning_the_epoch_and_a_rename,
-  edits_after_a_rename_reach_the_same_ack_level_as_earlier_ones,
-  people_on_any_node_appear_once_with_their_names_and_cursors,
-  a_caret_follows_typing_and_is_sent_only_once,
-], { each_ms: 40000 });
+  theBrowserDownloadIsSmall,
+  thePackageExampleRuns,
+  thePackageCanBeBundledForBrowsersEvenTwiceAndStaysReadable,
+  versionsListedByNodesAreAcceptedInAnyEpoch,
+  aVersionIsFoundByItsLabelItsTimeAndItsMoment,
+  twoWritersConvergeAndAreSyncedWhenDigestsMatch,
+  pendingReportsTheCountAgeAndProgressOfEdits,
+  diskCountsAreCorrectEvenForEditsFromAnEarlierPage,
+  diskCountsSurviveARestart,
+  editsFromAnotherPageHaveTheirOwnDiskCount,
+  documentsShareOneSocketButNotTheirErrors,
+  aDocumentClosedAndReopenedAtOnceStillGetsUpdates,
+  largeEditsAreSentInPartsWithoutLooping,
+  aDocumentWithMoreAuthorsThanFitInAFrameCanBeRejoined,
+  loneSurrogatesAreRefusedAndChangeNothing,
+  killingANodeDuringTypingLosesAndDuplicatesNothing,
+  aRestartedOrRestoredNodeIsSentTheEditsItLacks,
+  aPermanentlyClosedSocketEndsWithAnError,
+  anExpiredTokenIsRefreshedOnce,
+  aKeystrokeDoesNotReadTheWholeDocument,
+  undoRevertsLocalEditsAcrossAReconnect,
+  undoAndRedoSurviveLearningTheEpochAndARename,
+  editsAfterARenameReachTheSameAckLevelAsEarlierOnes,
+  peopleOnAnyNodeAppearOnceWithTheirNamesAndCursors,
+  aCaretFollowsTypingAndIsSentOnlyOnce,
+], { eachMs: 40000 });
 await stop();

@@ -6,15 +6,15 @@ import assert from "node:assert/strict";
 import { decode, encode } from "../../src/web/client/msgpack.js";
 import { Cluster, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
-import { Device, next, same_text, synced, WebSocket, WebSocketServer } from "./support.mjs";
+import { Device, next, sameText, synced, WebSocket, WebSocketServer } from "./support.mjs";
 
 const clusters = await Promise.all([Cluster.start(1), Cluster.start(1)]);
 const [monday, tuesday] = clusters.map(({ nodes: [node] }, day) =>
   Object.assign(node, { id: new Uint8Array(16).fill(day + 1) }));
 const devices = [], addresses = [];
 
-const device = (...addresses_of) => {
-  devices.push(new Device(addresses_of));
+const device = (...addressesOf) => {
+  devices.push(new Device(addressesOf));
   return devices.at(-1);
 };
 
@@ -56,7 +56,7 @@ class Address {
   }
 }
 
-async function a_different_cluster_at_the_same_address_gets_nothing_and_the_text_becomes_a_copy() {
+async function aDifferentClusterAtTheSameAddressGetsNothingAndTheTextBecomesACopy() {
   await Promise.all([monday.put("notes", "Monday's\n"), tuesday.put("notes", "Tuesday's\n")]);
   const address = await Address.of(monday), at = device(address), one = await at.open("notes");
   await synced(one);
@@ -81,7 +81,7 @@ async function a_different_cluster_at_the_same_address_gets_nothing_and_the_text
 
   address.lead(monday);
   const back = await at.open("notes");
-  await same_text([back], "Monday's\n");
+  await sameText([back], "Monday's\n");
   await synced(back);
   assert.deepEqual([await monday.text("notes"), await tuesday.text("notes")], ["Monday's\n", "today: Tuesday's\n"]);
   const copies = await back.copies();
@@ -93,7 +93,7 @@ async function a_different_cluster_at_the_same_address_gets_nothing_and_the_text
   assert.deepEqual(at.errors, []);
 }
 
-async function open_pages_move_to_the_other_cluster_without_their_text() {
+async function openPagesMoveToTheOtherClusterWithoutTheirText() {
   await Promise.all([monday.put("live", "Monday's\n"), tuesday.put("live", "Tuesday's\n")]);
   const address = await Address.of(monday), at = device(address), open = () => at.open("live", { tabs: true });
   const tabs = [await open(), await open()];
@@ -104,12 +104,12 @@ async function open_pages_move_to_the_other_cluster_without_their_text() {
   for (const { recovery } of await Promise.all(over)) assert.match(recovery.text, /typed .*Monday's\n/);
   await Promise.all(tabs.map((tab) => synced(tab)));
   tabs[0].text.insert(0, "on ");
-  await same_text(tabs, "on Tuesday's\n");
+  await sameText(tabs, "on Tuesday's\n");
   await Promise.all(tabs.map((tab) => synced(tab)));
   assert.deepEqual([await monday.text("live"), await tuesday.text("live")], ["Monday's\n", "on Tuesday's\n"]);
 }
 
-async function edits_from_a_page_that_missed_the_cluster_change_also_become_a_copy() {
+async function editsFromAPageThatMissedTheClusterChangeAlsoBecomeACopy() {
   await Promise.all([monday.put("unheard", "Monday's"), tuesday.put("unheard", "Tuesday's")]);
   const address = await Address.of(monday), at = device(address), open = () => at.open("unheard", { tabs: true });
   const one = await open(), two = await open();
@@ -131,7 +131,7 @@ async function edits_from_a_page_that_missed_the_cluster_change_also_become_a_co
   assert.deepEqual([await monday.text("unheard"), await tuesday.text("unheard")], ["Monday's", "unsent Tuesday's"]);
 }
 
-async function a_page_using_two_clusters_keeps_documents_with_the_same_name_apart() {
+async function aPageUsingTwoClustersKeepsDocumentsWithTheSameNameApart() {
   const here = device(await Address.of(monday)), there = device(await Address.of(tuesday)), options = { tabs: true };
   there.factory = here.factory;
   const open = () => Promise.all([here.open("both", options), there.open("both", options)]);
@@ -153,7 +153,7 @@ async function a_page_using_two_clusters_keeps_documents_with_the_same_name_apar
   assert.deepEqual([pair.map(({ text }) => text.toString()), lost, await pair[0].copies()], [texts, [], []]);
 }
 
-async function text_carries_over_when_its_cluster_joins_another() {
+async function textCarriesOverWhenItsClusterJoinsAnother() {
   const address = await Address.of(monday), at = device(address), one = await at.open("joined");
   one.text.insert(0, "one ");
   await synced(one);
@@ -176,7 +176,7 @@ async function text_carries_over_when_its_cluster_joins_another() {
   assert.deepEqual([await again.copies(), at.errors], [[], []]);
 }
 
-async function edits_made_before_connecting_go_to_the_first_cluster_reached() {
+async function editsMadeBeforeConnectingGoToTheFirstClusterReached() {
   const address = await Address.of(tuesday), at = device(address), early = await at.open("early", { connect: false });
   early.text.insert(0, "written on the way ");
   await at.close(early);
@@ -191,13 +191,13 @@ async function edits_made_before_connecting_go_to_the_first_cluster_reached() {
 }
 
 await run([
-  a_different_cluster_at_the_same_address_gets_nothing_and_the_text_becomes_a_copy,
-  open_pages_move_to_the_other_cluster_without_their_text,
-  edits_from_a_page_that_missed_the_cluster_change_also_become_a_copy,
-  a_page_using_two_clusters_keeps_documents_with_the_same_name_apart,
-  text_carries_over_when_its_cluster_joins_another,
-  edits_made_before_connecting_go_to_the_first_cluster_reached,
-], { each_ms: 40000 });
+  aDifferentClusterAtTheSameAddressGetsNothingAndTheTextBecomesACopy,
+  openPagesMoveToTheOtherClusterWithoutTheirText,
+  editsFromAPageThatMissedTheClusterChangeAlsoBecomeACopy,
+  aPageUsingTwoClustersKeepsDocumentsWithTheSameNameApart,
+  textCarriesOverWhenItsClusterJoinsAnother,
+  editsMadeBeforeConnectingGoToTheFirstClusterReached,
+], { eachMs: 40000 });
 for (const each of devices) await each.stop();
 for (const { server } of addresses) {
   for (const socket of server.clients) socket.terminate();

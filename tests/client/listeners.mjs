@@ -6,9 +6,9 @@ import { webcrypto } from "node:crypto";
 import { sleep, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
 import { connect } from "../../src/web/client/index.js";
-import { modules, next, same_text, synced, two_nodes, WebSocket } from "./support.mjs";
+import { modules, next, sameText, synced, twoNodes, WebSocket } from "./support.mjs";
 
-const { first, second, device, stop } = await two_nodes();
+const { first, second, device, stop } = await twoNodes();
 
 // A listener's own copy of the text, made from events alone. behind: how often it was not the text of the document.
 function mirror(doc) {
@@ -24,7 +24,7 @@ function mirror(doc) {
 
 const append = (doc, text) => doc.text.insert(doc.text.length, text);
 
-async function an_edit_made_in_a_listener_reaches_everyone() {
+async function anEditMadeInAListenerReachesEveryone() {
   const ada = await device(first).open("formatter"), at = device(second), formatter = await at.open("formatter");
   const { agent } = formatter, before = mirror(formatter);
   formatter.on("change", ({ origin }) => origin === "remote" && append(formatter, "!"));
@@ -42,7 +42,7 @@ async function an_edit_made_in_a_listener_reaches_everyone() {
 }
 
 // Whatever a listener does, to whichever event, all of it gets to the node, and events make the text.
-async function listeners_of_all_events_may_edit_undo_and_reconnect() {
+async function listenersOfAllEventsMayEditUndoAndReconnect() {
   const at = device(first), one = await at.open("all events"), other = await device(second).open("all events");
   const copies = [mirror(one)], heard = new Set();
   const acts = [
@@ -94,17 +94,17 @@ async function listeners_of_all_events_may_edit_undo_and_reconnect() {
   assert.deepEqual([at.errors, lost], [[], null]);
 }
 
-async function a_listener_can_respond_to_another_page_while_offline() {
+async function aListenerCanRespondToAnotherPageWhileOffline() {
   const at = device(), options = { tabs: true, connect: false };
   const one = await at.open("tabs answer", options), two = await at.open("tabs answer", options);
   two.on("change", ({ origin }) => origin === "remote" && append(two, "!"));
   const copy = mirror(two);
   one.text.insert(0, "hello");
-  await same_text([one, two], "hello!");
+  await sameText([one, two], "hello!");
   assert.equal(copy.text, "hello!");
 }
 
-async function a_transaction_shows_its_text_and_may_undo() {
+async function aTransactionShowsItsTextAndMayUndo() {
   const one = await device().open("transaction", { connect: false }), copy = mirror(one), told = [];
   one.on("undo", () => told.push(one.text.toString()));
   one.text.insert(0, "one ");
@@ -125,7 +125,7 @@ async function a_transaction_shows_its_text_and_may_undo() {
   assert.deepEqual([one.text.toString(), copy.text], ["one ", "one "]);
 }
 
-async function a_listener_added_during_an_event_gets_only_later_changes() {
+async function aListenerAddedDuringAnEventGetsOnlyLaterChanges() {
   const one = await device().open("late", { connect: false }), copies = [];
   one.on("change", () => {
     if (copies.length > 1) return;
@@ -138,16 +138,16 @@ async function a_listener_added_during_an_event_gets_only_later_changes() {
 }
 
 // As a page that offers the old text when the new one is whole.
-async function a_listener_can_wait_for_synced() {
+async function aListenerCanWaitForSynced() {
   const one = await device().open("waits");
   one.text.insert(0, "old");
   await synced(one);
-  const told = new Promise((done) => one.on("epoch", () => one.on("synced", (is_so) => is_so && done())));
+  const told = new Promise((done) => one.on("epoch", () => one.on("synced", (isSo) => isSo && done())));
   assert((await fetch(`${first.origin}/v1/docs/waits`, { method: "DELETE" })).ok);
   await told;
 }
 
-async function a_document_destroyed_in_a_listener_emits_no_more_events() {
+async function aDocumentDestroyedInAListenerEmitsNoMoreEvents() {
   const at = device(), one = await at.open("let go"), told = [];
   one.on("change", () => {
     append(one, ", and more");
@@ -163,10 +163,10 @@ async function a_document_destroyed_in_a_listener_emits_no_more_events() {
 }
 
 // Which random numbers make as good as impossible, and a copied machine that goes on from its memory does not.
-async function two_clients_that_share_an_id_notice_and_lose_nothing() {
-  const { getRandomValues } = webcrypto, one_id = 123456789n;
+async function twoClientsThatShareAnIdNoticeAndLoseNothing() {
+  const { getRandomValues } = webcrypto, oneId = 123456789n;
   const open = async (node) => {
-    webcrypto.getRandomValues = (numbers) => (numbers instanceof BigUint64Array ? numbers.fill(one_id)
+    webcrypto.getRandomValues = (numbers) => (numbers instanceof BigUint64Array ? numbers.fill(oneId)
       : getRandomValues.call(webcrypto, numbers));
     try {
       return await device(node).open("one id");
@@ -181,7 +181,7 @@ async function two_clients_that_share_an_id_notice_and_lose_nothing() {
   append(one, "one ");
   assert.equal((await over).reason, "agent_conflict");
   assert.notEqual(two.agent, one.agent);
-  await same_text([two], "one ");
+  await sameText([two], "one ");
   append(two, "two ");
   append(one, "three ");
   await Promise.all([synced(one), synced(two)]);
@@ -189,7 +189,7 @@ async function two_clients_that_share_an_id_notice_and_lose_nothing() {
   assert.deepEqual(one.text.toString().split(" ").sort(), ["", "one", "three", "two"]);
 }
 
-async function a_place_in_the_text_can_be_stored_as_json() {
+async function aPlaceInTheTextCanBeStoredAsJson() {
   const doc = await device(first).open("places");
   doc.text.insert(0, "hello world");
   const stored = JSON.stringify([doc.cursor(6), doc.cursor(11, "before"), doc.cursor(0)]);
@@ -199,7 +199,7 @@ async function a_place_in_the_text_can_be_stored_as_json() {
 }
 
 // As a component does that is unmounted at once and mounted again: React's StrictMode.
-async function a_document_destroyed_early_never_becomes_ready() {
+async function aDocumentDestroyedEarlyNeverBecomesReady() {
   const happened = [], brief = connect(first.origin, "brief", { storage: false, WebSocket, modules });
   brief.ready.then(() => happened.push(brief.text.toString())).catch((error) => happened.push(error.message));
   await brief.destroy();
@@ -209,15 +209,15 @@ async function a_document_destroyed_early_never_becomes_ready() {
 }
 
 await run([
-  an_edit_made_in_a_listener_reaches_everyone,
-  listeners_of_all_events_may_edit_undo_and_reconnect,
-  a_listener_can_respond_to_another_page_while_offline,
-  a_transaction_shows_its_text_and_may_undo,
-  a_listener_added_during_an_event_gets_only_later_changes,
-  a_listener_can_wait_for_synced,
-  a_document_destroyed_in_a_listener_emits_no_more_events,
-  two_clients_that_share_an_id_notice_and_lose_nothing,
-  a_place_in_the_text_can_be_stored_as_json,
-  a_document_destroyed_early_never_becomes_ready,
-], { each_ms: 40000 });
+  anEditMadeInAListenerReachesEveryone,
+  listenersOfAllEventsMayEditUndoAndReconnect,
+  aListenerCanRespondToAnotherPageWhileOffline,
+  aTransactionShowsItsTextAndMayUndo,
+  aListenerAddedDuringAnEventGetsOnlyLaterChanges,
+  aListenerCanWaitForSynced,
+  aDocumentDestroyedInAListenerEmitsNoMoreEvents,
+  twoClientsThatShareAnIdNoticeAndLoseNothing,
+  aPlaceInTheTextCanBeStoredAsJson,
+  aDocumentDestroyedEarlyNeverBecomesReady,
+], { eachMs: 40000 });
 await stop();

@@ -5,17 +5,17 @@ import assert from "node:assert/strict";
 import { connect, IndexedDBStore } from "../../src/web/client/index.js";
 import { sleep, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
-import { modules, next, same_text, synced, two_nodes, WebSocket } from "./support.mjs";
+import { modules, next, sameText, synced, twoNodes, WebSocket } from "./support.mjs";
 
-const { pair, first, second, device, stop } = await two_nodes();
+const { pair, first, second, device, stop } = await twoNodes();
 
 // ------------------------------------------------------------------------------------------------------------- offline
 
-async function offline_edits_survive_a_restart_and_merge() {
+async function offlineEditsSurviveARestartAndMerge() {
   const at = device(), other = await device().open("offline");
   let one = await at.open("offline");
   other.text.insert(0, "[]");
-  await same_text([one], "[]");
+  await sameText([one], "[]");
   one.disconnect();
   for (let i = 0; i < 900; i++) { // past the rows that become one
     one.text.insert(one.text.length - 1, `${i} `);
@@ -40,7 +40,7 @@ async function offline_edits_survive_a_restart_and_merge() {
   assert.deepEqual([other.text.toString(), one.pending.count], [text, 0]);
 }
 
-async function the_last_edits_before_closing_are_saved_even_during_compaction() {
+async function theLastEditsBeforeClosingAreSavedEvenDuringCompaction() {
   const here = device();
   let one = await here.open("last words", { connect: false });
   for (let i = 0; i < 401; i++) {
@@ -60,7 +60,7 @@ async function the_last_edits_before_closing_are_saved_even_during_compaction() 
   assert.deepEqual(here.errors, []);
 }
 
-async function edits_made_before_connecting_join_the_current_epoch() {
+async function editsMadeBeforeConnectingJoinTheCurrentEpoch() {
   const old = await device().open("reborn");
   old.text.insert(0, "old life");
   await old.flush();
@@ -84,7 +84,7 @@ async function edits_made_before_connecting_join_the_current_epoch() {
   assert.deepEqual([old.text.toString(), (await again.copies()).length], [text, 0]);
 }
 
-async function typing_continues_through_a_renewal() {
+async function typingContinuesThroughARenewal() {
   const at = device(), one = await at.open("typed-on", { author: "Ada" }), lost = [], flushed = [];
   let typed = "The text. ", least = typed.length;
   one.text.insert(0, typed);
@@ -113,12 +113,12 @@ async function typing_continues_through_a_renewal() {
 }
 
 // Each writes on into a line of its own, letters that nobody else writes.
-async function type_while_nodes_renew(name, renewing) {
+async function typeWhileNodesRenew(name, renewing) {
   const pages = [], told = [], typed = ["", "", "", ""];
   for (const nodes of [first, first, second, second]) pages.push(await device(nodes).open(name));
   const text = () => typed.map((letters, index) => `${index}${letters}\n`).join("");
   pages[0].text.insert(0, text());
-  await same_text(pages, text());
+  await sameText(pages, text());
   await Promise.all(pages.map((page) => synced(page)));
   for (const page of pages) page.on("epoch", ({ recovery }) => told.push(recovery?.text ?? null));
   for (let round = 0, letter = 0x4e00; round < 6; round++) {
@@ -136,21 +136,21 @@ async function type_while_nodes_renew(name, renewing) {
     }
     assert((await renewed).every(({ ok }) => ok));
     await until("all heard of it", () => told.length === 4 * (round + 1));
-    await same_text(pages, text());
+    await sameText(pages, text());
     await Promise.all(pages.map((page) => synced(page)));
   }
   assert.deepEqual(told, Array(24).fill(null));
 }
 
-async function several_people_keep_typing_through_a_renewal() {
-  await type_while_nodes_renew("typed-by-all", (round) => [pair.nodes[round % 2]]);
+async function severalPeopleKeepTypingThroughARenewal() {
+  await typeWhileNodesRenew("typed-by-all", (round) => [pair.nodes[round % 2]]);
 }
 
-async function typing_continues_when_two_nodes_renew_at_once() {
-  await type_while_nodes_renew("renewed-twice", () => pair.nodes);
+async function typingContinuesWhenTwoNodesRenewAtOnce() {
+  await typeWhileNodesRenew("renewed-twice", () => pair.nodes);
 }
 
-async function offline_edits_carry_over_when_a_long_document_is_renewed() {
+async function offlineEditsCarryOverWhenALongDocumentIsRenewed() {
   const one = await device().open("long-renewed"), text = "a line of a long text\n".repeat(200000);
   await first.put("long-renewed", text);
   await until("it has the text", () => one.text.length === text.length);
@@ -165,7 +165,7 @@ async function offline_edits_carry_over_when_a_long_document_is_renewed() {
   assert(one.text.toString() === `> ${text}`);
 }
 
-async function deleted_text_stays_deleted_when_the_new_document_starts_the_same_way() {
+async function deletedTextStaysDeletedWhenTheNewDocumentStartsTheSameWay() {
   const one = await device().open("template"), url = `${first.origin}/v1/docs/template`;
   one.text.insert(0, "A template. ");
   one.text.insert(12, "Filled in.");
@@ -180,7 +180,7 @@ async function deleted_text_stays_deleted_when_the_new_document_starts_the_same_
   assert.deepEqual([one.text.toString(), one.pending.replicated], ["A template. ", 0]);
 }
 
-async function an_epoch_that_ended_while_offline_becomes_a_recovery_copy() {
+async function anEpochThatEndedWhileOfflineBecomesARecoveryCopy() {
   const at = device(), gone = await at.open("ended");
   gone.text.insert(0, "kept by all");
   await synced(gone);
@@ -191,7 +191,7 @@ async function an_epoch_that_ended_while_offline_becomes_a_recovery_copy() {
   const told = next(gone, "epoch");
   gone.connect();
   assert.equal((await told).recovery.text, "written offline, kept by all");
-  await same_text([gone], "another text");
+  await sameText([gone], "another text");
   await synced(gone);
   const [copy, ...more] = await gone.copies();
   assert.deepEqual([copy.text, copy.reason, more.length], ["written offline, kept by all", "epoch", 0]);
@@ -203,10 +203,10 @@ async function an_epoch_that_ended_while_offline_becomes_a_recovery_copy() {
   assert.equal((await again.copies()).length, 0);
 }
 
-async function edits_by_another_page_in_an_ended_epoch_go_to_a_copy() {
+async function editsByAnotherPageInAnEndedEpochGoToACopy() {
   const at = device(), open = () => at.open("two-lives", { tabs: true }), one = await open(), two = await open();
   one.text.insert(0, "shared");
-  await same_text([two], "shared");
+  await sameText([two], "shared");
   await Promise.all([synced(one), synced(two)]);
   two.disconnect();
   const over = next(one, "epoch");
@@ -223,11 +223,11 @@ async function edits_by_another_page_in_an_ended_epoch_go_to_a_copy() {
   assert.deepEqual((await again.copies()).map(({ text }) => text), ["shared", "shared, and more and more"]);
 }
 
-async function a_page_keeps_saving_after_it_finds_edits_from_an_ended_epoch(tabs = true) {
+async function aPageKeepsSavingAfterItFindsEditsFromAnEndedEpoch(tabs = true) {
   const name = `three-lives-${tabs}`, at = device(), open = () => at.open(name, { tabs });
   const one = await open(), two = await open();
   one.text.insert(0, "shared");
-  await same_text([two], "shared");
+  await sameText([two], "shared");
   await Promise.all([synced(one), synced(two)]);
   two.disconnect();
   const over = next(one, "epoch");
@@ -249,11 +249,11 @@ async function a_page_keeps_saving_after_it_finds_edits_from_an_ended_epoch(tabs
   assert.deepEqual(at.errors, []);
 }
 
-async function a_page_that_missed_the_end_of_an_epoch_has_all_its_edits_in_a_copy() {
-  await a_page_keeps_saving_after_it_finds_edits_from_an_ended_epoch(false);
+async function aPageThatMissedTheEndOfAnEpochHasAllItsEditsInACopy() {
+  await aPageKeepsSavingAfterItFindsEditsFromAnEndedEpoch(false);
 }
 
-async function edits_saved_by_another_page_stay_in_their_own_epoch() {
+async function editsSavedByAnotherPageStayInTheirOwnEpoch() {
   const at = device(), early = await at.open("of-its-epoch", { connect: false }), one = await at.open("of-its-epoch");
   one.text.insert(0, "once");
   await synced(one);
@@ -272,7 +272,7 @@ async function edits_saved_by_another_page_stay_in_their_own_epoch() {
 
 // ------------------------------------------------------------------------------------------------------------- storage
 
-async function failing_storage_is_reported_and_catches_up_when_it_recovers() {
+async function failingStorageIsReportedAndCatchesUpWhenItRecovers() {
   const at = device(), one = await at.open("quota");
   one.text.insert(0, "kept ");
   await one.flush({ level: "kept" });
@@ -293,7 +293,7 @@ async function failing_storage_is_reported_and_catches_up_when_it_recovers() {
   assert.equal(again.text.toString(), "kept refused as well and on");
 }
 
-async function full_storage_frees_space_by_evicting_an_old_document() {
+async function fullStorageFreesSpaceByEvictingAnOldDocument() {
   const at = device(), old = await at.open("long-ago");
   old.text.insert(0, "on the node");
   const meta = async () => (await old.storage.load("long-ago")).meta;
@@ -316,18 +316,18 @@ async function full_storage_frees_space_by_evicting_an_old_document() {
   await until("the node still has it", () => [...at.documents].at(-1).text.toString() === "on the node");
 }
 
-async function an_evicted_open_document_is_saved_again_on_the_next_edit() {
+async function anEvictedOpenDocumentIsSavedAgainOnTheNextEdit() {
   const at = device(), one = await at.open("asleep", { connect: false });
   one.text.insert(0, "before ");
   await one.flush({ level: "kept" });
-  await one.storage.replace("asleep", () => ({ meta: null, rows: [] })); // by another page, as make_room() does
+  await one.storage.replace("asleep", () => ({ meta: null, rows: [] })); // by another page, as makeRoom() does
   one.text.insert(7, "and after");
   await one.flush({ level: "kept" });
   await at.close(one);
   assert.equal((await at.open("asleep", { connect: false })).text.toString(), "before and after");
 }
 
-async function everything_is_saved_again_after_the_user_clears_storage() {
+async function everythingIsSavedAgainAfterTheUserClearsStorage() {
   const at = device(), one = await at.open("cleared", { connect: false });
   one.text.insert(0, "written before ");
   await one.flush({ level: "kept" });
@@ -338,15 +338,15 @@ async function everything_is_saved_again_after_the_user_clears_storage() {
   assert.equal((await at.open("cleared", { connect: false })).text.toString(), "written before and after");
 }
 
-async function pages_on_one_device_stay_in_sync_without_a_node() {
+async function pagesOnOneDeviceStayInSyncWithoutANode() {
   const at = device(), options = { tabs: true, connect: false };
   const one = await at.open("tabs", options), two = await at.open("tabs", options);
   for (const letter of "eno") one.text.insert(0, letter);
-  await same_text([two], "one");
+  await sameText([two], "one");
   two.text.insert(3, " two");
-  await same_text([one, two], "one two");
+  await sameText([one, two], "one two");
   const late = await at.open("tabs", options);
-  await same_text([late], "one two");
+  await sameText([late], "one two");
   await late.flush({ level: "kept" });
   assert.equal((await at.open("tabs", { connect: false })).pending.count, 4);
   for (let i = 0; i < 450; i++) {
@@ -365,7 +365,7 @@ async function pages_on_one_device_stay_in_sync_without_a_node() {
   assert.deepEqual([await first.text("tabs"), again.pending.count], [text, 0]);
 }
 
-async function edits_that_one_page_failed_to_save_stay_pending_in_another() {
+async function editsThatOnePageFailedToSaveStayPendingInAnother() {
   const at = device(), [one, two] = [await at.open("heard", { tabs: true }), await at.open("heard", { tabs: true })];
   const meta = async () => (await two.storage.load("heard")).meta;
   one.text.insert(0, "on the node");
@@ -373,7 +373,7 @@ async function edits_that_one_page_failed_to_save_stay_pending_in_another() {
   for (const each of [one, two]) each.disconnect();
   one.storage.append = one.storage.replace = () => Promise.reject(new Error("gone"));
   one.text.insert(0, "not ");
-  await same_text([two], "not on the node");
+  await sameText([two], "not on the node");
   await at.close(one);
   for (let time = 0; time < 2; time++) { // all is kept anew
     const { append } = two.storage;
@@ -384,13 +384,13 @@ async function edits_that_one_page_failed_to_save_stay_pending_in_another() {
     await two.flush({ level: "kept" });
   }
   await two.storage.append("heard", [], { ...await meta(), used: 0 });
-  await two.storage.make_room("another", 1);
+  await two.storage.makeRoom("another", 1);
   await at.close(two);
   const again = await at.open("heard", { connect: false });
   assert.deepEqual([again.text.toString(), again.pending.count], ["!!not on the node", 3]);
 }
 
-async function edits_under_two_names_stay_pending_in_the_page_that_receives_them() {
+async function editsUnderTwoNamesStayPendingInThePageThatReceivesThem() {
   const at = device(), options = { tabs: true, connect: false }, one = await at.open("two-names", options);
   one.storage.append = one.storage.replace = () => Promise.reject(new Error("gone"));
   for (const name of ["Ada", "Eve"]) {
@@ -398,14 +398,14 @@ async function edits_under_two_names_stay_pending_in_the_page_that_receives_them
     one.text.insert(0, `${name} `);
   }
   const two = await at.open("two-names", options);
-  await same_text([two], "Eve Ada ");
+  await sameText([two], "Eve Ada ");
   await two.flush({ level: "kept" });
   for (const each of [one, two]) await at.close(each);
   const again = await at.open("two-names", options);
   assert.deepEqual([again.text.toString(), again.pending.count], ["Eve Ada ", 2]);
 }
 
-async function a_destroyed_document_says_so_and_closes_its_connection() {
+async function aDestroyedDocumentSaysSoAndClosesItsConnection() {
   const at = device(), one = await at.open("destroyed"), told = [];
   await synced(one);
   for (const event of ["synced", "pending", "presence", "status"])
@@ -428,26 +428,26 @@ async function a_destroyed_document_says_so_and_closes_its_connection() {
 }
 
 await run([
-  offline_edits_survive_a_restart_and_merge,
-  the_last_edits_before_closing_are_saved_even_during_compaction,
-  edits_made_before_connecting_join_the_current_epoch,
-  typing_continues_through_a_renewal,
-  several_people_keep_typing_through_a_renewal,
-  typing_continues_when_two_nodes_renew_at_once,
-  offline_edits_carry_over_when_a_long_document_is_renewed,
-  deleted_text_stays_deleted_when_the_new_document_starts_the_same_way,
-  an_epoch_that_ended_while_offline_becomes_a_recovery_copy,
-  edits_by_another_page_in_an_ended_epoch_go_to_a_copy,
-  a_page_keeps_saving_after_it_finds_edits_from_an_ended_epoch,
-  a_page_that_missed_the_end_of_an_epoch_has_all_its_edits_in_a_copy,
-  edits_saved_by_another_page_stay_in_their_own_epoch,
-  failing_storage_is_reported_and_catches_up_when_it_recovers,
-  full_storage_frees_space_by_evicting_an_old_document,
-  an_evicted_open_document_is_saved_again_on_the_next_edit,
-  everything_is_saved_again_after_the_user_clears_storage,
-  pages_on_one_device_stay_in_sync_without_a_node,
-  edits_that_one_page_failed_to_save_stay_pending_in_another,
-  edits_under_two_names_stay_pending_in_the_page_that_receives_them,
-  a_destroyed_document_says_so_and_closes_its_connection,
-], { each_ms: 40000 });
+  offlineEditsSurviveARestartAndMerge,
+  theLastEditsBeforeClosingAreSavedEvenDuringCompaction,
+  editsMadeBeforeConnectingJoinTheCurrentEpoch,
+  typingContinuesThroughARenewal,
+  severalPeopleKeepTypingThroughARenewal,
+  typingContinuesWhenTwoNodesRenewAtOnce,
+  offlineEditsCarryOverWhenALongDocumentIsRenewed,
+  deletedTextStaysDeletedWhenTheNewDocumentStartsTheSameWay,
+  anEpochThatEndedWhileOfflineBecomesARecoveryCopy,
+  editsByAnotherPageInAnEndedEpochGoToACopy,
+  aPageKeepsSavingAfterItFindsEditsFromAnEndedEpoch,
+  aPageThatMissedTheEndOfAnEpochHasAllItsEditsInACopy,
+  editsSavedByAnotherPageStayInTheirOwnEpoch,
+  failingStorageIsReportedAndCatchesUpWhenItRecovers,
+  fullStorageFreesSpaceByEvictingAnOldDocument,
+  anEvictedOpenDocumentIsSavedAgainOnTheNextEdit,
+  everythingIsSavedAgainAfterTheUserClearsStorage,
+  pagesOnOneDeviceStayInSyncWithoutANode,
+  editsThatOnePageFailedToSaveStayPendingInAnother,
+  editsUnderTwoNamesStayPendingInThePageThatReceivesThem,
+  aDestroyedDocumentSaysSoAndClosesItsConnection,
+], { eachMs: 40000 });
 await stop();

@@ -13,11 +13,11 @@ import { Merged } from "../../src/web/client/merged.js";
 import { decode, encode, MalformedError } from "../../src/web/client/msgpack.js";
 import { Presence } from "../../src/web/client/presence.js";
 import { Room } from "../../src/web/client/room.js";
-import { Session, socket_url } from "../../src/web/client/session.js";
+import { Session, socketUrl } from "../../src/web/client/session.js";
 import { IndexedDBStore } from "../../src/web/client/store_indexeddb.js";
-import { write_version } from "../../src/web/client/versions.js";
+import { writeVersion } from "../../src/web/client/versions.js";
 import { MemoryStore } from "../../src/web/client/store_memory.js";
-import { decode_message, encode_message } from "../../src/web/client/wire.js";
+import { decodeMessage, encodeMessage } from "../../src/web/client/wire.js";
 import { Core } from "../../src/web/core/core.js";
 import { run } from "../browser/support/tap.mjs";
 import { IDBFactory, seeded, timers } from "./support.mjs";
@@ -28,7 +28,7 @@ const unhex = (text) => new Uint8Array(Buffer.from(text, "hex"));
 
 // ---------------------------------------------------------------------------------------------------------------- wire
 
-function golden_messages() {
+function goldenMessages() {
   const blocks = readFileSync(join(golden, "wire.txt"), "utf8").split(/\n\n+/);
   return blocks.filter((block) => /^bytes /m.test(block)).map((block) => {
     const lines = block.split("\n").filter((line) => line !== "");
@@ -40,7 +40,7 @@ function golden_messages() {
 }
 
 // Whether a value is the one that the vectors write so.
-function is_written(value, text) {
+function isWritten(value, text) {
   if (value === null) return text === "nil";
   if (typeof value === "string") return text === (/^[0-9a-f]{32}$/.test(value) ? value : JSON.stringify(value));
   if (typeof value === "boolean") return text === String(value);
@@ -51,15 +51,15 @@ function is_written(value, text) {
   return text === String(value) || text === value.toString(16).padStart(16, "0");
 }
 
-async function node_messages_decode_as_in_the_golden_vectors() {
-  const messages = golden_messages().filter(({ bytes }) => bytes[1] > 0x40);
+async function nodeMessagesDecodeAsInTheGoldenVectors() {
+  const messages = goldenMessages().filter(({ bytes }) => bytes[1] > 0x40);
   assert(messages.length >= 10);
   for (const { title, bytes, type, fields } of messages) {
-    const message = decode_message(bytes);
+    const message = decodeMessage(bytes);
     assert.equal(message.type, type, title);
     const { deltas = [], entries = [], aliases = [] } = message;
     for (const [name, text] of fields.filter(([each]) => each in message))
-      assert(is_written(message[name], text), `${title}: ${name} is ${message[name]}, not ${text}`);
+      assert(isWritten(message[name], text), `${title}: ${name} is ${message[name]}, not ${text}`);
     const written = fields.filter(([name]) => name === "delta").map(([, text]) => text);
     assert.deepEqual(deltas.map(hex), written, title);
     assert.deepEqual(aliases, fields.filter(([name]) => name === "alias").map(([, text]) => text), title);
@@ -69,29 +69,29 @@ async function node_messages_decode_as_in_the_golden_vectors() {
   }
 }
 
-async function client_messages_encode_as_in_the_golden_vectors() {
-  const messages = golden_messages().filter(({ bytes }) => bytes[1] < 0x40);
+async function clientMessagesEncodeAsInTheGoldenVectors() {
+  const messages = goldenMessages().filter(({ bytes }) => bytes[1] < 0x40);
   assert(messages.length >= 8);
   for (const { title, bytes, type, fields } of messages) {
     const [, ...values] = decode(bytes);
-    fields.forEach(([name, text], index) => assert(is_written(values.flat()[index], text), `${title}: ${name}`));
+    fields.forEach(([name, text], index) => assert(isWritten(values.flat()[index], text), `${title}: ${name}`));
     const message = Object.fromEntries(fields.map(([name], index) => [name, values[index]]));
     if (Array.isArray(values.at(-1))) message.credentials = values.at(-1);
-    assert.equal(hex(encode_message({ type, ...message })), hex(bytes), title);
+    assert.equal(hex(encodeMessage({ type, ...message })), hex(bytes), title);
   }
 }
 
-async function hostile_bytes_decode_or_fail_without_using_much_memory() {
+async function hostileBytesDecodeOrFailWithoutUsingMuchMemory() {
   const seeds = ["ddff000000", "dfffffffff", "c6ffffffff", "dbffffffff", "dcffff", "91".repeat(70000),
     "81a0".repeat(5000), "a2c328", "cf", "c1", "d4", "82c0c0c0", ""];
   for (const seed of seeds) assert.throws(() => decode(unhex(seed)), MalformedError, seed.slice(0, 20));
-  const random = seeded(7), messages = golden_messages();
+  const random = seeded(7), messages = goldenMessages();
   let read = 0;
   for (let round = 0; round < 15000; round++) {
     const bytes = messages[round % messages.length].bytes.slice(0, random() < 0.3 ? random() * 80 : undefined);
     for (let i = 0; i < 3; i++) bytes[Math.floor(random() * Math.min(bytes.length, 40))] = random() * 256;
     try {
-      decode_message(bytes);
+      decodeMessage(bytes);
       read++;
     } catch (error) {
       assert(error instanceof MalformedError, `${hex(bytes)}: ${error.stack}`);
@@ -100,7 +100,7 @@ async function hostile_bytes_decode_or_fail_without_using_much_memory() {
   assert(read > 500, "some are messages all the same");
 }
 
-async function values_round_trip() {
+async function valuesRoundTrip() {
   const random = seeded(3);
   const number = () => {
     const value = BigInt(Math.floor(random() * 2 ** 32)) << BigInt(Math.floor(random() * 33));
@@ -122,7 +122,7 @@ async function values_round_trip() {
 
 // --------------------------------------------------------------------------------------------------------- small parts
 
-async function events_are_delivered_in_order() {
+async function eventsAreDeliveredInOrder() {
   const emitter = new Emitter(), heard = [];
   emitter.on("change", (value) => value < 3 && emitter.emit("change", value + 1));
   emitter.on("change", (value) => heard.push(value));
@@ -130,7 +130,7 @@ async function events_are_delivered_in_order() {
   assert.deepEqual(heard, [1, 2, 3]);
 }
 
-async function remote_names_colours_and_cursors_are_always_valid() {
+async function remoteNamesColoursAndCursorsAreAlwaysValid() {
   const document = { position: ({ seq }) => Number(seq) };
   const presence = new Presence({ document, send: () => {}, changed: () => {} });
   const say = (state) => {
@@ -150,7 +150,7 @@ async function remote_names_colours_and_cursors_are_always_valid() {
 }
 
 // Each unit of the text says whose it is.
-async function merged_ranges_cover_exactly_the_remote_text() {
+async function mergedRangesCoverExactlyTheRemoteText() {
   for (let seed = 1; seed <= 300; seed++) {
     const random = seeded(seed), merged = new Merged(0);
     let text = "m".repeat(40), deleted = 0;
@@ -168,14 +168,14 @@ async function merged_ranges_cover_exactly_the_remote_text() {
   }
 }
 
-async function the_number_of_merged_ranges_is_bounded() {
+async function theNumberOfMergedRangesIsBounded() {
   const merged = new Merged(0);
   for (let i = 0; i < 5000; i++) merged.note([{ index: 2 * i, deleted: 0, text: "T" }], true);
   const { ranges } = merged.summary(), last = ranges.at(-1);
   assert(ranges.length <= 1000 && ranges[0].index === 0 && last.index + last.length === 9999);
 }
 
-async function pending_counts_each_edit_once_however_many_there_are() {
+async function pendingCountsEachEditOnceHoweverManyThereAre() {
   const ledger = new Ledger(2);
   for (let i = 1; i <= 5000; i++) ledger.add({ agent: 5n, end: BigInt(i), at: 1000 * i, edits: 1 });
   assert(ledger.entries.length <= 257);
@@ -185,12 +185,12 @@ async function pending_counts_each_edit_once_however_many_there_are() {
   ledger.add({ agent: 5n, end: 5001n, at: 9000000, edits: 1 });
   ledger.reach(1, 5n, 5001n);
   assert.deepEqual(ledger.summary(), { count: 0, oldestMs: 0, received: 0, durable: 5001, replicated: 1 });
-  assert.deepEqual([ledger.has_reached(1, 5000), ledger.has_reached(2, 1)], [true, false]);
+  assert.deepEqual([ledger.hasReached(1, 5000), ledger.hasReached(2, 1)], [true, false]);
   ledger.reach(2, 5n, 5001n);
   assert.deepEqual(ledger.summary(), { count: 0, oldestMs: 0, received: 0, durable: 0, replicated: 2 });
 }
 
-async function waiting_for_an_edit_also_waits_for_earlier_ones() {
+async function waitingForAnEditAlsoWaitsForEarlierOnes() {
   const ledger = new Ledger(1);
   const write = (count) => {
     for (let i = 0; i < count; i++) ledger.add({ agent: 5n, end: BigInt(ledger.ids + 1), at: 0, edits: 1 });
@@ -199,12 +199,12 @@ async function waiting_for_an_edit_also_waits_for_earlier_ones() {
   const wanted = ledger.ids;
   write(1);
   ledger.reach(1, 5n, 255n);
-  assert.equal(ledger.has_reached(1, wanted), false);
+  assert.equal(ledger.hasReached(1, wanted), false);
   ledger.reach(1, 5n, 301n);
-  assert.equal(ledger.has_reached(1, wanted), true);
+  assert.equal(ledger.hasReached(1, wanted), true);
 }
 
-async function edits_waiting_for_an_unreachable_node_use_bounded_memory() {
+async function editsWaitingForAnUnreachableNodeUseBoundedMemory() {
   const ledger = new Ledger(3);
   for (let i = 1; i <= 5000; i++) {
     ledger.add({ agent: 5n, end: BigInt(i), at: i, edits: 1 });
@@ -212,7 +212,7 @@ async function edits_waiting_for_an_unreachable_node_use_bounded_memory() {
   }
   assert(ledger.entries.length <= 257, `${ledger.entries.length} entries`);
   assert.deepEqual(ledger.summary(), { count: 0, oldestMs: 0, received: 0, durable: 5000, replicated: 1 });
-  assert.deepEqual([ledger.has_reached(1, 5000), ledger.has_reached(3, 1)], [true, false]);
+  assert.deepEqual([ledger.hasReached(1, 5000), ledger.hasReached(3, 1)], [true, false]);
   ledger.reach(3, 5n, 5000n);
   assert.equal(ledger.summary().replicated, 3);
 }
@@ -220,8 +220,8 @@ async function edits_waiting_for_an_unreachable_node_use_bounded_memory() {
 // ------------------------------------------------------------------------------------------------------------ sessions
 
 // A session whose sockets and clock are the test's.
-function session_of(urls) {
-  const sockets = [], told = [], hello = golden_messages().find(({ title }) => title === "hello of a node").bytes;
+function sessionOf(urls) {
+  const sockets = [], told = [], hello = goldenMessages().find(({ title }) => title === "hello of a node").bytes;
   class Socket {
     readyState = 1;
     sent = [];
@@ -245,7 +245,7 @@ function session_of(urls) {
 }
 
 // With timers that tick(ms) lets run, each at its time.
-async function with_clock(call) {
+async function withClock(call) {
   const clock = timers.install({ now: 0, toFake: ["setTimeout", "clearTimeout", "Date"] });
   const pause = () => new Promise((done) => setImmediate(done));
   try {
@@ -260,9 +260,9 @@ async function with_clock(call) {
   }
 }
 
-async function nodes_are_tried_in_turn_with_increasing_delays() {
-  await with_clock(async (tick, pause) => {
-    const { session, sockets, told } = session_of(["ws://a", "ws://b"]);
+async function nodesAreTriedInTurnWithIncreasingDelays() {
+  await withClock(async (tick, pause) => {
+    const { session, sockets, told } = sessionOf(["ws://a", "ws://b"]);
     session.start();
     await pause();
     const order = sockets[0].url === "ws://a" ? ["ws://b", "ws://a"] : ["ws://a", "ws://b"];
@@ -284,8 +284,8 @@ async function nodes_are_tried_in_turn_with_increasing_delays() {
   });
 }
 
-function clients_spread_across_nodes_and_pages_try_their_own_node_first() {
-  const urls = ["ws://a/", "ws://b/", "ws://c/"], first = () => urls[session_of(urls).session.url];
+function clientsSpreadAcrossNodesAndPagesTryTheirOwnNodeFirst() {
+  const urls = ["ws://a/", "ws://b/", "ws://c/"], first = () => urls[sessionOf(urls).session.url];
   const begun = Array.from({ length: 300 }, first);
   for (const url of urls) assert(begun.filter((each) => each === url).length > 30, `hardly anyone begins at ${url}`);
   globalThis.location = { host: "b" };
@@ -296,18 +296,18 @@ function clients_spread_across_nodes_and_pages_try_their_own_node_first() {
   }
 }
 
-function an_invalid_node_url_is_refused_at_once() {
+function anInvalidNodeUrlIsRefusedAtOnce() {
   const page = "https://site.example/notes/";
   for (const [url, socket] of [["http://127.0.0.1:9338", "ws://127.0.0.1:9338/"], ["/weft", "wss://site.example/weft"],
     ["//node:9338", "wss://node:9338/"], ["wss://[::1]:9338", "wss://[::1]:9338/"]])
-    assert.equal(socket_url(url, page), socket);
+    assert.equal(socketUrl(url, page), socket);
   for (const url of ["127.0.0.1:9338", "localhost:9338", "[::1]:9338", "ftp://node"])
-    for (const base of [page, undefined]) assert.throws(() => socket_url(url, base), /not a node URL/, url);
+    for (const base of [page, undefined]) assert.throws(() => socketUrl(url, base), /not a node URL/, url);
 }
 
-async function a_silent_node_is_dropped_but_not_because_the_page_slept() {
-  await with_clock(async (tick, pause, clock) => {
-    const { session, sockets } = session_of(["ws://a"]);
+async function aSilentNodeIsDroppedButNotBecauseThePageSlept() {
+  await withClock(async (tick, pause, clock) => {
+    const { session, sockets } = sessionOf(["ws://a"]);
     session.start();
     await pause();
     sockets[0].greet();
@@ -326,9 +326,9 @@ async function a_silent_node_is_dropped_but_not_because_the_page_slept() {
   });
 }
 
-async function a_node_that_ignores_an_edit_is_dropped_sooner() {
-  await with_clock(async (tick, pause) => {
-    const { session, sockets } = session_of(["ws://a"]);
+async function aNodeThatIgnoresAnEditIsDroppedSooner() {
+  await withClock(async (tick, pause) => {
+    const { session, sockets } = sessionOf(["ws://a"]);
     const edit = () => session.send({ type: "DELTA", room: 1, number: 1, delta: new Uint8Array(1) });
     session.start();
     await pause();
@@ -347,9 +347,9 @@ async function a_node_that_ignores_an_edit_is_dropped_sooner() {
   });
 }
 
-async function setting_the_clock_back_does_not_hide_a_dead_node() {
-  await with_clock(async (tick, pause) => {
-    const { session, sockets } = session_of(["ws://a"]), { now } = Date;
+async function settingTheClockBackDoesNotHideADeadNode() {
+  await withClock(async (tick, pause) => {
+    const { session, sockets } = sessionOf(["ws://a"]), { now } = Date;
     session.start();
     await pause();
     sockets[0].greet();
@@ -361,12 +361,12 @@ async function setting_the_clock_back_does_not_hide_a_dead_node() {
   });
 }
 
-async function the_close_code_decides_whether_to_reconnect() {
-  await with_clock(async (tick, pause) => {
+async function theCloseCodeDecidesWhetherToReconnect() {
+  await withClock(async (tick, pause) => {
     const closes = [[4400, true], [4413, true], [1009, true], [4408, false, 250], [4500, false, 250], [4503, false, 1],
       [1001, false, 250]];
     for (const [code, ends, within] of closes) {
-      const { session, sockets, told } = session_of(["ws://a", "ws://b"]);
+      const { session, sockets, told } = sessionOf(["ws://a", "ws://b"]);
       session.start();
       await pause();
       sockets[0].greet();
@@ -376,7 +376,7 @@ async function the_close_code_decides_whether_to_reconnect() {
       assert.deepEqual([code, sockets.length, said], [code, ends ? 1 : 2, ends]);
       session.stop();
     }
-    const { session, sockets } = session_of(["ws://a", "ws://b"]);
+    const { session, sockets } = sessionOf(["ws://a", "ws://b"]);
     session.start();
     await pause();
     for (let i = 0; i < 6; i++) { // both go away: not in circles
@@ -396,7 +396,7 @@ const core = await Core.load(readFileSync(process.env.WEFT_CORE));
 const EPOCH = new Uint8Array(24), TOKEN = new Uint8Array(32);
 
 // A room of a replica, and a node that says what the test wants. sent: the messages of the room.
-function room_of(text = "") {
+function roomOf(text = "") {
   const sent = [], told = [];
   let agent = 10n;
   const make = () => {
@@ -410,24 +410,24 @@ function room_of(text = "") {
   const host = { replica: () => here.replica, adopt: () => {}, meet: () => false,
     earlier: () => new Map(), renew: () => {}, later: () => () => {},
     remote: (deltas) => deltas.forEach((delta) => here.replica.doc.apply(delta)),
-    give_up: (reason) => {
-      told.push(["give_up", reason]);
+    giveUp: (reason) => {
+      told.push(["giveUp", reason]);
       here.replica = make();
     } };
   for (const name of ["acked", "holds", "joined", "closed", "synced", "keep", "presence", "error"])
     host[name] = note(name);
   const room = new Room("notes", host);
   let refs = 0;
-  room.open({ send: (message) => sent.push(message), ref: () => ++refs, move: note("move"), frame_bytes: 65536,
-    gather_bytes: 262144 });
+  room.open({ send: (message) => sent.push(message), ref: () => ++refs, move: note("move"), frameBytes: 65536,
+    gatherBytes: 262144 });
   const join = (version) => room.receive({ type: "JOINED", ref: room.ref, room: 7, epoch: EPOCH, version,
     token: new Uint8Array(), presence: null });
   const take = () => sent.splice(0).map(({ type }) => type).join(" ");
   return { room, here, sent, told, join, take };
 }
 
-async function sending_is_paced_by_durable_acks() {
-  const { room, sent, join } = room_of("x".repeat(700000));
+async function sendingIsPacedByDurableAcks() {
+  const { room, sent, join } = roomOf("x".repeat(700000));
   join(Uint8Array.of(0));
   const bytes = () => sent.filter(({ type }) => type === "DELTA").reduce((sum, { delta }) => sum + delta.length, 0);
   let last = 0;
@@ -442,15 +442,15 @@ async function sending_is_paced_by_durable_acks() {
   assert(last > 700000);
 }
 
-async function a_forked_client_submits_its_branch_and_starts_over_a_limited_number_of_times() {
-  const { room, here, told, join, take } = room_of("mine"), digest = new Uint8Array(16);
+async function aForkedClientSubmitsItsBranchAndStartsOverALimitedNumberOfTimes() {
+  const { room, here, told, join, take } = roomOf("mine"), digest = new Uint8Array(16);
   for (let times = 1; times <= 3; times++) {
     join(here.replica.doc.version());
     take();
     if (times > 1) here.replica.doc.insert(0, "again");
     room.receive({ type: "POINT", room: 7, version: here.replica.doc.version(), digest, token: TOKEN });
     assert.equal(take(), "ORPHANS LEAVE JOIN");
-    assert.deepEqual(told.at(-1), ["give_up", "fork"]);
+    assert.deepEqual(told.at(-1), ["giveUp", "fork"]);
   }
   join(here.replica.doc.version());
   room.receive({ type: "POINT", room: 7, version: here.replica.doc.version(), digest, token: TOKEN });
@@ -458,16 +458,16 @@ async function a_forked_client_submits_its_branch_and_starts_over_a_limited_numb
   assert.deepEqual([name, reason, permanent, stuck, room.state], ["error", "broken", true, true, "ended"]);
 }
 
-async function an_epoch_learned_from_another_tab_is_announced_before_sending() {
-  const { room, here, sent, join, take } = room_of("written in the epoch of the tab");
+async function anEpochLearnedFromAnotherTabIsAnnouncedBeforeSending() {
+  const { room, here, sent, join, take } = roomOf("written in the epoch of the tab");
   here.replica.epoch = new Uint8Array(24).fill(1);
   join(Uint8Array.of(0));
   assert.deepEqual([sent.at(-1).epoch, take()], [here.replica.epoch, "JOIN LEAVE JOIN"]);
   assert.equal(room.state, "joining");
 }
 
-async function a_refused_delta_is_resent_once_the_node_says_what_it_lacks() {
-  const { room, here, told, join, take } = room_of("one");
+async function aRefusedDeltaIsResentOnceTheNodeSaysWhatItLacks() {
+  const { room, here, told, join, take } = roomOf("one");
   join(Uint8Array.of(0));
   assert.equal(take(), "JOIN DELTA");
   const refuse = (number, code) =>
@@ -491,13 +491,13 @@ async function a_refused_delta_is_resent_once_the_node_says_what_it_lacks() {
 const row = (number, own = []) => ({ epoch: null, delta: new Uint8Array([number]), own, by: 2n ** 62n });
 const storages = async () => [new MemoryStore(), await IndexedDBStore.open({ factory: new IDBFactory() })];
 
-async function each_storage_keeps_rows_in_order_and_replaces_all_or_nothing() {
+async function eachStorageKeepsRowsInOrderAndReplacesAllOrNothing() {
   for (const store of await storages()) {
     assert.deepEqual(await store.load("a"), { meta: null, rows: [] });
     const own = [{ agent: 5n, end: 2n ** 40n, at: 1, edits: 3 }], meta = { token: null, version: null, seen: 7 };
     const append = (name, ...rows) => store.append(name, rows);
-    const went_on = await Promise.all([append("a", row(1), row(2, own)), append("b", row(9)), append("a", row(3))]);
-    assert.deepEqual(went_on, [false, false, true]);
+    const wentOn = await Promise.all([append("a", row(1), row(2, own)), append("b", row(9)), append("a", row(3))]);
+    assert.deepEqual(wentOn, [false, false, true]);
     assert.equal(await store.append("a", [], meta), true);
     assert.deepEqual(await store.load("a"), { meta, rows: [row(1), row(2, own), row(3)] });
     await assert.rejects(store.replace("a", () => {
@@ -511,7 +511,7 @@ async function each_storage_keeps_rows_in_order_and_replaces_all_or_nothing() {
     for (let at = 2; at < 40; at++) await store.replace("a", (kept) => ({ ...kept, copy: { text: "old", at } }));
     const copies = await store.copies("a");
     assert.deepEqual([copies.length, copies[0].at, copies.at(-1).at], [32, 8, 39]);
-    await store.forget_copy("a", copies[0].key);
+    await store.forgetCopy("a", copies[0].key);
     assert.equal((await store.copies("a"))[0].at, 9);
     assert.deepEqual(await store.names(), ["a", "b"]);
     await store.remove("a");
@@ -521,30 +521,30 @@ async function each_storage_keeps_rows_in_order_and_replaces_all_or_nothing() {
   }
 }
 
-async function long_unused_documents_are_evicted_when_space_is_low() {
+async function longUnusedDocumentsAreEvictedWhenSpaceIsLow() {
   const store = await IndexedDBStore.open({ factory: new IDBFactory() });
-  const there = write_version(new Map([[5n, 3n]])), own = [{ agent: 5n, end: 3n, at: 1, edits: 1 }];
+  const there = writeVersion(new Map([[5n, 3n]])), own = [{ agent: 5n, end: 3n, at: 1, edits: 1 }];
   const keep = (name, days, version) => store.replace(name, () => ({
     meta: { token: null, version, seen: null, used: Date.now() - days * 86400000 },
     rows: [row(1), row(2, own)], copy: { text: "old", at: 1 } }));
   await keep("last month", 30, there);
   await keep("last year", 365, there);
   await keep("yesterday", 1, there);
-  await keep("some edits wait", 400, write_version(new Map([[5n, 2n]])));
+  await keep("some edits wait", 400, writeVersion(new Map([[5n, 2n]])));
   await keep("no node has it", 400, null);
   await keep("open", 400, there);
   const stay = ["no node has it", "open", "some edits wait", "yesterday"];
   for (const names of [["last month", ...stay], stay, stay]) {
-    await store.make_room("open", 1);
+    await store.makeRoom("open", 1);
     assert.deepEqual(await store.names(), names);
   }
   assert.equal((await store.copies("last year")).length, 1, "recovery copies stay");
 }
 
-async function no_extra_documents_are_evicted_when_a_browser_frees_space_late() {
-  await with_clock(async (tick) => {
+async function noExtraDocumentsAreEvictedWhenABrowserFreesSpaceLate() {
+  await withClock(async (tick) => {
     const store = await IndexedDBStore.open({ factory: new IDBFactory() }), { append, replace } = store;
-    const there = write_version(new Map()), meta = { token: null, version: there, seen: null, used: -1e12 };
+    const there = writeVersion(new Map()), meta = { token: null, version: there, seen: null, used: -1e12 };
     for (const name of ["1", "2", "3", "4", "5"])
       await store.replace(name, () => ({ meta, rows: [{ ...row(1), delta: new Uint8Array(1000) }] }));
     const refuse = (call) => async (name, ...others) => {
@@ -570,8 +570,8 @@ async function no_extra_documents_are_evicted_when_a_browser_frees_space_late() 
   });
 }
 
-async function unresponsive_storage_counts_as_failed_and_is_retried() {
-  await with_clock(async (tick) => {
+async function unresponsiveStorageCountsAsFailedAndIsRetried() {
+  await withClock(async (tick) => {
     const store = new MemoryStore(), there = Uint8Array.of(0), failed = [];
     const keeper = new Keeper(store, "a", { changed: () => {}, failed: ({ message }) => failed.push(message),
       ours: (rows) => rows, epoch: () => null, take: () => {}, waiting: () => [], row: () => row(1),
@@ -587,7 +587,7 @@ async function unresponsive_storage_counts_as_failed_and_is_retried() {
 }
 
 // Each transaction costs a page as much as a key does.
-async function continuous_typing_is_saved_in_few_transactions() {
+async function continuousTypingIsSavedInFewTransactions() {
   const store = new MemoryStore(), document = { changed: () => {}, failed: assert.fail };
   const keeper = new Keeper(store, "a", document), sizes = [];
   const append = store.append.bind(store);
@@ -606,7 +606,7 @@ async function continuous_typing_is_saved_in_few_transactions() {
   assert.equal((await store.load("a")).rows.length, 50);
 }
 
-async function batched_edits_are_saved_as_one_row_unless_some_await_dependencies() {
+async function batchedEditsAreSavedAsOneRowUnlessSomeAwaitDependencies() {
   const store = new MemoryStore(), own = (end) => [{ agent: 5n, end, at: 1, edits: 1 }];
   const keeper = new Keeper(store, "a", { version: () => Uint8Array.of(0), row: () => row(9), changed: () => {},
     failed: assert.fail });
@@ -618,11 +618,11 @@ async function batched_edits_are_saved_as_one_row_unless_some_await_dependencies
   keeper.note([], null);
   const first = row(9, [...own(1n), ...own(2n)]), apart = [row(3, own(3n)), row(4)];
   assert.deepEqual(await kept(row(1, own(1n)), row(2, own(2n))), [first]);
-  keeper.keep_apart();
+  keeper.keepApart();
   assert.deepEqual(await kept(...apart), [first, ...apart]);
 }
 
-async function edits_made_while_an_old_epoch_is_archived_survive_closing_the_page() {
+async function editsMadeWhileAnOldEpochIsArchivedSurviveClosingThePage() {
   const store = new MemoryStore(), keeper = new Keeper(store, "a", { changed: () => {}, failed: () => {} });
   const [old, now] = [1, 2].map((byte) => new Uint8Array(24).fill(byte));
   const kept = async (epoch) => {
@@ -632,15 +632,15 @@ async function edits_made_while_an_old_epoch_is_archived_survive_closing_the_pag
     return (await store.load("a")).rows.length;
   };
   store.replace = () => new Promise(() => {}); // it takes its time
-  keeper.set_aside({ epoch: old, clusters: [] }, { reason: "epoch" });
+  keeper.setAside({ epoch: old, clusters: [] }, { reason: "epoch" });
   assert.equal(await kept(old), 0, "that would be set aside as well");
-  keeper.set_aside({ epoch: old, clusters: [] }, { reason: "epoch" });
+  keeper.setAside({ epoch: old, clusters: [] }, { reason: "epoch" });
   assert.equal(await kept(now), 1);
 }
 
 // ------------------------------------------------------------------------------------------------------------ presence
 
-function a_remote_cursor_stays_put_until_its_text_arrives() {
+function aRemoteCursorStaysPutUntilItsTextArrives() {
   let length = 3; // of the text that is here: a place is its seq
   const document = { position: ({ seq }) => (seq <= length ? Number(seq) : null) };
   const presence = new Presence({ document, send: assert.fail, changed: () => {} });
@@ -655,33 +655,33 @@ function a_remote_cursor_stays_put_until_its_text_arrives() {
 }
 
 await run([
-  batched_edits_are_saved_as_one_row_unless_some_await_dependencies,
-  edits_made_while_an_old_epoch_is_archived_survive_closing_the_page,
-  unresponsive_storage_counts_as_failed_and_is_retried,
-  continuous_typing_is_saved_in_few_transactions, a_remote_cursor_stays_put_until_its_text_arrives,
-  sending_is_paced_by_durable_acks,
-  a_forked_client_submits_its_branch_and_starts_over_a_limited_number_of_times,
-  an_epoch_learned_from_another_tab_is_announced_before_sending,
-  a_refused_delta_is_resent_once_the_node_says_what_it_lacks,
-  nodes_are_tried_in_turn_with_increasing_delays,
-  clients_spread_across_nodes_and_pages_try_their_own_node_first,
-  an_invalid_node_url_is_refused_at_once,
-  a_silent_node_is_dropped_but_not_because_the_page_slept,
-  a_node_that_ignores_an_edit_is_dropped_sooner,
-  setting_the_clock_back_does_not_hide_a_dead_node,
-  the_close_code_decides_whether_to_reconnect,
-  each_storage_keeps_rows_in_order_and_replaces_all_or_nothing,
-  long_unused_documents_are_evicted_when_space_is_low,
-  no_extra_documents_are_evicted_when_a_browser_frees_space_late,
-  node_messages_decode_as_in_the_golden_vectors,
-  client_messages_encode_as_in_the_golden_vectors,
-  hostile_bytes_decode_or_fail_without_using_much_memory,
-  values_round_trip,
-  remote_names_colours_and_cursors_are_always_valid,
-  events_are_delivered_in_order,
-  merged_ranges_cover_exactly_the_remote_text,
-  the_number_of_merged_ranges_is_bounded,
-  pending_counts_each_edit_once_however_many_there_are,
-  waiting_for_an_edit_also_waits_for_earlier_ones,
-  edits_waiting_for_an_unreachable_node_use_bounded_memory,
+  batchedEditsAreSavedAsOneRowUnlessSomeAwaitDependencies,
+  editsMadeWhileAnOldEpochIsArchivedSurviveClosingThePage,
+  unresponsiveStorageCountsAsFailedAndIsRetried,
+  continuousTypingIsSavedInFewTransactions, aRemoteCursorStaysPutUntilItsTextArrives,
+  sendingIsPacedByDurableAcks,
+  aForkedClientSubmitsItsBranchAndStartsOverALimitedNumberOfTimes,
+  anEpochLearnedFromAnotherTabIsAnnouncedBeforeSending,
+  aRefusedDeltaIsResentOnceTheNodeSaysWhatItLacks,
+  nodesAreTriedInTurnWithIncreasingDelays,
+  clientsSpreadAcrossNodesAndPagesTryTheirOwnNodeFirst,
+  anInvalidNodeUrlIsRefusedAtOnce,
+  aSilentNodeIsDroppedButNotBecauseThePageSlept,
+  aNodeThatIgnoresAnEditIsDroppedSooner,
+  settingTheClockBackDoesNotHideADeadNode,
+  theCloseCodeDecidesWhetherToReconnect,
+  eachStorageKeepsRowsInOrderAndReplacesAllOrNothing,
+  longUnusedDocumentsAreEvictedWhenSpaceIsLow,
+  noExtraDocumentsAreEvictedWhenABrowserFreesSpaceLate,
+  nodeMessagesDecodeAsInTheGoldenVectors,
+  clientMessagesEncodeAsInTheGoldenVectors,
+  hostileBytesDecodeOrFailWithoutUsingMuchMemory,
+  valuesRoundTrip,
+  remoteNamesColoursAndCursorsAreAlwaysValid,
+  eventsAreDeliveredInOrder,
+  mergedRangesCoverExactlyTheRemoteText,
+  theNumberOfMergedRangesIsBounded,
+  pendingCountsEachEditOnceHoweverManyThereAre,
+  waitingForAnEditAlsoWaitsForEarlierOnes,
+  editsWaitingForAnUnreachableNodeUseBoundedMemory,
 ]);

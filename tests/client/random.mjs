@@ -15,7 +15,7 @@ import { Device, seeded, WebSocket } from "./support.mjs";
 
 const STEPS = 500;
 const rounds = Math.ceil(Number(process.env.WEFT_ROUNDS ?? 1) / 20);
-const first_seed = Number(process.env.WEFT_SEED ?? Math.floor(Math.random() * 2 ** 31));
+const firstSeed = Number(process.env.WEFT_SEED ?? Math.floor(Math.random() * 2 ** 31));
 const EVENTS = ["change", "synced", "pending", "epoch", "presence", "status", "merged", "undo", "error"];
 const ANSWERS = 0.06; // of events are answered by an edit, which causes some six events itself
 const pieces = (text) => text.match(/<\d+>/g) ?? [];
@@ -74,7 +74,7 @@ class Course {
     document.text.insert(this.any(places), piece);
   }
 
-  take_out({ document, unkept }) {
+  takeOut({ document, unkept }) {
     const text = document.text.toString(), piece = this.any(pieces(text));
     if (piece === undefined) return;
     document.text.delete(text.indexOf(piece), piece.length);
@@ -108,14 +108,14 @@ class Course {
     await page.device.close(page.document);
   }
 
-  async copy_profile(device) {
+  async copyProfile(device) {
     const storage = await IndexedDBStore.open({ factory: device.factory });
     this.copies.push(...(await storage.copies(this.name)).map(({ text }) => text));
     storage.close();
-    await device.copy_profile();
+    await device.copyProfile();
   }
 
-  async end_epoch() {
+  async endEpoch() {
     const url = `${this.any(this.cluster.nodes).origin}/v1/docs/${this.name}`;
     const answer = this.random() < 0.5 ? await fetch(url, { method: "DELETE" })
       : await fetch(`${url}/renew`, { method: "POST" });
@@ -126,7 +126,7 @@ class Course {
     if (this.random() < 0.02) this.refuses = !this.refuses;
     const page = this.any(this.pages), chance = this.random();
     if (chance < 0.72) this.write(page);
-    else if (chance < 0.80) this.take_out(page);
+    else if (chance < 0.80) this.takeOut(page);
     else if (chance < 0.86) this.undo(page);
     else if (chance < 0.90) page.document.disconnect();
     else if (chance < 0.95) page.document.connect();
@@ -135,9 +135,9 @@ class Course {
       const { device } = page;
       await this.leave(page, this.random() < 0.5);
       const alone = this.pages.every((other) => other.device !== device); // others write into the old one still
-      if (this.random() < 0.2 && alone) await this.copy_profile(device);
+      if (this.random() < 0.2 && alone) await this.copyProfile(device);
       await this.open(device);
-    } else if (chance < 0.995) this.ending = this.end_epoch().catch(() => {}); // all write on meanwhile
+    } else if (chance < 0.995) this.ending = this.endEpoch().catch(() => {}); // all write on meanwhile
     else {
       const node = this.any(this.cluster.nodes);
       await node.kill();
@@ -208,8 +208,8 @@ async function history(seed) {
 }
 
 await run([
-  async function nothing_is_lost_or_duplicated_whatever_happens() {
-    for (let round = 0; round < rounds; round++) await history(first_seed + round);
+  async function nothingIsLostOrDuplicatedWhateverHappens() {
+    for (let round = 0; round < rounds; round++) await history(firstSeed + round);
   },
-], { each_ms: 60000 * rounds });
+], { eachMs: 60000 * rounds });
 await cluster.stop();

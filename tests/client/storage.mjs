@@ -5,14 +5,14 @@ import assert from "node:assert/strict";
 import { connect } from "../../src/web/client/index.js";
 import { sleep, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
-import { modules, synced, two_nodes, WebSocket } from "./support.mjs";
+import { modules, synced, twoNodes, WebSocket } from "./support.mjs";
 
-const { first, device, stop } = await two_nodes();
+const { first, device, stop } = await twoNodes();
 
 // ------------------------------------------------------------------------------------------------------------- pending
 
 // way(document, device) ends a page. Then the document is opened without a network.
-async function nothing_waits_after(way, name, times = 8) {
+async function nothingWaitsAfter(way, name, times = 8) {
   const at = device();
   for (let time = 0; time < times; time++) {
     const doc = await at.open(name), before = doc.pending.count;
@@ -35,16 +35,16 @@ function crash(doc, at) {
   doc.destroy();
 }
 
-async function delivered_edits_are_not_pending_after_a_page_closes() {
-  await nothing_waits_after((doc, at) => at.close(doc), "closed");
-  await nothing_waits_after(async (doc, at) => {
+async function deliveredEditsAreNotPendingAfterAPageCloses() {
+  await nothingWaitsAfter((doc, at) => at.close(doc), "closed");
+  await nothingWaitsAfter(async (doc, at) => {
     doc.hurry(); // as the event pagehide does
     await sleep(0);
     crash(doc, at);
   }, "hidden");
 }
 
-async function delivered_edits_are_not_pending_after_all_tabs_close_at_once() {
+async function deliveredEditsAreNotPendingAfterAllTabsCloseAtOnce() {
   const at = device(), open = () => at.open("tabs", { tabs: true });
   for (let time = 0; time < 5; time++) {
     const tabs = [await open(), await open()];
@@ -62,8 +62,8 @@ async function delivered_edits_are_not_pending_after_all_tabs_close_at_once() {
   }
 }
 
-async function delivered_edits_are_not_pending_after_a_crash_a_moment_later() {
-  await nothing_waits_after(async (doc, at) => {
+async function deliveredEditsAreNotPendingAfterACrashAMomentLater() {
+  await nothingWaitsAfter(async (doc, at) => {
     await sleep(900);
     crash(doc, at);
   }, "crashed", 3);
@@ -72,7 +72,7 @@ async function delivered_edits_are_not_pending_after_a_crash_a_moment_later() {
 // ------------------------------------------------------------------------------------------------------------- storage
 
 // Opens a document in a browser with the IndexedDB of `factory`; errors are collected.
-async function open_with(factory, name, errors = []) {
+async function openWith(factory, name, errors = []) {
   globalThis.indexedDB = factory;
   try {
     const doc = connect(first.origin, name, { WebSocket, modules, tabs: false });
@@ -86,7 +86,7 @@ async function open_with(factory, name, errors = []) {
   }
 }
 
-async function write_all_the_same(doc, name) {
+async function writeAllTheSame(doc, name) {
   assert.equal(doc.persisted, false);
   await synced(doc);
   doc.text.insert(0, "written all the same ");
@@ -94,7 +94,7 @@ async function write_all_the_same(doc, name) {
   assert.equal(await first.text(name), "written all the same ");
 }
 
-async function a_document_stays_editable_when_storage_fails() {
+async function aDocumentStaysEditableWhenStorageFails() {
   const refuse = () => {
     throw new DOMException("The operation is insecure.", "SecurityError");
   };
@@ -109,8 +109,8 @@ async function a_document_stays_editable_when_storage_fails() {
     const alone = connect(first.origin, "no channel", options);
     await alone.ready;
     await alone.destroy();
-    const doc = await open_with({ open: refuse }, "refused", errors);
-    await write_all_the_same(doc, "refused");
+    const doc = await openWith({ open: refuse }, "refused", errors);
+    await writeAllTheSame(doc, "refused");
     await assert.rejects(() => doc.flush({ level: "kept" }), /not_kept/);
     await doc.destroy();
   } finally {
@@ -119,14 +119,14 @@ async function a_document_stays_editable_when_storage_fails() {
   assert.deepEqual(errors, ["not_kept"], "it is told once");
 }
 
-async function a_document_stays_editable_when_storage_never_answers() {
-  const errors = [], doc = await open_with({ open: () => ({}) }, "silent", errors);
-  await write_all_the_same(doc, "silent");
+async function aDocumentStaysEditableWhenStorageNeverAnswers() {
+  const errors = [], doc = await openWith({ open: () => ({}) }, "silent", errors);
+  await writeAllTheSame(doc, "silent");
   assert.deepEqual(errors, ["not_kept"]);
   doc.destroy();
 }
 
-async function slow_storage_returns_its_data_and_receives_the_newer_edits() {
+async function slowStorageReturnsItsDataAndReceivesTheNewerEdits() {
   const at = device(), before = await at.open("late", { connect: false }), { factory } = at;
   before.text.insert(0, "from before ");
   await before.flush({ level: "kept" });
@@ -143,7 +143,7 @@ async function slow_storage_returns_its_data_and_receives_the_newer_edits() {
     };
     return request;
   } };
-  const doc = await open_with(slow, "late");
+  const doc = await openWith(slow, "late");
   assert.equal(doc.text.toString(), "");
   doc.text.insert(0, "written meanwhile ");
   answer();
@@ -157,11 +157,11 @@ async function slow_storage_returns_its_data_and_receives_the_newer_edits() {
 }
 
 await run([
-  delivered_edits_are_not_pending_after_a_page_closes,
-  delivered_edits_are_not_pending_after_all_tabs_close_at_once,
-  delivered_edits_are_not_pending_after_a_crash_a_moment_later,
-  a_document_stays_editable_when_storage_fails,
-  a_document_stays_editable_when_storage_never_answers,
-  slow_storage_returns_its_data_and_receives_the_newer_edits,
-], { each_ms: 60000 });
+  deliveredEditsAreNotPendingAfterAPageCloses,
+  deliveredEditsAreNotPendingAfterAllTabsCloseAtOnce,
+  deliveredEditsAreNotPendingAfterACrashAMomentLater,
+  aDocumentStaysEditableWhenStorageFails,
+  aDocumentStaysEditableWhenStorageNeverAnswers,
+  slowStorageReturnsItsDataAndReceivesTheNewerEdits,
+], { eachMs: 60000 });
 await stop();

@@ -8,7 +8,7 @@ import { Cluster, until } from "../browser/support/cluster.mjs";
 export { seeded } from "../browser/support/random.js";
 
 const require = createRequire(new URL("../../src/web/package.json", import.meta.url));
-export const ws_path = require.resolve("ws");
+export const wsPath = require.resolve("ws");
 export const { WebSocket, WebSocketServer } = require("ws");
 export const { IDBFactory } = require("fake-indexeddb");
 export const timers = require("@sinonjs/fake-timers");
@@ -44,7 +44,7 @@ export class Device {
   }
 
   // The browser goes on with a copy of what it kept, which others may use as well.
-  async copy_profile() {
+  async copyProfile() {
     const [from, factory] = [await IndexedDBStore.open({ factory: this.factory }), new IDBFactory()];
     const to = await IndexedDBStore.open({ factory });
     for (const name of await from.names()) {
@@ -71,11 +71,11 @@ export const next = (emitter, event) => new Promise((done) => {
   });
 });
 
-export const same_text = (documents, text) => until(`all show ${JSON.stringify(text).slice(0, 60)}`, () =>
+export const sameText = (documents, text) => until(`all show ${JSON.stringify(text).slice(0, 60)}`, () =>
   documents.every((each) => each.text.toString() === text));
 
 // Two nodes, and devices that end with them: { pair, first, second, device(nodes), stop() }.
-export async function two_nodes() {
+export async function twoNodes() {
   const pair = await Cluster.start(2), [first, second] = pair.nodes, devices = [];
   const device = (nodes = [first]) => {
     devices.push(new Device(nodes));

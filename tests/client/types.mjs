@@ -18,9 +18,9 @@ const program = ts.createProgram([user, types], { noEmit: true, strict: true, no
   skipDefaultLibCheck: true });
 const checker = program.getTypeChecker();
 const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(types)));
-const type_of = (name) => checker.getDeclaredTypeOfSymbol(exported.find((symbol) => symbol.name === name));
+const typeOf = (name) => checker.getDeclaredTypeOfSymbol(exported.find((symbol) => symbol.name === name));
 
-function a_program_that_uses_all_names_compiles() {
+function aProgramThatUsesAllNamesCompiles() {
   const errors = ts.getPreEmitDiagnostics(program);
   assert.equal(errors.length, 0, ts.formatDiagnostics(errors,
     { getCanonicalFileName: (name) => name, getCurrentDirectory: () => path("../.."), getNewLine: () => "\n" }));
@@ -28,7 +28,7 @@ function a_program_that_uses_all_names_compiles() {
   assert.deepEqual(used.map(({ name }) => name.text).sort(), exported.map(({ name }) => name).sort());
 }
 
-function the_types_match_the_exports_exactly() {
+function theTypesMatchTheExportsExactly() {
   const values = exported.filter(({ flags }) => flags & ts.SymbolFlags.Value).map(({ name }) => name);
   assert.deepEqual(values.sort(), Object.keys(client).sort());
 }
@@ -44,7 +44,7 @@ function lacking(type, value, at) {
   });
 }
 
-async function the_binding_types_compile_and_match_their_exports() {
+async function theBindingTypesCompileAndMatchTheirExports() {
   const names = ["codemirror", "monaco", "textarea", "react",
     "yjs"].map((name) => path(`../../src/web/bindings/${name}.d.ts`));
   const bindings = ts.createProgram(names, { noEmit: true, strict: true, types: [], target: ts.ScriptTarget.ES2022,
@@ -52,26 +52,26 @@ async function the_binding_types_compile_and_match_their_exports() {
     lib: ["lib.es2022.d.ts", "lib.dom.d.ts"], paths: { "weft-client": [types] } });
   const errors = names.flatMap((name) => ts.getPreEmitDiagnostics(bindings, bindings.getSourceFile(name)));
   assert.deepEqual(errors.map(({ messageText }) => messageText), []);
-  const of_bindings = bindings.getTypeChecker();
+  const ofBindings = bindings.getTypeChecker();
   for (const name of names.filter((each) => !each.endsWith("react.d.ts"))) { // React is not here
-    const values = of_bindings.getExportsOfModule(of_bindings.getSymbolAtLocation(bindings.getSourceFile(name)))
+    const values = ofBindings.getExportsOfModule(ofBindings.getSymbolAtLocation(bindings.getSourceFile(name)))
       .filter(({ flags }) => flags & ts.SymbolFlags.Value).map((symbol) => symbol.name);
     assert.deepEqual(values.sort(), Object.keys(await import(name.replace(".d.ts", ".js"))), name);
   }
 }
 
-async function declared_members_of_documents_and_storages_exist() {
+async function declaredMembersOfDocumentsAndStoragesExist() {
   const memory = new client.MemoryStore(), indexed = await client.IndexedDBStore.open({ factory: new IDBFactory() });
   const document = client.connect("http://localhost:1", "a", { WebSocket, modules, storage: memory, connect: false });
   await document.ready;
-  assert.deepEqual([...lacking(type_of("WeftDocument"), document, "document"),
-    ...lacking(type_of("Storage"), memory, "memory"), ...lacking(type_of("Storage"), indexed, "indexed"),
-    ...lacking(type_of("WeftError"), new client.WeftError({ reason: "none" }), "error")], []);
+  assert.deepEqual([...lacking(typeOf("WeftDocument"), document, "document"),
+    ...lacking(typeOf("Storage"), memory, "memory"), ...lacking(typeOf("Storage"), indexed, "indexed"),
+    ...lacking(typeOf("WeftError"), new client.WeftError({ reason: "none" }), "error")], []);
   await document.destroy();
   indexed.close();
 }
 
 await run([
-  a_program_that_uses_all_names_compiles, the_types_match_the_exports_exactly,
-  the_binding_types_compile_and_match_their_exports, declared_members_of_documents_and_storages_exist,
+  aProgramThatUsesAllNamesCompiles, theTypesMatchTheExportsExactly,
+  theBindingTypesCompileAndMatchTheirExports, declaredMembersOfDocumentsAndStoragesExist,
 ]);

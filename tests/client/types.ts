@@ -15,7 +15,7 @@ class CountingStore extends MemoryStore {
   }
 }
 
-async function last_seen(store: Storage, name: string): Promise<Date | null> {
+async function lastSeen(store: Storage, name: string): Promise<Date | null> {
   const { meta, rows }: Kept = await store.load(name);
   const known: Meta | null = rows.length > 0 ? meta : null;
   return known?.seen ? new Date(known.seen) : null;
@@ -48,7 +48,7 @@ function keep({ text, at }: Copy): void {
   localStorage.setItem(`copy of ${new Date(at).toISOString()}`, text);
 }
 
-function select_word(document: WeftDocument, index: number): Cursor {
+function selectWord(document: WeftDocument, index: number): Cursor {
   const text: Text = document.text, end = text.toString().indexOf(" ", index);
   const cursor: Selection = { anchor: index, head: end < 0 ? text.length : end };
   const state: PresenceState = { name: "Ada", color: "#804000", cursor };
@@ -66,9 +66,9 @@ export async function main(title: HTMLElement): Promise<string[]> {
   let copy = document.text.toString();
   document.text.on("change", (event) => (copy = apply(copy, event)));
   document.transact(() => document.text.replace(0, 0, "Dear "), "greeting");
-  document.position(select_word(document, 0));
+  document.position(selectWord(document, 0));
   await document.flush({ level });
-  await last_seen(new MemoryStore(), document.name);
+  await lastSeen(new MemoryStore(), document.name);
   const versions = await document.history.versions();
   const shown: Version = versions.versions[0]?.version ?? document.version();
   copy = await document.history.textAt(shown);

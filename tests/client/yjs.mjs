@@ -17,7 +17,7 @@ import { Device, next, seeded, synced, WebSocket } from "./support.mjs";
 const STEPS = 250;
 const LEAST = 3000; // merge often
 const rounds = Number(process.env.WEFT_ROUNDS ?? 1);
-const first_seed = Number(process.env.WEFT_SEED ?? Math.floor(Math.random() * 2 ** 31));
+const firstSeed = Number(process.env.WEFT_SEED ?? Math.floor(Math.random() * 2 ** 31));
 const cluster = await Cluster.start(2), [node] = cluster.nodes;
 
 // A device's visit to a page: { device, doc, ydoc, provider, sockets }.
@@ -136,8 +136,8 @@ class Course {
   }
 }
 
-async function everybody_has_every_edit_whatever_happens() {
-  for (let seed = first_seed; seed < first_seed + rounds; seed++) {
+async function everybodyHasEveryEditWhateverHappens() {
+  for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
     const course = new Course(seed);
     const devices = [0, 1, 0].map((number) => new Device([...cluster.nodes.slice(number), node]));
     const begun = Date.now();
@@ -156,7 +156,7 @@ async function everybody_has_every_edit_whatever_happens() {
   }
 }
 
-async function people_see_each_other_and_disappear_when_they_leave() {
+async function peopleSeeEachOtherAndDisappearWhenTheyLeave() {
   const [ada, eve] = await Promise.all([0, 1].map(() => open(new Device(node), "people")));
   const states = ({ provider }) => [...provider.awareness.getStates().values()];
   ada.provider.awareness.setLocalStateField("user", { name: "Ada", color: "#804000" });
@@ -173,8 +173,8 @@ async function people_see_each_other_and_disappear_when_they_leave() {
   await close(eve);
 }
 
-async function edits_by_a_reader_are_sent_once_it_gains_write_access() {
-  const at = await gate(node, { right_of: () => READ }), writer = await open(new Device(node), "rights");
+async function editsByAReaderAreSentOnceItGainsWriteAccess() {
+  const at = await gate(node, { rightOf: () => READ }), writer = await open(new Device(node), "rights");
   writer.ydoc.getText("text").insert(0, "Hello");
   await writer.doc.flush();
   const reader = await open(new Device(at), "rights"), text = reader.ydoc.getText("text");
@@ -188,7 +188,7 @@ async function edits_by_a_reader_are_sent_once_it_gains_write_access() {
   at.stop();
 }
 
-async function a_line_is_read_whichever_part_of_it_arrives_last() {
+async function aLineIsReadWhicheverPartOfItArrivesLast() {
   const page = await open(new Device(node), "parts"), other = await new Device(node).open("parts"), ydoc = new Y.Doc();
   ydoc.getText("text").insert(0, "Hello");
   const line = `(${Buffer.from(Y.encodeStateAsUpdate(ydoc)).toString("base64")})`;
@@ -202,7 +202,7 @@ async function a_line_is_read_whichever_part_of_it_arrives_last() {
 }
 
 // After a renewal, the rest of a line may come again behind its beginning. A line between the two would split it.
-async function a_new_line_goes_in_front_of_an_unfinished_one() {
+async function aNewLineGoesInFrontOfAnUnfinishedOne() {
   const page = await open(new Device(node), "unfinished"), other = await new Device(node).open("unfinished");
   page.ydoc.getText("text").insert(0, "Hello");
   await until("it arrives", () => other.text.length > 0);
@@ -215,7 +215,7 @@ async function a_new_line_goes_in_front_of_an_unfinished_one() {
   await other.destroy();
 }
 
-async function earlier_versions_are_readable_until_a_renewal_and_a_due_renewal_is_reported() {
+async function earlierVersionsAreReadableUntilARenewalAndADueRenewalIsReported() {
   const page = await open(new Device(node), "past"), text = page.ydoc.getText("text");
   text.insert(0, "before");
   await page.doc.flush();
@@ -235,7 +235,7 @@ async function earlier_versions_are_readable_until_a_renewal_and_a_due_renewal_i
   await close(page);
 }
 
-async function a_deleted_document_ends_the_provider_and_is_not_written_again() {
+async function aDeletedDocumentEndsTheProviderAndIsNotWrittenAgain() {
   const [page, away] = await Promise.all([0, 1].map(() => open(new Device(node), "deleted")));
   page.ydoc.getText("text").insert(0, "secret");
   await page.doc.flush();
@@ -258,9 +258,9 @@ async function a_deleted_document_ends_the_provider_and_is_not_written_again() {
 }
 
 await run([
-  people_see_each_other_and_disappear_when_they_leave, edits_by_a_reader_are_sent_once_it_gains_write_access,
-  a_line_is_read_whichever_part_of_it_arrives_last, a_new_line_goes_in_front_of_an_unfinished_one,
-  earlier_versions_are_readable_until_a_renewal_and_a_due_renewal_is_reported,
-  a_deleted_document_ends_the_provider_and_is_not_written_again, everybody_has_every_edit_whatever_happens,
-], { each_ms: 60000 * rounds });
+  peopleSeeEachOtherAndDisappearWhenTheyLeave, editsByAReaderAreSentOnceItGainsWriteAccess,
+  aLineIsReadWhicheverPartOfItArrivesLast, aNewLineGoesInFrontOfAnUnfinishedOne,
+  earlierVersionsAreReadableUntilARenewalAndADueRenewalIsReported,
+  aDeletedDocumentEndsTheProviderAndIsNotWrittenAgain, everybodyHasEveryEditWhateverHappens,
+], { eachMs: 60000 * rounds });
 await cluster.stop();

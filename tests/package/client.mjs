@@ -52,7 +52,7 @@ doc.ready.then(() => bindTextarea(area, doc));
 const HTML = (script) => `<!doctype html><meta charset="utf-8"><link rel="icon" href="data:,">
 <div id="app"></div><script type="module" src="${script}"></script>`;
 
-async function the_package_survives_installing_another_one() {
+async function thePackageSurvivesInstallingAnotherOne() {
   await writeFile(join(folder, "package.json"), '{ "private": true, "type": "module" }');
   await writeFile(join(folder, "index.html"), HTML("/app.js"));
   await writeFile(join(folder, "app.js"), APP);
@@ -60,7 +60,7 @@ async function the_package_survives_installing_another_one() {
   npm("install", "vite@6", "webpack@5", "react@19", "react-dom@19");
 }
 
-async function types_compile_with_any_module_resolution() {
+async function typesCompileWithAnyModuleResolution() {
   await writeFile(join(folder, "types.ts"), `import { connect } from "weft-client";
 import { bindTextarea } from "weft-client/bindings/textarea";
 import { useWeft, type Saved } from "weft-client/react";
@@ -93,41 +93,41 @@ async function use(url, name) {
 const vite = () => import(join(dirname(project.resolve("vite/package.json")), "dist/node/index.js"));
 const quiet = { root: folder, logLevel: "warn", clearScreen: false };
 
-async function a_page_works_on_vites_development_server() {
+async function aPageWorksOnVitesDevelopmentServer() {
   const server = await (await vite()).createServer({ ...quiet, server: { host: HOST } });
   await server.listen();
   await use(server.resolvedUrls.local[0] ?? server.resolvedUrls.network[0], "development");
   await server.close();
 }
 
-async function use_built(outDir, name) {
+async function useBuilt(outDir, name) {
   const server = await (await vite()).preview({ ...quiet, build: { outDir }, preview: { host: HOST } });
   await use(server.resolvedUrls.local[0] ?? server.resolvedUrls.network[0], name);
   await server.close();
 }
 
-async function a_page_that_vite_built_works() {
+async function aPageThatViteBuiltWorks() {
   delete process.env.NODE_ENV; // which the development server has set
   await (await vite()).build(quiet);
-  await use_built("dist", "vite");
+  await useBuilt("dist", "vite");
 }
 
-async function a_page_that_webpack_built_works() {
+async function aPageThatWebpackBuiltWorks() {
   await writeFile(join(folder, "plain.js"), PLAIN);
   const config = { mode: "production", context: folder, entry: "./plain.js", output: { path: join(folder, "packed") } };
   const stats = await new Promise((done, fail) =>
     project("webpack")(config, (error, result) => (error ? fail(error) : done(result))));
   assert(!stats.hasErrors(), stats.toString("errors-only"));
   await writeFile(join(folder, "packed/index.html"), HTML("/main.js"));
-  await use_built("packed", "webpack");
+  await useBuilt("packed", "webpack");
 }
 
 await run([
-  the_package_survives_installing_another_one,
-  types_compile_with_any_module_resolution,
-  a_page_works_on_vites_development_server,
-  a_page_that_vite_built_works,
-  a_page_that_webpack_built_works,
+  thePackageSurvivesInstallingAnotherOne,
+  typesCompileWithAnyModuleResolution,
+  aPageWorksOnVitesDevelopmentServer,
+  aPageThatViteBuiltWorks,
+  aPageThatWebpackBuiltWorks,
 ]);
 await browser.close();
 await cluster.stop();

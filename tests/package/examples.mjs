@@ -43,7 +43,7 @@ async function start(name, people) {
   } };
 }
 
-async function people_write_rich_text_with_tiptap_and_see_each_other() {
+async function peopleWriteRichTextWithTiptapAndSeeEachOther() {
   const { pages: [ada, eve], stop } = await start("tiptap", ["Ada", "Eve"]);
   await ada.click(".tiptap");
   await ada.keyboard.type("Hello ");
@@ -54,7 +54,7 @@ async function people_write_rich_text_with_tiptap_and_see_each_other() {
   await stop();
 }
 
-async function people_share_notes_in_a_react_app() {
+async function peopleShareNotesInAReactApp() {
   const { pages: [ada, eve], stop } = await start("react", ["Ada", "Eve"]);
   const says = (page, selector, text) => page.waitForFunction(([selector, text]) =>
     document.querySelector(selector)?.textContent === text, [selector, text]);
@@ -82,7 +82,7 @@ async function people_share_notes_in_a_react_app() {
   await stop();
 }
 
-await run([people_write_rich_text_with_tiptap_and_see_each_other, people_share_notes_in_a_react_app]);
+await run([peopleWriteRichTextWithTiptapAndSeeEachOther, peopleShareNotesInAReactApp]);
 await browser.close();
 await cluster.stop();
 await rm(folder, { recursive: true });

@@ -12,11 +12,11 @@ import path from "node:path";
 import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 
-const [core_js, small_wasm, full_wasm, history, golden] = process.argv.slice(2);
-const { Core, CoreError } = await import(pathToFileURL(core_js).href);
-const { author_delta } = await import(new URL("../client/author.js", pathToFileURL(core_js)).href);
-const small = new WebAssembly.Module(fs.readFileSync(small_wasm));
-const full = new WebAssembly.Module(fs.readFileSync(full_wasm));
+const [coreJs, smallWasm, fullWasm, history, golden] = process.argv.slice(2);
+const { Core, CoreError } = await import(pathToFileURL(coreJs).href);
+const { authorDelta } = await import(new URL("../client/author.js", pathToFileURL(coreJs)).href);
+const small = new WebAssembly.Module(fs.readFileSync(smallWasm));
+const full = new WebAssembly.Module(fs.readFileSync(fullWasm));
 const SIZE_MAX = 26 * 1024; // bytes of the small module, gzipped: a page waits for them
 const FULL_SIZE_MAX = 48 * 1024;
 const STATUS = ["OK", "NO_MEMORY", "MALFORMED", "INVALID", "LIMIT", "RANGE", "UNSUPPORTED", "NOT_FOUND", "CONFLICT",
@@ -119,26 +119,26 @@ function* entries(name) {
 }
 
 const tests = {
-  async the_small_module_is_small() {
-    const size = gzipSync(fs.readFileSync(small_wasm), { level: 9 }).length;
+  async theSmallModuleIsSmall() {
+    const size = gzipSync(fs.readFileSync(smallWasm), { level: 9 }).length;
     assert(size <= SIZE_MAX, `${size} bytes gzipped, of at most ${SIZE_MAX}`);
     return `${size} bytes gzipped`;
   },
 
-  async the_complete_module_is_not_much_larger() {
-    const size = gzipSync(fs.readFileSync(full_wasm), { level: 9 }).length;
+  async theCompleteModuleIsNotMuchLarger() {
+    const size = gzipSync(fs.readFileSync(fullWasm), { level: 9 }).length;
     assert(size <= FULL_SIZE_MAX, `${size} bytes gzipped, of at most ${FULL_SIZE_MAX}`);
     return `${size} bytes gzipped`;
   },
 
-  async both_modules_import_nothing() {
+  async bothModulesImportNothing() {
     assert.deepEqual(WebAssembly.Module.imports(small), []);
     assert.deepEqual(WebAssembly.Module.imports(full), []);
     const names = (module) => WebAssembly.Module.exports(module).map(({ name }) => name);
     assert.deepEqual(names(small).filter((name) => !names(full).includes(name)), []);
   },
 
-  async generated_histories_give_the_same_bytes_as_native_code() {
+  async generatedHistoriesGiveTheSameBytesAsNativeCode() {
     let compared = 0;
     const core = await Core.load(full);
     for (let seed = 1; seed <= 8; seed++) {
@@ -149,7 +149,7 @@ const tests = {
     return `${compared} documents compared, ${core.exports.memory.buffer.byteLength} bytes of memory`;
   },
 
-  async golden_deltas_are_read_and_written() {
+  async goldenDeltasAreReadAndWritten() {
     let read = 0, refused = 0;
     for (const module of [small, full]) {
       const core = await Core.load(module);
@@ -176,7 +176,7 @@ const tests = {
     return `${read} read`;
   },
 
-  async golden_snapshots_are_read_and_written() {
+  async goldenSnapshotsAreReadAndWritten() {
     const core = await Core.load(full);
     let read = 0;
     for (const entry of entries("snapshot.txt")) {
@@ -194,7 +194,7 @@ const tests = {
     return `${read} read`;
   },
 
-  async golden_documents_with_initial_text_are_created() {
+  async goldenDocumentsWithInitialTextAreCreated() {
     const core = await Core.load(full);
     let made = 0;
     for (const entry of entries("initial.txt")) {
@@ -211,7 +211,7 @@ const tests = {
     return `${made} made`;
   },
 
-  async wrong_arguments_are_refused_and_lose_nothing() {
+  async wrongArgumentsAreRefusedAndLoseNothing() {
     const core = await Core.load(full), doc = core.create();
     assert.equal(status(() => doc.insert(0, "a")), "INVALID", "no agent is set");
     doc.setAgent(7n);
@@ -233,7 +233,7 @@ const tests = {
     assert.throws(() => doc.insert(0, "x"), TypeError);
   },
 
-  async positions_ids_and_authors_are_reported() {
+  async positionsIdsAndAuthorsAreReported() {
     const core = await Core.load(full), doc = core.create(), other = core.create();
     doc.setAgent(7n), other.setAgent(1n << 40n);
     doc.insert(0, "a😀b");
@@ -262,18 +262,18 @@ const tests = {
     assert.equal(doc.stats().atoms, 5);
   },
 
-  async authors_say_who_they_are_with_their_first_edit() {
+  async authorsSayWhoTheyAreWithTheirFirstEdit() {
     const core = await Core.load(full), doc = core.create(), other = core.create();
     doc.setAgent(7n);
-    doc.apply(author_delta(7n, " Zoë\n" + "é".repeat(40)), { strict: true });
+    doc.apply(authorDelta(7n, " Zoë\n" + "é".repeat(40)), { strict: true });
     doc.insert(0, "text");
     other.apply(doc.deltaOwn(7n, 0n), { strict: true });
     assert.deepEqual(other.people(), [{ agent: 7n, name: "Zoë " + "é".repeat(29) }], "64 bytes are the most");
     assert.equal(other.text(), "text");
-    assert.equal(author_delta(7n, " \n"), null);
+    assert.equal(authorDelta(7n, " \n"), null);
   },
 
-  async a_long_history_is_returned_in_parts() {
+  async aLongHistoryIsReturnedInParts() {
     const core = await Core.load(small), doc = core.create(), copy = core.create();
     doc.setAgent(7n);
     doc.insert(0, "0123456789".repeat(20_000));
@@ -288,9 +288,9 @@ const tests = {
     assert.equal(copy.text(), doc.text());
   },
 
-  async memory_is_reused_for_the_next_document() {
+  async memoryIsReusedForTheNextDocument() {
     const core = await Core.load(full);
-    let after_one = 0;
+    let afterOne = 0;
     for (let round = 0; round < 60; round++) {
       const docs = Array.from({ length: 4 }, (_, i) => {
         const doc = core.create();
@@ -302,12 +302,12 @@ const tests = {
       docs[0].apply(docs[3].deltaSince());
       docs[round % 2 ? 0 : 3].snapshot();
       for (const doc of round % 3 ? docs : docs.reverse()) doc.destroy();
-      if (round === 0) after_one = core.exports.memory.buffer.byteLength;
+      if (round === 0) afterOne = core.exports.memory.buffer.byteLength;
     }
-    assert(core.exports.memory.buffer.byteLength <= 2 * after_one, "it does not leak");
+    assert(core.exports.memory.buffer.byteLength <= 2 * afterOne, "it does not leak");
   },
 
-  async allocations_do_not_overlap() {
+  async allocationsDoNotOverlap() {
     const { exports } = await Core.load(small), held = new Map();
     let state = 1;
     const random = (below) => (state = (Math.imul(state, 1664525) + 1013904223) >>> 0) % below;

@@ -2,7 +2,7 @@
 // diamond-types as its author last published it to npm. It counts Unicode scalars.
 import { Doc } from "diamond-types-node";
 
-const diamond_types = {
+const diamondTypes = {
   code: "wasm",
   notes: "all deleted text kept; LZ4",
   create: (agent) => new Doc(`agent${agent}`),
@@ -12,7 +12,7 @@ const diamond_types = {
   },
   transaction(doc, edits) {
     const from = doc.getLocalVersion();
-    for (const edit of edits) diamond_types.edit(doc, edit);
+    for (const edit of edits) diamondTypes.edit(doc, edit);
     return doc.getPatchSince(from);
   },
   apply: (doc, patch) => void doc.mergeBytes(patch),
@@ -21,4 +21,4 @@ const diamond_types = {
   text: (doc) => doc.get(),
   free: (doc) => doc.free(),
 };
-export default diamond_types;
+export default diamondTypes;

@@ -7,21 +7,21 @@ const first = Model.create(undefined, 65536);
 first.api.set("");
 const base = first.toBinary(); // shared by all; contains the string
 
-const json_joy = {
+const jsonJoy = {
   code: "JavaScript",
   notes: "deleted text dropped",
   create: (agent) => Model.load(base, 100_000 + agent),
   edit(doc, edit) {
-    json_joy.edit_in(doc, edit);
+    jsonJoy.editIn(doc, edit);
     doc.api.flush();
   },
-  edit_in(doc, { at16, deleted16, text }) {
+  editIn(doc, { at16, deleted16, text }) {
     const string = doc.api.str([]);
     if (deleted16 > 0) string.del(at16, deleted16);
     if (text !== "") string.ins(at16, text);
   },
   transaction(doc, edits) {
-    for (const edit of edits) json_joy.edit_in(doc, edit);
+    for (const edit of edits) jsonJoy.editIn(doc, edit);
     return doc.api.flush().toBinary();
   },
   apply: (doc, patch) => void doc.applyPatch(Patch.fromBinary(patch)),
@@ -30,4 +30,4 @@ const json_joy = {
   text: (doc) => doc.view(),
   free() {},
 };
-export default json_joy;
+export default jsonJoy;

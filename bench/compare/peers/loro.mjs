@@ -12,16 +12,16 @@ const loro = {
     return doc;
   },
   edit(doc, edit) {
-    loro.edit_in(doc, edit);
+    loro.editIn(doc, edit);
     doc.commit();
   },
-  edit_in(doc, { at16, deleted16, text }) {
+  editIn(doc, { at16, deleted16, text }) {
     if (deleted16 > 0) doc.shared.delete(at16, deleted16);
     if (text !== "") doc.shared.insert(at16, text);
   },
   transaction(doc, edits) {
     const from = doc.version();
-    for (const edit of edits) loro.edit_in(doc, edit);
+    for (const edit of edits) loro.editIn(doc, edit);
     doc.commit();
     const update = doc.export({ mode: "update", from });
     from.free();

@@ -2,7 +2,7 @@
 // Yrs, the Rust port of Yjs, as WebAssembly; encodings as for yjs.
 import * as Y from "ywasm";
 
-const edit_in = (doc, transaction, { at16, deleted16, text }) => {
+const editIn = (doc, transaction, { at16, deleted16, text }) => {
   if (deleted16 > 0) doc.shared.delete(at16, deleted16, transaction);
   if (text !== "") doc.shared.insert(at16, text, undefined, transaction);
 };
@@ -17,7 +17,7 @@ const ywasm = {
   },
   edit(doc, edit) {
     const transaction = doc.beginTransaction();
-    edit_in(doc, transaction, edit);
+    editIn(doc, transaction, edit);
     transaction.commit();
     transaction.free();
   },
@@ -25,7 +25,7 @@ const ywasm = {
     let update = null;
     const observer = doc.onUpdate((bytes) => { update = bytes; });
     const transaction = doc.beginTransaction();
-    for (const edit of edits) edit_in(doc, transaction, edit);
+    for (const edit of edits) editIn(doc, transaction, edit);
     transaction.commit();
     transaction.free();
     observer.free();

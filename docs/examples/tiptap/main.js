@@ -28,6 +28,6 @@ const editor = new Editor({
   ],
   autofocus: true,
 });
-const follow_access = () => editor.setEditable(["write", "manage"].includes(doc.access));
-doc.on("access", follow_access);
-follow_access();
+const followAccess = () => editor.setEditable(["write", "manage"].includes(doc.access));
+doc.on("access", followAccess);
+followAccess();

@@ -2,16 +2,16 @@
 // Editors are read-only while their user may not write in the document.
 
 /** Whether a document's user may write in it. */
-export const may_write = ({ access }) => !["none", "view", "read"].includes(access);
+export const mayWrite = ({ access }) => !["none", "view", "read"].includes(access);
 
 /**
  * Calls lock() whenever the user may not write; lock() returns a function that unlocks. Returns a function that stops
  * watching.
  */
-export function lock_while_forbidden(doc, lock) {
+export function lockWhileForbidden(doc, lock) {
   let unlock = null;
   const look = () => {
-    if (may_write(doc) === (unlock === null)) return;
+    if (mayWrite(doc) === (unlock === null)) return;
     if (unlock === null) unlock = lock();
     else {
       unlock();

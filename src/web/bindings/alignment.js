@@ -24,12 +24,12 @@ export class Alignment {
   }
 
   /** The text there was edited: { index, deleted, text }. */
-  edited_there({ index, deleted, text }) {
+  editedThere({ index, deleted, text }) {
     this.#cut("there", index, deleted, text.length);
   }
 
   /** The text here was edited. Returns the equivalent edits there, to be applied in order. */
-  edited_here({ index, deleted, text }) {
+  editedHere({ index, deleted, text }) {
     const edits = [];
     for (const { here, there, length } of this.#runs) { // last first, so that positions stay valid
       const from = Math.max(index, here), to = Math.min(index + deleted, here + length);
@@ -38,7 +38,7 @@ export class Alignment {
     if (edits.length === 0) edits.push({ index: this.after(index), deleted: 0, text: "" });
     edits.at(-1).text = text;
     this.#cut("here", index, deleted, text.length);
-    edits.forEach((edit) => this.edited_there(edit));
+    edits.forEach((edit) => this.editedThere(edit));
     this.#add({ here: index, there: edits.at(-1).index, length: text.length });
     return edits;
   }

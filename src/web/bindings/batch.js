@@ -9,7 +9,7 @@
 const growth = ({ deleted, text }) => text.length - deleted;
 
 /** Converts changes in order to a batch. Needs only one pass if they move through the text in one direction. */
-export function batch_of(changes) {
+export function batchOf(changes) {
   const before = [], behind = []; // the changes on both sides of the last one, the nearest one last
   let shift = 0; // how far the changes in `before` have moved the text after them
   const step = () => {
@@ -40,7 +40,7 @@ export function batch_of(changes) {
 }
 
 /** The text after a batch. */
-export function apply_batch(text, batch) {
+export function applyBatch(text, batch) {
   const pieces = [];
   let end = 0;
   for (const { index, deleted, text: inserted } of batch) {
@@ -51,7 +51,7 @@ export function apply_batch(text, batch) {
 }
 
 /** Maps a position through a batch. It stays before text inserted at that position, or after it if `behind`. */
-export function position_after(batch, position, behind = false) {
+export function positionAfter(batch, position, behind = false) {
   let shift = 0;
   for (const change of batch) {
     const { index, deleted, text } = change, end = index + deleted;

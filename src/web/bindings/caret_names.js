@@ -11,7 +11,7 @@ const DISC_BELOW_PX = 80;
 const SHOWN = 4; // per line; if there are more, the last label shows how many
 
 /** The styles, as style-mod rules for CodeMirror. */
-export const name_styles = {
+export const nameStyles = {
   ".weft-names": { width: "var(--weft-margin, 1.25rem)", pointerEvents: "none" },
   ".weft-names > div": {
     right: "0", maxWidth: "100%", display: "flex", justifyContent: "flex-end", gap: ".25rem", paddingRight: "1.25rem",
@@ -29,7 +29,7 @@ export const name_styles = {
 };
 
 // Groups carets by line: { middle, people }. With mixed font sizes, carets on one line differ slightly in height.
-function lines_of(carets) {
+function linesOf(carets) {
   const lines = [];
   for (const { who, caret: { top, height } } of [...carets].sort((a, b) => a.caret.top - b.caret.top)) {
     const line = lines.at(-1), middle = top + height / 2;
@@ -40,7 +40,7 @@ function lines_of(carets) {
 }
 
 // The labels for a line's margin, each [text, color]. A person with two tabs appears once.
-function labels_of(people, narrow) {
+function labelsOf(people, narrow) {
   const all = [...new Map(people.map(({ name, color }) => [`${name} ${color}`, [name, color]])).values()].sort();
   if (narrow) return all.length > 1 ? [[String(all.length)]] : all.map(([name, color]) => [[...name][0] ?? "?", color]);
   return all.length > SHOWN ? [...all.slice(0, SHOWN - 1), [`+${all.length - SHOWN + 1}`]] : all;
@@ -59,7 +59,7 @@ export class Names {
   /** carets: [{ who: { name, color }, caret: { top, height } }], with heights in px of the element. */
   draw(carets, room) {
     const narrow = room < DISC_BELOW_PX;
-    const lines = lines_of(carets).map(({ middle, people }) => [middle, labels_of(people, narrow)]);
+    const lines = linesOf(carets).map(({ middle, people }) => [middle, labelsOf(people, narrow)]);
     const now = JSON.stringify([narrow, lines]);
     if (now === this.shown) return;
     this.shown = now;

@@ -17,8 +17,8 @@ import {
   Annotation, ChangeSet, Compartment, EditorSelection, EditorState, Prec, Transaction,
 } from "@codemirror/state";
 import { EditorView, ViewPlugin, keymap } from "@codemirror/view";
-import { may_write } from "./access.js";
-import { batch_of } from "./batch.js";
+import { mayWrite } from "./access.js";
+import { batchOf } from "./batch.js";
 import { Carets, theme } from "./codemirror_carets.js";
 import { LineEnds, shown } from "./line_ends.js";
 
@@ -68,8 +68,8 @@ class Binding {
     this.changed = this.composed = -Infinity; // when the view last changed, and when the last composition ended
     this.since = 0; // when the oldest held edit arrived
     bindings.set(view, this);
-    const follow_access = () => view.dispatch({ effects: options.access.reconfigure(may_write(doc) ? [] : READ_ONLY) });
-    this.listening = [doc.on("change", (event) => this.receive(event)), doc.on("access", follow_access)];
+    const followAccess = () => view.dispatch({ effects: options.access.reconfigure(mayWrite(doc) ? [] : READ_ONLY) });
+    this.listening = [doc.on("change", (event) => this.receive(event)), doc.on("access", followAccess)];
     this.carets = options.cursors ? new Carets(view, () => this.others(), options.names === "beside") : null;
     if (options.cursors) {
       const look = () => this.held === null && this.receive({ changes: [] });
@@ -81,7 +81,7 @@ class Binding {
     this.deaf = true; // ignore events: the whole text is about to be compared
     Promise.resolve(doc.ready).then(() => { // the view may have been given another text
       this.resync();
-      if (this.view !== null && view.state.readOnly === may_write(doc)) follow_access();
+      if (this.view !== null && view.state.readOnly === mayWrite(doc)) followAccess();
     }, () => {});
   }
 
@@ -137,7 +137,7 @@ class Binding {
       if (typed !== text) this.compare(); // the app splits lines its own way
       batch.push({ index: from, deleted: to - from, text });
     });
-    return (this.ends.text === null ? batch : this.ends.typed_batch(batch)).reverse();
+    return (this.ends.text === null ? batch : this.ends.typedBatch(batch)).reverse();
   }
 
   // Whether the document has the length that we expect.
@@ -208,7 +208,7 @@ class Binding {
     if (ends.text === null && patches.some(({ text }) => text.includes("\r")))
       ends.begin((held?.apply(seen) ?? seen).toString());
     try {
-      const batch = batch_of(patches), changes = ends.text === null ? batch : ends.received_batch(batch);
+      const batch = batchOf(patches), changes = ends.text === null ? batch : ends.receivedBatch(batch);
       return ChangeSet.of(changes.map(({ index, deleted, text }) =>
         ({ from: index, to: index + deleted, insert: toText(text) })), held?.newLength ?? seen.length);
     } catch {
@@ -337,7 +337,7 @@ export function weft(doc, options = {}) {
     return true;
   };
   const extensions = [
-    plugin, Prec.highest(settings.access.of(may_write(doc) ? [] : READ_ONLY)),
+    plugin, Prec.highest(settings.access.of(mayWrite(doc) ? [] : READ_ONLY)),
     // Pasted text has the line ends of its source, and may contain half a surrogate pair.
     EditorView.clipboardInputFilter.of((text) => text.replace(/\r\n?/g, "\n").replace(LONE_SURROGATE, "\ufffd")),
   ];

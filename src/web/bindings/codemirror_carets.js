@@ -4,7 +4,7 @@
 import { EditorSelection } from "@codemirror/state";
 import { EditorView, RectangleMarker } from "@codemirror/view";
 import { Caret, paint, styles } from "./caret.js";
-import { Names, name_styles } from "./caret_names.js";
+import { Names, nameStyles } from "./caret_names.js";
 
 const NEAR = 6; // px beside a caret that count as pointing at it
 
@@ -140,4 +140,4 @@ export class Carets {
   }
 }
 
-export const theme = EditorView.baseTheme({ ...styles, ...name_styles });
+export const theme = EditorView.baseTheme({ ...styles, ...nameStyles });

@@ -8,13 +8,13 @@
 // Typed text gets the document's kind of line end. If the document has only "\n", positions are equal and nothing is
 // stored.
 
-import { apply_batch } from "./batch.js";
+import { applyBatch } from "./batch.js";
 
 /** A text as editors show it. */
 export const shown = (text) => text.replace(/\r\n?/g, "\n");
 
 // Counts the ascending numbers that are below a limit, after adding to each its index times `step`.
-function count_below(numbers, limit, step = 0) {
+function countBelow(numbers, limit, step = 0) {
   let low = 0, high = numbers.length;
   while (low < high) {
     const middle = (low + high) >> 1;
@@ -38,11 +38,11 @@ export class LineEnds {
 
   /** Converts a shown position to one in the document. At the end of a line, it is before the whole line end. */
   toDocument(position) {
-    return position + count_below(this.wide, position);
+    return position + countBelow(this.wide, position);
   }
 
   toShown(position) {
-    return position - count_below(this.wide, position, 1);
+    return position - countBelow(this.wide, position, 1);
   }
 
   /** Converts a range { index, length } in the document to a shown range. */
@@ -61,8 +61,8 @@ export class LineEnds {
   }
 
   /** received() for many at once: takes and returns a batch (batch.js). */
-  received_batch(batch) {
-    return this.#change_all(batch.map((change) => this.#whole(change)));
+  receivedBatch(batch) {
+    return this.#changeAll(batch.map((change) => this.#whole(change)));
   }
 
   /** Converts an edit { index, deleted, text } of the shown text into a change to the document, and records it. */
@@ -74,9 +74,9 @@ export class LineEnds {
   }
 
   /** typed() for many at once: takes and returns a batch. */
-  typed_batch(batch) {
+  typedBatch(batch) {
     const changes = batch.map((edit) => this.#meant(edit));
-    this.#change_all(changes);
+    this.#changeAll(changes);
     return changes;
   }
 
@@ -118,7 +118,7 @@ export class LineEnds {
   // Applies a change that splits no line end. Returns the change to the shown text.
   #change({ index, deleted, text }) {
     const from = this.toShown(index), to = this.toShown(index + deleted), inserted = shown(text);
-    const first = count_below(this.wide, from), last = count_below(this.wide, to), found = this.#find(text);
+    const first = countBelow(this.wide, from), last = countBelow(this.wide, to), found = this.#find(text);
     const shift = inserted.length - (to - from);
     if (first < last || found.length > 0)
       this.wide = [...this.wide.slice(0, first), ...found.map((at) => at + from), ...this.wide.slice(last)];
@@ -127,13 +127,13 @@ export class LineEnds {
     return { index: from, deleted: to - from, text: inserted };
   }
 
-  #change_all(batch) {
+  #changeAll(batch) {
     if (batch.length === 1) return [this.#change(batch[0])];
     const seen = batch.map(({ index, deleted, text }) => {
       const from = this.toShown(index);
       return { index: from, deleted: this.toShown(index + deleted) - from, text: shown(text) };
     });
-    this.text = apply_batch(this.text, batch);
+    this.text = applyBatch(this.text, batch);
     this.wide = this.#find(this.text);
     return seen;
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Binds a weft document to Monaco (0.34 or newer): const stop = bindMonaco(monaco, editor, doc), after
 // `await doc.ready`. Provides two-way text sync, undo of the user's own edits only, and other people's cursors.
-import { lock_while_forbidden } from "./access.js";
+import { lockWhileForbidden } from "./access.js";
 import { Carets } from "./monaco_carets.js";
 import { ModelText } from "./monaco_text.js";
 /** @typedef {typeof import("monaco-editor")} Monaco */
@@ -22,12 +22,12 @@ class Binding {
       editor.onDidCompositionStart(() => this.compose(true)),
       editor.onDidCompositionEnd(() => this.compose(false)),
       editor.onDidChangeCursorSelection(({ reason }) => {
-        if (reason === Explicit) this.text?.new_group("");
+        if (reason === Explicit) this.text?.newGroup("");
         later();
       }),
     ];
     this.stops = [doc.on("presence", later), doc.on("epoch", later), // new ids, even if the text is the same
-      ...listening.map((listener) => () => listener.dispose()), lock_while_forbidden(doc, () => {
+      ...listening.map((listener) => () => listener.dispose()), lockWhileForbidden(doc, () => {
         const readOnly = editor.getOption(monaco.editor.EditorOption.readOnly);
         editor.updateOptions({ readOnly: true });
         return () => editor.updateOptions({ readOnly });
@@ -84,16 +84,16 @@ class Binding {
     queueMicrotask(() => {
       this.due = false;
       if (this.text === null || this.doc.destroyed) return;
-      this.tell_cursor();
+      this.tellCursor();
       this.draw();
     });
   }
 
-  tell_cursor() {
+  tellCursor() {
     const { editor, text } = this, selection = editor.getSelection();
     this.told ||= editor.hasTextFocus(); // no cursor until the first focus
     if (!this.told || selection === null) return;
-    const at = (lineNumber, column) => text.document_place({ lineNumber, column });
+    const at = (lineNumber, column) => text.documentPlace({ lineNumber, column });
     this.tell({
       anchor: at(selection.selectionStartLineNumber, selection.selectionStartColumn),
       head: at(selection.positionLineNumber, selection.positionColumn),

@@ -2,7 +2,7 @@
 // Draws other people's selections and carets in a Monaco editor. Carets are widgets, which Monaco positions. Selections
 // are text decorations, whose colors need CSS rules. The rules are built through the DOM, never from other people's
 // text, so a strict Content-Security-Policy allows them.
-import { position_after } from "./batch.js";
+import { positionAfter } from "./batch.js";
 import { Caret, paint, styles } from "./caret.js";
 
 const NEAR = 6; // px beside a caret that count as pointing at it
@@ -14,7 +14,7 @@ const rules = (of) => Object.entries(of).map(([selector, style]) => (selector.st
   : `${selector} { ${Object.entries(style).map(([name, value]) => `${dashed(name)}: ${value}`).join("; ")} }`));
 
 // Creates a style sheet for the document or shadow root that contains an element.
-function sheet_for(element) {
+function sheetFor(element) {
   const root = element.getRootNode(), there = root.adoptedStyleSheets ? root : document;
   try {
     const sheet = new CSSStyleSheet();
@@ -72,7 +72,7 @@ class CaretWidget extends Caret {
 export class Carets {
   constructor(monaco, editor) {
     Object.assign(this, { monaco, editor, carets: new Map(), name: `weft-selection-${count++}` });
-    [this.sheet, this.remove_sheet] = sheet_for(editor.getDomNode());
+    [this.sheet, this.removeSheet] = sheetFor(editor.getDomNode());
     for (const rule of rules(styles)) this.sheet.insertRule(rule, this.sheet.cssRules.length);
     this.fixed = this.sheet.cssRules.length;
     this.selections = editor.createDecorationsCollection();
@@ -88,7 +88,7 @@ export class Carets {
     for (const caret of this.carets.values()) {
       const { head } = caret;
       const wrote = batch.some(({ index, deleted }) => index <= head && head <= index + deleted);
-      caret.follow(position_after(batch, head, true), wrote);
+      caret.follow(positionAfter(batch, head, true), wrote);
     }
   }
 
@@ -109,12 +109,12 @@ export class Carets {
     this.selections.set(selected.map(({ color, anchor, head }, number) => {
       const [from, to] = [Math.min(anchor, head), Math.max(anchor, head)].map(position);
       return { range: this.monaco.Range.fromPositions(from, to),
-        options: { className: `weft-selection ${this.class_of(number, color)}` } };
+        options: { className: `weft-selection ${this.classOf(number, color)}` } };
     }));
   }
 
   // Returns the class for a numbered selection, and sets the color in its rule.
-  class_of(number, color) {
+  classOf(number, color) {
     const name = `${this.name}-${number}`, { sheet } = this, at = this.fixed + number;
     if (at === sheet.cssRules.length) sheet.insertRule(`.${name} {}`, at);
     paint(sheet.cssRules[at], color);
@@ -125,6 +125,6 @@ export class Carets {
     this.listening.forEach((listener) => listener.dispose());
     this.carets.forEach((caret) => caret.remove());
     this.selections.clear();
-    this.remove_sheet();
+    this.removeSheet();
   }
 }

@@ -13,14 +13,14 @@
 // A model has one kind of line end for all lines, which may be changed at any time; the document keeps its own.
 import { difference } from "../client/difference.js";
 import { Alignment } from "./alignment.js";
-import { batch_of, position_after } from "./batch.js";
+import { batchOf, positionAfter } from "./batch.js";
 import { LineEnds, shown } from "./line_ends.js";
 
 const TEXT = Symbol.for("weft.monaco.text"); // on a model
 const HALF = /[\ud800-\udfff]/gu; // of a surrogate pair; a document has none
 const IMMEDIATE = 1; // Monaco's ScrollType
 
-function lines_of(text) {
+function linesOf(text) {
   const ends = new LineEnds(text);
   if (ends.text === null) ends.begin(text);
   return ends;
@@ -41,20 +41,20 @@ export class ModelText {
 
   constructor(monaco, model, doc) {
     Object.assign(this, { monaco, model, doc, users: new Set(), kind: "", undoing: null, ended: false });
-    this.lines = lines_of(doc.text.toString()); // of the text that the model had at `version`
+    this.lines = linesOf(doc.text.toString()); // of the text that the model had at `version`
     const { LF, CRLF } = monaco.editor.EndOfLineSequence, { text } = this.lines;
     model.setEOL(text[text.indexOf("\n") - 1] === "\r" ? CRLF : LF);
     this.alignment = null; // between `seen`, the model's earlier text, and the document; null: they are equal
     this.seen = "";
-    this.due = false; // catch_up() is scheduled
+    this.due = false; // catchUp() is scheduled
     this.lost = false; // only the document is known to be right
     this.sent = false; // the document has yet to report our own edit
     this.showing = false; // the model has yet to report the edit that we applied
     this.version = model.getVersionId();
     const listener = model.onDidChangeContent((event) => this.typed(event));
     this.stops = [doc.on("change", (event) => this.received(event)), () => listener.dispose()];
-    this.take_over_undo();
-    this.catch_up(true);
+    this.takeOverUndo();
+    this.catchUp(true);
   }
 
   leave(user) {
@@ -64,7 +64,7 @@ export class ModelText {
 
   end() {
     if (this.ended) return;
-    if (this.alignment !== null && !this.model.isDisposed()) this.catch_up();
+    if (this.alignment !== null && !this.model.isDisposed()) this.catchUp();
     this.ended = true;
     for (const stop of this.stops) stop();
     delete this.model[TEXT];
@@ -73,7 +73,7 @@ export class ModelText {
   // ------------------------------------------------------------------------------------------------------------- undo
 
   // Every way to undo in Monaco ends in the model's methods, which would undo other people's edits too.
-  take_over_undo() {
+  takeOverUndo() {
     const { model, doc } = this, own = { undo: () => this.undo("undo"), redo: () => this.undo("redo"),
       canUndo: () => doc.undo.canUndo, canRedo: () => doc.undo.canRedo };
     Object.assign(model, own);
@@ -84,14 +84,14 @@ export class ModelText {
   }
 
   /** Starts a new undo step when the user switches between typing and deleting, or moves the cursor. */
-  new_group(kind) {
+  newGroup(kind) {
     if (this.kind !== kind) this.doc.undo.stop();
     this.kind = kind;
   }
 
   /** name: "undo" or "redo". editor: where it was asked for. */
   undo(name, editor = null) {
-    if (this.doc.destroyed || !this.may_write(editor)) return;
+    if (this.doc.destroyed || !this.mayWrite(editor)) return;
     this.undoing = editor;
     try {
       this.doc.undo[name]();
@@ -101,7 +101,7 @@ export class ModelText {
   }
 
   // Whether people may write in an editor; null: in any that shows the model.
-  may_write(editor = null) {
+  mayWrite(editor = null) {
     const { readOnly } = this.monaco.editor.EditorOption;
     return (editor === null ? [...this.users].map((user) => user.editor) : [editor])
       .some((each) => !each.getOption(readOnly));
@@ -129,7 +129,7 @@ export class ModelText {
   }
 
   /** Where a position of the model is in the document. */
-  document_place(position) {
+  documentPlace(position) {
     const place = this.place(position);
     return this.lines.toDocument(this.alignment?.after(place) ?? place);
   }
@@ -142,7 +142,7 @@ export class ModelText {
       return;
     }
     if (this.alignment !== null || versionId !== this.version + 1 || versionId !== this.model.getVersionId()) {
-      this.catch_up_soon();
+      this.catchUpSoon();
       return;
     }
     if (this.showing || isEolChange) {
@@ -150,31 +150,31 @@ export class ModelText {
       this.version = versionId;
       return;
     }
-    if (!this.may_write()) {
-      this.catch_up_soon(true); // an app may set a text that it read before others edited it
+    if (!this.mayWrite()) {
+      this.catchUpSoon(true); // an app may set a text that it read before others edited it
       return;
     }
     if (this.doc.text.length !== this.lines.text.length || changes.some(({ text }) => text.search(HALF) >= 0)) {
-      this.catch_up_soon();
+      this.catchUpSoon();
       return;
     }
     this.version = versionId;
     if (isFlush) { // a file was loaded, with its line ends
       const edits = difference(this.lines.text, changes[0].text);
-      this.lines = lines_of(changes[0].text);
+      this.lines = linesOf(changes[0].text);
       this.follow(edits);
       this.send(edits);
       return;
     }
     const wide = eol.length - 1;
-    const batch = batch_of(changes.map(({ range, rangeOffset, rangeLength, text }) => ({
+    const batch = batchOf(changes.map(({ range, rangeOffset, rangeLength, text }) => ({
       index: rangeOffset - wide * (range.startLineNumber - 1),
       deleted: rangeLength - wide * (range.endLineNumber - range.startLineNumber), text: shown(text),
     })));
     const { text } = this.lines;
-    this.new_group(batch.every((edit) => edit.text === "") ? "delete" : "input");
+    this.newGroup(batch.every((edit) => edit.text === "") ? "delete" : "input");
     this.follow(batch);
-    this.send(this.lines.typed_batch(batch).reverse().flatMap(({ index, deleted, text: typed }) =>
+    this.send(this.lines.typedBatch(batch).reverse().flatMap(({ index, deleted, text: typed }) =>
       difference(text.slice(index, index + deleted), typed).map((edit) => ({ ...edit, index: index + edit.index }))));
   }
 
@@ -188,7 +188,7 @@ export class ModelText {
       }, this);
     } catch (error) { // the document is right, the model is not
       console.error(error);
-      this.catch_up_soon(true);
+      this.catchUpSoon(true);
     }
   }
 
@@ -200,16 +200,16 @@ export class ModelText {
       return;
     }
     if (this.sent || changes === null) { // our edit was a part of somebody else's transact()
-      this.catch_up_soon(true);
+      this.catchUpSoon(true);
       return;
     }
-    const edits = batch_of(changes);
-    if (this.alignment !== null || this.model.getVersionId() !== this.version || this.is_composed(edits)) {
-      this.catch_up_soon();
-      for (const change of changes) this.alignment.edited_there(this.lines.received(change));
+    const edits = batchOf(changes);
+    if (this.alignment !== null || this.model.getVersionId() !== this.version || this.isComposed(edits)) {
+      this.catchUpSoon();
+      for (const change of changes) this.alignment.editedThere(this.lines.received(change));
       return;
     }
-    const batch = this.lines.received_batch(edits);
+    const batch = this.lines.receivedBatch(edits);
     this.show(batch);
     if (origin === "undo" && batch.length > 0) this.reveal(batch);
   }
@@ -235,13 +235,13 @@ export class ModelText {
     const { Selection } = this.monaco;
     const selections = (editor.getSelections() ?? []).map((selection) => {
       const [from, to] = [selection.getStartPosition(), selection.getEndPosition()].map((at) => this.place(at));
-      const end = position_after(batch, to);
-      const start = from === to ? end : Math.min(position_after(batch, from, true), end);
+      const end = positionAfter(batch, to);
+      const start = from === to ? end : Math.min(positionAfter(batch, from, true), end);
       return { start, end, direction: selection.getDirection() };
     });
     const scrolled = editor.getScrollTop(), first = editor.getVisibleRanges()[0]?.getStartPosition();
     const top = first && scrolled > 0
-      ? { place: position_after(batch, this.place(first)), hidden: scrolled - this.top_of(editor, first) } : null;
+      ? { place: positionAfter(batch, this.place(first)), hidden: scrolled - this.topOf(editor, first) } : null;
     return () => {
       const now = selections.map(({ start, end, direction }) => {
         const [from, to] = [this.position(start), this.position(end)];
@@ -249,18 +249,18 @@ export class ModelText {
       });
       if (now.length > 0 && !this.monaco.Selection.selectionsArrEqual(now, editor.getSelections()))
         editor.setSelections(now);
-      const scroll = top && this.top_of(editor, this.position(top.place)) + top.hidden;
+      const scroll = top && this.topOf(editor, this.position(top.place)) + top.hidden;
       if (top && scroll !== editor.getScrollTop()) editor.setScrollTop(scroll, IMMEDIATE);
     };
   }
 
-  top_of(editor, { lineNumber, column }) {
+  topOf(editor, { lineNumber, column }) {
     return editor.getTopForPosition(lineNumber, column);
   }
 
   // Moves the cursor to where an undo changed something.
   reveal(batch) {
-    const last = batch.at(-1), end = this.position(position_after(batch, last.index + last.deleted, true));
+    const last = batch.at(-1), end = this.position(positionAfter(batch, last.index + last.deleted, true));
     for (const { editor } of this.users) {
       if (editor !== this.undoing && !editor.hasTextFocus()) continue;
       editor.setPosition(end);
@@ -274,28 +274,28 @@ export class ModelText {
 
   // -------------------------------------------------------------------------------------------------- after listeners
 
-  catch_up_soon(lost = false) {
+  catchUpSoon(lost = false) {
     this.lost ||= lost;
     if (this.alignment === null) [this.alignment, this.seen] = [new Alignment(), shown(this.lines.text)];
     if (this.due) return;
     this.due = true;
-    queueMicrotask(() => this.due && this.catch_up());
+    queueMicrotask(() => this.due && this.catchUp());
   }
 
   // Finds the model's edits since `seen`, repeats them in the document, then updates the model with what it lacks.
   // lost: discard the model's differences instead of treating them as edits.
-  catch_up(lost = this.lost) {
+  catchUp(lost = this.lost) {
     if (this.ended || this.doc.destroyed) return;
     const { model } = this, now = model.getValue(this.monaco.editor.EndOfLinePreference.LF);
     const whole = now.replace(HALF, "\ufffd");
     let edits = [];
     if (lost) {
-      this.lines = lines_of(this.doc.text.toString());
+      this.lines = linesOf(this.doc.text.toString());
       this.alignment = new Alignment();
-      for (const change of difference(whole, shown(this.lines.text))) this.alignment.edited_there(change);
+      for (const change of difference(whole, shown(this.lines.text))) this.alignment.editedThere(change);
     } else {
       const [edit] = difference(this.seen, whole);
-      if (edit) edits = this.alignment.edited_here(edit).map((each) => this.lines.typed(each));
+      if (edit) edits = this.alignment.editedHere(edit).map((each) => this.lines.typed(each));
     }
     Object.assign(this, { due: false, lost: false, sent: false, seen: whole, version: model.getVersionId() });
     if (![...this.users].some(({ composing }) => composing)) {
@@ -308,11 +308,11 @@ export class ModelText {
 
   /** Called when a composition ends. */
   composed() {
-    if (this.alignment !== null) this.catch_up_soon();
+    if (this.alignment !== null) this.catchUpSoon();
   }
 
   // Whether edits to the document touch a line where someone is composing.
-  is_composed(edits) {
+  isComposed(edits) {
     return [...this.users].some(({ composing, editor }) => {
       if (!composing) return false;
       const { startLineNumber, endLineNumber } = editor.getSelection();

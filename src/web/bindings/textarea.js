@@ -13,9 +13,9 @@
 // While someone composes a word, the browser needs the text to stay untouched, or the word breaks apart. Others see the
 // word grow, but their edits are shown only when it is done. Meanwhile, an alignment keeps both in place.
 import { difference } from "../client/difference.js";
-import { lock_while_forbidden } from "./access.js";
+import { lockWhileForbidden } from "./access.js";
 import { Alignment } from "./alignment.js";
-import { batch_of, position_after } from "./batch.js";
+import { batchOf, positionAfter } from "./batch.js";
 import { LineEnds, shown } from "./line_ends.js";
 
 const BINDING = Symbol.for("weft.textarea"); // on an area: its binding, whichever copy of this module made it
@@ -26,9 +26,9 @@ const HALF = /[\ud800-\udfff]/gu; // of a surrogate pair; a document has none
 const property = (object, name) =>
   Object.getOwnPropertyDescriptor(object, name) ?? property(Object.getPrototypeOf(object), name);
 
-const undo_of_input = ({ inputType }) => ({ historyUndo: "undo", historyRedo: "redo" })[inputType];
+const undoOfInput = ({ inputType }) => ({ historyUndo: "undo", historyRedo: "redo" })[inputType];
 
-function undo_of_key({ key, code, ctrlKey, metaKey, altKey, shiftKey }) {
+function undoOfKey({ key, code, ctrlKey, metaKey, altKey, shiftKey }) {
   if (key?.length !== 1 || altKey || !(ctrlKey || metaKey)) return undefined; // autofill has no key
   const letter = (/[ -~]/.test(key) ? key : code.replace("Key", "")).toLowerCase(); // on a Cyrillic keyboard
   return letter === "y" || (letter === "z" && shiftKey) ? "redo" : { z: "undo" }[letter];
@@ -59,8 +59,8 @@ class Binding {
     this.#align();
     this.#listen();
     this.#show(null);
-    this.#watch_scripts();
-    this.#stops.push(lock_while_forbidden(doc, () => {
+    this.#watchScripts();
+    this.#stops.push(lockWhileForbidden(doc, () => {
       const { readOnly } = area;
       area.readOnly = true;
       return () => (area.readOnly = readOnly);
@@ -99,16 +99,16 @@ class Binding {
     });
     on(area, "compositionend", settle);
     on(area, "blur", settle); // the only event if the area is removed during a composition
-    on(area, "beforeinput", (event) => undo(event, undo_of_input(event)));
-    on(area, "keydown", (event) => undo(event, undo_of_key(event)));
-    on(area, "input", (event) => undo(event, undo_of_input(event)) || this.#edited());
+    on(area, "beforeinput", (event) => undo(event, undoOfInput(event)));
+    on(area, "keydown", (event) => undo(event, undoOfKey(event)));
+    on(area, "input", (event) => undo(event, undoOfInput(event)) || this.#edited());
     for (const root of new Set([area.ownerDocument, area.getRootNode()])) // a shadow root keeps the event to itself
       on(root, "reset", ({ target }) => target === area.form && settle()); // the reset happens right after this
     this.#stops.push(this.#doc.on("change", (event) => this.#receive(event)));
   }
 
   // Scripts set the text without an event. React overrides the property on each area for the same reason.
-  #watch_scripts() {
+  #watchScripts() {
     const area = this.#area, { setRangeText } = area, { get, set } = property(area, "value");
     const find = () => Object.getOwnPropertyDescriptor(area, "value"), before = find();
     const watch = (change, place) => {
@@ -119,11 +119,11 @@ class Binding {
       this.#composing = false; // the browser gives up a composition without an event
       queueMicrotask(() => this.#edited());
     };
-    const set_value = (text) => {
+    const setValue = (text) => {
       const { selectionStart } = area;
       watch(() => set.call(area, text), (growth) => (growth < 0 ? selectionStart : null));
     };
-    const value = { get, set: set_value, configurable: true, enumerable: true };
+    const value = { get, set: setValue, configurable: true, enumerable: true };
     Object.defineProperty(area, "value", value);
     area.setRangeText = (...range) => {
       const [, start = area.selectionStart] = range;
@@ -165,7 +165,7 @@ class Binding {
     const place = scripted ?? area.selectionEnd - Math.max(after.length - before.length, 0);
     const [change] = difference(before, after, place);
     change.text = change.text.replace(HALF, "\ufffd");
-    const edits = this.#alignment.edited_here(change).map((edit) => this.#lines.typed(edit));
+    const edits = this.#alignment.editedHere(change).map((edit) => this.#lines.typed(edit));
     this.#seen = after;
     try {
       this.#doc.transact(() => {
@@ -182,13 +182,13 @@ class Binding {
   #receive({ changes, origin, source }) {
     if (source === this.#area) return; // #send() has done it
     const { text } = this.#lines;
-    const batch = this.#lines.received_batch(batch_of(changes).flatMap((change) => { // trim what is unchanged
+    const batch = this.#lines.receivedBatch(batchOf(changes).flatMap((change) => { // trim what is unchanged
       const [part] = difference(text.slice(change.index, change.index + change.deleted), change.text);
       return part === undefined ? [] : [{ ...part, index: change.index + part.index }];
     }));
     const last = batch.at(-1), undone = origin === "undo" && last !== undefined;
-    for (const change of [...batch].reverse()) this.#alignment.edited_there(change);
-    if (this.#told) this.#synchronize(undone ? position_after(batch, last.index + last.deleted, true) : null);
+    for (const change of [...batch].reverse()) this.#alignment.editedThere(change);
+    if (this.#told) this.#synchronize(undone ? positionAfter(batch, last.index + last.deleted, true) : null);
     else this.#later();
   }
 
@@ -213,7 +213,7 @@ class Binding {
     const area = this.#area, text = this.#visible, changes = area.value !== text;
     if (changes) {
       const [start, end, direction] = undone === null ? this.#selection() : [undone, undone];
-      this.#keep_in_sight(undone !== null);
+      this.#keepInSight(undone !== null);
       this.#put(text);
       const stays = area.selectionStart === start && area.selectionEnd === end;
       if (!stays || (start < end && area.selectionDirection !== direction)) // Firefox scrolls to it
@@ -234,7 +234,7 @@ class Binding {
 
   // Keeps lines in place on screen while others write above them, and scrolls an undone change into view. This needs a
   // layout, so it runs once for all edits that arrive together.
-  #keep_in_sight(undone) {
+  #keepInSight(undone) {
     const area = this.#area;
     if (this.#scroll !== null) {
       this.#scroll.undone ||= undone;
@@ -242,23 +242,23 @@ class Binding {
     }
     this.#scroll = { undone, top: area.scrollTop, height: area.scrollHeight, text: area.value };
     queueMicrotask(() => {
-      const top = this.#scroll_top(this.#scroll);
+      const top = this.#scrollTop(this.#scroll);
       this.#scroll = null;
       if (area.scrollTop !== top) area.scrollTo({ top, behavior: "instant" });
     });
   }
 
   // Computes the area's new scroll position from its earlier state.
-  #scroll_top({ undone, top, height, text }) {
+  #scrollTop({ undone, top, height, text }) {
     const { value, selectionEnd, clientHeight } = this.#area;
     if (undone) {
-      const [line_top, line_height] = this.#measure(value.slice(0, selectionEnd));
-      return line_top >= top && line_top + line_height <= top + clientHeight ? top : line_top - clientHeight / 2;
+      const [lineTop, lineHeight] = this.#measure(value.slice(0, selectionEnd));
+      return lineTop >= top && lineTop + lineHeight <= top + clientHeight ? top : lineTop - clientHeight / 2;
     }
     const grown = top === 0 ? 0 : this.#area.scrollHeight - height, [change] = difference(text, value);
     if (grown === 0 || change === undefined) return top;
-    const [line_top] = this.#measure(value.slice(0, change.index + change.text.length));
-    return line_top - grown < top ? top + grown : top;
+    const [lineTop] = this.#measure(value.slice(0, change.index + change.text.length));
+    return lineTop - grown < top ? top + grown : top;
   }
 
   // Measures where a text's last line starts in the area, and roughly how high a line is. This uses a copy of the area,
@@ -308,7 +308,7 @@ class Binding {
     this.#lines = new LineEnds(text);
     this.#lines.begin(text);
     this.#alignment = new Alignment();
-    for (const change of difference(this.#seen, this.#visible)) this.#alignment.edited_there(change);
+    for (const change of difference(this.#seen, this.#visible)) this.#alignment.editedThere(change);
   }
 }
 

@@ -12,7 +12,7 @@ import { Awareness, applyAwarenessUpdate, encodeAwarenessUpdate, removeAwareness
 import * as Y from "yjs";
 
 import { Emitter } from "../client/emitter.js";
-import { may_write } from "./access.js";
+import { mayWrite } from "./access.js";
 
 const LINE = /\([\w+/=]+\)|\[[\w+/=]+\]/g;
 const LEAST_LENGTH = 16384; // of updates that are worth merging
@@ -31,8 +31,8 @@ function decode(text) {
   return bytes;
 }
 
-const lines_of = (text) => text.match(LINE) ?? [];
-const is_empty = (ydoc) => Y.encodeStateVector(ydoc).length === 1;
+const linesOf = (text) => text.match(LINE) ?? [];
+const isEmpty = (ydoc) => Y.encodeStateVector(ydoc).length === 1;
 
 export class WeftProvider extends Emitter {
   #least;
@@ -57,16 +57,16 @@ export class WeftProvider extends Emitter {
   }
 
   #begin() {
-    const { ydoc, doc, awareness } = this, had_text = !is_empty(ydoc);
-    this.#read_all();
-    if (had_text) this.#write_missing();
+    const { ydoc, doc, awareness } = this, hadText = !isEmpty(ydoc);
+    this.#readAll();
+    if (hadText) this.#writeMissing();
     const edited = (update, origin) => origin !== this && this.#add(update);
     const told = (_, origin) => origin !== this && this.#tell();
     ydoc.on("update", edited);
     awareness.on("update", told);
     this.#stops.push(() => ydoc.off("update", edited), () => awareness.off("update", told),
       doc.on("change", ({ changes, source }) => source !== this && this.#hear(changes)),
-      doc.on("access", () => this.#write_missing()), doc.on("epoch", (event) => this.#begin_again(event)),
+      doc.on("access", () => this.#writeMissing()), doc.on("epoch", (event) => this.#beginAgain(event)),
       doc.on("presence", (others) => this.#meet(others)), doc.on("status", (status) => this.emit("status", { status })),
       doc.on("synced", (synced) => ["sync", "synced"].forEach((event) => this.emit(event, synced))));
     this.#tell();
@@ -74,8 +74,8 @@ export class WeftProvider extends Emitter {
   }
 
   // A renewed log may lack the latest updates. In all other cases, the text now belongs to a different Y.Doc.
-  #begin_again(event) {
-    if (!event.deleted && !["cluster", "refused"].includes(event.reason)) return this.#write_missing();
+  #beginAgain(event) {
+    if (!event.deleted && !["cluster", "refused"].includes(event.reason)) return this.#writeMissing();
     this.#end();
     this.emit("replaced", event);
   }
@@ -104,7 +104,7 @@ export class WeftProvider extends Emitter {
 
   /** The Y.Doc as it was at a version of the weft document. */
   async at(version) {
-    return this.#read(lines_of(await this.doc.history.textAt(version)), new Y.Doc({ gc: false }));
+    return this.#read(linesOf(await this.doc.history.textAt(version)), new Y.Doc({ gc: false }));
   }
 
   /** Whether the history has become so long that it is time to renew the document. */
@@ -127,8 +127,8 @@ export class WeftProvider extends Emitter {
     return into;
   }
 
-  #read_all() {
-    const lines = lines_of(this.doc.text.toString()), before = this.#known;
+  #readAll() {
+    const lines = linesOf(this.doc.text.toString()), before = this.#known;
     this.#known = new Set(lines);
     this.#read(lines.filter((line) => !before.has(line)));
     this.#grown = this.#merged = 0;
@@ -146,13 +146,13 @@ export class WeftProvider extends Emitter {
   #hear(changes) {
     if (changes.some(({ deleted }) => deleted > 0)) {
       this.#torn = true;
-      this.#check ??= setTimeout(() => this.#write_missing(), 1000 + 4000 * Math.random()); // one page is enough
+      this.#check ??= setTimeout(() => this.#writeMissing(), 1000 + 4000 * Math.random()); // one page is enough
     }
     if (changes.some(({ text }) => text.replace(LINE, "") !== "")) {
       this.#torn = true;
-      return this.#read_all();
+      return this.#readAll();
     }
-    const lines = changes.flatMap(({ text }) => lines_of(text));
+    const lines = changes.flatMap(({ text }) => linesOf(text));
     this.#read(lines);
     lines.forEach((line) => this.#count(line));
   }
@@ -164,7 +164,7 @@ export class WeftProvider extends Emitter {
   // A reader's local changes are written to the log once they have the right to write.
   #flush() {
     const made = this.#made.splice(0);
-    if (made.length > 0 && may_write(this.doc)) this.#write(`(${encode(Y.mergeUpdates(made))})`);
+    if (made.length > 0 && mayWrite(this.doc)) this.#write(`(${encode(Y.mergeUpdates(made))})`);
   }
 
   #write(line) {
@@ -179,11 +179,11 @@ export class WeftProvider extends Emitter {
     if (this.#grown > this.#merged + this.#least) this.merge();
   }
 
-  #write_missing() {
+  #writeMissing() {
     clearTimeout(this.#check);
     this.#check = null;
-    if (this.doc.destroyed || !may_write(this.doc)) return;
-    this.#read_all();
+    if (this.doc.destroyed || !mayWrite(this.doc)) return;
+    this.#readAll();
     const log = this.#read(this.#known, new Y.Doc());
     log.on("update", (update) => this.#add(update));
     Y.applyUpdate(log, Y.encodeStateAsUpdate(this.ydoc, Y.encodeStateVector(log)));
@@ -202,7 +202,7 @@ export class WeftProvider extends Emitter {
   }
 
   async #merge() {
-    const { doc, doc: { text } } = this, covered = new Set(lines_of(text.toString()));
+    const { doc, doc: { text } } = this, covered = new Set(linesOf(text.toString()));
     for (const line of this.#unread) covered.delete(line);
     const whole = `[${encode(Y.encodeStateAsUpdateV2(this.ydoc))}]`;
     covered.delete(whole);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Records who wrote an agent's edits. This is a separate operation, the agent's first in a document
 // (docs/reference/delta-format.md, kind 6).
-import { agent_bytes } from "./versions.js";
+import { agentBytes } from "./versions.js";
 
 const NAME_BYTES_MAX = 64;
 const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g;
@@ -9,15 +9,15 @@ const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g;
 const encoder = new TextEncoder();
 
 /** Cleans up a name so that nodes accept it. The result may be empty. */
-export function author_name(name) {
+export function authorName(name) {
   let said = name.replace(CONTROLS, " ").trim();
   while (encoder.encode(said).length > NAME_BYTES_MAX) said = [...said].slice(0, -1).join("");
   return said;
 }
 
 /** Builds the delta in which a new agent states its name; null if the cleaned-up name is empty. */
-export function author_delta(agent, name) {
-  const text = encoder.encode(author_name(name)), id = agent_bytes(agent);
+export function authorDelta(agent, name) {
+  const text = encoder.encode(authorName(name)), id = agentBytes(agent);
   if (text.length === 0) return null;
   // Version, a single row, one agent | an author's operation of length 1, seq 0, Lamport 1 | its payload
   return Uint8Array.of(0, 1, 1, ...id, 0x26, id.length + text.length, ...id, ...text);

@@ -22,4 +22,4 @@ export const MISSING = 4510;
 export const QUARANTINED = 4511;
 export const TOO_MANY = 4529;
 
-export const is_permanent = (code) => code >= 4400 && code < 4500;
+export const isPermanent = (code) => code >= 4400 && code < 4500;

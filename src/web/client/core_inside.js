@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The client's core in the npm package. JavaScript modules hold its bytes, so bundlers and development servers find
 // them without any settings.
-const bytes_of = async (module) => Uint8Array.from(atob((await module).default), (each) => each.charCodeAt(0));
+const bytesOf = async (module) => Uint8Array.from(atob((await module).default), (each) => each.charCodeAt(0));
 
-export const core = () => bytes_of(import("./weft_core.js"));
-export const full_core = () => bytes_of(import("./weft_core_full.js"));
+export const core = () => bytesOf(import("./weft_core.js"));
+export const fullCore = () => bytesOf(import("./weft_core_full.js"));

@@ -10,7 +10,7 @@ const RENEWED_AT = 0.8; // fraction of a token's lifetime
  * Returns the ms until a token should be renewed, or Infinity if it has no expiry. The device's clock may be wrong: if
  * it is outside the token's lifetime, assume that the lifetime starts now.
  */
-export function renewal_ms(token, now = Date.now()) {
+export function renewalMs(token, now = Date.now()) {
   try {
     const { iat, exp } = JSON.parse(atob(token.split(".")[1].replaceAll("-", "+").replaceAll("_", "/")));
     const left = exp * 1000 - now, life = (exp - iat) * 1000;
@@ -42,7 +42,7 @@ export class Credentials {
   }
 
   /** Whether a document's `token` is due for renewal. */
-  is_due(token) {
+  isDue(token) {
     return this.known.get(token)?.due <= Date.now();
   }
 
@@ -60,7 +60,7 @@ export class Credentials {
       try {
         if (all || !(known?.due > Date.now())) {
           const text = typeof token === "function" ? await token() : token;
-          known = { text, due: Date.now() + Math.min(...[text].flat().map((each) => renewal_ms(each))) };
+          known = { text, due: Date.now() + Math.min(...[text].flat().map((each) => renewalMs(each))) };
         }
       } catch (error) {
         failure = error;
@@ -73,7 +73,7 @@ export class Credentials {
 
   /** Returns the headers for a request about a document. In a list, the last token is the document's own. */
   async headers(token) {
-    if (!this.has(token) || this.is_due(token)) await this.renew();
+    if (!this.has(token) || this.isDue(token)) await this.renew();
     const text = [this.known.get(token)?.text].flat().at(-1);
     return text ? { Authorization: `Bearer ${text}` } : {};
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Computes the change that turns one text into another, without splitting a surrogate pair.
 
-const splits_pair = (text, index) =>
+const splitsPair = (text, index) =>
   (text.charCodeAt(index - 1) & 0xfc00) === 0xd800 && (text.charCodeAt(index) & 0xfc00) === 0xdc00;
 
 /**
@@ -12,14 +12,14 @@ export function difference(before, after, near = Infinity) {
   const shorter = Math.min(before.length, after.length);
   const same = (a, b) => before.charCodeAt(a) === after.charCodeAt(b);
   let start = 0, end = 0;
-  const extend_start = (most) => {
+  const extendStart = (most) => {
     while (start < most && same(start, start)) start++;
-    if (splits_pair(before, start) || splits_pair(after, start)) start--;
+    if (splitsPair(before, start) || splitsPair(after, start)) start--;
   };
-  extend_start(Math.min(near, shorter));
+  extendStart(Math.min(near, shorter));
   while (end < shorter - start && same(before.length - end - 1, after.length - end - 1)) end++;
-  if (splits_pair(before, before.length - end) || splits_pair(after, after.length - end)) end--;
-  extend_start(shorter - end);
+  if (splitsPair(before, before.length - end) || splitsPair(after, after.length - end)) end--;
+  extendStart(shorter - end);
   const change = { index: start, deleted: before.length - end - start, text: after.slice(start, after.length - end) };
   return change.deleted > 0 || change.text !== "" ? [change] : [];
 }

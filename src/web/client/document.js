@@ -4,9 +4,9 @@ import { difference } from "./difference.js";
 import { Emitter, hold } from "./emitter.js";
 import { FIRST_EPOCH } from "./epochs.js";
 import { History } from "./history.js";
-import { in_time } from "./keeper.js";
+import { inTime } from "./keeper.js";
 import { Ledger } from "./ledger.js";
-import { format_cursor, parse_cursor, Presence } from "./presence.js";
+import { formatCursor, parseCursor, Presence } from "./presence.js";
 import { Replication } from "./replication.js";
 import { Text } from "./text.js";
 import { UndoManager } from "./undo.js";
@@ -47,15 +47,15 @@ export class WeftDocument extends Emitter {
       changed: (changes) => this.#changed(changes, "remote"),
       failed: (error) => this.emit("error", new WeftError(error)),
       reached: (again) => this.#wake(again),
-      refuse: (error) => this.#refuse_waiters(error),
+      refuse: (error) => this.#refuseWaiters(error),
     });
     /** The one text of the document. */
     this.text = new Text({ doc: () => this.#life.doc, edit: (call) => this.#edit(call),
       on: (listener) => this.on("change", listener) });
-    this.undo = new UndoManager({ step: (name_of) => this.#undo(name_of), changed: () => this.emit("undo") });
-    this.presence = new Presence({ document: this, send: (state) => this.#replication.room?.tell_presence(state),
+    this.undo = new UndoManager({ step: (nameOf) => this.#undo(nameOf), changed: () => this.emit("undo") });
+    this.presence = new Presence({ document: this, send: (state) => this.#replication.room?.tellPresence(state),
       changed: () => this.emit("presence", this.presence.others) });
-    this.history = new History(this, options.load_full_core);
+    this.history = new History(this, options.loadFullCore);
     this.#loaded = this.#replication.load();
     /**
      * Resolves when the text can be read and edited, even offline. It never resolves if the document is destroyed
@@ -117,13 +117,13 @@ export class WeftDocument extends Emitter {
    */
   cursor(index, side = "after") {
     const cursor = this.#life.doc.cursorAt(index, side);
-    return { ...cursor, toJSON: () => format_cursor(cursor) };
+    return { ...cursor, toJSON: () => formatCursor(cursor) };
   }
 
   /** The index of a stable cursor; null if its character is not here. */
   position(cursor) {
     try {
-      return this.#life.doc.indexOfCursor(parse_cursor(cursor) || cursor);
+      return this.#life.doc.indexOfCursor(parseCursor(cursor) || cursor);
     } catch {
       return null;
     }
@@ -133,17 +133,17 @@ export class WeftDocument extends Emitter {
   async copies() {
     await this.#loaded;
     await this.#replication.keeper.settled();
-    return in_time(this.#options.store.copies(this.name));
+    return inTime(this.#options.store.copies(this.name));
   }
 
   async forgetCopy(key) {
     await this.#loaded;
-    await in_time(this.#options.store.forget_copy(this.name, key));
+    await inTime(this.#options.store.forgetCopy(this.name, key));
     this.refused = (await this.copies()).filter(({ reason }) => reason === "refused");
   }
 
   // For a user who may no longer read the document. Copies of their own refused edits are kept.
-  async forget_copies() {
+  async forgetCopies() {
     for (const { key, reason } of await this.copies().catch(() => []))
       if (reason !== "refused") await this.forgetCopy(key).catch(() => {});
   }
@@ -167,7 +167,7 @@ export class WeftDocument extends Emitter {
       try {
         return call();
       } finally {
-        this.#end_step();
+        this.#endStep();
         this.#transaction = null;
       }
     });
@@ -177,7 +177,7 @@ export class WeftDocument extends Emitter {
    * Applies an edit that was made in another copy of the document. make(agent) returns its delta, or null. before: the
    * text that listeners last saw, if it is not the current one.
    */
-  edit_elsewhere(make, before = null) {
+  editElsewhere(make, before = null) {
     this.#writable;
     hold(() => {
       this.#replication.sign(this.author);
@@ -209,7 +209,7 @@ export class WeftDocument extends Emitter {
       this.#waiters.push({ level: wanted, id: ledger.ids, resolve, reject });
       this.#wake();
       const error = this.#session.ended ?? this.#replication.stuck;
-      if (error !== null) this.#refuse_waiters(error);
+      if (error !== null) this.#refuseWaiters(error);
     });
   }
 
@@ -245,13 +245,13 @@ export class WeftDocument extends Emitter {
   async destroy() {
     if (this.destroyed) return;
     hold(() => {
-      if (this.#transaction !== null) this.#end_step();
+      if (this.#transaction !== null) this.#endStep();
       this.#replication.flush();
       this.destroyed = true;
       if (this.#replication.room !== null) this.#session.remove(this.#replication.room);
       this.#options.left(this);
       this.presence.close();
-      this.#refuse_waiters({ reason: "destroyed" });
+      this.#refuseWaiters({ reason: "destroyed" });
     });
     await this.#replication.close(this.#loaded);
     this.history.close();
@@ -290,7 +290,7 @@ export class WeftDocument extends Emitter {
   }
 
   // Reports the transaction's changes so far, as one event and one undo step.
-  #end_step() {
+  #endStep() {
     const { changes, source } = this.#transaction;
     this.#transaction.changes = [];
     if (changes.length > 0) this.#edited(changes, "local", source);
@@ -309,7 +309,7 @@ export class WeftDocument extends Emitter {
   #undo(name) {
     const life = this.#life;
     if (this.#replication.right < WRITE) return false;
-    if (this.#transaction !== null) this.#end_step();
+    if (this.#transaction !== null) this.#endStep();
     const { length } = life.doc, step = life.undo[name]();
     if (step === null) return false;
     this.#edited(life.changes(step.patches, length), "undo");
@@ -333,25 +333,25 @@ export class WeftDocument extends Emitter {
     const { ledger } = this.#replication.life;
     this.#waiters = this.#waiters.filter((waiter) => {
       if (again) waiter.id = ledger.ids;
-      const there = ledger.has_reached(waiter.level, waiter.id);
+      const there = ledger.hasReached(waiter.level, waiter.id);
       if (there) waiter.resolve();
       return !there;
     });
   }
 
   // Rejects the flush() calls, because their edits will never reach the level.
-  #refuse_waiters(error) {
+  #refuseWaiters(error) {
     for (const { reject } of this.#waiters.splice(0)) reject(new WeftError(error));
   }
 
   // The session calls these two.
-  status_changed(status) {
+  statusChanged(status) {
     if (!this.destroyed && !this.#away) this.emit("status", status);
   }
 
-  session_failed(error) {
+  sessionFailed(error) {
     if (this.destroyed) return;
     this.emit("error", new WeftError(error));
-    if (error.permanent) this.#refuse_waiters(error);
+    if (error.permanent) this.#refuseWaiters(error);
   }
 }

@@ -17,7 +17,7 @@ export function hold(call) {
 }
 
 /** Like hold(), but after a delay. Returns a function that cancels the call. */
-export function hold_later(ms, call) {
+export function holdLater(ms, call) {
   const timer = setTimeout(() => hold(call), ms);
   return () => clearTimeout(timer);
 }

@@ -4,27 +4,27 @@
 
 export const FIRST_EPOCH = new Uint8Array(24);
 
-export function compare_epochs(a, b) {
+export function compareEpochs(a, b) {
   for (let i = 0; i < FIRST_EPOCH.length; i++) if (a[i] !== b[i]) return a[i] - b[i];
   return 0;
 }
 
 /** The greatest epoch among the rows; null if none has one. */
-export function latest_epoch(rows) {
-  return rows.map(({ epoch }) => epoch).filter((epoch) => epoch !== null).sort(compare_epochs).at(-1) ?? null;
+export function latestEpoch(rows) {
+  return rows.map(({ epoch }) => epoch).filter((epoch) => epoch !== null).sort(compareEpochs).at(-1) ?? null;
 }
 
-export function same_epoch(a, b) {
-  return a === null || b === null || compare_epochs(a, b) === 0;
+export function sameEpoch(a, b) {
+  return a === null || b === null || compareEpochs(a, b) === 0;
 }
 
 /**
  * Selects the rows, or messages from tabs, that belong to a life of a document (life.js). Rows without a cluster match
  * by URL. A life without a cluster adopts the one that was last seen at its URLs.
  */
-export function rows_of(rows, life, urls) {
-  const is_here = ({ at }) => at === undefined || urls.includes(at);
-  const last = rows.filter((row) => row.cluster && is_here(row)).at(-1);
+export function rowsOf(rows, life, urls) {
+  const isHere = ({ at }) => at === undefined || urls.includes(at);
+  const last = rows.filter((row) => row.cluster && isHere(row)).at(-1);
   if (life.clusters.length === 0 && last) life.clusters = [last.cluster];
-  return rows.filter((row) => (row.cluster ? life.clusters.includes(row.cluster) : is_here(row)));
+  return rows.filter((row) => (row.cluster ? life.clusters.includes(row.cluster) : isHere(row)));
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Signing out: sends a user's edits to a node, then deletes what the browser has saved for that user.
-import { in_time } from "./keeper.js";
-import { count_unsent, IndexedDBStore } from "./store_indexeddb.js";
+import { inTime } from "./keeper.js";
+import { countUnsent, IndexedDBStore } from "./store_indexeddb.js";
 
 const TABS_MS = 500; // time for other tabs to close their documents
 
@@ -14,15 +14,15 @@ const TABS_MS = 500; // time for other tabs to close their documents
  * @param {string} options.database
  * @param {() => void} options.tell tells other tabs to close the user's documents
  */
-export async function forget_user({ open, connect, database, tell, anyway }) {
+export async function forgetUser({ open, connect, database, tell, anyway }) {
   const store = new IndexedDBStore({ database }), opened = [];
   let left = 0; // edits
   for (const name of await store.names()) {
-    const unsent = open().some((document) => document.name === name) ? 0 : count_unsent(await store.load(name));
+    const unsent = open().some((document) => document.name === name) ? 0 : countUnsent(await store.load(name));
     if (unsent > 0 && connect !== null) opened.push(connect(name));
     else left += unsent;
   }
-  await in_time(Promise.all(open().map((document) => document.flush()))).catch(() => {}); // the rest is counted below
+  await inTime(Promise.all(open().map((document) => document.flush()))).catch(() => {}); // the rest is counted below
   left += open().reduce((sum, { pending }) => sum + pending.count, 0);
   if (left > 0 && !anyway) {
     store.close();

@@ -7,10 +7,10 @@ export class History {
   #document;
   #past = null; // a promise of a Past
 
-  // document: the WeftDocument. load_core() resolves to a Core for the complete module.
-  constructor(document, load_core) {
+  // document: the WeftDocument. loadCore() resolves to a Core for the complete module.
+  constructor(document, loadCore) {
     this.#document = document;
-    const load = () => import("./past.js").then(({ Past }) => new Past(document, load_core));
+    const load = () => import("./past.js").then(({ Past }) => new Past(document, loadCore));
     for (const name of CALLS) {
       this[name] = async (...rest) => {
         const loading = this.#past ??= load();

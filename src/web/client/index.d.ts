@@ -230,11 +230,11 @@ export interface Storage {
   append(name: string, rows: Row[], meta?: Meta | null): Promise<boolean>;
   replace(name: string, make: (kept: Kept) => Kept & { copy?: Copy | null }): Promise<void>;
   copies(name: string): Promise<(Copy & { key: number })[]>;
-  forget_copy(name: string, key: number): Promise<void>;
+  forgetCopy(name: string, key: number): Promise<void>;
   names(): Promise<string[]>;
   remove(name: string): Promise<void>;
   close(): void;
-  make_room?(name: string, bytes: number): Promise<void>;
+  makeRoom?(name: string, bytes: number): Promise<void>;
 }
 export interface MemoryStore extends Storage {}
 export class MemoryStore {}

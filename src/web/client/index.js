@@ -8,10 +8,10 @@
 //
 // docs/guides/client.md is the reference, index.d.ts has the types.
 import { Core } from "../core/core.js";
-import { core, full_core } from "./core_files.js";
+import { core, fullCore } from "./core_files.js";
 import { WeftDocument } from "./document.js";
-import { forget_user } from "./forget.js";
-import { Session, socket_url } from "./session.js";
+import { forgetUser } from "./forget.js";
+import { Session, socketUrl } from "./session.js";
 import { IndexedDBStore } from "./store_indexeddb.js";
 import { MemoryStore } from "./store_memory.js";
 
@@ -22,34 +22,34 @@ export { MemoryStore } from "./store_memory.js";
 let random = globalThis.crypto; // node 18 has it elsewhere
 const cores = new Map(); // name or URL of a module -> promise of its one Core
 const connections = new Set(); // { key, session, documents, open(name) }; open() uses the same options
-let tabs_of_all = null; // a channel that announces which user signed out
+let tabsOfAll = null; // a channel that announces which user signed out
 
 // Returns a random positive number below 2^63, unique in practice.
-function draw_agent() {
+function drawAgent() {
   const [drawn] = random.getRandomValues(new BigUint64Array(1));
   return drawn >> 1n || 1n;
 }
 
 // Each user has a separate database.
-const database_of = ({ database = "weft", user }) => (user ? `${database} ${user}` : database);
+const databaseOf = ({ database = "weft", user }) => (user ? `${database} ${user}` : database);
 
 // Imports a module that only Node.js has. The name is a variable, so that bundlers for browsers don't try to resolve
 // it.
-const of_node = (name) => import(/* webpackIgnore: true */ /* @vite-ignore */ name);
+const ofNode = (name) => import(/* webpackIgnore: true */ /* @vite-ignore */ name);
 
 // Turns a URL or bytes into what Core.load() accepts.
-async function load_module(source) {
+async function loadModule(source) {
   const found = await source;
   if (!(found instanceof URL)) return found;
-  return found.protocol === "file:" ? (await of_node("node:fs/promises")).readFile(found) : fetch(found);
+  return found.protocol === "file:" ? (await ofNode("node:fs/promises")).readFile(found) : fetch(found);
 }
 
 // All documents of a page share the memory of one Core. base: the option `modules`.
-async function load_core(name, own, base) {
-  random ??= (await of_node("node:crypto")).webcrypto;
+async function loadCore(name, own, base) {
+  random ??= (await ofNode("node:crypto")).webcrypto;
   const url = base && new URL(`./${name}.wasm`, base), key = url?.href ?? name;
   if (!cores.has(key)) {
-    const loading = Core.load(load_module(url ?? own()));
+    const loading = Core.load(loadModule(url ?? own()));
     cores.set(key, loading);
     loading.catch(() => cores.delete(key)); // the next call retries
   }
@@ -57,7 +57,7 @@ async function load_core(name, own, base) {
 }
 
 // Whether this is a browser, which can store documents. A browser that blocks storage may throw on the check itself.
-function has_indexeddb() {
+function hasIndexeddb() {
   try {
     return globalThis.indexedDB !== undefined;
   } catch {
@@ -67,7 +67,7 @@ function has_indexeddb() {
 
 // All documents that a user opens at the same nodes share one socket, each with its own token. Opening the same
 // document twice takes two sockets.
-function session_for(name, wanted, open) {
+function sessionFor(name, wanted, open) {
   const fits = ({ key, documents }) => Object.entries(wanted).every(([option, value]) => key[option] === value) &&
     ![...documents].some((document) => document.name === name);
   const shared = [...connections].find(fits);
@@ -75,8 +75,8 @@ function session_for(name, wanted, open) {
   const documents = new Set();
   const session = new Session({ ...wanted, urls: wanted.urls.split(" "),
     tokens: () => [...documents].map(({ token }) => token),
-    changed: (status) => documents.forEach((document) => document.status_changed(status)),
-    failed: (error) => documents.forEach((document) => document.session_failed(error)) });
+    changed: (status) => documents.forEach((document) => document.statusChanged(status)),
+    failed: (error) => documents.forEach((document) => document.sessionFailed(error)) });
   const connection = { key: wanted, session, documents, open };
   connections.add(connection);
   return connection;
@@ -90,28 +90,28 @@ function leave(connection, document) {
   if (documents.size === 0) connections.delete(connection);
 }
 
-const documents_of = (user) =>
+const documentsOf = (user) =>
   [...connections].flatMap(({ key, documents }) => (key.user === user ? [...documents] : []));
 
 // Listens for other tabs announcing that a user has signed out.
-function hear_of_sign_out() {
-  if (tabs_of_all !== null || !globalThis.BroadcastChannel) return;
-  tabs_of_all = new BroadcastChannel("weft");
-  tabs_of_all.unref?.(); // does not keep a node process alive
-  tabs_of_all.onmessage = ({ data }) => {
-    for (const document of documents_of(data.forget)) {
-      document.session_failed({ reason: "signed_out", permanent: true });
+function hearOfSignOut() {
+  if (tabsOfAll !== null || !globalThis.BroadcastChannel) return;
+  tabsOfAll = new BroadcastChannel("weft");
+  tabsOfAll.unref?.(); // does not keep a node process alive
+  tabsOfAll.onmessage = ({ data }) => {
+    for (const document of documentsOf(data.forget)) {
+      document.sessionFailed({ reason: "signed_out", permanent: true });
       document.destroy();
     }
   };
 }
 
-const hurry_sessions = () => connections.forEach(({ session }) => session.hurry());
-const hurry_documents = () => connections.forEach(({ documents }) => documents.forEach((document) => document.hurry()));
-globalThis.addEventListener?.("online", hurry_sessions);
-globalThis.addEventListener?.("pagehide", hurry_documents);
+const hurrySessions = () => connections.forEach(({ session }) => session.hurry());
+const hurryDocuments = () => connections.forEach(({ documents }) => documents.forEach((document) => document.hurry()));
+globalThis.addEventListener?.("online", hurrySessions);
+globalThis.addEventListener?.("pagehide", hurryDocuments);
 globalThis.document?.addEventListener("visibilitychange", () =>
-  (globalThis.document.visibilityState === "hidden" ? hurry_documents() : hurry_sessions()));
+  (globalThis.document.visibilityState === "hidden" ? hurryDocuments() : hurrySessions()));
 
 /**
  * Opens a document. It can be edited as soon as `ready` settles, even if no node can be reached.
@@ -123,30 +123,30 @@ globalThis.document?.addEventListener("visibilitychange", () =>
  */
 export function connect(url, name, options = {}) {
   const { replicas = 0, author = null, persist = true, tabs, storage, user, modules } = options;
-  const database = database_of(options);
+  const database = databaseOf(options);
   const base = globalThis.location?.href;
-  const urls = [url].flat().map((each) => socket_url(each, base));
+  const urls = [url].flat().map((each) => socketUrl(each, base));
   if (urls.length === 0) throw new TypeError("weft: connect() needs the URL of a node");
   if (typeof name !== "string" || name === "") throw new TypeError("weft: connect() needs a document name");
   const { token = null, WebSocket = globalThis.WebSocket } = options;
   if (WebSocket === undefined) throw new TypeError("weft: WebSocket is not available; pass one as an option");
-  const connection = session_for(name, { urls: urls.join(" "), user, WebSocket, replicas },
+  const connection = sessionFor(name, { urls: urls.join(" "), user, WebSocket, replicas },
     (other) => connect(url, other, { ...options, connect: true })), { session } = connection;
   const document = new WeftDocument({
     name, session,
     options: {
-      author, persist, draw_agent, token, user,
-      core: load_core("weft_core", core, modules),
-      load_full_core: () => load_core("weft_core_full", full_core, modules),
-      store: storage || (storage === false || !has_indexeddb() ? new MemoryStore() : new IndexedDBStore({ database })),
-      owns_store: !storage,
-      tabs: tabs ?? (storage === undefined && has_indexeddb()),
+      author, persist, drawAgent, token, user,
+      core: loadCore("weft_core", core, modules),
+      loadFullCore: () => loadCore("weft_core_full", fullCore, modules),
+      store: storage || (storage === false || !hasIndexeddb() ? new MemoryStore() : new IndexedDBStore({ database })),
+      ownsStore: !storage,
+      tabs: tabs ?? (storage === undefined && hasIndexeddb()),
       scope: database,
       left: (left) => leave(connection, left),
     },
   });
   connection.documents.add(document);
-  if (user) hear_of_sign_out();
+  if (user) hearOfSignOut();
   if (options.connect !== false) session.start();
   else document.disconnect();
   return document;
@@ -161,8 +161,8 @@ export function connect(url, name, options = {}) {
  * @returns {Promise<number>}
  */
 export function forget(user, { database, anyway = false } = {}) {
-  hear_of_sign_out();
-  return forget_user({ anyway, database: database_of({ database, user }), open: () => documents_of(user),
+  hearOfSignOut();
+  return forgetUser({ anyway, database: databaseOf({ database, user }), open: () => documentsOf(user),
     connect: [...connections].find(({ key }) => key.user === user)?.open ?? null,
-    tell: () => tabs_of_all?.postMessage({ forget: user }) });
+    tell: () => tabsOfAll?.postMessage({ forget: user }) });
 }

@@ -22,7 +22,7 @@
 //
 // A life of a document is one epoch of it in one cluster: { epoch, clusters }, as in life.js.
 import { hold } from "./emitter.js";
-import { same_epoch } from "./epochs.js";
+import { sameEpoch } from "./epochs.js";
 
 const ROWS_MAX = 400; // above this many stored rows, they are merged into one
 const SINCE_BYTES_MAX = 4096; // above this version size, rows are stored unmerged: the delta is slow to compute
@@ -37,11 +37,11 @@ const ANSWER_MS = 10000; // a storage that doesn't answer within this time has f
 const RETRY_MS = 1000; // after a failure; doubles
 const RETRY_MAX_MS = 60000; // up to this
 
-const is_of = ({ epoch, cluster }, life) =>
-  same_epoch(epoch, life.epoch) && (!cluster || life.clusters.includes(cluster));
+const isOf = ({ epoch, cluster }, life) =>
+  sameEpoch(epoch, life.epoch) && (!cluster || life.clusters.includes(cluster));
 
 /** Waits for a storage's answer, with a timeout: in a damaged browser profile, the answer may never come. */
-export function in_time(answer, ms = ANSWER_MS) {
+export function inTime(answer, ms = ANSWER_MS) {
   let timer;
   const late = new Promise((_, fail) => (timer = setTimeout(fail, ms, new Error("the storage does not answer"))));
   timer.unref?.();
@@ -64,13 +64,13 @@ export class Keeper {
   #written = -OWN_MS; // when own edits were last written
   #edited = 0; // when the latest own edit was made
   #waits = 0; // when the oldest unsaved one was made
-  #meta_due = false;
+  #metaDue = false;
   #timers = {};
-  #retry_ms = RETRY_MS;
-  #made_room = false; // since the last successful write
+  #retryMs = RETRY_MS;
+  #madeRoom = false; // since the last successful write
   #count = 0; // rows in the storage
   #first = null; // the first stored row: { by, bytes, version }; by and bytes identify it
-  #tail_bytes = 0; // size of the other rows
+  #tailBytes = 0; // size of the other rows
   #closed = false;
 
   constructor(store, name, document) {
@@ -95,7 +95,7 @@ export class Keeper {
     for (const row of rows) this.#counted(row);
     this.#since = this.#document.version();
     if (rows.length === 0) return;
-    this.#starts_with(rows[0], version);
+    this.#startsWith(rows[0], version);
     this.touch();
   }
 
@@ -107,11 +107,11 @@ export class Keeper {
     }
     this.#edited = performance.now();
     if (!this.#timers.own) this.#waits = this.#edited;
-    this.#soon("own", this.#own_ms);
+    this.#soon("own", this.#ownMs);
   }
 
   /** The added row depends on edits that have not arrived, so no version covers it. Store it unmerged. */
-  keep_apart() {
+  keepApart() {
     this.#since = null;
   }
 
@@ -127,9 +127,9 @@ export class Keeper {
   }
 
   /** A life has ended: turns its saved and unsaved rows into a recovery copy. copy: the content in memory. */
-  set_aside({ epoch, clusters }, copy) {
+  setAside({ epoch, clusters }, copy) {
     const lost = { epoch, clusters, copy, kept: this.idle && this.#rows.length === 0 }; // kept: if so, another tab may
-    this.#rows = this.#rows.filter((row) => !is_of(row, lost)); //                         have made the copy already
+    this.#rows = this.#rows.filter((row) => !isOf(row, lost)); //                         have made the copy already
     this.#since = null;
     this.#lost.push(lost);
     this.#start();
@@ -137,9 +137,9 @@ export class Keeper {
 
   /** The page may close at any moment, so write now, without waiting for a write in progress. */
   hurry() {
-    const goes = (row) => this.#lost.some((lost) => is_of(row, lost)); // even if it was saved
-    this.#hurry_meta();
-    if ((this.#rows.length === 0 && !this.#meta_due) || this.#broken || this.#rows.some(goes)) return;
+    const goes = (row) => this.#lost.some((lost) => isOf(row, lost)); // even if it was saved
+    this.#hurryMeta();
+    if ((this.#rows.length === 0 && !this.#metaDue) || this.#broken || this.#rows.some(goes)) return;
     const append = this.#append().catch((error) => this.refused(error));
     const hurried = Promise.all([this.#hurried, append]).then(() => {
       if (this.#hurried !== hurried) return;
@@ -151,13 +151,13 @@ export class Keeper {
 
   /** Settles when everything is saved, or saving has failed. */
   async settled() {
-    if (this.#broken || this.#rows.length > 0 || this.#meta_due) this.#start();
+    if (this.#broken || this.#rows.length > 0 || this.#metaDue) this.#start();
     while (this.#writing ?? this.#hurried) await (this.#writing ?? this.#hurried);
   }
 
   /** Makes one last attempt to save, then stops. */
   async close() {
-    this.#hurry_meta();
+    this.#hurryMeta();
     await this.settled();
     this.#closed = true;
     for (const timer of Object.values(this.#timers)) clearTimeout(timer);
@@ -166,15 +166,15 @@ export class Keeper {
   // --------------------------------------------------------------------------------------------------------- inside
 
   // Otherwise, edits that a node already has would show as unsent on the next visit.
-  #hurry_meta() {
-    this.#meta_due ||= Boolean(this.#timers.meta || this.#timers.acked);
+  #hurryMeta() {
+    this.#metaDue ||= Boolean(this.#timers.meta || this.#timers.acked);
   }
 
   #counted({ delta }) {
-    if (this.#count++ > 0) this.#tail_bytes += delta.length;
+    if (this.#count++ > 0) this.#tailBytes += delta.length;
   }
 
-  #starts_with({ by, delta }, version) {
+  #startsWith({ by, delta }, version) {
     this.#first = { by, bytes: delta.length, version };
   }
 
@@ -190,7 +190,7 @@ export class Keeper {
   }
 
   // Time until own edits should be written.
-  get #own_ms() {
+  get #ownMs() {
     const wished = Math.max(this.#edited + BEHIND_EDIT_MS, this.#written + OWN_MS);
     return Math.min(wished, this.#waits + OWN_MAX_MS) - performance.now();
   }
@@ -199,8 +199,8 @@ export class Keeper {
   #soon(name, ms) {
     this.#timers[name] ??= setTimeout(() => {
       this.#timers[name] = null;
-      this.#meta_due ||= name !== "own" && name !== "others";
-      if (name === "own" && this.#own_ms > 1) this.#soon(name, this.#own_ms);
+      this.#metaDue ||= name !== "own" && name !== "others";
+      if (name === "own" && this.#ownMs > 1) this.#soon(name, this.#ownMs);
       else if (!this.#timers.own && !this.#broken) this.#start(); // else it is written with the next own edits
     }, ms);
   }
@@ -219,18 +219,18 @@ export class Keeper {
     try {
       while (this.#due) {
         this.#due = false;
-        while (this.#lost.length > 0) await this.#write_copy(this.#lost[0]);
-        if (this.#broken || this.#doubted || this.#count > ROWS_MAX || this.#has_long_tail) await this.#rewrite();
-        else if (this.#rows.length > 0 || this.#meta_due) await this.#append();
+        while (this.#lost.length > 0) await this.#writeCopy(this.#lost[0]);
+        if (this.#broken || this.#doubted || this.#count > ROWS_MAX || this.#hasLongTail) await this.#rewrite();
+        else if (this.#rows.length > 0 || this.#metaDue) await this.#append();
       }
-      this.#retry_ms = RETRY_MS;
-      this.#made_room = this.#told = false;
+      this.#retryMs = RETRY_MS;
+      this.#madeRoom = this.#told = false;
     } catch (error) {
       // Browsers may take a while to free space, so evict more only after the longest retry delay.
-      if (/^Quota/.test(error) && (!this.#made_room || this.#retry_ms === RETRY_MAX_MS)) {
-        this.#made_room = this.#broken = this.#due = true;
-        this.#retry_ms = RETRY_MS;
-        await in_time(this.#store.make_room?.(this.#name, this.#document.row().delta.length)).catch(() => {});
+      if (/^Quota/.test(error) && (!this.#madeRoom || this.#retryMs === RETRY_MAX_MS)) {
+        this.#madeRoom = this.#broken = this.#due = true;
+        this.#retryMs = RETRY_MS;
+        await inTime(this.#store.makeRoom?.(this.#name, this.#document.row().delta.length)).catch(() => {});
         return this.#write();
       }
       this.refused(error);
@@ -242,33 +242,33 @@ export class Keeper {
     this.#broken = true;
     clearTimeout(this.#timers.retry);
     if (!this.#closed) {
-      this.#timers.retry = setTimeout(() => this.#start(), this.#retry_ms);
+      this.#timers.retry = setTimeout(() => this.#start(), this.#retryMs);
       this.#timers.retry.unref?.();
-      this.#retry_ms = Math.min(2 * this.#retry_ms, RETRY_MAX_MS);
+      this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MAX_MS);
     }
     if (!this.#told) this.#document.failed(error);
     this.#told = true;
   }
 
-  get #has_long_tail() {
-    return this.#tail_bytes > Math.max(TAIL_BYTES_MAX, (this.#first?.bytes ?? 0) / 2);
+  get #hasLongTail() {
+    return this.#tailBytes > Math.max(TAIL_BYTES_MAX, (this.#first?.bytes ?? 0) / 2);
   }
 
   // Writes the queued rows, and the meta if due, in one transaction. After a failure, the next write saves everything.
   async #append() {
     const rows = this.#take();
-    this.#meta_due ||= rows.length > 0 && Boolean(this.#timers.acked);
-    const meta = this.#meta_due && this.#lost.length === 0 ? this.#document.meta() : null;
+    this.#metaDue ||= rows.length > 0 && Boolean(this.#timers.acked);
+    const meta = this.#metaDue && this.#lost.length === 0 ? this.#document.meta() : null;
     if (rows.some(({ own }) => own.length > 0)) this.#written = performance.now();
     if (meta !== null) this.#noted();
-    const goes_on = await in_time(this.#store.append(this.#name, rows, meta));
-    if (goes_on === false && this.#count > 0) this.doubt(true); // the document was evicted to make room
+    const goesOn = await inTime(this.#store.append(this.#name, rows, meta));
+    if (goesOn === false && this.#count > 0) this.doubt(true); // the document was evicted to make room
     for (const row of rows) this.#counted(row);
   }
 
   // Called when the meta is being written.
   #noted() {
-    this.#meta_due = false;
+    this.#metaDue = false;
     for (const name of Object.keys(META_MS)) {
       clearTimeout(this.#timers[name]);
       this.#timers[name] = null;
@@ -281,37 +281,37 @@ export class Keeper {
   // saved and this tab has not seen are applied first.
   async #rewrite() {
     let made;
-    await in_time(this.#store.replace(this.#name, ({ rows }) => hold(() => {
+    await inTime(this.#store.replace(this.#name, ({ rows }) => hold(() => {
       const ours = this.#document.ours(rows), epoch = this.#document.epoch(ours);
-      const mine = ours.filter((row) => same_epoch(row.epoch, epoch));
-      const first = this.#broken || this.#doubted || this.#has_long_tail || !this.#is_first(mine[0]) ? null : mine[0];
+      const mine = ours.filter((row) => sameEpoch(row.epoch, epoch));
+      const first = this.#broken || this.#doubted || this.#hasLongTail || !this.#isFirst(mine[0]) ? null : mine[0];
       this.#document.take(first === null ? mine : mine.slice(1));
       const own = this.#document.waiting(mine), row = this.#document.row(first && this.#first.version);
       made = [first && { ...first, own: [] }, row].filter((each) => each !== null && each.delta.length > 0);
       if (made.length > 0) made.at(-1).own = own;
       this.#since = this.#document.version();
-      if (first === null) this.#starts_with(row, this.#since);
+      if (first === null) this.#startsWith(row, this.#since);
       this.#rows = []; // the new row includes them
-      this.#meta_due = false;
+      this.#metaDue = false;
       return { meta: this.#document.meta(), rows: [...made, ...rows.filter((each) => !mine.includes(each))] };
     })));
     this.#broken = false;
     this.#doubted = false;
     this.#count = 0;
-    this.#tail_bytes = 0;
+    this.#tailBytes = 0;
     for (const row of made) this.#counted(row);
   }
 
-  #is_first(row) {
+  #isFirst(row) {
     return this.#first !== null && row !== undefined && row.by === this.#first.by &&
       row.delta.length === this.#first.bytes;
   }
 
-  async #write_copy(lost) {
+  async #writeCopy(lost) {
     const { epoch, copy, kept } = lost;
-    const copies = await in_time(this.#store.copies(this.#name));
-    await in_time(this.#store.replace(this.#name, ({ meta, rows }) => {
-      const over = this.#document.ours(rows, lost).filter((row) => same_epoch(row.epoch, epoch));
+    const copies = await inTime(this.#store.copies(this.#name));
+    await inTime(this.#store.replace(this.#name, ({ meta, rows }) => {
+      const over = this.#document.ours(rows, lost).filter((row) => sameEpoch(row.epoch, epoch));
       const known = over.length === 0 && kept; // another tab made the copy
       const none = known || (over.length === 0 && copy.delta === undefined); // nothing in memory either
       return { meta: known ? meta : null, rows: rows.filter((row) => !over.includes(row)),
@@ -321,6 +321,6 @@ export class Keeper {
     this.#document.gone(lost);
     this.#first = null;
     this.#count = 0;
-    this.#tail_bytes = 0;
+    this.#tailBytes = 0;
   }
 }

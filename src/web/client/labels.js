@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Reads the labels from a log, for use when no node can be reached. See docs/reference/delta-format.md, Labels.
-import { runs_of } from "./phrases.js";
+import { runsOf } from "./phrases.js";
 
 const LABEL = 5; // a kind of run
 const decoder = new TextDecoder();
@@ -9,9 +9,9 @@ const decoder = new TextDecoder();
  * @param {Uint8Array} log of the complete core: doc_runs
  * @returns {{ label: string, version: Uint8Array }[]} the current labels, in the order in which they were set
  */
-export function labels_of(log) {
+export function labelsOf(log) {
   const set = [];
-  for (const { kind, agent, lamport, at, size } of runs_of(log)) {
+  for (const { kind, agent, lamport, at, size } of runsOf(log)) {
     if (kind !== LABEL) continue;
     let from = at;
     while (log[from++] >= 0x80); // the time

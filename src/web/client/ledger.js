@@ -74,7 +74,7 @@ export class Ledger {
   }
 
   /** Whether all edits up to the one with this id have reached a level. */
-  has_reached(level, id) {
+  hasReached(level, id) {
     return this.entries.every((entry) => entry.id > id || entry.level >= level);
   }
 

@@ -9,21 +9,21 @@
 //
 // The first life is current from the start: it holds what this device saved. Each life picks a new agent, which no
 // other life uses (docs/decisions/0012-each-page-is-an-agent.md).
-import { author_delta } from "./author.js";
+import { authorDelta } from "./author.js";
 import { Ledger } from "./ledger.js";
 
 const NOTHING_BYTES = 1; // of a version vector without agents
 
 export class Life {
   // epoch: null until a node reports it. clusters: ids of the document's cluster, its own first; empty until then.
-  constructor(core, epoch, clusters, { name, draw_agent, level }) {
-    Object.assign(this, { name, epoch, clusters, draw_agent });
+  constructor(core, epoch, clusters, { name, drawAgent, level }) {
+    Object.assign(this, { name, epoch, clusters, drawAgent });
     this.signed = null; // the name that the agent gave as its author
     this.told = 0n; // the storage, the tabs and the room have the agent's atoms below this seq
     this.edits = 0; // the number of edits that they do not have yet
     this.ledger = new Ledger(level);
     this.heard = []; // edits from other tabs that a node may lack: { agent, end, at, edits }
-    this.#take(core.create({ name, epoch }), draw_agent());
+    this.#take(core.create({ name, epoch }), drawAgent());
   }
 
   // An agent enters the version vector with its first edit, not here.
@@ -63,17 +63,17 @@ export class Life {
   }
 
   /** Replaces the agent. Call tell() first, or the old agent's last edits are lost. */
-  change_agent() {
+  changeAgent() {
     const steps = this.undo.steps();
     this.undo.destroy();
     this.told = 0n;
-    this.#take(this.doc, this.draw_agent(), steps);
+    this.#take(this.doc, this.drawAgent(), steps);
   }
 
   /** Records the author's name as the agent's first operation; null or "" records nothing. */
   sign(name) {
     this.signed = name;
-    const delta = name ? author_delta(this.agent, name) : null;
+    const delta = name ? authorDelta(this.agent, name) : null;
     if (delta !== null) this.doc.apply(delta, { strict: true, patches: false });
   }
 

@@ -3,7 +3,7 @@
 // moment ends at a pause in the writing. Otherwise it ends with a sentence, line or word, once it has enough text;
 // older moments need more. Text that arrived all at once (a paste, or offline work) counts as only a few keys, so it
 // does not crowd out what was typed before it. Such text is split into moments of its own.
-import { CUT, LATER, MUCH, pause_of, phrases_of, WORD } from "./phrases.js";
+import { CUT, LATER, MUCH, pauseOf, phrasesOf, WORD } from "./phrases.js";
 import { WordLives } from "./word_lives.js";
 
 const MOMENTS = 200; // the maximum, not counting pauses and large deletions
@@ -20,26 +20,26 @@ const SLIPS = 4; // nobody corrects this many typos in one second
 const STEPS = 4096; // above this, nodes merge old time steps (docs/reference/storage-format.md, Times)
 
 // Returns how long a pause must be to end a moment.
-function long_pause(pauses) {
+function longPause(pauses) {
   const longest = pauses.filter((seconds) => seconds >= PAUSE_S).sort((a, b) => b - a);
   return longest.length > PAUSES ? longest[PAUSES] + 1 : PAUSE_S;
 }
 
 // Sums up what each agent did in each second. Returns a function that finds a phrase's sum. `weight` is per atom.
-function arrivals_of(phrases) {
-  const arrivals = new Map(), key_of = ({ agent, second }) => `${agent} ${second}`;
+function arrivalsOf(phrases) {
+  const arrivals = new Map(), keyOf = ({ agent, second }) => `${agent} ${second}`;
   for (const phrase of phrases) {
-    const arrival = arrivals.get(key_of(phrase)) ?? { first: phrase, atoms: 0, deleted: 0, weight: 1 };
+    const arrival = arrivals.get(keyOf(phrase)) ?? { first: phrase, atoms: 0, deleted: 0, weight: 1 };
     arrival.atoms += phrase.atoms;
     arrival.deleted += phrase.deleted;
     arrival.weight = Math.min(TYPED_ATOMS / arrival.atoms, 1);
-    arrivals.set(key_of(phrase), arrival);
+    arrivals.set(keyOf(phrase), arrival);
   }
-  return (phrase) => arrivals.get(key_of(phrase));
+  return (phrase) => arrivals.get(keyOf(phrase));
 }
 
 // Whether the time steps still have a resolution of one second.
-function are_seconds(marks, atoms) {
+function areSeconds(marks, atoms) {
   const sizes = [...marks.values()].flatMap((steps) =>
     steps.map(([next], index) => next - (steps[index - 1]?.[0] ?? 0)));
   return atoms <= STEPS || sizes.sort((a, b) => a - b)[sizes.length >> 1] <= TYPED_ATOMS;
@@ -47,50 +47,50 @@ function are_seconds(marks, atoms) {
 
 // Marks phrases that were sent later than they were written. Either the author had not seen much older edits by others,
 // or the text has corrected typos but arrived all at once. phrases: in time order.
-function mark_late(phrases, arrival_of) {
+function markLate(phrases, arrivalOf) {
   const told = phrases.filter(({ second }) => second !== 0 && second !== LATER);
   let seen = 0, at = 0;
   for (const phrase of [...told].sort((a, b) => a.began.second - b.began.second)) {
     const { began, slips } = phrase;
     for (; told[at].second <= began.second - AWAY_S; at++) seen = Math.max(seen, told[at].began.lamport);
-    if (began.lamport <= seen || slips >= SLIPS) arrival_of(phrase).late = true;
+    if (began.lamport <= seen || slips >= SLIPS) arrivalOf(phrase).late = true;
   }
-  for (const phrase of phrases) phrase.late = arrival_of(phrase).late === true;
+  for (const phrase of phrases) phrase.late = arrivalOf(phrase).late === true;
 }
 
 // Whether a moment ends between two phrases. `since` describes the writing since the last moment: that moment's
 // `second`, the atoms `written` and `deleted`, and their `weight`. share: the target weight of a moment. part: the
 // target number of atoms.
-function ends_between(phrase, next, since, { share, part }, arrival_of) {
+function endsBetween(phrase, next, since, { share, part }, arrivalOf) {
   if (phrase.end === CUT) return false;
-  const is_word = phrase.end === WORD, least = is_word ? WORDS_ATOMS : LEAST_ATOMS, times = is_word ? 4 : 1;
-  const is_same = phrase.agent === next.agent, is_together = phrase.second === next.second, coming = arrival_of(next);
-  if (is_same && is_together && arrival_of(phrase).atoms > TYPED_ATOMS) // unless it is being replaced
+  const isWord = phrase.end === WORD, least = isWord ? WORDS_ATOMS : LEAST_ATOMS, times = isWord ? 4 : 1;
+  const isSame = phrase.agent === next.agent, isTogether = phrase.second === next.second, coming = arrivalOf(next);
+  if (isSame && isTogether && arrivalOf(phrase).atoms > TYPED_ATOMS) // unless it is being replaced
     return since.written >= Math.max(3 * times * part, 3 * least, ARRIVED_ATOMS, 2 * since.deleted);
-  if (coming.first === next && coming.deleted > Math.max(share, MUCH) && !(is_same && phrase.deleted > 0)) return true;
+  if (coming.first === next && coming.deleted > Math.max(share, MUCH) && !(isSame && phrase.deleted > 0)) return true;
   if (coming.first === next && coming.atoms >= ARRIVED_ATOMS) return since.weight >= Math.max(share, LEAST_ATOMS);
-  if (is_together)
+  if (isTogether)
     return since.second !== phrase.second && since.weight >= Math.max(times * part, times * share, least);
   return since.weight >= Math.max(times * share, least);
 }
 
 // Splits phrases, in time order, into moments. part: the target number of atoms per moment. ends: phrases that always
 // end a moment.
-function split(phrases, part, ends, arrival_of) {
-  const pauses = phrases.slice(1).map(({ second, atoms }, index) => pause_of(second - phrases[index].second, atoms));
-  const long = long_pause(pauses), moments = [];
-  const weight_of = (phrase) => phrase.atoms * arrival_of(phrase).weight;
-  const weight = phrases.reduce((sum, phrase) => sum + weight_of(phrase), 0);
+function split(phrases, part, ends, arrivalOf) {
+  const pauses = phrases.slice(1).map(({ second, atoms }, index) => pauseOf(second - phrases[index].second, atoms));
+  const long = longPause(pauses), moments = [];
+  const weightOf = (phrase) => phrase.atoms * arrivalOf(phrase).weight;
+  const weight = phrases.reduce((sum, phrase) => sum + weightOf(phrase), 0);
   let left = weight, since = { second: -1, written: 0, deleted: 0, weight: 0, of: [] };
   for (const [index, phrase] of phrases.entries()) {
     const next = phrases[index + 1], share = Math.min(weight / MOMENTS, left / LATEST);
-    left -= weight_of(phrase);
+    left -= weightOf(phrase);
     since.written += phrase.atoms;
     since.deleted += phrase.deleted;
-    since.weight += weight_of(phrase);
+    since.weight += weightOf(phrase);
     since.of.push(phrase);
     if (next !== undefined && pauses[index] < long && !ends.has(phrase) && phrase.late === next.late &&
-      !ends_between(phrase, next, since, { share, part }, arrival_of)) continue;
+      !endsBetween(phrase, next, since, { share, part }, arrivalOf)) continue;
     const last = moments.at(-1), isRest = since.written < LEAST_ATOMS && last?.at(-1).second === phrase.second;
     if (isRest && !ends.has(last.at(-1)) && last[0].late === phrase.late) last.push(...since.of);
     else moments.push(since.of);
@@ -107,18 +107,18 @@ export class Moments {
    * @param {Map<bigint, bigint>[]} named versions that must each be a moment
    */
   constructor(log, times, now, named = []) {
-    const marks = new Map(Object.entries(times).map(([agent, of_agent]) => [BigInt(`0x${agent}`), of_agent]));
+    const marks = new Map(Object.entries(times).map(([agent, ofAgent]) => [BigInt(`0x${agent}`), ofAgent]));
     const atoms = Number([...now.values()].reduce((sum, next) => sum + next, 0n)), share = atoms / MOMENTS;
     const cuts = new Map();
     for (const [agent, next] of named.flatMap((version) => [...version]))
       cuts.set(agent, [...cuts.get(agent) ?? [], Number(next)]);
-    const { all, authors } = phrases_of(log, marks, cuts, share / PHRASES);
+    const { all, authors } = phrasesOf(log, marks, cuts, share / PHRASES);
     const phrases = all.filter((phrase) => phrase.atoms > 0).sort((a, b) => a.second - b.second);
-    const arrival_of = arrivals_of(phrases);
-    if (are_seconds(marks, atoms)) mark_late(phrases, arrival_of);
+    const arrivalOf = arrivalsOf(phrases);
+    if (areSeconds(marks, atoms)) markLate(phrases, arrivalOf);
     const ends = new Set(named.map((version) =>
       phrases.filter(({ agent, next }) => next <= (version.get(agent) ?? 0n)).at(-1)));
-    const moments = split(phrases, share, ends, arrival_of);
+    const moments = split(phrases, share, ends, arrivalOf);
     this.now = now;
     /** Oldest first, ending with the present. Each has its time, whether it was sent late, and who wrote how much. */
     this.all = moments.map((of) => ({ second: of.at(-1).second, late: of[0].late === true,
@@ -128,7 +128,7 @@ export class Moments {
   }
 
   /** The document's version at a moment. It can be shown, since it includes everything that its edits depend on. */
-  version_at(index) {
+  versionAt(index) {
     if (index === this.all.length - 1) return this.now;
     return new Map(this.all.slice(0, index + 1).flatMap(({ news }) => [...news]));
   }

@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: MIT
 // Builds the result of doc.history.moments(): adds people, word counts and labels, and combines continuous writing.
-import { read_version, write_version } from "./versions.js";
+import { readVersion, writeVersion } from "./versions.js";
 
 const MUCH_WORDS = 10;
 
 // Assigns each moment to a group. A group continues while the same people keep writing on the same day without a long
 // pause. It ends before a large deletion, because people may want to restore the text from just before that.
-function groups_of(rows, pause_ms) {
-  const ms_of = ({ time }) => time?.getTime() ?? 0, day_of = ({ time }) => time?.toDateString();
-  const near = (a, b) => ms_of(b) - ms_of(a) <= pause_ms && day_of(a) === day_of(b);
+function groupsOf(rows, pauseMs) {
+  const msOf = ({ time }) => time?.getTime() ?? 0, dayOf = ({ time }) => time?.toDateString();
+  const near = (a, b) => msOf(b) - msOf(a) <= pauseMs && dayOf(a) === dayOf(b);
   const groups = [];
   let people = new Set();
   for (const [index, row] of rows.entries()) {
     const last = rows[index - 1], isTheirs = ({ people: of }) => of.some((person) => people.has(person));
     // A newcomer belongs to the group if its people keep writing afterwards.
-    const goes_on = () => {
+    const goesOn = () => {
       for (let at = index; at < rows.length && near(row, rows[at]); at++) if (isTheirs(rows[at])) return true;
       return false;
     };
     const joins = index > 0 && last.label === null && last.offline === row.offline &&
-      row.removed < MUCH_WORDS && near(last, row) && goes_on();
+      row.removed < MUCH_WORDS && near(last, row) && goesOn();
     if (!joins) people = new Set();
     for (const person of row.people) people.add(person);
     groups.push(index === 0 ? 0 : groups.at(-1) + (joins ? 0 : 1));
@@ -29,24 +29,24 @@ function groups_of(rows, pause_ms) {
 
 /**
  * @param {import("./moments.js").Moments} moments
- * @param {object} told who: the agents' names; labels: [{ label, version }]; time_of(moment): a Date or null; pauseMs:
+ * @param {object} told who: the agents' names; labels: [{ label, version }]; timeOf(moment): a Date or null; pauseMs:
  *   see index.d.ts
  */
-export function moments_told(moments, { who, labels, time_of, pauseMs }) {
+export function momentsTold(moments, { who, labels, timeOf, pauseMs }) {
   const { all, words } = moments;
   if (all.length === 0) return [];
-  const named = new Map(labels.map((label) => [moments.near(read_version(label.version)), label]));
+  const named = new Map(labels.map((label) => [moments.near(readVersion(label.version)), label]));
   const counts = words.count(all.map((_, index) => index));
-  const people_of = ({ news }) => [...new Set([...news.keys()].map((agent) => who.get(agent)))].filter(Boolean);
+  const peopleOf = ({ news }) => [...new Set([...news.keys()].map((agent) => who.get(agent)))].filter(Boolean);
   const rows = all.map((moment, index) => ({
-    time: time_of(moment), people: people_of(moment),
+    time: timeOf(moment), people: peopleOf(moment),
     ...counts[index], offline: moment.late, label: named.get(index)?.label ?? null,
     get version() { // computed on demand: it is large if there are many agents
-      return named.get(index)?.version ?? write_version(moments.version_at(index));
+      return named.get(index)?.version ?? writeVersion(moments.versionAt(index));
     },
   }));
   if (pauseMs === 0) return rows;
-  const groups = groups_of(rows, pauseMs), sums = words.count(groups);
+  const groups = groupsOf(rows, pauseMs), sums = words.count(groups);
   return sums.map((sum, group) => {
     const parts = rows.filter((_, index) => groups[index] === group), last = parts.at(-1);
     return { ...sum, time: last.time, people: [...new Set(parts.flatMap(({ people }) => people))],

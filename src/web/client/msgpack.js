@@ -33,7 +33,7 @@ function sized(tag, value, least = 0) {
 }
 
 // Encodes a value as a list of byte arrays.
-function rows_of(value) {
+function rowsOf(value) {
   if (value === null) return [[0xc0]];
   if (typeof value === "boolean") return [[value ? 0xc3 : 0xc2]];
   if (typeof value === "number" || typeof value === "bigint") {
@@ -46,12 +46,12 @@ function rows_of(value) {
   }
   if (value instanceof Uint8Array) return [sized(0xc4, value.length), value];
   if (!Array.isArray(value)) throw new TypeError(`weft: cannot encode a ${typeof value}`);
-  return [value.length < 16 ? [0x90 | value.length] : sized(0xdc, value.length, 1), ...value.flatMap(rows_of)];
+  return [value.length < 16 ? [0x90 | value.length] : sized(0xdc, value.length, 1), ...value.flatMap(rowsOf)];
 }
 
 /** Encodes a value. */
 export function encode(value) {
-  const rows = rows_of(value), bytes = new Uint8Array(rows.reduce((size, { length }) => size + length, 0));
+  const rows = rowsOf(value), bytes = new Uint8Array(rows.reduce((size, { length }) => size + length, 0));
   let at = 0;
   for (const row of rows) {
     bytes.set(row, at);
@@ -99,8 +99,8 @@ class Reader {
   }
 
   // Every value takes at least one byte, so a declared count cannot exceed the bytes that are left.
-  counted(count, bytes_each) {
-    if (count * bytes_each > this.bytes.length - this.at) throw new MalformedError("it ends too early");
+  counted(count, bytesEach) {
+    if (count * bytesEach > this.bytes.length - this.at) throw new MalformedError("it ends too early");
     return count;
   }
 

@@ -1,34 +1,34 @@
 // SPDX-License-Identifier: MIT
 // Implements doc.history with the complete core. A version is an encoded version vector (docs/internals/crdt.md), as
 // bytes or as the string that nodes use; a time or a label also works. Getting the text of a version needs no replay.
-import { author_name } from "./author.js";
-import { bytes_of_hex } from "./bytes.js";
-import { labels_of } from "./labels.js";
+import { authorName } from "./author.js";
+import { bytesOfHex } from "./bytes.js";
+import { labelsOf } from "./labels.js";
 import { Moments } from "./moments.js";
-import { moments_told } from "./moments_told.js";
-import { LATER, runs_of, UNDELETE } from "./phrases.js";
-import { read_version, write_version } from "./versions.js";
-import { who_wrote } from "./who.js";
+import { momentsTold } from "./moments_told.js";
+import { LATER, runsOf, UNDELETE } from "./phrases.js";
+import { readVersion, writeVersion } from "./versions.js";
+import { whoWrote } from "./who.js";
 import { hex } from "./wire.js";
 
 // Parses a node's version string. Returns null if it is not one, in which case it may be a label.
-function parse_version(text) {
-  const bytes = bytes_of_hex(text.split("@")[0]);
+function parseVersion(text) {
+  const bytes = bytesOfHex(text.split("@")[0]);
   try {
-    return bytes.length > 0 && hex(write_version(read_version(bytes))) === hex(bytes) ? bytes : null;
+    return bytes.length > 0 && hex(writeVersion(readVersion(bytes))) === hex(bytes) ? bytes : null;
   } catch {
     return null;
   }
 }
 
 // The version that had arrived by a given second. Nodes' clocks differ, so edits that depend on later ones are omitted.
-function version_at(second, log, times) {
+function versionAt(second, log, times) {
   const came = new Map(Object.entries(times).map(([agent, steps]) => {
     const later = steps.findIndex((step) => step[1] > second);
     return [BigInt(`0x${agent}`), steps.at(later < 0 ? -1 : later - 1)[0] * (later !== 0)];
   }));
   const version = new Map(), stopped = new Set();
-  for (const { agent, seq, other, from, to, kind, atoms, backward } of runs_of(log)) {
+  for (const { agent, seq, other, from, to, kind, atoms, backward } of runsOf(log)) {
     if (stopped.has(agent)) continue;
     let count = Math.min((came.get(agent) ?? 0) - seq, atoms);
     if (kind <= UNDELETE && other !== 0n && other !== agent) {
@@ -39,13 +39,13 @@ function version_at(second, log, times) {
     if (count > 0) version.set(agent, BigInt(seq + count));
     if (count < atoms) stopped.add(agent);
   }
-  return write_version(version);
+  return writeVersion(version);
 }
 
 export class Past {
-  // document: the WeftDocument. load_core() resolves to a Core for the complete module.
-  constructor(document, load_core) {
-    Object.assign(this, { document, load_core });
+  // document: the WeftDocument. loadCore() resolves to a Core for the complete module.
+  constructor(document, loadCore) {
+    Object.assign(this, { document, loadCore });
     this.core = null;
     this.copy = null; // the document in the complete core
     this.log = this.who = null; // cached for the copy on first use
@@ -53,7 +53,7 @@ export class Past {
 
   /** Preloads what the other methods need. Calling it is optional. */
   async open() {
-    this.core ??= await this.load_core();
+    this.core ??= await this.loadCore();
     this.#follow();
   }
 
@@ -84,7 +84,7 @@ export class Past {
   /** Restores the text of a version. This counts as the user's own edit, and can be undone. */
   async restore(at) {
     const version = await this.#find(at);
-    this.document.edit_elsewhere((agent) => {
+    this.document.editElsewhere((agent) => {
       this.#follow();
       this.copy.setAgent(agent);
       const from = this.copy.nextSeq(agent);
@@ -99,13 +99,13 @@ export class Past {
     const [times, labels] = await Promise.all([this.times().then((answer) => answer.times, () => null),
       this.#labels(), this.open()]);
     this.#follow();
-    const now = read_version(this.copy.version());
-    const moments = new Moments(this.#runs(), times ?? {}, now, labels.map(({ version }) => read_version(version)));
+    const now = readVersion(this.copy.version());
+    const moments = new Moments(this.#runs(), times ?? {}, now, labels.map(({ version }) => readVersion(version)));
     // Edits without a time from a node are from this device, or have only just arrived.
     const sent = this.document.pending.oldestMs || Date.now();
-    const time_of = ({ second }) => (times === null || second === 0 ? null
+    const timeOf = ({ second }) => (times === null || second === 0 ? null
       : new Date(second === LATER ? sent : second * 1000));
-    return moments_told(moments, { who: this.#authors(), labels, time_of, pauseMs });
+    return momentsTold(moments, { who: this.#authors(), labels, timeOf, pauseMs });
   }
 
   /** The labelled versions, as the node's HTTP API returns them: [{ label, version (text), ... }]. */
@@ -116,7 +116,7 @@ export class Past {
   /** Labels a version, in the name of the current author. If the label exists, it moves to this version. */
   async label(name, at = this.document.version()) {
     await this.document.flush({ level: "durable" });
-    const version = typeof at === "string" && parse_version(at) !== null ? at
+    const version = typeof at === "string" && parseVersion(at) !== null ? at
       : `${hex(await this.#find(at))}@${hex(this.document.epoch)}`;
     await this.#name(name, "POST", version);
   }
@@ -141,11 +141,11 @@ export class Past {
   }
 
   #authors() {
-    return this.who ??= who_wrote(this.#runs(), new Map(this.copy.people().map(({ agent, name }) => [agent, name])));
+    return this.who ??= whoWrote(this.#runs(), new Map(this.copy.people().map(({ agent, name }) => [agent, name])));
   }
 
   async #name(name, method, body) {
-    const author = encodeURIComponent(author_name(this.document.author ?? ""));
+    const author = encodeURIComponent(authorName(this.document.author ?? ""));
     await this.#ask("versions", `?label=${encodeURIComponent(name)}`,
       { method, body, headers: author ? { "X-Weft-Author": author } : {} });
   }
@@ -162,10 +162,10 @@ export class Past {
     if (at instanceof Date) {
       const { times } = await this.times();
       this.#follow();
-      return version_at(at.getTime() / 1000, this.#runs(), times);
+      return versionAt(at.getTime() / 1000, this.#runs(), times);
     }
     if (typeof at !== "string") return at;
-    const version = parse_version(at);
+    const version = parseVersion(at);
     if (version !== null) return version;
     const found = (await this.#labels()).find(({ label }) => label === at);
     if (found === undefined) throw new TypeError(`weft: no version is named “${at}”`);
@@ -177,10 +177,10 @@ export class Past {
   async #labels() {
     try {
       const { versions } = await this.versions();
-      return versions.map(({ label, version }) => ({ label, version: parse_version(version) }));
+      return versions.map(({ label, version }) => ({ label, version: parseVersion(version) }));
     } catch {
       await this.open();
-      return labels_of(this.#runs());
+      return labelsOf(this.#runs());
     }
   }
 

@@ -28,7 +28,7 @@ export const INSERT = 0, DELETE = 1, UNDELETE = 2;
  * every run.
  * @param {Uint8Array} log of the complete core: doc_runs
  */
-export function* runs_of(log) {
+export function* runsOf(log) {
   const data = new DataView(log.buffer, log.byteOffset, log.byteLength), run = { at: 0, size: 0 };
   // Seqs are below 2^32, as Lamport times are.
   const u32 = (index) => data.getUint32(index, true);
@@ -51,24 +51,24 @@ export function* runs_of(log) {
 }
 
 /** The length of a pause: the `seconds` between two arrivals, minus the time that it took to type `atoms`. */
-export const pause_of = (seconds, atoms) => seconds - atoms / TYPED_S;
+export const pauseOf = (seconds, atoms) => seconds - atoms / TYPED_S;
 
 // Kinds of characters. ALONE is for scripts that put no spaces between words.
 const LETTER = 0, SIGN = 1, STOP = 2, FULL_STOP = 3, SPACE = 4, LINE = 5, ALONE = 6;
 const KINDS = [[LINE, /[\n\r\u2028\u2029]/], [SPACE, /\s/], [STOP, /[.!?…]/], [FULL_STOP, /[。！？｡]/],
   [LETTER, /\p{M}/u], [ALONE, /[\p{sc=Han}\p{sc=Hira}\p{sc=Kana}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmr}\p{sc=Mymr}]/u],
   [SIGN, /[\p{P}\p{S}]/u], [LETTER, /[^]/]];
-const look_up = (point) => KINDS.find(([, fits]) => fits.test(String.fromCodePoint(point)))[0];
-const ascii = Uint8Array.from({ length: 128 }, (_, point) => look_up(point)), others = new Map();
+const lookUp = (point) => KINDS.find(([, fits]) => fits.test(String.fromCodePoint(point)))[0];
+const ascii = Uint8Array.from({ length: 128 }, (_, point) => lookUp(point)), others = new Map();
 
-function kind_of(point) {
+function kindOf(point) {
   if (point < 128) return ascii[point];
-  if (!others.has(point)) others.set(point, look_up(point));
+  if (!others.has(point)) others.set(point, lookUp(point));
   return others.get(point);
 }
 
 // Rates the gap between two consecutively typed characters as a place to end a phrase.
-function end_between(last, next) {
+function endBetween(last, next) {
   if (next === LINE) return last === LINE ? CUT : SENTENCE;
   if (next === SPACE) return last === STOP ? SENTENCE : last === SPACE || last === LINE ? CUT : WORD;
   if (last === FULL_STOP) return next === LETTER || next === ALONE ? SENTENCE : CUT;
@@ -83,7 +83,7 @@ class Author {
     this.marks = marks; // [next, second] for each arrival, as a node reports them
     this.mark = 0;
     const pauses = marks.filter(([next, second], index) => index + 1 < marks.length &&
-      pause_of(marks[index + 1][1] - second, marks[index + 1][0] - next) > PAUSE_S).map(([next]) => next);
+      pauseOf(marks[index + 1][1] - second, marks[index + 1][0] - next) > PAUSE_S).map(([next]) => next);
     this.cuts = [...pauses, ...cuts].sort((a, b) => a - b);
     this.cut = 0;
     this.phrases = [];
@@ -95,12 +95,12 @@ class Author {
     this.began = { second: 0, lamport: 0 }; // of the phrase's first atom that changes the text
     this.slips = { second: 0, count: 0, most: 0 }; // typos that were deleted right away; most: in any one second
     this.words = []; // seqs at which words start
-    this.in_word = false;
+    this.inWord = false;
     this.last = LINE; // the kind of character that was written last
     this.place = { agent: ROOT, from: 0, to: 0 }; // the atoms last written or referred to
   }
 
-  second_of(seq) {
+  secondOf(seq) {
     while (this.mark < this.marks.length && this.marks[this.mark][0] <= seq) this.mark++;
     return this.marks[this.mark]?.[1] ?? LATER;
   }
@@ -135,7 +135,7 @@ class Phrases {
   extend(author, next) {
     const { run, begin } = author;
     if (author.next === begin + author.silent)
-      author.began = { second: author.second_of(author.next), lamport: run.lamport + author.next - run.seq };
+      author.began = { second: author.secondOf(author.next), lamport: run.lamport + author.next - run.seq };
     if (run.silent) author.silent += next - author.next;
     author.next = next;
   }
@@ -147,7 +147,7 @@ class Phrases {
       if (author.phrases.length > 0) author.phrases.at(-1).end = Math.max(author.phrases.at(-1).end, end);
       return;
     }
-    author.second = Math.max(author.second, author.second_of(next - 1));
+    author.second = Math.max(author.second, author.secondOf(next - 1));
     const phrase = { agent: author.id, next, second: author.second, atoms: next - begin - silent, deleted, end, began,
       slips: slips.most };
     author.phrases.push(phrase);
@@ -157,7 +157,7 @@ class Phrases {
   }
 
   // Whether the phrase would be long enough if it ended before `seq`.
-  is_enough(author, seq, end) {
+  isEnough(author, seq, end) {
     const atoms = seq - author.begin;
     return atoms === 0 || atoms >= LONG + this.least || end !== CUT && atoms >= (end === WORD ? WORDS : 1) * this.least;
   }
@@ -165,18 +165,18 @@ class Phrases {
   // Records that an author's next operation refers to these atoms.
   name(author, agent, from, to) {
     const stays = author.stays(agent, from, to), ended = author.next === author.begin;
-    if (ended && from !== author.place.to || !stays && this.is_enough(author, author.next, SENTENCE))
+    if (ended && from !== author.place.to || !stays && this.isEnough(author, author.next, SENTENCE))
       this.end(author, SENTENCE);
     if (!stays) {
       author.last = LINE;
-      author.in_word = false;
+      author.inWord = false;
     }
     author.place = { agent, from, to };
-    if (agent !== ROOT && agent !== author.id) this.stand_on(author, this.author(agent), to);
+    if (agent !== ROOT && agent !== author.id) this.standOn(author, this.author(agent), to);
   }
 
   // An edit that depends on another author's atom cannot be earlier than that atom.
-  stand_on(author, other, seq) {
+  standOn(author, other, seq) {
     if (seq >= other.begin) this.end(other, CUT);
     if (other.second <= author.second) return;
     let from = 0, to = other.phrases.length - 1;
@@ -189,7 +189,7 @@ class Phrases {
   }
 
   slip(author, seq) {
-    const { slips } = author, second = author.second_of(seq);
+    const { slips } = author, second = author.secondOf(seq);
     slips.count = second === slips.second ? slips.count + 1 : 1;
     slips.second = second;
     slips.most = Math.max(slips.most, slips.count);
@@ -203,14 +203,14 @@ class Phrases {
         point &= point < 0xe0 ? 0x1f : point < 0xf0 ? 0x0f : 0x07;
         while ((bytes[index] & 0xc0) === 0x80) point = (point << 6) | (bytes[index++] & 0x3f);
       }
-      const next = kind_of(point), end = end_between(last, next);
-      if (this.is_enough(author, at, end)) {
+      const next = kindOf(point), end = endBetween(last, next);
+      if (this.isEnough(author, at, end)) {
         this.reach(author, at);
         this.end(author, end);
       }
-      if (next === ALONE || next === LETTER && !author.in_word) author.words.push(at);
-      if (next === LETTER) author.in_word = true;
-      else if (next === SPACE || next === LINE || next === ALONE) author.in_word = false;
+      if (next === ALONE || next === LETTER && !author.inWord) author.words.push(at);
+      if (next === LETTER) author.inWord = true;
+      else if (next === SPACE || next === LINE || next === ALONE) author.inWord = false;
       last = next;
     }
     author.last = last;
@@ -220,7 +220,7 @@ class Phrases {
   delete(author, { other, from, atoms }) {
     if (atoms > MUCH) this.end(author, SENTENCE);
     author.deleted += atoms;
-    if (other === author.id && author.words.at(-1) >= from) author.in_word = false;
+    if (other === author.id && author.words.at(-1) >= from) author.inWord = false;
   }
 }
 
@@ -232,9 +232,9 @@ class Phrases {
  * @returns {{ all: { agent: bigint, next: number, second: number, atoms: number, deleted: number, end: number,
  *   began: { second: number, lamport: number }, slips: number }[], authors: Map<bigint, { words: number[] }> }}
  */
-export function phrases_of(log, times, cuts, least) {
+export function phrasesOf(log, times, cuts, least) {
   const phrases = new Phrases(times, cuts, least);
-  for (const run of runs_of(log)) {
+  for (const run of runsOf(log)) {
     const author = phrases.author(run.agent), { seq, kind, atoms, other, from, to, at, size } = run;
     author.run = { seq, lamport: run.lamport, silent: kind > UNDELETE };
     if (kind <= UNDELETE) {

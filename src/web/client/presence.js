@@ -12,15 +12,15 @@ const decoder = new TextDecoder();
 const ROOT = { agent: 0n, seq: 0xffffffffffffffffn };
 
 /** A stable cursor as text. */
-export function format_cursor({ agent, seq, side }) {
+export function formatCursor({ agent, seq, side }) {
   return `${agent.toString(16)}.${seq === ROOT.seq ? "" : seq}.${side === "before" ? "b" : "a"}`;
 }
 
-const is_text = (value) => typeof value === "string";
+const isText = (value) => typeof value === "string";
 
 /** Parses a cursor; null if the string is not one. */
-export function parse_cursor(text) {
-  const found = is_text(text) && /^([0-9a-f]{1,16})\.(\d{0,15})\.([ab])$/.exec(text);
+export function parseCursor(text) {
+  const found = isText(text) && /^([0-9a-f]{1,16})\.(\d{0,15})\.([ab])$/.exec(text);
   if (!found) return null;
   const [, agent, seq, side] = found;
   return { agent: BigInt(`0x${agent}`), seq: seq === "" ? ROOT.seq : BigInt(seq),
@@ -80,7 +80,7 @@ export class Presence {
     for (const { who, state } of entries) {
       const id = who.toString(16);
       if (who === own) continue;
-      const read = state === null ? null : parse_state(state);
+      const read = state === null ? null : parseState(state);
       if (read === null) {
         this.before.delete(id);
         changed = this.there.delete(id) || changed;
@@ -120,7 +120,7 @@ export class Presence {
   // A caret sticks to the character after it, so it moves along with typing and need not be sent again. The ends of a
   // selection stick to the selected text.
   #stable({ anchor, head = anchor }) {
-    const stable = (index, other) => format_cursor(this.document.cursor(index, index > other ? "after" : "before"));
+    const stable = (index, other) => formatCursor(this.document.cursor(index, index > other ? "after" : "before"));
     return { anchor: stable(anchor, head), head: stable(head, anchor) };
   }
 
@@ -137,17 +137,17 @@ const COLOR = /^(#[\da-f]{3,8}|[a-z]+|(rgba?|hsla?|hwb|(ok)?l(ab|ch))\([^()]*\))
 // Validates the fields that pages rely on; undefined means invalid. A colour must not use a CSS variable, because its
 // fallback could be any URL, which the page would then fetch.
 const FIELDS = {
-  name: (value) => (is_text(value) ? value : undefined),
-  color: (value) => (is_text(value) && COLOR.test(value) ? value : undefined),
+  name: (value) => (isText(value) ? value : undefined),
+  color: (value) => (isText(value) && COLOR.test(value) ? value : undefined),
   cursor(value) {
-    const anchor = parse_cursor(value?.anchor);
-    const head = anchor && (value.head === value.anchor ? anchor : parse_cursor(value.head));
+    const anchor = parseCursor(value?.anchor);
+    const head = anchor && (value.head === value.anchor ? anchor : parseCursor(value.head));
     return head ? { anchor, head } : undefined;
   },
 };
 
 // Other clients can send anything. Ignore a state that is not an object, and drop invalid fields.
-function parse_state(bytes) {
+function parseState(bytes) {
   let state;
   try {
     state = JSON.parse(decoder.decode(bytes));

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Recovery copies: what this device keeps of a document whose epoch or branch has ended, or whose edits were refused.
-import { FIRST_EPOCH, same_epoch } from "./epochs.js";
+import { FIRST_EPOCH, sameEpoch } from "./epochs.js";
 import { Merged } from "./merged.js";
-import { write_version } from "./versions.js";
+import { writeVersion } from "./versions.js";
 
 export const REFUSED = "refused"; // the reason of a copy with edits that the user may not make
 
@@ -11,10 +11,10 @@ export const REFUSED = "refused"; // the reason of a copy with edits that the us
  * the refused edits, because the user may no longer be allowed to read the rest. The second argument says why the life
  * ends.
  */
-export function copy_of_life(life, { reason, version }) {
+export function copyOfLife(life, { reason, version }) {
   const { doc, ledger } = life, epoch = life.epoch ?? FIRST_EPOCH, at = Date.now();
   if (reason === REFUSED) {
-    const delta = doc.deltaSince(write_version(version)), text = text_of(doc, life.waiting([], version), version);
+    const delta = doc.deltaSince(writeVersion(version)), text = textOf(doc, life.waiting([], version), version);
     return text === "" ? null : { epoch, text, delta, at, reason };
   }
   const text = doc.text();
@@ -25,16 +25,16 @@ export function copy_of_life(life, { reason, version }) {
  * Returns a recovery copy of one epoch's saved rows, plus what a life held of that epoch. If they refer to missing
  * text, another tab has moved that text to an earlier copy. doc: an empty one. read(doc, delta): applies a delta.
  */
-export function copy_of_rows(doc, read, rows, { epoch, delta = null, at = Date.now(), reason }, copies) {
+export function copyOfRows(doc, read, rows, { epoch, delta = null, at = Date.now(), reason }, copies) {
   const lacks = (each) => read(doc, each.delta).parked > 0;
   if ((delta === null ? rows : [{ delta }, ...rows]).filter(lacks).length > 0)
-    copies.filter((each) => same_epoch(each.epoch, epoch)).forEach(lacks);
+    copies.filter((each) => sameEpoch(each.epoch, epoch)).forEach(lacks);
   return { epoch: epoch ?? FIRST_EPOCH, text: doc.text(), delta: doc.deltaSince(), at, reason };
 }
 
 // Returns the text that some edits wrote after a version, one piece per line, or the whole text if that cannot be
 // determined. Modifies the document, which must not be used afterwards. edits: [{ agent, ... }].
-function text_of(doc, edits, version) {
+function textOf(doc, edits, version) {
   const whole = doc.text(), wrote = new Merged(0);
   try {
     const undos = [...new Set(edits.map(({ agent }) => agent))].map((agent) => {

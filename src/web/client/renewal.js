@@ -2,16 +2,16 @@
 // A renewed document starts with its previous text (docs/reference/http-api.md). If someone was typing at that moment,
 // their earlier edits are in that text and the later ones are not. No message says which are missing, so we find out by
 // undoing edits until the two texts are equal.
-import { read_version, write_version } from "./versions.js";
+import { readVersion, writeVersion } from "./versions.js";
 
 const RESERVED = 1n << 63n; // agents from this id up only write the initial text of documents
 const ATOMS_MAX = 16384n; // the most that can be in flight
 
 /** Applies the initial text of `doc` to the empty document `begun`. */
-export function apply_beginning(begun, doc) {
-  const version = read_version(doc.version());
+export function applyBeginning(begun, doc) {
+  const version = readVersion(doc.version());
   for (const agent of version.keys()) if (agent >= RESERVED) version.delete(agent);
-  const delta = doc.deltaSince(write_version(version)); // in the right order, however long the text is
+  const delta = doc.deltaSince(writeVersion(version)); // in the right order, however long the text is
   if (delta.length > 0) begun.apply(delta, { patches: false });
 }
 
@@ -20,9 +20,9 @@ export function apply_beginning(begun, doc) {
  * if `text` differs in other ways. left: for other authors with missing edits, the seq up to which `text` has them;
  * those authors reapply their own edits.
  */
-export function changes_upon(text, doc, agent, { version, left }) {
+export function changesUpon(text, doc, agent, { version, left }) {
   const changes = [], undone = [];
-  const steps_of = (by) => {
+  const stepsOf = (by) => {
     const end = doc.nextSeq(by), least = end - ATOMS_MAX, known = left.get(by) ?? version.get(by) ?? 0n, steps = [];
     for (let at = known > least ? known : least; at < end; at++) steps.push(by, at, at + 1n);
     const all = new Uint8Array(BigUint64Array.from(steps).buffer);
@@ -30,8 +30,8 @@ export function changes_upon(text, doc, agent, { version, left }) {
     return undone.at(-1);
   };
   try {
-    for (const other of left.keys()) if (other !== agent) for (const steps = steps_of(other); steps.undo() !== null;);
-    const own = steps_of(agent);
+    for (const other of left.keys()) if (other !== agent) for (const steps = stepsOf(other); steps.undo() !== null;);
+    const own = stepsOf(agent);
     while (doc.length !== text.length || doc.text() !== text) if (own.undo() === null) return null;
     for (let step; (step = own.redo()) !== null;) changes.push(...step.patches);
     return changes;
@@ -43,7 +43,7 @@ export function changes_upon(text, doc, agent, { version, left }) {
 }
 
 /** Applies changes to a document's initial text, as one of its agents. Returns the delta. */
-export function make_changes(changes, begun, doc, agent) {
+export function makeChanges(changes, begun, doc, agent) {
   const said = doc.deltaOwn(agent, 0n);
   if (said.length > 0) begun.apply(said, { patches: false });
   begun.setAgent(agent);

@@ -9,16 +9,16 @@
 // When an epoch or a branch ends, a new life is created and filled by the node; then the two are swapped (life.js). The
 // room and the keeper serve one life after the other. This object is the host that room.js and keeper.js describe.
 import { difference } from "./difference.js";
-import { hold, hold_later } from "./emitter.js";
-import { compare_epochs, FIRST_EPOCH, latest_epoch, rows_of, same_epoch } from "./epochs.js";
-import { in_time, Keeper } from "./keeper.js";
+import { hold, holdLater } from "./emitter.js";
+import { compareEpochs, FIRST_EPOCH, latestEpoch, rowsOf, sameEpoch } from "./epochs.js";
+import { inTime, Keeper } from "./keeper.js";
 import { Life } from "./life.js";
 import { Merged } from "./merged.js";
-import { copy_of_life, copy_of_rows, REFUSED } from "./recovery.js";
-import { apply_beginning, changes_upon, make_changes } from "./renewal.js";
+import { copyOfLife, copyOfRows, REFUSED } from "./recovery.js";
+import { applyBeginning, changesUpon, makeChanges } from "./renewal.js";
 import { Room } from "./room.js";
 import { Tabs } from "./tabs.js";
-import { read_version, write_version } from "./versions.js";
+import { readVersion, writeVersion } from "./versions.js";
 import { DURABLE, MANAGE, NONE, WRITE } from "./wire.js";
 
 const ABSENCE_MS = 30000; // after a longer one, the "merged" event says what others wrote meanwhile
@@ -63,28 +63,28 @@ export class Replication {
   changed = () => this.#document.emit("pending", this.#document.pending);
   failed = (error) => this.on.failed({ reason: "not_kept", detail: String(error) });
   gone = (life) => this.#document.destroyed || this.#tabs?.over(life);
-  ours = (rows, life = this.life) => rows_of(rows, life, this.#session.urls);
+  ours = (rows, life = this.life) => rowsOf(rows, life, this.#session.urls);
   row = (since) => ({ ...this.#home, delta: this.life.doc.deltaSince(since ?? undefined), own: [] });
-  waiting = (rows) => this.life.waiting(rows, read_version(this.room.kept.version));
+  waiting = (rows) => this.life.waiting(rows, readVersion(this.room.kept.version));
   replica = () => this.#next ?? this.life;
   earlier = () => this.life.ledger.earlier(this.life.agent);
   keep = () => this.keeper.touch();
-  later = hold_later;
+  later = holdLater;
   refused = () => this.#next === null && this.life.ledger.summary().count > 0;
   presence = (entries, own, all) => this.#document.presence.hear(entries, own, all);
 
   // ------------------------------------------------------------------------------------------------------- loading
 
   async load() {
-    const { core, store, load_full_core } = this.#options, { name } = this.#document;
+    const { core, store, loadFullCore } = this.#options, { name } = this.#document;
     try {
-      const kept = in_time(store.load(name), LOADING_MS).catch((error) => ({ meta: null, rows: [], error }));
+      const kept = inTime(store.load(name), LOADING_MS).catch((error) => ({ meta: null, rows: [], error }));
       this.#core = await core;
-      await this.#load_kept(kept).catch(async (error) => {
+      await this.#loadKept(kept).catch(async (error) => {
         if (error.status !== "UNSUPPORTED") throw error;
-        this.#core = await load_full_core();
+        this.#core = await loadFullCore();
         this.#complete = true;
-        await this.#load_kept(kept);
+        await this.#loadKept(kept);
       });
     } catch (error) {
       this.on.failed({ reason: "not_loaded", detail: String(error), permanent: true });
@@ -94,37 +94,37 @@ export class Replication {
 
   // Rows of the latest epoch are loaded; older ones become recovery copies. If the storage fails or does not answer,
   // the document starts empty and merges the rows when the storage works again.
-  async #load_kept(kept) {
+  async #loadKept(kept) {
     const { meta: last, rows: all, error } = await kept, life = { clusters: [] };
     const rows = this.ours(all, life), { clusters } = life;
     const meta = all.length === 0 || last?.cluster === clusters[0] ? last : null;
     this.#strays = all.filter((row) => !rows.includes(row));
-    const epoch = latest_epoch(rows);
-    const now = rows.filter((row) => same_epoch(row.epoch, epoch)), over = rows.filter((row) => !now.includes(row));
+    const epoch = latestEpoch(rows);
+    const now = rows.filter((row) => sameEpoch(row.epoch, epoch)), over = rows.filter((row) => !now.includes(row));
     this.#begin(this.#create(epoch, clusters));
     const { ledger } = this.life, { name } = this.#document, first = this.life.load(now);
     this.#seen = meta?.seen ?? null;
     this.#person = meta?.person ?? null;
-    if (meta?.version) ledger.settle(read_version(meta.version), meta.disks);
-    if (meta?.acked) for (const [agent, end] of read_version(meta.acked)) ledger.reach(DURABLE, agent, end);
+    if (meta?.version) ledger.settle(readVersion(meta.version), meta.disks);
+    if (meta?.acked) for (const [agent, end] of readVersion(meta.acked)) ledger.reach(DURABLE, agent, end);
     this.room = new Room(name, this, { level: ledger.level, kept: meta });
-    const copies = this.right < WRITE ? await in_time(this.#options.store.copies(name)).catch(() => []) : [];
+    const copies = this.right < WRITE ? await inTime(this.#options.store.copies(name)).catch(() => []) : [];
     this.#document.refused = copies.filter(({ reason }) => reason === REFUSED);
     this.keeper = new Keeper(this.#options.store, name, this);
     this.keeper.note(now, first);
-    for (const { epoch } of over) this.keeper.set_aside({ epoch, clusters }, { reason: "epoch" });
+    for (const { epoch } of over) this.keeper.setAside({ epoch, clusters }, { reason: "epoch" });
     hold(() => {
       if (this.right < MANAGE) this.#document.emit("access", this.#document.access);
       if (error) this.keeper.refused(error);
-      if (!this.#document.destroyed) this.#begin_telling();
+      if (!this.#document.destroyed) this.#beginTelling();
     });
   }
 
-  #begin_telling() {
+  #beginTelling() {
     const { scope, tabs } = this.#options, { name, agent, offline, token } = this.#document;
     try {
       if (tabs)
-        this.#tabs = new Tabs(scope, name, agent, () => this.#home, (message) => hold(() => this.#hear_tab(message)));
+        this.#tabs = new Tabs(scope, name, agent, () => this.#home, (message) => hold(() => this.#hearTab(message)));
       this.#tabs?.hello(this.version());
     } catch { // some browsers refuse this to a page that may store nothing
       this.#tabs = null;
@@ -153,7 +153,7 @@ export class Replication {
   // Creates the next life, or replaces it. clusters: given only if the cluster has changed.
   #prepare(epoch, given, clusters) {
     const before = this.#next;
-    this.#set_synced(false);
+    this.#setSynced(false);
     this.#next = this.#create(epoch, clusters);
     this.#next.given = clusters ? given : before?.given ?? given;
     before?.free();
@@ -161,24 +161,24 @@ export class Replication {
 
   // Swaps the lives and keeps a recovery copy of the old one. A renewed document starts with the old text; edits that
   // came too late to be included are reapplied in the new life.
-  #take_next() {
+  #takeNext() {
     this.hurry(); // the page may close before the copy is stored
     const { life } = this, { doc, epoch, agent } = life, next = this.#next, { reason } = next.given;
-    const text = doc.text(), elsewhere = reason === "cluster", copy = copy_of_life(life, next.given);
+    const text = doc.text(), elsewhere = reason === "cluster", copy = copyOfLife(life, next.given);
     if (reason === REFUSED && copy !== null) this.#document.refused.push(copy);
     const begun = this.#core.create({ name: this.#document.name, epoch: next.epoch });
-    apply_beginning(begun, next.doc);
-    const is_same = same_epoch(epoch, next.epoch), deleted = reason === "epoch" && !is_same && begun.length === 0;
-    const changes = elsewhere || reason === REFUSED || begun.length === 0 || is_same ? null
-      : changes_upon(begun.text(), doc, agent, next.given);
+    applyBeginning(begun, next.doc);
+    const isSame = sameEpoch(epoch, next.epoch), deleted = reason === "epoch" && !isSame && begun.length === 0;
+    const changes = elsewhere || reason === REFUSED || begun.length === 0 || isSame ? null
+      : changesUpon(begun.text(), doc, agent, next.given);
     this.#next = null;
     this.#begin(next);
-    this.keeper.set_aside(life, copy ?? { reason });
+    this.keeper.setAside(life, copy ?? { reason });
     this.keeper.touch();
     if (elsewhere) this.keeper.doubt(true); // this device may have rows of the new cluster's document
     const whole = next.doc.deltaSince();
     if (whole.length > 0) this.keeper.add({ ...this.#home, delta: whole, own: [] });
-    if (changes?.length > 0) this.#document.edit_elsewhere((by) => make_changes(changes, begun, next.doc, by), text);
+    if (changes?.length > 0) this.#document.editElsewhere((by) => makeChanges(changes, begun, next.doc, by), text);
     else this.on.changed(difference(text, next.doc.text()));
     begun.destroy();
     if (changes === null) this.on.refuse({ reason });
@@ -193,23 +193,23 @@ export class Replication {
     try {
       return doc.apply(delta, options);
     } catch (error) {
-      if (error.status === "UNSUPPORTED" && this.#complete === null) this.#change_core();
+      if (error.status === "UNSUPPORTED" && this.#complete === null) this.#changeCore();
       throw error;
     }
   }
 
-  async #change_core() {
+  async #changeCore() {
     this.#complete = false;
     this.room.hold();
     try {
-      this.#core = await this.#options.load_full_core();
+      this.#core = await this.#options.loadFullCore();
       this.#complete = true;
     } catch (error) {
       this.#complete = null;
       this.on.failed({ reason: "not_loaded", detail: String(error) });
     }
     if (this.#document.destroyed) return;
-    if (!this.#complete) this.room.join_later();
+    if (!this.#complete) this.room.joinLater();
     else hold(() => {
       this.life.move(this.#core, this.life.epoch);
       if (this.#next !== null) this.#prepare(this.#next.epoch);
@@ -226,8 +226,8 @@ export class Replication {
     if (life.signed === author) return;
     if (life.doc.nextSeq(life.agent) > 0n) {
       this.flush();
-      life.change_agent();
-      this.room.begin_agent();
+      life.changeAgent();
+      this.room.beginAgent();
     }
     life.sign(author);
   }
@@ -236,7 +236,7 @@ export class Replication {
   edited(changes) {
     this.life.edited();
     this.#merged?.note(changes, false);
-    this.#set_synced(false);
+    this.#setSynced(false);
     if (!this.scheduled) queueMicrotask(() => this.flush());
     this.scheduled = true;
   }
@@ -269,7 +269,7 @@ export class Replication {
     await this.keeper?.close();
     this.life?.free();
     this.#next?.free();
-    if (this.#options.owns_store) this.#options.store.close();
+    if (this.#options.ownsStore) this.#options.store.close();
   }
 
   // ----------------------------------------------------------------------------------------------- for the keeper
@@ -282,13 +282,13 @@ export class Replication {
 
   meta() {
     const { token, version, right } = this.room.kept, { ledger } = this.life;
-    return { cluster: this.#home.cluster, token, version, acked: write_version(ledger.beyond(read_version(version))),
+    return { cluster: this.#home.cluster, token, version, acked: writeVersion(ledger.beyond(readVersion(version))),
       seen: this.#seen, used: Date.now(), disks: ledger.summary().replicated, right, person: this.#person };
   }
 
   // Another tab's rows may name the epoch before a node does.
   epoch(rows) {
-    const latest = this.life.epoch === null ? latest_epoch(rows) : null;
+    const latest = this.life.epoch === null ? latestEpoch(rows) : null;
     if (latest !== null) this.adopt(latest);
     return this.life.epoch;
   }
@@ -304,7 +304,7 @@ export class Replication {
     const doc = this.#core.create({ name: this.#document.name, epoch });
     try {
       const read = (...delta) => this.#read(...delta, { patches: false });
-      return copy_of_rows(doc, read, rows, { ...lost, epoch }, copies);
+      return copyOfRows(doc, read, rows, { ...lost, epoch }, copies);
     } finally {
       doc.destroy();
     }
@@ -321,7 +321,7 @@ export class Replication {
       this.#came = null;
       if (changes !== null) {
         this.on.changed(changes);
-        this.#set_synced(false);
+        this.#setSynced(false);
       }
     }
   }
@@ -332,7 +332,7 @@ export class Replication {
     const { doc } = this.life, { length } = doc;
     const before = this.#filling && length < FILLING_LENGTH_MAX ? doc.text() : null;
     const { atoms, parked, patches } = this.#read(doc, delta, { patches: before === null });
-    if (parked > 0) this.keeper?.keep_apart();
+    if (parked > 0) this.keeper?.keepApart();
     if (atoms === 0) return parked > 0;
     const changes = before === null ? this.life.changes(patches, length) : difference(before, doc.text());
     this.#came = (this.#came ?? []).concat(changes);
@@ -358,9 +358,9 @@ export class Replication {
     return false;
   }
 
-  #hear_tab(message) {
+  #hearTab(message) {
     const { life } = this, { ledger } = life, { kind, epoch, version, delta, own } = message;
-    if (this.#document.destroyed || this.ours([message]).length === 0 || !same_epoch(epoch, life.epoch)) return;
+    if (this.#document.destroyed || this.ours([message]).length === 0 || !sameEpoch(epoch, life.epoch)) return;
     if (epoch !== null && life.epoch === null) this.adopt(epoch);
     if (kind === "acked") {
       if (ledger.reach(DURABLE, message.agent, message.end)) this.keeper.touch("acked");
@@ -382,7 +382,7 @@ export class Replication {
   // The epoch is now known, and everything written so far belongs to it. Rewrite the rows to record that, or they would
   // count as part of whichever epoch comes next.
   adopt(epoch) {
-    if (compare_epochs(epoch, FIRST_EPOCH) !== 0) this.life.move(this.#core, epoch);
+    if (compareEpochs(epoch, FIRST_EPOCH) !== 0) this.life.move(this.#core, epoch);
     this.life.epoch = epoch;
     if (!this.replica().empty) this.keeper.doubt(true);
   }
@@ -415,24 +415,24 @@ export class Replication {
       return null;
     this.#person = person ?? this.#person;
     if (clusters.length === 0) return false;
-    const is_its = ({ clusters: ids }) => ids.length === 0 || ids.some((id) => clusters.includes(id));
-    const strays = this.#strays.splice(0), is_kept = strays.some(({ cluster }) => clusters.includes(cluster));
+    const isIts = ({ clusters: ids }) => ids.length === 0 || ids.some((id) => clusters.includes(id));
+    const strays = this.#strays.splice(0), isKept = strays.some(({ cluster }) => clusters.includes(cluster));
     for (const { epoch, cluster, at } of strays) // rows with another URL belong to another document
       if (this.#session.urls.includes(at) && !clusters.includes(cluster))
-        this.keeper.set_aside({ epoch, clusters: [cluster] }, { reason: "cluster" });
-    if (this.#next?.given.reason === "cluster" && is_its(this.life)) { // back at a node of the earlier cluster
+        this.keeper.setAside({ epoch, clusters: [cluster] }, { reason: "cluster" });
+    if (this.#next?.given.reason === "cluster" && isIts(this.life)) { // back at a node of the earlier cluster
       this.#next.free();
       this.#next = null;
       return true;
     }
     const life = this.replica(), [before] = life.clusters;
-    if (!is_its(life) && !life.empty) {
+    if (!isIts(life) && !life.empty) {
       this.#prepare(FIRST_EPOCH, { reason: "cluster" }, clusters);
       return true;
     }
     life.clusters = clusters;
     if (before === clusters[0] || life !== this.life) return false;
-    if (is_kept || !life.empty) this.keeper.doubt(true); // write the rows again, with the cluster's id
+    if (isKept || !life.empty) this.keeper.doubt(true); // write the rows again, with the cluster's id
     this.#tabs?.hello(this.version());
     return false;
   }
@@ -450,7 +450,7 @@ export class Replication {
     this.#seen = Date.now();
     this.#merged = null;
     this.#filling = false;
-    this.#set_synced(false);
+    this.#setSynced(false);
     this.#document.presence.clear();
     this.changed();
   }
@@ -458,25 +458,25 @@ export class Replication {
   synced(equal) {
     if (this.#next !== null) {
       if (!equal) return;
-      this.#take_next();
+      this.#takeNext();
     }
     this.#filling = false;
     this.#seen = Date.now();
-    this.#set_synced(equal);
+    this.#setSynced(equal);
     const merged = equal ? this.#merged?.summary() : null;
     if (equal) this.#merged = null;
     if (merged) this.#document.emit("merged", merged);
   }
 
-  #set_synced(equal) {
+  #setSynced(equal) {
     const synced = equal && this.life.ledger.summary().count === 0, document = this.#document;
     if (document.synced === synced) return;
     document.synced = synced;
     document.emit("synced", synced);
   }
 
-  give_up(reason, epoch, version, left) {
-    this.#prepare(epoch ?? FIRST_EPOCH, { reason, version: read_version(version), left });
+  giveUp(reason, epoch, version, left) {
+    this.#prepare(epoch ?? FIRST_EPOCH, { reason, version: readVersion(version), left });
   }
 
   // A user who may no longer read keeps only their own edits that no node has.
@@ -484,10 +484,10 @@ export class Replication {
     if (right === NONE && !this.life.empty) {
       this.#next?.free();
       this.#next = null;
-      this.#prepare(null, { reason: REFUSED, version: read_version(this.room.kept.version) });
-      this.#take_next();
+      this.#prepare(null, { reason: REFUSED, version: readVersion(this.room.kept.version) });
+      this.#takeNext();
     }
-    if (right === NONE) this.#document.forget_copies();
+    if (right === NONE) this.#document.forgetCopies();
     this.keeper.touch();
     this.#document.emit("access", this.#document.access);
   }

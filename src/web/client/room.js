@@ -20,8 +20,8 @@
 //                             cluster, so the room must not send it; null if it belongs to another person
 //     joined(empty, fresh), closed()   fresh: this device has never had any of the node's content
 //     synced(equal)           whether the node held exactly what is here, at a POINT
-//     keep()                  token and token_version of the room changed: save them for the next JOIN
-//     give_up(reason, epoch, version, left)  the replica's epoch or branch has ended, or it has edits that the user may
+//     keep()                  token and tokenVersion of the room changed: save them for the next JOIN
+//     giveUp(reason, epoch, version, left)  the replica's epoch or branch has ended, or it has edits that the user may
 //                             not make ("refused"): keep a copy and start over, empty, in this epoch (null: not known
 //                             yet). version: what a node had of the replica at the last POINT. left: for authors with
 //                             edits that the new epoch's initial text lacks, the seq up to which it has them
@@ -30,12 +30,12 @@
 //     presence(entries, own, all)  who is there; own: the number of this client; all: the list is complete
 //     error(error, stuck)     { code, reason, detail, permanent }; stuck: nothing more gets through because of it
 //     later(ms, call)         sets a timer; returns a function that cancels it
-import { bytes_of_hex, equal_bytes, with_last } from "./bytes.js";
+import { bytesOfHex, equalBytes, withLast } from "./bytes.js";
 import * as CODE from "./codes.js";
 import { FIRST_EPOCH } from "./epochs.js";
 import { DURABLE, MANAGE, NONE, WRITE } from "./wire.js";
 import { MalformedError } from "./msgpack.js";
-import { covers, overlap_version, read_version, write_version } from "./versions.js";
+import { covers, overlapVersion, readVersion, writeVersion } from "./versions.js";
 
 const PIECE_BYTES = 32768; // the smallest size that the core can split a delta into
 const AGENT_BYTES = 12; // in a version, at most
@@ -47,6 +47,8 @@ const RESTARTS_MAX = 3; // how often in a row a replica may start over without e
 const SOON_MS = 1000; // before asking whether the node has the edits that came from another tab
 
 const EMPTY = new Uint8Array();
+const HANDLERS = { DELTA: "onDelta", ACK: "onAck", POINT: "onPoint", RESYNC: "onResync", PRESENCE: "onPresence",
+  EPOCH: "onEpoch", RIGHTS: "onRights" };
 
 export class Room {
   // host: see above. level: the goal for each edit; 1 is durable, n >= 2 is on n disks. kept: the saved { token,
@@ -54,35 +56,35 @@ export class Room {
   constructor(name, host, { level = DURABLE, kept = null } = {}) {
     Object.assign(this, { name, host, level });
     this.token = kept?.token ?? null;
-    this.token_version = kept?.version ?? EMPTY;
+    this.tokenVersion = kept?.version ?? EMPTY;
     this.right = kept?.right ?? MANAGE; // the user's; a node without access control reports none
     this.reached = 0n; // own atoms below this seq have reached the goal, on any connection
     this.cancel = new Map(); // timers by name
     this.reset("out");
     this.link = null; // of the connection; see open()
     this.presence = null; // the number by which others know this client
-    this.retry_ms = RETRY_MS;
+    this.retryMs = RETRY_MS;
     this.restarts = 0; // times in a row that the replica has started over
   }
 
   /** The state to save for the next JOIN, even after a restart. */
   get kept() {
-    return { token: this.token, version: this.token_version, right: this.right };
+    return { token: this.token, version: this.tokenVersion, right: this.right };
   }
 
   // Resets to the state before the first message of a connection.
   reset(state) {
     this.state = state;
     this.number = null; // of the room
-    this.node_version = new Map(); // as of the last JOINED or POINT
-    this.sent = []; // { number, bytes, own_end, level }, without those that reached the level wanted
+    this.nodeVersion = new Map(); // as of the last JOINED or POINT
+    this.sent = []; // { number, bytes, ownEnd, level }, without those that reached the level wanted
     this.last = 0; // number of the last DELTA
-    this.flying_bytes = 0; // sent and not durable
+    this.flyingBytes = 0; // sent and not durable
     this.backlog?.return();
     this.backlog = null; // generator of what the node lacks; null: only own edits are left
-    this.sent_seq = 0n; // own atoms below this were sent
+    this.sentSeq = 0n; // own atoms below this were sent
     this.earlier = new Map(); // agents of earlier pages whose edits still need an ack
-    this.earlier_level = -1; // the level that they have reached
+    this.earlierLevel = -1; // the level that they have reached
     this.whole = Infinity; // number of the DELTA that completed the backlog
     this.asked = false; // SYNC was sent: its POINT says what the node lacks
     this.astray = 0; // POINTs in a row that named edits which are missing here
@@ -108,7 +110,7 @@ export class Room {
 
   // --------------------------------------------------------------------------------------------------- connections
 
-  // A node sent HELLO. link: { send(message), ref(), clusters, person, frame_bytes, gather_bytes, expired() }.
+  // A node sent HELLO. link: { send(message), ref(), clusters, person, frameBytes, gatherBytes, expired() }.
   // expired() says whether the document's token has expired; if so, the room is reopened once there is a new one.
   open(link) {
     if (this.state === "ended") return;
@@ -125,7 +127,7 @@ export class Room {
   // From now on, assume that no node has any of the local content.
   forget() {
     this.token = null;
-    this.token_version = EMPTY;
+    this.tokenVersion = EMPTY;
     this.reached = 0n;
   }
 
@@ -150,8 +152,8 @@ export class Room {
 
   // The local version, cut to fit in a frame. The node resends everything by the agents that are left out.
   held() {
-    const version = [...read_version(this.host.replica().doc.version())];
-    return write_version(new Map(version.slice(-(this.link.frame_bytes / AGENT_BYTES - 99))));
+    const version = [...readVersion(this.host.replica().doc.version())];
+    return writeVersion(new Map(version.slice(-(this.link.frameBytes / AGENT_BYTES - 99))));
   }
 
   join() {
@@ -162,18 +164,18 @@ export class Room {
       version: this.held(), token: empty ? null : this.token });
   }
 
-  join_later() {
+  joinLater() {
     this.unsubscribe();
     this.reset("out");
-    this.start("join", this.retry_ms, () => this.link && this.join());
-    this.retry_ms = Math.min(2 * this.retry_ms, RETRY_MAX_MS);
+    this.start("join", this.retryMs, () => this.link && this.join());
+    this.retryMs = Math.min(2 * this.retryMs, RETRY_MAX_MS);
   }
 
   /** Stops receiving because a delta could not be read. resume() fetches everything again. */
   hold() {
     this.unsubscribe();
     this.reset("out");
-    [this.token, this.token_version] = [null, EMPTY];
+    [this.token, this.tokenVersion] = [null, EMPTY];
     this.host.synced(false);
   }
 
@@ -195,10 +197,10 @@ export class Room {
   }
 
   // The replica has switched to a new agent.
-  begin_agent() {
+  beginAgent() {
     this.reached = 0n;
-    for (const sent of this.sent) sent.own_end = 0n;
-    if (this.state === "in") this.push(this.node_version);
+    for (const sent of this.sent) sent.ownEnd = 0n;
+    if (this.state === "in") this.push(this.nodeVersion);
   }
 
   // Edits by others arrived from another tab or the storage. Their authors may not be connected.
@@ -209,60 +211,60 @@ export class Room {
   // Sends everything that a version lacks, plus own atoms that have not reached the goal.
   push(version) {
     const { doc, agent } = this.host.replica();
-    const known = overlap_version(version, (of) => doc.nextSeq(of), agent);
+    const known = overlapVersion(version, (of) => doc.nextSeq(of), agent);
     if (known.get(agent) > this.reached) known.set(agent, this.reached);
     this.earlier = this.host.earlier();
-    this.earlier_level = -1;
+    this.earlierLevel = -1;
     this.whole = Infinity;
     // Resending the last atom is enough: an ack for something that the node already had covers all that it had.
     for (const [of, end] of this.earlier) if ((known.get(of) ?? 0n) >= end) known.set(of, end - 1n);
-    this.read_from(known);
+    this.readFrom(known);
     this.pump();
   }
 
-  read_from(version) {
+  readFrom(version) {
     this.backlog?.return();
-    this.backlog = with_last(this.host.replica().doc.deltas(write_version(version), PIECE_BYTES));
+    this.backlog = withLast(this.host.replica().doc.deltas(writeVersion(version), PIECE_BYTES));
   }
 
-  // Returns the next delta to send, or null. Once it is sent, so are all own atoms below `sent_seq`.
+  // Returns the next delta to send, or null. Once it is sent, so are all own atoms below `sentSeq`.
   piece() {
     const { doc, agent } = this.host.replica();
     if (this.backlog !== null) {
       const { value, done } = this.backlog.next();
       if (done || value[1]) {
         this.backlog = null;
-        this.sent_seq = doc.nextSeq(agent); // the reader has reached the current end
+        this.sentSeq = doc.nextSeq(agent); // the reader has reached the current end
       }
       if (!done) return value[0];
     }
     const next = doc.nextSeq(agent);
-    if (this.sent_seq >= next) return null;
-    const delta = doc.deltaOwn(agent, this.sent_seq);
+    if (this.sentSeq >= next) return null;
+    const delta = doc.deltaOwn(agent, this.sentSeq);
     if (delta.length > PIECE_BYTES) {
-      this.read_from(read_version(doc.version()).set(agent, this.sent_seq));
+      this.readFrom(readVersion(doc.version()).set(agent, this.sentSeq));
       return this.piece();
     }
-    this.sent_seq = next;
+    this.sentSeq = next;
     return delta;
   }
 
   pump() {
     if (this.refused || this.full || this.right < WRITE) return;
-    const window = Math.min(WINDOW_BYTES, this.link.gather_bytes / 2);
-    while (this.flying_bytes === 0 || this.flying_bytes < window) {
+    const window = Math.min(WINDOW_BYTES, this.link.gatherBytes / 2);
+    while (this.flyingBytes === 0 || this.flyingBytes < window) {
       const delta = this.piece();
       if (delta === null) return;
-      const own_end = this.backlog === null ? this.sent_seq : 0n;
-      this.sent.push({ number: ++this.last, bytes: delta.length, flying: true, own_end });
+      const ownEnd = this.backlog === null ? this.sentSeq : 0n;
+      this.sent.push({ number: ++this.last, bytes: delta.length, flying: true, ownEnd });
       if (this.backlog === null) this.whole = Math.min(this.whole, this.last);
-      this.flying_bytes += delta.length;
+      this.flyingBytes += delta.length;
       this.link.send({ type: "DELTA", room: this.number, number: this.last, delta });
     }
   }
 
   // Sends our presence state to the others in the room: bytes, or null to leave the list.
-  tell_presence(state) {
+  tellPresence(state) {
     if (this.state === "in" && this.presence !== null) this.link.send({ type: "PRESENCE", room: this.number, state });
   }
 
@@ -287,56 +289,56 @@ export class Room {
 
   handle(message) {
     if (message.type === "JOINED") {
-      if (this.state === "joining" && message.ref === this.ref) this.on_joined(message);
-    } else if (message.type === "ERROR") this.on_error(message);
-    else if (this.state === "in") this[`on_${message.type.toLowerCase()}`]?.(message);
+      if (this.state === "joining" && message.ref === this.ref) this.onJoined(message);
+    } else if (message.type === "ERROR") this.onError(message);
+    else if (this.state === "in") this[HANDLERS[message.type]]?.(message);
   }
 
-  on_joined({ room, epoch, version, token, presence, right }) {
+  onJoined({ room, epoch, version, token, presence, right }) {
     const { epoch: known, empty } = this.host.replica();
     this.state = "in";
     this.number = room;
     if (known === null) this.host.adopt(epoch.slice());
-    else if (!equal_bytes(epoch, known)) {
+    else if (!equalBytes(epoch, known)) {
       if (!empty) return this.resume(); // another tab named it since JOIN was sent
       this.host.renew(epoch.slice());
     }
     this.presence = presence;
     const current = token.length > 0 && version.length === 0; // the node holds what the token stands for
-    this.node_version = read_version(current ? this.token_version : version);
+    this.nodeVersion = readVersion(current ? this.tokenVersion : version);
     if (token.length > 0) this.token = token.slice();
-    this.note(DURABLE, this.node_version.get(this.host.replica().agent) ?? 0n);
-    this.host.holds(this.node_version);
+    this.note(DURABLE, this.nodeVersion.get(this.host.replica().agent) ?? 0n);
+    this.host.holds(this.nodeVersion);
     this.host.joined(empty, empty || known === null);
-    this.retry_ms = RETRY_MS;
+    this.retryMs = RETRY_MS;
     this.allow(right ?? MANAGE);
-    if (this.right >= WRITE || !this.host.refused()) return this.push(this.node_version);
-    this.token_version = write_version(this.node_version);
+    if (this.right >= WRITE || !this.host.refused()) return this.push(this.nodeVersion);
+    this.tokenVersion = writeVersion(this.nodeVersion);
     return this.lose("refused", new Map(), this.host.replica().epoch);
   }
 
-  on_delta({ deltas }) {
+  onDelta({ deltas }) {
     const { agent, doc } = this.host.replica(), before = doc.nextSeq(agent);
     this.host.remote(deltas);
     const now = this.host.replica();
-    if (now.agent === agent && now.doc.nextSeq(agent) !== before) this.give_up_branch("agent_conflict");
+    if (now.agent === agent && now.doc.nextSeq(agent) !== before) this.giveUpBranch("agent_conflict");
   }
 
-  on_ack({ level, number }) {
+  onAck({ level, number }) {
     this.missed = false;
     let end = 0n;
     for (const sent of this.sent) {
       if (sent.number > number) break;
-      if (sent.own_end > end) end = sent.own_end;
+      if (sent.ownEnd > end) end = sent.ownEnd;
       if (level < DURABLE || !sent.flying) continue;
       sent.flying = false;
-      this.flying_bytes -= sent.bytes;
+      this.flyingBytes -= sent.bytes;
     }
     if (level >= this.level) this.sent = this.sent.filter((sent) => sent.number > number);
     if (this.sent.length > SENT_MAX && !this.sent[1].flying) this.sent.shift();
     this.note(level, end);
-    if (number >= this.whole && level > this.earlier_level) {
-      this.earlier_level = level;
+    if (number >= this.whole && level > this.earlierLevel) {
+      this.earlierLevel = level;
       for (const [of, seq] of this.earlier) this.host.acked(level, seq, of);
     }
     this.pump();
@@ -348,20 +350,20 @@ export class Room {
     this.host.acked(level, seq);
   }
 
-  on_point({ version, digest, token }) {
+  onPoint({ version, digest, token }) {
     const { doc, agent } = this.host.replica();
-    if (version.length > 0) this.token_version = version.slice();
+    if (version.length > 0) this.tokenVersion = version.slice();
     this.token = token.slice();
-    this.node_version = read_version(this.token_version);
+    this.nodeVersion = readVersion(this.tokenVersion);
     const answered = this.asked;
     this.asked = false;
-    const equal = equal_bytes(doc.digest(), digest);
+    const equal = equalBytes(doc.digest(), digest);
     if (equal && version.length === 0) {
-      this.token_version = doc.version(); // it did not fit in a frame, or is the token's version
-      this.node_version = read_version(this.token_version);
+      this.tokenVersion = doc.version(); // it did not fit in a frame, or is the token's version
+      this.nodeVersion = readVersion(this.tokenVersion);
     }
     if (equal) this.note(DURABLE, doc.nextSeq(agent));
-    this.host.holds(this.node_version);
+    this.host.holds(this.nodeVersion);
     this.host.keep();
     this.host.synced(equal);
     if (equal) {
@@ -370,35 +372,35 @@ export class Room {
       this.refused = false;
       return;
     }
-    const here = read_version(doc.version());
-    if (!covers(here, this.node_version)) this.on_astray();
-    else if (covers(this.node_version, here)) this.give_up_branch("fork");
+    const here = readVersion(doc.version());
+    if (!covers(here, this.nodeVersion)) this.onAstray();
+    else if (covers(this.nodeVersion, here)) this.giveUpBranch("fork");
     else if (this.full) return;
     else if (answered || (this.sent.every((sent) => !sent.flying) && this.backlog === null)) {
       this.astray = 0;
       this.refused = false;
-      this.push(this.node_version);
+      this.push(this.nodeVersion);
     }
   }
 
   // A POINT named edits that should have arrived by now. Ask once more; after that, assume that this is a fork.
-  on_astray() {
-    if (this.astray++ > 0) this.give_up_branch("fork");
+  onAstray() {
+    if (this.astray++ > 0) this.giveUpBranch("fork");
     else this.ask();
   }
 
-  on_resync() {
+  onResync() {
     this.asked = false;
     this.ask();
   }
 
-  on_presence({ entries, all }) {
+  onPresence({ entries, all }) {
     this.host.presence(entries, this.presence, all);
   }
 
   // The node closed the room.
-  on_epoch({ epoch, version }) {
-    this.lose("epoch", this.node_version, epoch.slice(), read_version(version));
+  onEpoch({ epoch, version }) {
+    this.lose("epoch", this.nodeVersion, epoch.slice(), readVersion(version));
   }
 
   // --------------------------------------------------------------------------------------------------------- rights
@@ -410,12 +412,12 @@ export class Room {
   }
 
   // The next JOINED shows whether edits in flight were still accepted.
-  on_rights({ right }) {
-    const could_write = this.right >= WRITE;
+  onRights({ right }) {
+    const couldWrite = this.right >= WRITE;
     if (right === NONE) return this.shut({ code: CODE.FORBIDDEN, reason: "forbidden", detail: "" });
     this.allow(right);
-    if (could_write && right < WRITE) this.join_later();
-    else if (!could_write && right >= WRITE) this.push(this.node_version);
+    if (couldWrite && right < WRITE) this.joinLater();
+    else if (!couldWrite && right >= WRITE) this.push(this.nodeVersion);
     return undefined;
   }
 
@@ -431,7 +433,7 @@ export class Room {
   // ------------------------------------------------------------------------------------------------ epochs and forks
 
   // The local content is a different branch from the node's, so the node may lack any part of it.
-  give_up_branch(reason) {
+  giveUpBranch(reason) {
     if (++this.restarts <= RESTARTS_MAX) return this.lose(reason, new Map(), this.host.replica().epoch);
     this.unsubscribe();
     return this.end({ code: 0, reason: "broken", detail: `never equal to the node's document: ${reason}` });
@@ -439,53 +441,53 @@ export class Room {
 
   // Hands in whatever the node may lack, and starts over with an empty replica in the epoch `next`.
   lose(reason, version, next, left = new Map()) {
-    const { doc, epoch, empty } = this.host.replica(), last = this.token_version;
+    const { doc, epoch, empty } = this.host.replica(), last = this.tokenVersion;
     if (!empty && this.right >= WRITE)
-      for (const delta of doc.deltas(write_version(version), PIECE_BYTES))
+      for (const delta of doc.deltas(writeVersion(version), PIECE_BYTES))
         this.link.send({ type: "ORPHANS", ref: this.link.ref(), document: this.name,
           epoch: epoch ?? FIRST_EPOCH, delta });
     this.forget();
     this.unsubscribe();
     this.reset("out");
-    this.host.give_up(reason, next, last, left);
+    this.host.giveUp(reason, next, last, left);
     this.join();
   }
 
   // -------------------------------------------------------------------------------------------------------- errors
 
-  on_error({ ref, number, code, reason, detail }) {
-    const of_join = ref !== null && ref === this.ref && this.state === "joining";
+  onError({ ref, number, code, reason, detail }) {
+    const ofJoin = ref !== null && ref === this.ref && this.state === "joining";
     const error = { code, reason, detail };
-    if (!of_join && (ref !== null || this.state !== "in")) return undefined; // about an abandoned request, or ORPHANS
+    if (!ofJoin && (ref !== null || this.state !== "in")) return undefined; // about an abandoned request, or ORPHANS
     if (code === CODE.PRESENCE_REFUSED) return this.host.error({ ...error, permanent: true }); // nothing else to do
-    if (code === CODE.EPOCH_MISMATCH) return this.on_mismatch(detail, of_join);
-    if (code === CODE.AGENT_CONFLICT || code === CODE.INVALID_EDIT) return this.give_up_branch(reason);
-    if (code === CODE.FORBIDDEN) return of_join ? this.shut(error) : this.join_later();
-    if (of_join && CODE.is_permanent(code)) return this.end(error);
-    const heals = code === CODE.MISSING || (code === CODE.BEHIND && this.retry_ms < RETRY_MAX_MS);
-    if (!heals) this.host.error({ ...error, permanent: CODE.is_permanent(code) }, CODE.is_permanent(code));
-    if (of_join && code === CODE.QUARANTINED) return this.link.move(); // other nodes may serve it
-    if (of_join || number === null) return this.join_later();
-    return this.on_refused(number, code);
+    if (code === CODE.EPOCH_MISMATCH) return this.onMismatch(detail, ofJoin);
+    if (code === CODE.AGENT_CONFLICT || code === CODE.INVALID_EDIT) return this.giveUpBranch(reason);
+    if (code === CODE.FORBIDDEN) return ofJoin ? this.shut(error) : this.joinLater();
+    if (ofJoin && CODE.isPermanent(code)) return this.end(error);
+    const heals = code === CODE.MISSING || (code === CODE.BEHIND && this.retryMs < RETRY_MAX_MS);
+    if (!heals) this.host.error({ ...error, permanent: CODE.isPermanent(code) }, CODE.isPermanent(code));
+    if (ofJoin && code === CODE.QUARANTINED) return this.link.move(); // other nodes may serve it
+    if (ofJoin || number === null) return this.joinLater();
+    return this.onRefused(number, code);
   }
 
-  on_mismatch(detail, of_join) {
+  onMismatch(detail, ofJoin) {
     const { epoch, empty } = this.host.replica();
-    if (empty) return this.join_later();
-    const named = bytes_of_hex(detail), same = equal_bytes(named, epoch);
-    return this.lose("epoch", of_join || same ? new Map() : this.node_version,
+    if (empty) return this.joinLater();
+    const named = bytesOfHex(detail), same = equalBytes(named, epoch);
+    return this.lose("epoch", ofJoin || same ? new Map() : this.nodeVersion,
       named.length === FIRST_EPOCH.length ? named : null);
   }
 
   // The node refused a DELTA. Edits that would make the document too large stay here, since a retry would fail too.
-  on_refused(number, code) {
+  onRefused(number, code) {
     const at = this.sent.findIndex((sent) => sent.number === number);
     if (at >= 0) {
-      if (this.sent[at].flying) this.flying_bytes -= this.sent[at].bytes;
+      if (this.sent[at].flying) this.flyingBytes -= this.sent[at].bytes;
       this.sent.splice(at, 1);
     }
     this.earlier.clear(); // the refused delta may have had their edits
-    this.full ||= CODE.is_permanent(code);
+    this.full ||= CODE.isPermanent(code);
     this.host.synced(false);
     if (!this.refused && !this.full)
       this.start("ask", code === CODE.MISSING && !this.missed ? 0 : RETRY_MS, () => this.ask());

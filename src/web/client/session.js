@@ -7,7 +7,7 @@
 import * as CODE from "./codes.js";
 import { Credentials } from "./credentials.js";
 import { hold } from "./emitter.js";
-import { decode_message, encode_message, PROTOCOL, VERSION } from "./wire.js";
+import { decodeMessage, encodeMessage, PROTOCOL, VERSION } from "./wire.js";
 import { MalformedError } from "./msgpack.js";
 
 const PROGRAM = "weft-client/0.1";
@@ -25,7 +25,7 @@ const TOO_BIG = 1009; // WebSocket close code: the message was too large
 const FRAME_BYTES_MIN = 32768 + 64; // the frame size that a node must accept for a delta to fit
 
 /** Turns an http or ws URL into a WebSocket URL. Throws a TypeError if that is not possible. */
-export function socket_url(url, base) {
+export function socketUrl(url, base) {
   const bare = /^[^/]*:\d/.test(url); // HOST:PORT, which would be read as a path on this page's host
   const parsed = new URL(bare ? "none:" : url, base);
   const scheme = { "http:": "ws:", "https:": "wss:", "ws:": "ws:", "wss:": "wss:" }[parsed.protocol];
@@ -37,7 +37,7 @@ export function socket_url(url, base) {
 
 // Returns the order in which to try nodes, as indices: first the one that served the page, then the others at random.
 // This spreads people over the nodes, and spreads the clients of a failed node over all remaining ones.
-function order_of(urls) {
+function orderOf(urls) {
   const page = globalThis.location?.host;
   const drawn = urls.map((url, index) => [new URL(url).host === page ? -1 : Math.random(), index]);
   return drawn.sort(([a], [b]) => a - b).map(([, index]) => index);
@@ -55,7 +55,7 @@ export class Session {
     this.numbers = new Map(); // the rooms on this connection, by number
     this.status = "disconnected";
     this.ended = null; // the error that it ended with
-    this.order = order_of(urls);
+    this.order = orderOf(urls);
     this.url = this.order[0];
     this.tries = 0; // since the last good connection
     this.left = new Map(); // ref of an unanswered JOIN -> name of the document that was closed meanwhile
@@ -129,13 +129,13 @@ export class Session {
   }
 
   async connect() {
-    const socket_wanted = (this.attempt = {}); // another attempt, or stop(), supersedes this one
+    const socketWanted = (this.attempt = {}); // another attempt, or stop(), supersedes this one
     this.set("connect", TOKEN_MS, () => this.lose());
     await null; // wait for other documents opened in this turn
     const failure = await this.credentials.renew(true), { texts } = this.credentials;
-    if (this.attempt !== socket_wanted) return; // stopped meanwhile
-    if (failure !== null) this.without_token(failure, texts.length === 0);
-    if (this.attempt !== socket_wanted) return;
+    if (this.attempt !== socketWanted) return; // stopped meanwhile
+    if (failure !== null) this.withoutToken(failure, texts.length === 0);
+    if (this.attempt !== socketWanted) return;
     this.set("connect", CONNECT_MS, () => this.lose());
     let socket;
     try {
@@ -151,13 +151,13 @@ export class Session {
       this.send({ type: "HELLO", version: VERSION, client: PROGRAM, replicas: this.replicas, secret: this.secret,
         connection: ++this.greetings, credentials: texts }));
     socket.onmessage = mine((event) => this.receive(event.data));
-    socket.onclose = mine((event) => this.on_close(event.code, event.reason));
+    socket.onclose = mine((event) => this.onClose(event.code, event.reason));
     socket.onerror = () => {}; // a close follows
   }
 
   send(message) {
     if (this.socket?.readyState !== 1) return;
-    this.socket.send(encode_message(message));
+    this.socket.send(encodeMessage(message));
     if (message.type !== "DELTA" || this.edited > this.heard || this.asked > this.heard) return;
     this.edited = Math.max(Date.now(), this.heard + 1);
     this.set("ping", EDIT_MS, () => this.listen());
@@ -166,9 +166,9 @@ export class Session {
   receive(data) {
     const answered = this.ready && this.asked > this.heard;
     this.heard = Date.now();
-    if (answered) this.set("ping", this.ping_ms, () => this.listen());
+    if (answered) this.set("ping", this.pingMs, () => this.listen());
     try {
-      const message = data instanceof ArrayBuffer ? decode_message(new Uint8Array(data)) : null;
+      const message = data instanceof ArrayBuffer ? decodeMessage(new Uint8Array(data)) : null;
       if (message !== null) this.handle(message);
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
@@ -177,15 +177,15 @@ export class Session {
   }
 
   handle(message) {
-    if (message.type === "HELLO") this.on_hello(message);
-    else if (message.type === "MOVE") this.move(message.retry_after_ms);
-    else if (message.type === "JOINED") this.of_ref(message, (room) => this.numbers.set(message.room, room));
-    else if (message.type === "ERROR" && message.ref !== null) this.of_ref(message, () => {});
-    else if (message.type === "ERROR" && message.room === null) this.on_error(message);
+    if (message.type === "HELLO") this.onHello(message);
+    else if (message.type === "MOVE") this.move(message.retryAfterMs);
+    else if (message.type === "JOINED") this.ofRef(message, (room) => this.numbers.set(message.room, room));
+    else if (message.type === "ERROR" && message.ref !== null) this.ofRef(message, () => {});
+    else if (message.type === "ERROR" && message.room === null) this.onError(message);
     else if (message.room !== undefined && message.room !== null) this.numbers.get(message.room)?.receive(message);
   }
 
-  of_ref(message, found) {
+  ofRef(message, found) {
     for (const room of this.rooms.keys()) {
       if (room.ref !== message.ref) continue;
       found(room);
@@ -198,7 +198,7 @@ export class Session {
       this.send({ type: "LEAVE", room: message.room });
   }
 
-  on_hello({ version, heartbeat_ms, limits, cluster, aliases, person }) {
+  onHello({ version, heartbeatMs, limits, cluster, aliases, person }) {
     this.clusters = cluster === null ? [] : [cluster, ...aliases];
     this.person = person;
     this.limits = Object.fromEntries(limits);
@@ -211,10 +211,10 @@ export class Session {
     this.fresh = false;
     this.set("steady", STEADY_MS, () => (this.tries = 0));
     this.connections++;
-    this.ping_ms = heartbeat_ms;
-    this.set("ping", this.ping_ms, () => this.listen());
+    this.pingMs = heartbeatMs;
+    this.set("ping", this.pingMs, () => this.listen());
     this.tell("connected");
-    this.open_all();
+    this.openAll();
     return undefined;
   }
 
@@ -222,13 +222,13 @@ export class Session {
   async renew() {
     const mine = this.socket, before = String(this.credentials.texts), failure = await this.credentials.renew();
     if (this.socket !== mine || !this.ready) return;
-    if (failure !== null) this.without_token(failure);
+    if (failure !== null) this.withoutToken(failure);
     if (String(this.credentials.texts) !== before) this.send({ type: "AUTH", credentials: this.credentials.texts });
-    this.open_all(failure === null ? 0 : RENEW_MS);
+    this.openAll(failure === null ? 0 : RENEW_MS);
   }
 
   // alone: there is no other token with which to connect.
-  without_token(error, alone) {
+  withoutToken(error, alone) {
     hold(() => {
       if (alone) this.wait();
       this.failed({ reason: "no_token", detail: String(error), permanent: false });
@@ -236,13 +236,13 @@ export class Session {
   }
 
   // Opens the rooms that are not open yet and have a token.
-  open_all(wait_ms = 0) {
+  openAll(waitMs = 0) {
     let { due } = this.credentials;
     for (const [room, token] of this.rooms) {
       if (!this.credentials.has(token)) due = 0;
       else if (room.link === null) this.open(room);
     }
-    const ms = Math.max(due - Date.now(), wait_ms);
+    const ms = Math.max(due - Date.now(), waitMs);
     if (ms < Infinity) this.set("renew", Math.min(ms, TIMER_MS_MAX), () => this.renew());
   }
 
@@ -255,12 +255,12 @@ export class Session {
       clusters: this.clusters,
       person: this.person,
       expired: () => {
-        const is_due = this.credentials.is_due(token);
-        if (is_due) this.set("renew", RENEW_MS, () => this.renew());
-        return is_due;
+        const isDue = this.credentials.isDue(token);
+        if (isDue) this.set("renew", RENEW_MS, () => this.renew());
+        return isDue;
       },
-      frame_bytes: this.limits.frame_bytes,
-      gather_bytes: this.limits.gather_bytes ?? this.limits.frame_bytes,
+      frameBytes: this.limits.frame_bytes,
+      gatherBytes: this.limits.gather_bytes ?? this.limits.frame_bytes,
     });
   }
 
@@ -276,9 +276,9 @@ export class Session {
       this.lose();
       return;
     }
-    const quiet = this.edited > this.heard || now - this.heard >= this.ping_ms;
+    const quiet = this.edited > this.heard || now - this.heard >= this.pingMs;
     if (this.asked <= this.heard && quiet) this.ask();
-    else this.set("ping", this.ping_ms, () => this.listen());
+    else this.set("ping", this.pingMs, () => this.listen());
   }
 
   ask() {
@@ -293,28 +293,28 @@ export class Session {
   }
 
   // The node is shutting down or cannot serve the request: try the next one. Back off once all have been tried.
-  move(retry_after_ms) {
+  move(retryAfterMs) {
     const others = this.urls.length > 1 && this.tries < this.urls.length - 1;
     const backoff = this.backoff();
     this.next();
-    this.wait(others ? 0 : Math.max(retry_after_ms, backoff));
+    this.wait(others ? 0 : Math.max(retryAfterMs, backoff));
   }
 
-  on_close(code, reason) {
+  onClose(code, reason) {
     if (code === TOO_BIG) return this.end({ code: CODE.TOO_LARGE, reason: "too_large", detail: "a message" });
     if (code === CODE.UNAUTHORIZED && this.credentials.renewable && !(this.fresh && reason !== "expired")) {
       this.credentials.forget(); // get new ones: once, or for as long as they are expired
       this.wait(this.fresh ? this.backoff() : 0);
       this.fresh = true;
-    } else if (CODE.is_permanent(code) && code !== CODE.HELLO_TIMEOUT) this.end({ code, reason, detail: "" });
+    } else if (CODE.isPermanent(code) && code !== CODE.HELLO_TIMEOUT) this.end({ code, reason, detail: "" });
     else if (code === CODE.DRAINING) this.move(0);
     else this.lose();
     return undefined;
   }
 
   // An error about the connection itself, for example because all tokens have expired.
-  on_error({ code, detail }) {
-    if (code === CODE.UNAUTHORIZED) this.on_close(code, detail);
+  onError({ code, detail }) {
+    if (code === CODE.UNAUTHORIZED) this.onClose(code, detail);
   }
 
   // The connection is dead: try the next node after a delay.

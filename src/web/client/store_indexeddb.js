@@ -8,7 +8,7 @@
 //
 // Tabs share the database. Each appends its own edits and those it received, in its own order, so every row comes after
 // the rows that it depends on.
-import { read_version } from "./versions.js";
+import { readVersion } from "./versions.js";
 
 const VERSION = 1;
 const COPIES_MAX = 32; // per document; the oldest are deleted
@@ -37,7 +37,7 @@ function kept(transaction) {
   });
 }
 
-async function open_database({ factory = globalThis.indexedDB, database = "weft" }) {
+async function openDatabase({ factory = globalThis.indexedDB, database = "weft" }) {
   const request = factory.open(database, VERSION);
   request.onupgradeneeded = () => {
     request.result.createObjectStore("documents");
@@ -49,13 +49,13 @@ async function open_database({ factory = globalThis.indexedDB, database = "weft"
 
 // All records of a document in the order in which they were added, and their keys.
 const all = (store, name) => done(store.index("name").getAll(name));
-const keys_of = (store, name) => done(store.index("name").getAllKeys(name));
+const keysOf = (store, name) => done(store.index("name").getAllKeys(name));
 
-const row_of = ({ name: _, ...row }) => row;
+const rowOf = ({ name: _, ...row }) => row;
 
 /** Counts the edits in a saved document that no node is known to have. */
-export function count_unsent({ meta, rows }) {
-  const there = new Map([meta?.version, meta?.acked].flatMap((version) => [...read_version(version ?? NOTHING)]));
+export function countUnsent({ meta, rows }) {
+  const there = new Map([meta?.version, meta?.acked].flatMap((version) => [...readVersion(version ?? NOTHING)]));
   return rows.flatMap(({ own }) => own).reduce((sum, { agent, end, edits }) =>
     sum + ((there.get(agent) ?? 0n) >= end ? 0 : edits), 0);
 }
@@ -74,7 +74,7 @@ export class IndexedDBStore {
   }
 
   #open() {
-    this.opened ??= open_database(this.options).then((database) => {
+    this.opened ??= openDatabase(this.options).then((database) => {
       database.onversionchange = () => database.close(); // a newer page wants to change it, or it is cleared
       if (this.closed) database.close();
       return database;
@@ -97,7 +97,7 @@ export class IndexedDBStore {
     const transaction = await this.begin("readonly", "documents", "rows");
     const meta = done(transaction.objectStore("documents").get(name));
     const rows = await all(transaction.objectStore("rows"), name);
-    return { meta: (await meta) ?? null, rows: rows.map(row_of) };
+    return { meta: (await meta) ?? null, rows: rows.map(rowOf) };
   }
 
   async append(name, rows, meta = null) {
@@ -115,15 +115,15 @@ export class IndexedDBStore {
     const [documents, rows, copies] = ["documents", "rows", "copies"].map((store) => transaction.objectStore(store));
     try {
       const meta = (await done(documents.get(name))) ?? null;
-      const keys = await keys_of(rows, name);
-      const made = make({ meta, rows: (await all(rows, name)).map(row_of) });
+      const keys = await keysOf(rows, name);
+      const made = make({ meta, rows: (await all(rows, name)).map(rowOf) });
       for (const key of keys) rows.delete(key);
       for (const row of made.rows) rows.add({ name, ...row });
       if (made.meta === null) documents.delete(name);
       else documents.put(made.meta, name);
       if (made.copy) {
         copies.add({ name, ...made.copy });
-        for (const key of (await keys_of(copies, name)).slice(0, -COPIES_MAX)) copies.delete(key);
+        for (const key of (await keysOf(copies, name)).slice(0, -COPIES_MAX)) copies.delete(key);
       }
     } catch (error) {
       try {
@@ -139,11 +139,11 @@ export class IndexedDBStore {
 
   async copies(name) {
     const store = (await this.begin("readonly", "copies")).objectStore("copies");
-    const keys = await keys_of(store, name);
+    const keys = await keysOf(store, name);
     return (await all(store, name)).map(({ name: _, ...copy }, index) => ({ key: keys[index], ...copy }));
   }
 
-  async forget_copy(name, key) {
+  async forgetCopy(name, key) {
     const transaction = await this.begin("readwrite", "copies");
     transaction.objectStore("copies").delete(key);
     return commit(transaction);
@@ -167,18 +167,18 @@ export class IndexedDBStore {
     const transaction = await this.begin("readwrite", "documents", "rows", "copies"), settled = kept(transaction);
     transaction.objectStore("documents").delete(name);
     for (const store of ["rows", "copies"].map((of) => transaction.objectStore(of)))
-      for (const key of await keys_of(store, name)) store.delete(key);
+      for (const key of await keysOf(store, name)) store.delete(key);
     return settled;
   }
 
-  async make_room(open, bytes) {
+  async makeRoom(open, bytes) {
     const store = (await this.begin("readonly", "documents")).objectStore("documents");
     const names = await done(store.getAllKeys()), metas = await done(store.getAll());
     for (const [used, name] of metas.map((meta, index) => [meta.used, names[index]]).sort()) {
       if (bytes <= 0 || used > Date.now() - UNUSED_MS) return;
       try {
         await this.replace(name, ({ meta, rows }) => {
-          if (name === open || rows.length === 0 || count_unsent({ meta, rows }) > 0) throw new Error();
+          if (name === open || rows.length === 0 || countUnsent({ meta, rows }) > 0) throw new Error();
           for (const { delta } of rows) bytes -= delta.length;
           return { meta: null, rows: [] };
         });

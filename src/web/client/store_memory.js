@@ -8,11 +8,11 @@
 //                           false if there were no rows before
 //     replace(name, make)   saves what make({ meta, rows }) returns instead: { meta, rows, copy }, all or nothing
 //     copies(name)          recovery copies, oldest first: [{ key, ...copy }]
-//     forget_copy(name, key)
+//     forgetCopy(name, key)
 //     names()               of the saved documents
 //     remove(name)          with its copies
 //     close()
-//     make_room(name, bytes)
+//     makeRoom(name, bytes)
 //                           only where space may run out: removes documents until these bytes are free, those that were
 //                           not opened for the longest time first. It keeps this document, recovery copies, documents
 //                           opened within a week, and those with edits that no node has
@@ -64,7 +64,7 @@ export class MemoryStore {
     return [...this.of(name).copies];
   }
 
-  async forget_copy(name, key) {
+  async forgetCopy(name, key) {
     const kept = this.of(name);
     kept.copies = kept.copies.filter((copy) => copy.key !== key);
   }

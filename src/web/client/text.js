@@ -4,13 +4,13 @@
 
 const LONE_SURROGATE = /[\ud800-\udfff]/u; // with the u flag, a whole pair does not match
 
-function check_text(text) {
+function checkText(text) {
   if (typeof text !== "string") throw new TypeError(`weft: text must be a string, not ${typeof text}`);
   if (LONE_SURROGATE.test(text)) throw new RangeError("weft: the text has half of a surrogate pair");
 }
 
 // Calls the core; a position that it refuses is the caller's mistake.
-function in_range(call, index, count) {
+function inRange(call, index, count) {
   try {
     return call();
   } catch (error) {
@@ -24,16 +24,16 @@ export class Text {
   // doc(): returns the core's document, or throws. edit(call): call(doc) changes it and returns { index, deleted, text
   // }. on(listener): listens for changes.
   constructor({ doc, edit, on }) {
-    Object.assign(this, { doc_of: doc, edit, listen: on });
+    Object.assign(this, { docOf: doc, edit, listen: on });
     this.cached = null;
   }
 
   get length() {
-    return this.doc_of().length;
+    return this.docOf().length;
   }
 
   toString() {
-    this.cached ??= this.doc_of().text();
+    this.cached ??= this.docOf().text();
     return this.cached;
   }
 
@@ -47,10 +47,10 @@ export class Text {
 
   /** Replaces `deleted` units at `index` with `text`. */
   replace(index, deleted, text) {
-    check_text(text);
+    checkText(text);
     this.edit((doc) => {
-      if (deleted !== 0) in_range(() => doc.delete(index, deleted), index, deleted);
-      if (text.length > 0) in_range(() => doc.insert(index, text), index, 0);
+      if (deleted !== 0) inRange(() => doc.delete(index, deleted), index, deleted);
+      if (text.length > 0) inRange(() => doc.insert(index, text), index, 0);
       return { index, deleted, text };
     });
   }

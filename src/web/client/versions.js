@@ -5,7 +5,7 @@ import { MalformedError } from "./msgpack.js";
 const OVERLAP_ATOMS = 16n; // atoms that the node already has but gets again, so that it can detect a fork
 
 /** Decodes a version vector; zero bytes are the empty vector. Throws a MalformedError. */
-export function read_version(bytes) {
+export function readVersion(bytes) {
   const version = new Map();
   const data = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   let at = 0;
@@ -33,14 +33,14 @@ export function covers(version, other) {
 }
 
 /** An agent's id in 8 bytes. */
-export function agent_bytes(agent) {
+export function agentBytes(agent) {
   const bytes = new Uint8Array(8);
   new DataView(bytes.buffer).setBigUint64(0, agent, true);
   return bytes;
 }
 
 /** Encodes a version vector. */
-export function write_version(version) {
+export function writeVersion(version) {
   const bytes = [];
   const varint = (value) => {
     for (; value >= 0x80n; value >>= 7n) bytes.push(Number(value & 0x7fn) | 0x80);
@@ -49,7 +49,7 @@ export function write_version(version) {
   const agents = [...version.keys()].filter((agent) => version.get(agent) > 0n).sort((a, b) => (a < b ? -1 : 1));
   varint(BigInt(agents.length));
   for (const agent of agents) {
-    bytes.push(...agent_bytes(agent));
+    bytes.push(...agentBytes(agent));
     varint(version.get(agent));
   }
   return Uint8Array.from(bytes);
@@ -58,12 +58,12 @@ export function write_version(version) {
 /**
  * Returns the version from which to send edits to a node that has `version`. It starts a little before what the node
  * lacks, and always includes the last of our own edits, so that the node can check that they continue its history
- * (docs/reference/wire-protocol.md, Forks). next_seq(agent): the agent's next seq in our document.
+ * (docs/reference/wire-protocol.md, Forks). nextSeq(agent): the agent's next seq in our document.
  */
-export function overlap_version(version, next_seq, own) {
+export function overlapVersion(version, nextSeq, own) {
   const overlapped = new Map();
   for (const [agent, next] of version) {
-    const here = next_seq(agent);
+    const here = nextSeq(agent);
     if (here <= next && agent !== own) {
       overlapped.set(agent, next);
       continue;

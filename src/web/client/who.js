@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Finds the person behind each agent. Each page that somebody opens is an agent of its own. Agents with the same name
 // are one person. People without a name are guests, and two guests are two people.
-import { runs_of, UNDELETE } from "./phrases.js";
+import { runsOf, UNDELETE } from "./phrases.js";
 
 const GUEST = /^Guest( \d+)?$/; // as the editor page calls them
 const NOBODY = 1n << 63n; // agents from this id up wrote the initial text, for example after a renewal
@@ -11,9 +11,9 @@ const NOBODY = 1n << 63n; // agents from this id up wrote the initial text, for 
  * @param {Map<bigint, string>} said the names of agents that gave one
  * @returns {Map<bigint, string>} in order of first edit, the same on all devices; omits the initial text's agents
  */
-export function who_wrote(log, said) {
+export function whoWrote(log, said) {
   const came = new Map(), guests = new Map();
-  for (const { agent, kind, lamport } of runs_of(log))
+  for (const { agent, kind, lamport } of runsOf(log))
     if (kind <= UNDELETE && !came.has(agent) && (agent < NOBODY || said.has(agent))) came.set(agent, lamport);
   const agents = [...came].sort((a, b) => a[1] - b[1] || (a[0] < b[0] ? -1 : 1)).map(([agent]) => agent);
   return new Map(agents.map((agent) => {

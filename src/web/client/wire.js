@@ -31,12 +31,12 @@ const bin = checked((value) => value instanceof Uint8Array);
 const map = checked((value) => value instanceof Map);
 const list = checked(Array.isArray);
 const id = (value) => hex(sized(ID_SIZE)(value));
-const or_nil = (read) => (value) => (value === null || value === undefined ? null : read(value));
+const orNil = (read) => (value) => (value === null || value === undefined ? null : read(value));
 const sized = (size) => checked((value) => bin(value).length === size);
 
 const people = (value) => list(value).map((entry) => {
   const [who, state] = list(entry);
-  return { who: u64(who), state: or_nil(bin)(state) };
+  return { who: u64(who), state: orNil(bin)(state) };
 });
 
 // type: [number, [field, reader], ...]; a field with `rest` takes all that follows.
@@ -52,32 +52,32 @@ const OUTGOING = {
   AUTH: [10, "credentials"],
 };
 const INCOMING = {
-  65: ["HELLO", ["version", u32], ["node", str], ["incarnation", u64], ["heartbeat_ms", u32], ["limits", map],
-    ["cluster", or_nil(id)], ["aliases", (value) => (or_nil(list)(value) ?? []).map(id)], ["person", or_nil(id)]],
+  65: ["HELLO", ["version", u32], ["node", str], ["incarnation", u64], ["heartbeatMs", u32], ["limits", map],
+    ["cluster", orNil(id)], ["aliases", (value) => (orNil(list)(value) ?? []).map(id)], ["person", orNil(id)]],
   66: ["JOINED", ["ref", u32], ["room", u32], ["epoch", sized(EPOCH_SIZE)], ["version", bin], ["token", bin],
-    ["presence", u64], ["right", or_nil(u32)]],
+    ["presence", u64], ["right", orNil(u32)]],
   67: ["DELTA", ["room", u32], ["deltas", bin, "rest"]],
   68: ["ACK", ["room", u32], ["level", u32], ["number", u32]],
-  69: ["POINT", ["room", u32], ["version", bin], ["digest", sized(DIGEST_SIZE)], ["receipt", or_nil(bin)],
+  69: ["POINT", ["room", u32], ["version", bin], ["digest", sized(DIGEST_SIZE)], ["receipt", orNil(bin)],
     ["token", bin]],
   70: ["EPOCH", ["room", u32], ["epoch", sized(EPOCH_SIZE)], ["version", bin]],
-  71: ["ERROR", ["room", or_nil(u32)], ["ref", or_nil(u32)], ["number", or_nil(u32)], ["code", u32], ["reason", str],
+  71: ["ERROR", ["room", orNil(u32)], ["ref", orNil(u32)], ["number", orNil(u32)], ["code", u32], ["reason", str],
     ["detail", str]],
   72: ["PONG", ["n", u64]],
   73: ["RESYNC", ["room", u32]],
-  74: ["MOVE", ["retry_after_ms", u32]],
+  74: ["MOVE", ["retryAfterMs", u32]],
   75: ["PRESENCE", ["room", u32], ["all", bool], ["entries", people]],
   76: ["RIGHTS", ["room", u32], ["right", u32]],
 };
 
 /** Encodes a message to a node. Trailing fields may be omitted. */
-export function encode_message(message) {
+export function encodeMessage(message) {
   const [number, ...fields] = OUTGOING[message.type];
   return encode([number, ...fields.map((field) => message[field]).filter((value) => value !== undefined)]);
 }
 
 /** Decodes a message from a node; null if its type is unknown. Throws a MalformedError. */
-export function decode_message(bytes) {
+export function decodeMessage(bytes) {
   const [number, ...values] = list(decode(bytes));
   const known = INCOMING[u32(number)];
   if (known === undefined) return null;

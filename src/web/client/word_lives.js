@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Records the moment in which each word was written and, if it was, deleted. This makes it quick to count the words
 // that any period added and removed. Words that were both written and deleted within the period are not counted.
-import { DELETE, runs_of, UNDELETE } from "./phrases.js";
+import { DELETE, runsOf, UNDELETE } from "./phrases.js";
 
 const NEVER = 0x7fffffff;
 
 // The first index of an ascending list at which `get` gives `value` or more.
-function first_from(list, value, get = (each) => each) {
+function firstFrom(list, value, get = (each) => each) {
   let from = 0, to = list.length;
   while (from < to) {
     const middle = (from + to) >> 1;
@@ -24,19 +24,19 @@ class Author {
     this.deletes = []; // { seq, atoms, author, from, to, backward }
   }
 
-  moment_of(seq) {
-    return this.moments[first_from(this.nexts, seq + 1)];
+  momentOf(seq) {
+    return this.moments[firstFrom(this.nexts, seq + 1)];
   }
 
   begin() {
-    this.born = Int32Array.from(this.words, (seq) => this.moment_of(seq));
+    this.born = Int32Array.from(this.words, (seq) => this.momentOf(seq));
     this.gone = new Int32Array(this.words.length).fill(NEVER);
     this.deaths = new Uint16Array(this.words.length); // by how many people it was deleted
   }
 }
 
 export class WordLives {
-  // authors: from phrases_of(). moments: each is a list of phrases.
+  // authors: from phrasesOf(). moments: each is a list of phrases.
   constructor(log, authors, moments) {
     this.size = moments.length;
     this.lives = new Map(); // (birth, death), packed into one number -> how many words
@@ -52,7 +52,7 @@ export class WordLives {
       }
     }
     for (const author of this.authors.values()) author.begin();
-    for (const run of runs_of(log)) {
+    for (const run of runsOf(log)) {
       if (run.kind === DELETE) this.#delete(run);
       if (run.kind === UNDELETE) this.#undelete(run);
     }
@@ -60,11 +60,11 @@ export class WordLives {
       for (let index = 0; index < born.length; index++) this.#lived(born[index], gone[index]);
   }
 
-  /** Counts the words that each group of moments added and removed. group_of: each moment's group, ascending from 0. */
-  count(group_of) {
-    const counts = Array.from({ length: group_of.at(-1) + 1 }, () => ({ added: 0, removed: 0 }));
+  /** Counts the words that each group of moments added and removed. groupOf: each moment's group, ascending from 0. */
+  count(groupOf) {
+    const counts = Array.from({ length: groupOf.at(-1) + 1 }, () => ({ added: 0, removed: 0 }));
     for (const [life, words] of this.lives) {
-      const from = group_of[Math.floor(life / (this.size + 1))], to = group_of[life % (this.size + 1)];
+      const from = groupOf[Math.floor(life / (this.size + 1))], to = groupOf[life % (this.size + 1)];
       if (from === to) continue;
       counts[from].added += words;
       if (to !== undefined) counts[to].removed += words;
@@ -81,7 +81,7 @@ export class WordLives {
   // Calls `call` for each word of an author that starts within [from, to].
   #each(author, from, to, call) {
     const { words } = author;
-    for (let index = first_from(words, from); index < words.length && words[index] <= to; index++)
+    for (let index = firstFrom(words, from); index < words.length && words[index] <= to; index++)
       call(index, words[index]);
   }
 
@@ -89,7 +89,7 @@ export class WordLives {
     const by = this.authors.get(agent), author = this.authors.get(other);
     by.deletes.push({ seq, atoms, author, from, to, backward });
     this.#each(author, from, to, (index, word) => {
-      const moment = by.moment_of(seq + (backward ? to - word : word - from));
+      const moment = by.momentOf(seq + (backward ? to - word : word - from));
       author.gone[index] = Math.min(author.gone[index], moment);
       author.deaths[index]++;
     });
@@ -98,7 +98,7 @@ export class WordLives {
   // An undelete refers to the atoms of deletes.
   #undelete({ agent, seq, other, from, to, backward }) {
     const by = this.authors.get(agent), { deletes } = this.authors.get(other);
-    let at = Math.max(first_from(deletes, from + 1, (each) => each.seq) - 1, 0);
+    let at = Math.max(firstFrom(deletes, from + 1, (each) => each.seq) - 1, 0);
     for (; at < deletes.length && deletes[at].seq <= to; at++) {
       const one = deletes[at], first = Math.max(from, one.seq), last = Math.min(to, one.seq + one.atoms - 1);
       if (last < first) continue;
@@ -107,7 +107,7 @@ export class WordLives {
       this.#each(one.author, begin, end, (index, word) => {
         const { born, gone, deaths } = one.author;
         const atom = one.seq + (one.backward ? one.to - word : word - one.from);
-        const moment = by.moment_of(seq + (backward ? to - atom : atom - from));
+        const moment = by.momentOf(seq + (backward ? to - atom : atom - from));
         if (deaths[index] === 0 || --deaths[index] > 0) return;
         if (gone[index] < moment) {
           this.#lived(born[index], gone[index]);

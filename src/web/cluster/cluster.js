@@ -30,8 +30,8 @@ const number = (value) => value.toLocaleString([], { maximumFractionDigits: valu
 // ------------------------------------------------------------------------------------------------------------- nodes
 
 // A node's condition: [words, tone].
-function conditionOf({ state, since, heard_ms, self, said }) {
-  if (state === "down") return [Number.isFinite(heard_ms) ? `Down, last seen ${ago(heard_ms)} ago` : "Down", "bad"];
+function conditionOf({ state, since, lastSeenMs, self, said }) {
+  if (state === "down") return [Number.isFinite(lastSeenMs) ? `Down, last seen ${ago(lastSeenMs)} ago` : "Down", "bad"];
   if (state === "unreachable") return ["Up, but not reachable from this browser", "warn"];
   const [why] = self.unready, lag = lagOf({ said });
   if (why !== undefined) return [BUSY[why] ?? why, why === "storage" || why === "space" ? "bad" : "warn"];

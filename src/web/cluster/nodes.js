@@ -91,8 +91,8 @@ export class Nodes {
   // state: up, unreachable (other nodes can reach it, this page cannot), down, or gone for good.
   #judge(node) {
     const told = [...this.#known.values()].map((other) => saidBy(other, node)).filter(Boolean);
-    const heard = told.map(({ heard_ms }) => heard_ms ?? Infinity);
-    node.heard_ms = Math.min(...heard);
+    const heard = told.map(({ heard_ms: heardMs }) => heardMs ?? Infinity);
+    node.lastSeenMs = Math.min(...heard);
     if (!node.answered && node.samples.length > 0) node.samples = [...node.samples, GAP].slice(-KEPT);
     if (node.answered) node.state = "up";
     else if (told.some(({ state }) => state === "up"))
@@ -114,5 +114,5 @@ export class Nodes {
 export function lagOf({ said }) {
   const ahead = [...said?.values() ?? []].filter(({ state }) => state === "up");
   const most = (values) => Math.max(0, ...values);
-  return { edits: most(ahead.map(({ lag }) => lag)), ms: most(ahead.map(({ lag_ms = 0 }) => lag_ms)) };
+  return { edits: most(ahead.map(({ lag }) => lag)), ms: most(ahead.map(({ lag_ms: lagMs = 0 }) => lagMs)) };
 }

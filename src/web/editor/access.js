@@ -6,9 +6,9 @@ export const mayWrite = (access) => access === "write" || access === "manage";
 
 /** Shows or hides controls. shut: the user may not even view the text, so a message replaces it. */
 export function showAccess(access, shut) {
-  const writes = mayWrite(access), was_shut = !$("shut").hidden;
+  const writes = mayWrite(access), wasShut = !$("shut").hidden;
   $("shut").hidden = !shut;
-  if (shut || was_shut) $("paper").hidden = shut;
+  if (shut || wasShut) $("paper").hidden = shut;
   $("history").disabled = access === "view" || !$("gone").hidden;
   $("sheet").dataset.access = access; // bar.css shows or hides parts of the bar by this
   $("reading").hidden = writes || shut;
@@ -17,5 +17,5 @@ export function showAccess(access, shut) {
   for (const id of ["mode", "menu_read", "search"]) $(id).hidden = access === "view";
   $("delete").hidden = access !== "manage";
   $("past_bar").classList.toggle("reading", !writes);
-  if (shut && !was_shut) speak($("shut_title").textContent);
+  if (shut && !wasShut) speak($("shut_title").textContent);
 }

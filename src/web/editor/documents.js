@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Lists documents, most recently changed first. The list comes from a node, or from this device if no node answers.
 import { IndexedDBStore } from "../client/index.js";
-import { in_time } from "../client/keeper.js";
+import { inTime } from "../client/keeper.js";
 import { remember, remembered } from "./dom.js";
 import { askAny } from "./nodes.js";
 import { credentialsFor, database, entered } from "./passes.js";
@@ -42,8 +42,8 @@ async function lookHere(search) {
   const known = remembered("listed", []), part = search.toLowerCase();
   let names = [];
   try {
-    const store = await in_time(IndexedDBStore.open({ database: database() }));
-    names = await in_time(store.names());
+    const store = await inTime(IndexedDBStore.open({ database: database() }));
+    names = await inTime(store.names());
     store.close();
   } catch {
     // nothing is saved here

@@ -61,15 +61,15 @@ export const whoIsIn = session;
 export async function signIn() {
   if (refused || fresh()) return;
   const { issuer, client } = await ask("/v1/login");
-  const { authorization_endpoint, token_endpoint, end_session_endpoint: end } =
+  const { authorization_endpoint: authorizationEndpoint, token_endpoint: tokenEndpoint, end_session_endpoint: end } =
     await ask(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
-  const state = draw(), verifier = draw(), url = new URL(authorization_endpoint);
+  const state = draw(), verifier = draw(), url = new URL(authorizationEndpoint);
   const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier));
   const fields = { response_type: "code", client_id: client, redirect_uri: home, scope: "openid profile email", state,
     code_challenge: encode(hash), code_challenge_method: "S256" };
   for (const [name, value] of Object.entries(fields)) url.searchParams.set(name, value);
   const back = location.pathname + location.search;
-  remember("signing_in", { state, verifier, client, endpoint: token_endpoint, end, back });
+  remember("signing_in", { state, verifier, client, endpoint: tokenEndpoint, end, back });
   location.assign(url);
 }
 

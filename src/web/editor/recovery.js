@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Handles a document that was deleted or replaced, or that the user may no longer edit. This device has a copy of the
 // text, which the user can restore or download.
-import { read_version } from "../client/versions.js";
+import { readVersion } from "../client/versions.js";
 import { hide } from "./dialogs.js";
 import { $, element } from "./dom.js";
 import { download } from "./download.js";
@@ -73,7 +73,7 @@ export class Recovery {
   /** Also offers to restore a document that was deleted while it was closed here, if nobody has written in it since. */
   async lookBack() {
     const { doc } = this;
-    const isNew = () => !doc.destroyed && doc.synced && !this.asked && read_version(doc.version()).size === 0;
+    const isNew = () => !doc.destroyed && doc.synced && !this.asked && readVersion(doc.version()).size === 0;
     if (!isNew()) return;
     const copies = doc.persisted ? await doc.copies().catch(() => []) : [];
     const copy = copies.filter(({ reason }) => reason !== "refused").at(-1);

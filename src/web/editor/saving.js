@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Shows whether the open document's edits are saved: a word in the bar, which opens a card that explains it.
 import { isCutOff, Patience, STEADY_MS } from "../client/saved.js";
-import { read_version } from "../client/versions.js";
+import { readVersion } from "../client/versions.js";
 import { $, speak } from "./dom.js";
 import { noteUnsent } from "./unsent.js";
 import { whereEdits } from "./words.js";
@@ -10,7 +10,7 @@ const LOOK_MS = 5000; // times in words go stale
 const TELL_MS = 200; // an edit passes several stages within a few ms; report them as one
 
 const alarming = ({ tone }) => tone === "away" || tone === "bad";
-const isNew = (doc) => doc.text.length === 0 && read_version(doc.version()).size === 0;
+const isNew = (doc) => doc.text.length === 0 && readVersion(doc.version()).size === 0;
 
 export class Saving {
   // doc: the client's document. count: the number of nodes.

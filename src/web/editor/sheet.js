@@ -5,7 +5,7 @@ import { EditorView, keymap } from "@codemirror/view";
 import { catchUp, shownAt, weft } from "../bindings/codemirror.js";
 import { LineEnds, shown } from "../bindings/line_ends.js";
 import { connect } from "../client/index.js";
-import { read_version } from "../client/versions.js";
+import { readVersion } from "../client/versions.js";
 import { mayWrite, showAccess } from "./access.js";
 import { wordCount } from "./count.js";
 import { $, element, speak } from "./dom.js";
@@ -199,7 +199,7 @@ export class Sheet {
     if (status === "connected") unnotice("unseen");
     if (status === "connecting" || looked || view === null || this.shut) return;
     this.looked = true;
-    if (status !== "connected" && read_version(doc.version()).size === 0)
+    if (status !== "connected" && readVersion(doc.version()).size === 0)
       notice("unseen", "This document's text isn't on this device yet. You'll see it once you're online.");
   }
 

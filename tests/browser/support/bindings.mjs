@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Shared by the binding tests: the page, and the checks that every binding must pass. The page has `docs` (documents
 // without a connection) and `editors` (one per document); see bindings_page.js.
-import { BROWSER, open_page } from "./fixture.mjs";
+import { BROWSER, openPage } from "./fixture.mjs";
 import { expect, run } from "./tap.mjs";
 
 /**
  * Opens a page with a module of tests/browser that calls serve(), and runs the tests, which get the page. An error that
  * nobody catches in the page fails the test.
  */
-export async function test_binding(source, tests) {
-  const page = await open_page(source);
+export async function testBinding(source, tests) {
+  const page = await openPage(source);
   try {
     await run(tests.map((test) => ({
       async [test.name]() {
@@ -28,12 +28,12 @@ export const texts = (page) => page.evaluate(() =>
   [editors.map((editor) => editor.shown()), docs.map((doc) => doc.text.toString())]);
 
 /** Random edits in all editors, with a new set of them for each seed. windows: some lines end in "\r\n" or "\r". */
-export async function random_edits(page, kinds, seeds, windows = false) {
+export async function randomEdits(page, kinds, seeds, windows = false) {
   for (const seed of seeds) {
     await page.evaluate((list) => make(list), kinds);
     const wrong = await page.evaluate(([number, way]) => churn(250, number, way), [seed, windows]);
     expect(wrong === "", `seed ${seed}: ${wrong}`);
-    await page.waitForFunction(() => editors.every(is_equal));
+    await page.waitForFunction(() => editors.every(isEqual));
   }
 }
 
@@ -73,7 +73,7 @@ export async function composition(page, kind) {
 }
 
 /** Undo takes back one's own edits and leaves those of others. */
-export async function undo_keys(page, kind) {
+export async function undoKeys(page, kind) {
   await page.evaluate((name) => make([name, "plain"]), kind);
   await page.evaluate(() => editors[0].focus());
   await page.keyboard.type("mine ");
@@ -89,7 +89,7 @@ export async function undo_keys(page, kind) {
 }
 
 /** Line ends stay as others wrote them, and edits behind them land where they are made. */
-export async function line_ends(page, kind) {
+export async function lineEnds(page, kind) {
   await page.evaluate((name) => make([name, "plain"]), kind);
   await page.evaluate(() => {
     docs[1].text.replace(0, 0, "one\r\ntwo\r\nthree\rfour");
@@ -119,7 +119,7 @@ export async function caret(page, kind) {
 }
 
 /** Half a character does not keep what is typed next from the document. */
-export async function half_a_character(page, kind) {
+export async function halfACharacter(page, kind) {
   await page.evaluate((name) => make([name]), kind);
   await page.evaluate(() => editors[0].edit(0, 0, "a\ud83d"));
   await page.evaluate(() => editors[0].edit(2, 2, "b"));

@@ -39,7 +39,7 @@ export function serve(kinds, written = PIECES) {
       return docs.length;
     },
     // Whether an editor shows the text of its document, in which lines may end as on Windows.
-    is_equal: (editor, index) => {
+    isEqual: (editor, index) => {
       const [shown, text] = [editor.shown(), docs[index].text.toString()].map((each) => each.replace(/\r\n?/g, "\n"));
       return shown === text;
     },
@@ -56,7 +56,7 @@ export function serve(kinds, written = PIECES) {
         if (random(4) === 0) exchange(docs);
         if (random(9) === 0) docs[random(docs.length)].undo[random(3) === 0 ? "redo" : "undo"]();
         for (let i = 0; i < editors.length; i++) {
-          if (!editors[i].late && !is_equal(editors[i], i))
+          if (!editors[i].late && !isEqual(editors[i], i))
             return `round ${round}: editor ${i} shows ${JSON.stringify(editors[i].shown())}, the document is ${
               JSON.stringify(docs[i].text.toString())}`;
         }

@@ -11,8 +11,8 @@ const { chromium } = require("playwright-core");
 
 // The headless shell has the same engine as the whole browser, and saves the time that windows and profiles take.
 const NAMES = process.env.WEFT_CHROMIUM ? [process.env.WEFT_CHROMIUM] : ["chromium-headless-shell", "chromium"];
-const paths_of = (name) => (name.includes("/") ? [name] : process.env.PATH.split(":").map((each) => join(each, name)));
-export const CHROMIUM = NAMES.flatMap(paths_of).find(existsSync);
+const pathsOf = (name) => (name.includes("/") ? [name] : process.env.PATH.split(":").map((each) => join(each, name)));
+export const CHROMIUM = NAMES.flatMap(pathsOf).find(existsSync);
 export const there = () => CHROMIUM !== undefined;
 
 // What playwright switches off, whose list ours replaces; and the pages that Chromium loads into each window for an

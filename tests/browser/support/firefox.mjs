@@ -46,7 +46,7 @@ async function connect(address) {
 // Runs in the browser's own window, which may use its interface for input methods.
 function input(text, done) {
   const window = Services.focus.activeWindow;
-  const method = window.weft_method ??=
+  const method = window.weftMethod ??=
     Cc["@mozilla.org/text-input-processor;1"].createInstance(Ci.nsITextInputProcessor);
   method.beginInputTransactionForTests(window);
   if (done) return method.commitCompositionWith(text);

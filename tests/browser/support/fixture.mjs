@@ -61,7 +61,7 @@ async function bundle(source) {
  * keyboard.type(text), keyboard.press("Control+z"), mouse.move(x, y), mouse.click(x, y), close(). But in WebKitGTK it
  * has an input method: compose(text) shows what is composed so far, commit(text) ends the composition with a text.
  */
-export async function open_page(source) {
+export async function openPage(source) {
   const files = await bundle(source);
   const server = createServer(({ url }, response) => {
     const [type, content] = files[url] ?? [];

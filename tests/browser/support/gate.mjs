@@ -17,13 +17,13 @@ const longer = (message, element) => Uint8Array.of(message[0] + 1, ...message.su
 
 /**
  * @param {object} node
- * @param {object} rules right_of(tokens): what who shows these may do. person: a number that tells people apart.
+ * @param {object} rules rightOf(tokens): what who shows these may do. person: a number that tells people apart.
  *   answer(method, path, body, headers): { status, json }, if the gate answers a request itself
  * @returns {Promise<object>} origin; `heard`, the messages of clients; `sockets`, how many there were; allow(right):
  *   from now on everybody may do this. The rules can be changed at any time.
  */
 export async function gate(node, rules = {}) {
-  const it = { right_of: () => WRITE, person: null, answer: () => null, heard: [], sockets: 0, ...rules };
+  const it = { rightOf: () => WRITE, person: null, answer: () => null, heard: [], sockets: 0, ...rules };
   const open = new Set(); // functions that change the right of a connection
   const http = createServer(async (asked, response) => {
     const { method, url, headers } = asked;
@@ -52,7 +52,7 @@ export async function gate(node, rules = {}) {
     socket.on("message", (bytes) => {
       const [type, ...fields] = decode(bytes);
       it.heard.push([type, ...fields]);
-      if (type === HELLO) right = it.right_of(fields[5]);
+      if (type === HELLO) right = it.rightOf(fields[5]);
       if (type === HELLO && right === null) socket.close(4401, "unauthorized");
       else if (type === JOIN && right < READ) refuse(null, fields[0], null);
       else if (type === DELTA && right < WRITE) refuse(fields[0], null, fields[1]);
@@ -79,7 +79,7 @@ export async function gate(node, rules = {}) {
   });
 
   it.allow = (right) => {
-    it.right_of = () => right;
+    it.rightOf = () => right;
     for (const allow of open) allow(right);
   };
   it.stop = () => {

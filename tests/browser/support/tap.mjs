@@ -3,9 +3,11 @@
 // does not stop the other tests. A test that cannot run here returns the reason.
 export const say = (text) => console.log(String(text).replace(/^/gm, "# "));
 
-export async function run(tests, { skip = null, each_ms = 240000 } = {}) {
+const titleOf = ({ name }) => name.replace(/[A-Z]|\d+/g, (start) => ` ${start.toLowerCase()}`);
+
+export async function run(tests, { skip = null, eachMs = 240000 } = {}) {
   const only = process.env.WEFT_ONLY;
-  const chosen = tests.filter(({ name }) => !only || name.includes(only));
+  const chosen = tests.filter((test) => !only || test.name.includes(only) || titleOf(test).includes(only));
   if (skip !== null) {
     console.log(`1..0 # SKIP ${skip}`);
     return;
@@ -17,14 +19,14 @@ export async function run(tests, { skip = null, each_ms = 240000 } = {}) {
     const start = Date.now();
     let timer;
     const late = new Promise((_, fail) => {
-      timer = setTimeout(() => fail(new Error(`longer than ${each_ms} ms`)), each_ms);
+      timer = setTimeout(() => fail(new Error(`longer than ${eachMs} ms`)), eachMs);
     });
     try {
       const lacking = await Promise.race([test(), late]);
-      console.log(`ok ${number} - ${test.name}${typeof lacking === "string" ? ` # SKIP ${lacking}` : ""}`);
+      console.log(`ok ${number} - ${titleOf(test)}${typeof lacking === "string" ? ` # SKIP ${lacking}` : ""}`);
     } catch (error) {
       failed++;
-      console.log(`not ok ${number} - ${test.name}`);
+      console.log(`not ok ${number} - ${titleOf(test)}`);
       say(error.stack ?? error);
     } finally {
       clearTimeout(timer);

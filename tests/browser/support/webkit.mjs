@@ -20,7 +20,7 @@ async function display() {
   return [number, child];
 }
 
-function free_port() {
+function freePort() {
   return new Promise((done) => {
     const server = createServer().listen(0, "127.0.0.1", () => {
       const { port } = server.address();
@@ -33,7 +33,7 @@ function free_port() {
 const ENVIRONMENT = { GDK_BACKEND: "x11", NO_AT_BRIDGE: "1", WEBKIT_DISABLE_COMPOSITING_MODE: "1" };
 
 export async function open(url) {
-  const port = await free_port(), [number, screen] = await display();
+  const port = await freePort(), [number, screen] = await display();
   const driver = spawn("WebKitWebDriver", [`--port=${port}`], { stdio: "ignore",
     env: { ...process.env, ...ENVIRONMENT, DISPLAY: `:${number}` } });
   process.once("exit", () => driver.kill());

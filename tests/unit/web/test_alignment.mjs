@@ -5,7 +5,7 @@ import { run } from "../../browser/support/tap.mjs";
 import { Alignment } from "../../../src/web/bindings/alignment.js";
 
 const SEED = Number(process.env.WEFT_SEED ?? 1);
-function random_of(seed) {
+function randomOf(seed) {
   return (count) => {
     seed = (Math.imul(seed, 1103515245) + 12345) >>> 0;
     return Math.floor((seed / 2 ** 32) * count);
@@ -13,9 +13,9 @@ function random_of(seed) {
 }
 
 // Each character is one of a kind: capitals are written here, small letters there.
-function local_edits_map_correctly_across_any_remote_edits() {
+function localEditsMapCorrectlyAcrossAnyRemoteEdits() {
   for (let seed = SEED; seed < SEED + 300; seed++) {
-    const random = random_of(seed), alignment = new Alignment();
+    const random = randomOf(seed), alignment = new Alignment();
     let here = [..."0123456789"], there = [...here], next = 0;
     const edit = (text, first) => {
       const index = random(text.length + 1), deleted = random(3) === 0 ? random(text.length - index + 1) : 0;
@@ -27,12 +27,12 @@ function local_edits_map_correctly_across_any_remote_edits() {
       if (random(2) === 0) {
         const change = edit(there, 0x4000);
         apply(there, change);
-        alignment.edited_there(change);
+        alignment.editedThere(change);
       } else {
         const change = edit(here, 0x8000), gone = here.slice(change.index, change.index + change.deleted);
         const wanted = new Set([...there.filter((one) => !gone.includes(one)), ...change.text]);
         apply(here, change);
-        for (const each of alignment.edited_here(change)) apply(there, each);
+        for (const each of alignment.editedHere(change)) apply(there, each);
         assert.deepEqual(new Set(there), wanted, `seed ${seed}`);
         assert.equal(there.length, wanted.size, `seed ${seed}`);
       }
@@ -46,20 +46,20 @@ function local_edits_map_correctly_across_any_remote_edits() {
   }
 }
 
-function text_deleted_on_both_sides_leaves_no_trace() {
+function textDeletedOnBothSidesLeavesNoTrace() {
   const alignment = new Alignment();
-  alignment.edited_there({ index: 2, deleted: 3, text: "" });
-  assert.deepEqual(alignment.edited_here({ index: 1, deleted: 5, text: "" }), [{ index: 2, deleted: 1, text: "" },
+  alignment.editedThere({ index: 2, deleted: 3, text: "" });
+  assert.deepEqual(alignment.editedHere({ index: 1, deleted: 5, text: "" }), [{ index: 2, deleted: 1, text: "" },
     { index: 1, deleted: 1, text: "" }]);
   assert.deepEqual([1, 2, 9].map((at) => [alignment.before(at), alignment.after(at)]), [[1, 1], [2, 2], [9, 9]]);
 }
 
-function a_caret_stays_after_a_replaced_letter() {
+function aCaretStaysAfterAReplacedLetter() {
   const alignment = new Alignment();
-  alignment.edited_there({ index: 0, deleted: 1, text: "H" });
-  alignment.edited_there({ index: 3, deleted: 0, text: "new" });
+  alignment.editedThere({ index: 0, deleted: 1, text: "H" });
+  alignment.editedThere({ index: 3, deleted: 0, text: "new" });
   assert.deepEqual([0, 1, 3].map((at) => alignment.after(at)), [0, 1, 3]);
 }
 
-await run([local_edits_map_correctly_across_any_remote_edits, text_deleted_on_both_sides_leaves_no_trace,
-  a_caret_stays_after_a_replaced_letter]);
+await run([localEditsMapCorrectlyAcrossAnyRemoteEdits, textDeletedOnBothSidesLeavesNoTrace,
+  aCaretStaysAfterAReplacedLetter]);

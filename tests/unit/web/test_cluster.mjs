@@ -21,7 +21,7 @@ const self = (name, more = {}) => member(name, "self", { up_ms: 1000, unready: [
 const status = (...members) => ({ "/v1/cluster/status": { members } });
 const states = (nodes) => nodes.all.map(({ name, state }) => `${name} ${state}`).join(", ");
 
-async function nodes_are_discovered_through_any_live_node_and_judged_by_all() {
+async function nodesAreDiscoveredThroughAnyLiveNodeAndJudgedByAll() {
   const nodes = new Nodes("http://localhost");
   answers = {
     "http://localhost": status(self("a"), member("b", "up"), member("c", "up"), member("d", "left")),
@@ -31,7 +31,7 @@ async function nodes_are_discovered_through_any_live_node_and_judged_by_all() {
   await nodes.look(); // e was heard of by b alone
   expect(states(nodes) === "a up, b up, c unreachable, e down", states(nodes));
   const [a, b, c] = nodes.all;
-  assert.deepEqual([nodes.linked(a, b), nodes.linked(a, c), nodes.linked(b, c), c.heard_ms], [true, true, false, 7000]);
+  assert.deepEqual([nodes.linked(a, b), nodes.linked(a, c), nodes.linked(b, c), c.lastSeenMs], [true, true, false, 7000]);
   answers = { "http://b": status(self("b"), member("a", "down"), member("c", "down"), member("e", "forgotten")) };
   await nodes.look();
   expect(states(nodes) === "a down, b up, c down", states(nodes));
@@ -43,7 +43,7 @@ async function nodes_are_discovered_through_any_live_node_and_judged_by_all() {
   expect(states(nodes) === "a down, b down, c down", states(nodes));
 }
 
-async function rates_use_two_answers_from_the_same_run_of_a_node() {
+async function ratesUseTwoAnswersFromTheSameRunOfANode() {
   const nodes = new Nodes("http://a");
   const look = async (more) => {
     answers = { "http://a": status(self("a", more), member("b", "up", { lag: 3, lag_ms: 4000 })) };
@@ -58,7 +58,7 @@ async function rates_use_two_answers_from_the_same_run_of_a_node() {
   assert.deepEqual(await look({ incarnation: "a2", up_ms: 10, edits: 1 }), []);
 }
 
-function only_lasting_differences_are_reported() {
+function onlyLastingDifferencesAreReported() {
   const held = (...digests) => new Map(digests.map((digest, i) => [`n${i + 1}`, digest]));
   assert.deepEqual(compare(held("x", "x", "x")), { state: "equal", nodes: ["n1", "n2", "n3"] });
   assert.equal(compare(held("x", "y", "x")).state, "moving");
@@ -69,7 +69,7 @@ function only_lasting_differences_are_reported() {
   assert.equal(compare(held(undefined, undefined)).state, "moving");
 }
 
-async function a_page_of_documents_ends_with_the_list_that_ends_first() {
+async function aPageOfDocumentsEndsWithTheListThatEndsFirst() {
   const row = (name) => ({ name, digest: "x", length: 1 });
   const held = (names, next) => ({ "/v1/docs": { documents: names.map(row), next } });
   const up = (name) => ({ name, url: `http://${name}`, state: "up" });
@@ -81,14 +81,14 @@ async function a_page_of_documents_ends_with_the_list_that_ends_first() {
   expect(documents.rows.every(({ state }) => state === "equal"), JSON.stringify(documents.rows));
 }
 
-async function nodes_behind_one_address_are_compared_as_one() {
+async function nodesBehindOneAddressAreComparedAsOne() {
   answers = { "http://a": { "/v1/docs": { documents: [{ name: "a", digest: "x" }], next: null } } };
   const documents = new Documents();
   await documents.look(["a", "b"].map((name) => ({ name, url: "http://a", state: "up" })));
   assert.deepEqual(documents.rows[0].nodes, ["a"]);
 }
 
-async function digests_missing_from_a_list_are_requested() {
+async function digestsMissingFromAListAreRequested() {
   answers = { "http://a": { "/v1/docs": { documents: [{ name: "a/b" }, { name: "c", damaged: true }], next: null },
     "/v1/docs/a%2Fb/digest": { digest: "x", length: 5 } } };
   const documents = new Documents();
@@ -98,7 +98,7 @@ async function digests_missing_from_a_list_are_requested() {
   assert.deepEqual([damaged.state, damaged.nodes], ["damaged", ["a"]]);
 }
 
-await run([nodes_are_discovered_through_any_live_node_and_judged_by_all,
-  rates_use_two_answers_from_the_same_run_of_a_node, only_lasting_differences_are_reported,
-  a_page_of_documents_ends_with_the_list_that_ends_first, nodes_behind_one_address_are_compared_as_one,
-  digests_missing_from_a_list_are_requested]);
+await run([nodesAreDiscoveredThroughAnyLiveNodeAndJudgedByAll,
+  ratesUseTwoAnswersFromTheSameRunOfANode, onlyLastingDifferencesAreReported,
+  aPageOfDocumentsEndsWithTheListThatEndsFirst, nodesBehindOneAddressAreComparedAsOne,
+  digestsMissingFromAListAreRequested]);

@@ -18,7 +18,7 @@ const state = (parts, pending) => ({ status: "connected", offline: false, synced
   pending: { count: 0, oldestMs: 0, received: 0, durable: 0, replicated: 0, kept: true, ...pending } });
 const said = (parts, pending) => whereEdits(state(parts, pending), now);
 
-function the_status_shows_how_many_nodes_confirmed_the_edits() {
+function theStatusShowsHowManyNodesConfirmedTheEdits() {
   assert.deepEqual(said({ changedMs: earlier }, { replicated: 3 }), { text: "Saved", tone: "good",
     title: "Everything is saved", detail: "Your changes are on 3 of 3 servers. Last change: 09:14." });
   assert.equal(said({}, { replicated: 1, durable: 4 }).detail, "Your changes are on 1 of 3 servers.");
@@ -26,7 +26,7 @@ function the_status_shows_how_many_nodes_confirmed_the_edits() {
   assert.equal(said({ nodes: 1 }, { replicated: 1 }).detail, "Your changes are on the server.");
 }
 
-function the_status_never_claims_a_save_too_early() {
+function theStatusNeverClaimsASaveTooEarly() {
   for (const status of ["connecting", "connected", "reconnecting", "disconnected"])
     for (const persisted of [true, false, null])
       for (const kept of [true, false])
@@ -39,7 +39,7 @@ function the_status_never_claims_a_save_too_early() {
         }
 }
 
-function one_word_says_whether_edits_are_saved() {
+function oneWordSaysWhetherEditsAreSaved() {
   const word = (parts, pending) => savedWord(state(parts, pending), now), waits = { count: 1, oldestMs: earlier };
   assert.deepEqual([word({}), word({}, { count: 1, oldestMs: now }), word({ status: "connecting" })],
     ["saved", "saving", "connecting"]);
@@ -49,7 +49,7 @@ function one_word_says_whether_edits_are_saved() {
     ["unsaved", "unsaved"]);
 }
 
-function pending_edits_are_counted_and_dated() {
+function pendingEditsAreCountedAndDated() {
   const away = { status: "reconnecting" }, waiting = { count: 12, oldestMs: earlier };
   expect(/12 changes since 09:14. They are saved on this device/.test(said(away, waiting).detail), "the device");
   assert.equal(said({ ...away, offline: true }, waiting).detail, "12 changes are saved on this device.");
@@ -59,7 +59,7 @@ function pending_edits_are_counted_and_dated() {
   assert.equal(moment(now - 86400000, now), "yesterday 09:30");
 }
 
-function lists_say_how_long_ago_something_was() {
+function listsSayHowLongAgoSomethingWas() {
   const minute = 60000, day = 1440 * minute;
   const said = [5000, 12 * minute, 120 * minute, 10 * 60 * minute, 3 * day].map((before) => ago(now - before, now));
   assert.deepEqual(said.slice(0, 4), ["just now", "12 min ago", "07:30", "yesterday"]);
@@ -68,7 +68,7 @@ function lists_say_how_long_ago_something_was() {
   assert.match(ago(now - 400 * day, now), /\d{4}/);
 }
 
-function offline_shows_at_once_and_delays_only_when_longer_than_usual() {
+function offlineShowsAtOnceAndDelaysOnlyWhenLongerThanUsual() {
   const waits = { count: 1, oldestMs: now - 1000 };
   assert.equal(said({}, waits).text, "Saving…");
   assert.equal(said({ cutOff: true }, waits).text, "Offline");
@@ -84,7 +84,7 @@ function offline_shows_at_once_and_delays_only_when_longer_than_usual() {
   expect(patience.ms < least + 100, "an outage is not what is usual");
 }
 
-function errors_say_what_to_do_or_nothing() {
+function errorsSayWhatToDoOrNothing() {
   expect(/server is full/.test(adviceOn({ reason: "storage_full" })), "storage_full");
   expect(/Download/.test(adviceOn({ reason: "unheard_of", detail: "", permanent: true })), "a permanent one");
   expect(adviceOn({ reason: "missing", detail: "", permanent: false }) === null, "one that passes");
@@ -92,20 +92,20 @@ function errors_say_what_to_do_or_nothing() {
     "While you were away, others edited the text in 2 places and deleted 1 character.");
 }
 
-function the_editor_accepts_any_name_that_a_node_accepts() {
+function theEditorAcceptsAnyNameThatANodeAccepts() {
   for (const name of [".", "..", "a/b", "#", "%2e", "Übersicht", "שלום", "😀", "x".repeat(256)])
     assert.equal(wrongWithName(name), "", name);
   for (const name of ["", "a\nb", "\u007f", "\ud83d", "é".repeat(129)]) assert.notEqual(wrongWithName(name), "", name);
 }
 
-function past_dates_are_worded_naturally() {
+function pastDatesAreWordedNaturally() {
   const days = [0, 1, 2, 400].map((ago) => day(earlier - ago * 86400000, now));
   assert.deepEqual(days.slice(0, 2), ["Today", "Yesterday"]);
   expect(/^\D*\d\d?\D*$/.test(days[2]) && /\d{4}/.test(days[3]), `the year is told of others: ${days}`);
   assert.equal(clock(earlier), "09:14");
 }
 
-function changes_are_marked_as_a_person_would_make_them() {
+function changesAreMarkedAsAPersonWouldMakeThem() {
   const marked = (...spans) => {
     const { text, pieces } = changesOf(spans.map(([kind, part]) => ({ kind, text: part, agent: 1n })));
     return pieces.filter(({ kind }) => kind !== "kept")
@@ -118,13 +118,13 @@ function changes_are_marked_as_a_person_would_make_them() {
   assert.deepEqual(marked(["kept", "One"], ["deleted", null], ["inserted", "!"]), [["inserted", "!"]]);
 }
 
-function guests_share_the_colours_evenly() {
+function guestsShareTheColoursEvenly() {
   const guests = Array.from({ length: 700 }, (_, number) => `Guest ${10000 + 128 * number}`);
   const worn = COLORS.map(([, color]) => guests.filter((name) => colorOf(name) === color).length);
   expect(Math.max(...worn) < 130 && Math.min(...worn) > 70, `guests of each colour: ${worn}`);
 }
 
-function an_author_has_the_same_colour_for_everybody() {
+function anAuthorHasTheSameColourForEverybody() {
   const ada = { name: "Ada", color: colorOf("Ada") }, ben = { name: "Ben", color: "#123456" };
   const names = ["Ada", "Ben", "Cleo", "Guest 1", "Ada"], seen = (...here) => colorsOf(names, here);
   assert.deepEqual(seen(ada, ben), seen(ben, ada), "whoever looks");
@@ -151,21 +151,21 @@ async function restoreInto(text, answer) {
   return text;
 }
 
-async function a_restore_whose_answer_was_lost_is_not_applied_twice() {
+async function aRestoreWhoseAnswerWasLostIsNotAppliedTwice() {
   assert.equal(await restoreInto("", (arrive) => {
     setTimeout(arrive, 20); // by way of the room
     throw new TypeError("the connection broke");
   }), "All of it");
 }
 
-async function text_from_a_copy_that_a_renewed_document_lacks_is_added_at_once() {
+async function textFromACopyThatARenewedDocumentLacksIsAddedAtOnce() {
   const before = Date.now();
   assert.equal(await restoreInto("All of", () => ({ ok: false, status: 412 })), "All of\n\nAll of it");
   expect(Date.now() - before < 2000, "it waits for what does not come");
 }
 
 // A browser whose storage is damaged, or that allows none, may have a worker of before.
-async function a_page_loads_even_if_the_worker_cannot_read_its_cache() {
+async function aPageLoadsEvenIfTheWorkerCannotReadItsCache() {
   const worker = readFileSync(new URL("../../../src/web/editor/sw.js", import.meta.url), "utf8");
   const refuse = async () => { throw new Error("the operation is insecure"); };
   for (const open of [() => new Promise(() => {}), refuse]) {
@@ -179,7 +179,7 @@ async function a_page_loads_even_if_the_worker_cannot_read_its_cache() {
   }
 }
 
-async function links_from_a_stranger_do_not_push_out_the_passes_of_a_browser() {
+async function linksFromAStrangerDoNotPushOutThePassesOfABrowser() {
   const can = (pass) => ({ [pass]: "write" }), held = (pass, name) => ({ pass, name, at: Date.now(), can: can(pass) });
   const eves = Array.from({ length: 15 }, (_, i) => held(`eve${i}`, "Eve"));
   let stored = JSON.stringify([...eves, held("mine"), { pass: "eve15" }, { pass: "new" }]);
@@ -196,14 +196,14 @@ async function links_from_a_stranger_do_not_push_out_the_passes_of_a_browser() {
   }
 }
 
-await run([the_status_shows_how_many_nodes_confirmed_the_edits, the_status_never_claims_a_save_too_early,
-  one_word_says_whether_edits_are_saved, pending_edits_are_counted_and_dated,
-  lists_say_how_long_ago_something_was,
-  offline_shows_at_once_and_delays_only_when_longer_than_usual,
-  errors_say_what_to_do_or_nothing, the_editor_accepts_any_name_that_a_node_accepts,
-  past_dates_are_worded_naturally,
-  changes_are_marked_as_a_person_would_make_them, guests_share_the_colours_evenly,
-  an_author_has_the_same_colour_for_everybody, a_restore_whose_answer_was_lost_is_not_applied_twice,
-  text_from_a_copy_that_a_renewed_document_lacks_is_added_at_once,
-  a_page_loads_even_if_the_worker_cannot_read_its_cache,
-  links_from_a_stranger_do_not_push_out_the_passes_of_a_browser]);
+await run([theStatusShowsHowManyNodesConfirmedTheEdits, theStatusNeverClaimsASaveTooEarly,
+  oneWordSaysWhetherEditsAreSaved, pendingEditsAreCountedAndDated,
+  listsSayHowLongAgoSomethingWas,
+  offlineShowsAtOnceAndDelaysOnlyWhenLongerThanUsual,
+  errorsSayWhatToDoOrNothing, theEditorAcceptsAnyNameThatANodeAccepts,
+  pastDatesAreWordedNaturally,
+  changesAreMarkedAsAPersonWouldMakeThem, guestsShareTheColoursEvenly,
+  anAuthorHasTheSameColourForEverybody, aRestoreWhoseAnswerWasLostIsNotAppliedTwice,
+  textFromACopyThatARenewedDocumentLacksIsAddedAtOnce,
+  aPageLoadsEvenIfTheWorkerCannotReadItsCache,
+  linksFromAStrangerDoNotPushOutThePassesOfABrowser]);

@@ -2,14 +2,14 @@
 // How editors show documents with Windows line endings: node test_line_ends.mjs
 import assert from "node:assert/strict";
 import { run } from "../../browser/support/tap.mjs";
-import { apply_batch, batch_of } from "../../../src/web/bindings/batch.js";
+import { applyBatch, batchOf } from "../../../src/web/bindings/batch.js";
 import { LineEnds, shown } from "../../../src/web/bindings/line_ends.js";
 
 const apply = (text, { index, deleted, text: inserted }) =>
   text.slice(0, index) + inserted + text.slice(index + deleted);
 
 const SEED = Number(process.env.WEFT_SEED ?? 1);
-function random_of(seed) {
+function randomOf(seed) {
   return (count) => {
     seed = (Math.imul(seed, 1103515245) + 12345) >>> 0;
     return Math.floor((seed / 2 ** 32) * count);
@@ -17,12 +17,12 @@ function random_of(seed) {
 }
 
 const PIECES = ["", "", "a", "bc", "\n", "\r\n", "\r\n\r\n", "\r", "x\r\ny", "\ny", "z\r"];
-const text_of = (random) => Array.from({ length: random(6) }, () => PIECES[random(PIECES.length)]).join("");
+const textOf = (random) => Array.from({ length: random(6) }, () => PIECES[random(PIECES.length)]).join("");
 
-function any_document_change_is_mirrored_in_the_displayed_text() {
+function anyDocumentChangeIsMirroredInTheDisplayedText() {
   for (let seed = SEED; seed < SEED + 1000; seed++) {
-    const random = random_of(seed);
-    let document = text_of(random), view = shown(document), ends = new LineEnds(document);
+    const random = randomOf(seed);
+    let document = textOf(random), view = shown(document), ends = new LineEnds(document);
     for (let step = 0; step < 12; step++) {
       const index = random(document.length + 1), deleted = random(Math.min(4, document.length - index + 1));
       const change = { index, deleted, text: PIECES[random(PIECES.length)] };
@@ -35,10 +35,10 @@ function any_document_change_is_mirrored_in_the_displayed_text() {
   }
 }
 
-function any_edit_to_the_displayed_text_is_mirrored_in_the_document() {
+function anyEditToTheDisplayedTextIsMirroredInTheDocument() {
   for (let seed = SEED; seed < SEED + 1000; seed++) {
-    const random = random_of(seed);
-    let document = text_of(random), view = shown(document);
+    const random = randomOf(seed);
+    let document = textOf(random), view = shown(document);
     const ends = new LineEnds(document);
     for (let step = 0; step < 12; step++) {
       const index = random(view.length + 1), deleted = random(Math.min(4, view.length - index + 1));
@@ -50,9 +50,9 @@ function any_edit_to_the_displayed_text_is_mirrored_in_the_document() {
   }
 }
 
-function a_batch_of_changes_equals_applying_them_one_by_one() {
+function aBatchOfChangesEqualsApplyingThemOneByOne() {
   for (let seed = SEED; seed < SEED + 2000; seed++) {
-    const random = random_of(seed), ends = new LineEnds("");
+    const random = randomOf(seed), ends = new LineEnds("");
     ends.begin("");
     let document = "", view = "";
     for (let step = 0; step < 8; step++) {
@@ -64,15 +64,15 @@ function a_batch_of_changes_equals_applying_them_one_by_one() {
         changes.push({ index, deleted, text: typed ? shown(piece) : piece });
         text = apply(text, changes.at(-1));
       }
-      const batch = batch_of(changes);
-      [document, view] = typed ? [apply_batch(document, ends.typed_batch(batch)), apply_batch(view, batch)]
-        : [apply_batch(document, batch), apply_batch(view, ends.received_batch(batch))];
+      const batch = batchOf(changes);
+      [document, view] = typed ? [applyBatch(document, ends.typedBatch(batch)), applyBatch(view, batch)]
+        : [applyBatch(document, batch), applyBatch(view, ends.receivedBatch(batch))];
       assert.equal(shown(document), view, `seed ${seed}, ${JSON.stringify(changes)}`);
     }
   }
 }
 
-function a_new_line_ends_like_the_others() {
+function aNewLineEndsLikeTheOthers() {
   const ends = new LineEnds("one\r\ntwo\r\n");
   assert.deepEqual(ends.typed({ index: 3, deleted: 0, text: "\n" }), { index: 3, deleted: 0, text: "\r\n" });
   assert.deepEqual(ends.typed({ index: 4, deleted: 1, text: "" }), { index: 5, deleted: 2, text: "" });
@@ -80,7 +80,7 @@ function a_new_line_ends_like_the_others() {
   assert.equal(pasted.text, "\n");
 }
 
-function positions_convert_both_ways() {
+function positionsConvertBothWays() {
   const document = "one\r\n\r\ntwo\nthree\r\n", ends = new LineEnds(document), view = shown(document);
   for (let at = 0; at <= view.length; at++) {
     assert.equal(shown(document.slice(0, ends.toDocument(at))), view.slice(0, at));
@@ -89,6 +89,6 @@ function positions_convert_both_ways() {
   assert.equal(ends.toShown(4), 3); // between "\r" and "\n"
 }
 
-await run([any_document_change_is_mirrored_in_the_displayed_text,
-  any_edit_to_the_displayed_text_is_mirrored_in_the_document, a_batch_of_changes_equals_applying_them_one_by_one,
-  a_new_line_ends_like_the_others, positions_convert_both_ways]);
+await run([anyDocumentChangeIsMirroredInTheDisplayedText,
+  anyEditToTheDisplayedTextIsMirroredInTheDocument, aBatchOfChangesEqualsApplyingThemOneByOne,
+  aNewLineEndsLikeTheOthers, positionsConvertBothWays]);

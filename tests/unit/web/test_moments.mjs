@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { expect, run } from "../../browser/support/tap.mjs";
-import { author_delta } from "../../../src/web/client/author.js";
-import { covers, read_version, write_version } from "../../../src/web/client/versions.js";
+import { authorDelta } from "../../../src/web/client/author.js";
+import { covers, readVersion, writeVersion } from "../../../src/web/client/versions.js";
 import { Moments } from "../../../src/web/client/moments.js";
-import { moments_told } from "../../../src/web/client/moments_told.js";
-import { runs_of } from "../../../src/web/client/phrases.js";
-import { who_wrote } from "../../../src/web/client/who.js";
+import { momentsTold } from "../../../src/web/client/moments_told.js";
+import { runsOf } from "../../../src/web/client/phrases.js";
+import { whoWrote } from "../../../src/web/client/who.js";
 import { Core } from "../../../src/web/core/complete.js";
 
 const core = await Core.load(fs.readFileSync(process.argv[2]));
@@ -36,31 +36,31 @@ class History {
   }
 
   get moments() {
-    return new Moments(this.doc.bytes("doc_runs"), this.times, read_version(this.doc.version()));
+    return new Moments(this.doc.bytes("doc_runs"), this.times, readVersion(this.doc.version()));
   }
 
   // As people get them.
   told({ labels = [], pauseMs = 0 } = {}) {
     const log = this.doc.bytes("doc_runs"), said = this.doc.people().map(({ agent, name }) => [agent, name]);
-    const named = labels.map(({ version }) => read_version(version));
-    return moments_told(new Moments(log, this.times, read_version(this.doc.version()), named), {
-      who: who_wrote(log, new Map(said)), labels, pauseMs, time_of: ({ second }) => new Date(second * 1000) });
+    const named = labels.map(({ version }) => readVersion(version));
+    return momentsTold(new Moments(log, this.times, readVersion(this.doc.version()), named), {
+      who: whoWrote(log, new Map(said)), labels, pauseMs, timeOf: ({ second }) => new Date(second * 1000) });
   }
 
   get texts() {
     const { moments } = this;
-    return moments.all.map((_, index) => this.doc.textAt(write_version(moments.version_at(index))));
+    return moments.all.map((_, index) => this.doc.textAt(writeVersion(moments.versionAt(index))));
   }
 }
 
-function typing_is_shown_sentence_by_sentence() {
+function typingIsShownSentenceBySentence() {
   const history = new History(), text = SENTENCES.join(" ");
   history.type(ADA, NOON, 0, text);
   const { texts } = history;
   assert.deepEqual(texts, SENTENCES.map((_, i) => SENTENCES.slice(0, i + 1).join(" ")));
 }
 
-function long_histories_have_a_manageable_number_of_moments() {
+function longHistoriesHaveAManageableNumberOfMoments() {
   const history = new History();
   let second = NOON, end = 0;
   for (let line = 0; line < 3000; line++) {
@@ -72,7 +72,7 @@ function long_histories_have_a_manageable_number_of_moments() {
   for (const text of texts) expect(/[.!]\n?$/.test(text), `ends in a line: ${text.slice(-20)}`);
 }
 
-function concurrent_writers_are_both_shown_in_whole_words() {
+function concurrentWritersAreBothShownInWholeWords() {
   const history = new History(), [hers, his] = [SENTENCES.slice(0, 30).join(" "), SENTENCES.slice(30).join(" ")];
   history.by(ADA, NOON, (doc) => doc.insert(0, "\n"));
   for (let i = 0; i < Math.max(hers.length, his.length); i++) {
@@ -86,20 +86,20 @@ function concurrent_writers_are_both_shown_in_whole_words() {
     expect(word === "" || words.has(word) || words.has(`${word}.`), `half a word: ${word}`);
 }
 
-function continuing_after_a_sentence_by_someone_else_starts_a_new_moment() {
+function continuingAfterASentenceBySomeoneElseStartsANewMoment() {
   const history = new History(), second = history.type(ADA, NOON, 0, "The tide is out.");
   history.type(BEN, second, 16, " So we wait.");
   assert.deepEqual(history.texts, ["The tide is out.", "The tide is out. So we wait."]);
 }
 
-function text_deleted_by_someone_else_appears_in_an_earlier_moment() {
+function textDeletedBySomeoneElseAppearsInAnEarlierMoment() {
   const history = new History(), second = history.type(ADA, NOON, 0, "Boats wait. All.");
   history.by(BEN, second, (doc) => doc.delete(11, 5));
   history.type(ADA, second + 1, 11, "!");
   assert.deepEqual(history.texts, ["Boats wait.", "Boats wait. All.", "Boats wait.", "Boats wait.!"]);
 }
 
-function a_long_pause_always_creates_a_moment() {
+function aLongPauseAlwaysCreatesAMoment() {
   const history = new History();
   history.type(ADA, NOON, 0, "Boats: 12");
   history.type(ADA, NOON + DAY_S, 9, "3");
@@ -107,7 +107,7 @@ function a_long_pause_always_creates_a_moment() {
   assert.deepEqual(history.texts, ["Boats: 12", "Boats: 123", "Boats: 1234"]);
 }
 
-function the_text_before_a_large_deletion_is_a_moment() {
+function theTextBeforeALargeDeletionIsAMoment() {
   const history = new History(), text = "Boats wait for the tide, all of them, and so do";
   const second = history.type(ADA, NOON, 0, text);
   history.by(ADA, second, (doc) => doc.delete(6, 40));
@@ -115,7 +115,7 @@ function the_text_before_a_large_deletion_is_a_moment() {
   expect(history.texts.includes(text), history.texts.join("|"));
 }
 
-function the_text_before_a_large_insertion_is_a_moment() {
+function theTextBeforeALargeInsertionIsAMoment() {
   const history = new History(), typed = "Our minutes, typed with care.", text = `${SENTENCES.join("\n")}\n`.repeat(40);
   let second = history.type(ADA, NOON, 0, typed) + 3;
   history.by(ADA, second, (doc) => doc.delete(0, doc.length));
@@ -130,7 +130,7 @@ function the_text_before_a_large_insertion_is_a_moment() {
   expect(history.texts.includes(`Then:\n${text}`), "what it was put beside");
 }
 
-function deleting_everything_is_shown_as_one_step() {
+function deletingEverythingIsShownAsOneStep() {
   const history = new History(), pieces = ["Boats wait for the tide", ", all of them.\nAnd so do we."];
   const second = history.type(ADA, NOON, 0, pieces.join(""));
   history.type(BEN, second, 23, " that comes at noon");
@@ -140,7 +140,7 @@ function deleting_everything_is_shown_as_one_step() {
   assert.deepEqual(texts.slice(-3), [pieces.join(" that comes at noon"), "", "Gone."]);
 }
 
-function offline_edits_are_shown_in_parts() {
+function offlineEditsAreShownInParts() {
   const history = new History(), text = SENTENCES.join("\n");
   history.by(ADA, NOON, (doc) => doc.insert(0, "Boats\n"));
   history.by(BEN, NOON + DAY_S, (doc) => [...text].forEach((key) => doc.insert(doc.length, key)));
@@ -150,7 +150,7 @@ function offline_edits_are_shown_in_parts() {
   for (const each of texts.slice(1)) expect(`Boats\n${text}\n`.startsWith(`${each}\n`), "a part ends with a line");
 }
 
-function a_text_that_is_replaced_at_once_is_not_shown_in_pieces() {
+function aTextThatIsReplacedAtOnceIsNotShownInPieces() {
   const history = new History(), text = SENTENCES.join("\n");
   history.by(ADA, NOON, (doc) => doc.insert(0, "Short."));
   history.by(ADA, NOON + 20, (doc) => doc.insert(6, `\n${text}`));
@@ -162,13 +162,13 @@ function a_text_that_is_replaced_at_once_is_not_shown_in_pieces() {
   expect(history.texts.slice(before - 1).every(({ length }) => length >= text.length), "a piece is shown");
 }
 
-function names_and_labels_do_not_create_moments() {
+function namesAndLabelsDoNotCreateMoments() {
   const history = new History();
   history.type(ADA, NOON, 0, "One.");
-  history.by(BEN, NOON + DAY_S, (doc) => doc.apply(author_delta(BEN, "Ben")));
+  history.by(BEN, NOON + DAY_S, (doc) => doc.apply(authorDelta(BEN, "Ben")));
   assert.deepEqual(history.texts, ["One."]);
-  assert.equal(history.moments.version_at(0).size, 2, "the last is all that there is");
-  const named = read_version(history.doc.version());
+  assert.equal(history.moments.versionAt(0).size, 2, "the last is all that there is");
+  const named = readVersion(history.doc.version());
   history.type(ADA, NOON + 2 * DAY_S, 4, " Two.");
   assert.equal(history.moments.near(named), 0);
   assert.equal(new Moments(new Uint8Array(), {}, new Map()).all.length, 0, "an empty document has none");
@@ -176,7 +176,7 @@ function names_and_labels_do_not_create_moments() {
 
 const counts = (moments) => moments.map(({ added, removed }) => `+${added} -${removed}`).join(", ");
 
-function a_moment_counts_its_added_and_removed_words() {
+function aMomentCountsItsAddedAndRemovedWords() {
   const history = new History(), { doc } = history;
   let second = history.type(ADA, NOON, 0, "We meet on Wednesdays at nine.") + 60;
   const before = doc.version();
@@ -194,11 +194,11 @@ function a_moment_counts_its_added_and_removed_words() {
   assert.equal(counts(history.told({ pauseMs: 60000 }).slice(-1)), "+3 -3", "what came back was added");
 }
 
-function people_are_told_apart_even_if_both_are_guests() {
+function peopleAreToldApartEvenIfBothAreGuests() {
   const history = new History(), says = (agent, name) => history.by(agent, NOON, (doc) =>
-    doc.apply(author_delta(agent, name)));
+    doc.apply(authorDelta(agent, name)));
   history.doc.initial("There from the start. "); // by nobody
-  for (const [agent, next] of read_version(history.doc.version()))
+  for (const [agent, next] of readVersion(history.doc.version()))
     history.times[agent.toString(16)] = [[Number(next), NOON - DAY_S]];
   says(ADA, "Ada");
   says(7n, "Ada");
@@ -209,7 +209,7 @@ function people_are_told_apart_even_if_both_are_guests() {
   assert.deepEqual(people, ["", "Ada", "Guest 1", "Ada", "Guest 2", "Guest 3"]);
 }
 
-function edits_sent_late_are_marked() {
+function editsSentLateAreMarked() {
   const history = new History(), other = core.create();
   history.type(ADA, NOON, 0, "One. ");
   other.apply(history.doc.deltaSince());
@@ -228,7 +228,7 @@ function edits_sent_late_are_marked() {
   assert.deepEqual(history.told().map(({ offline }) => offline), [false, false, true, false, false, true]);
 }
 
-function moments_are_grouped_while_the_same_people_write() {
+function momentsAreGroupedWhileTheSamePeopleWrite() {
   const history = new History(), minutes = (count) => NOON + 60 * count, { doc } = history;
   for (const [at, agent] of [[0, ADA], [10, BEN], [20, ADA], [60, ADA], [70, BEN], [80, BEN], [90, 7n]])
     history.type(agent, minutes(at), doc.length, "Boats wait. ");
@@ -239,7 +239,7 @@ function moments_are_grouped_while_the_same_people_write() {
   assert.equal(counts(told), "+6 -0, +2 -0, +4 -0, +2 -0");
 }
 
-function a_version_with_a_name_is_a_moment() {
+function aVersionWithANameIsAMoment() {
   const history = new History(), { doc } = history, second = history.type(ADA, NOON, 0, "Boats wa");
   const labels = [{ label: "half", version: doc.version() }];
   history.type(ADA, second, 8, "it for the tide.");
@@ -249,7 +249,7 @@ function a_version_with_a_name_is_a_moment() {
 
 // Whether all that the operations of a version name is in it, too.
 function isWhole(version, log) {
-  for (const { agent, seq, other, from, to, kind, atoms, backward } of runs_of(log)) {
+  for (const { agent, seq, other, from, to, kind, atoms, backward } of runsOf(log)) {
     const count = Math.min(Number(version.get(agent) ?? 0n) - seq, atoms);
     if (count <= 0 || other === 0n) continue;
     const last = kind === 0 || backward ? to : from + count - 1;
@@ -259,7 +259,7 @@ function isWhole(version, log) {
 }
 
 // Three write at once, hear of each other now and then, and go to nodes whose clocks differ.
-function a_moment_includes_everything_its_edits_depend_on() {
+function aMomentIncludesEverythingItsEditsDependOn() {
   const hear = (doc, other) => {
     const delta = other.deltaSince(doc.version());
     if (delta.length > 0) doc.apply(delta);
@@ -276,11 +276,11 @@ function a_moment_includes_everything_its_edits_depend_on() {
     times[doc.agent].push([Number(doc.nextSeq(doc.agent)), NOON + step + 30 * Number(doc.agent)]);
   }
   for (const doc of docs.slice(1)) hear(docs[0], doc);
-  const log = docs[0].bytes("doc_runs"), now = read_version(docs[0].version()), moments = new Moments(log, times, now);
+  const log = docs[0].bytes("doc_runs"), now = readVersion(docs[0].version()), moments = new Moments(log, times, now);
   expect(moments.all.length > 50, `${moments.all.length} moments`);
-  expect(moments.version_at(moments.all.length - 1) === now, "the last is now");
+  expect(moments.versionAt(moments.all.length - 1) === now, "the last is now");
   for (let index = 0, before = new Map(); index < moments.all.length; index++) {
-    const version = moments.version_at(index);
+    const version = moments.versionAt(index);
     expect(covers(version, before), "moments grow");
     assert.equal(moments.near(version), index);
     expect(isWhole(version, log), `moment ${index} lacks what it stands on`);
@@ -288,14 +288,14 @@ function a_moment_includes_everything_its_edits_depend_on() {
   }
 }
 
-await run([typing_is_shown_sentence_by_sentence, long_histories_have_a_manageable_number_of_moments,
-  concurrent_writers_are_both_shown_in_whole_words,
-  continuing_after_a_sentence_by_someone_else_starts_a_new_moment,
-  text_deleted_by_someone_else_appears_in_an_earlier_moment, a_long_pause_always_creates_a_moment,
-  the_text_before_a_large_deletion_is_a_moment, the_text_before_a_large_insertion_is_a_moment,
-  deleting_everything_is_shown_as_one_step,
-  offline_edits_are_shown_in_parts, a_text_that_is_replaced_at_once_is_not_shown_in_pieces,
-  names_and_labels_do_not_create_moments, a_moment_counts_its_added_and_removed_words,
-  people_are_told_apart_even_if_both_are_guests, edits_sent_late_are_marked,
-  moments_are_grouped_while_the_same_people_write, a_version_with_a_name_is_a_moment,
-  a_moment_includes_everything_its_edits_depend_on]);
+await run([typingIsShownSentenceBySentence, longHistoriesHaveAManageableNumberOfMoments,
+  concurrentWritersAreBothShownInWholeWords,
+  continuingAfterASentenceBySomeoneElseStartsANewMoment,
+  textDeletedBySomeoneElseAppearsInAnEarlierMoment, aLongPauseAlwaysCreatesAMoment,
+  theTextBeforeALargeDeletionIsAMoment, theTextBeforeALargeInsertionIsAMoment,
+  deletingEverythingIsShownAsOneStep,
+  offlineEditsAreShownInParts, aTextThatIsReplacedAtOnceIsNotShownInPieces,
+  namesAndLabelsDoNotCreateMoments, aMomentCountsItsAddedAndRemovedWords,
+  peopleAreToldApartEvenIfBothAreGuests, editsSentLateAreMarked,
+  momentsAreGroupedWhileTheSamePeopleWrite, aVersionWithANameIsAMoment,
+  aMomentIncludesEverythingItsEditsDependOn]);
