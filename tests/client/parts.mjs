@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { Emitter } from "../../src/web/client/emitter.js";
-import { Keeper } from "../../src/web/client/keeper.js";
+import { Persistence } from "../../src/web/client/persistence.js";
 import { Ledger } from "../../src/web/client/ledger.js";
 import { Merged } from "../../src/web/client/merged.js";
 import { decode, encode, MalformedError } from "../../src/web/client/msgpack.js";
@@ -553,11 +553,11 @@ async function noExtraDocumentsAreEvictedWhenABrowserFreesSpaceLate() {
     };
     Object.assign(store, { append: refuse(append), replace: refuse(replace) });
     const whole = { ...row(2), delta: new Uint8Array(1500) };
-    const keeper = new Keeper(store, "open", { changed: () => {}, failed: () => {}, ours: (rows) => rows,
+    const persistence = new Persistence(store, "open", { changed: () => {}, failed: () => {}, ours: (rows) => rows,
       epoch: () => null, take: () => {},
       waiting: () => [], row: () => whole, version: () => there, meta: () => meta });
-    keeper.add(whole);
-    const settled = keeper.settled();
+    persistence.add(whole);
+    const settled = persistence.settled();
     await tick(30000);
     await settled;
     assert.deepEqual(await store.names(), ["3", "4", "5"], "two of them have the room");
@@ -566,75 +566,75 @@ async function noExtraDocumentsAreEvictedWhenABrowserFreesSpaceLate() {
     Object.assign(store, { append, replace });
     await tick(120000);
     assert((await store.names()).includes("open"));
-    await keeper.close();
+    await persistence.close();
   });
 }
 
 async function unresponsiveStorageCountsAsFailedAndIsRetried() {
   await withClock(async (tick) => {
     const store = new MemoryStore(), there = Uint8Array.of(0), failed = [];
-    const keeper = new Keeper(store, "a", { changed: () => {}, failed: ({ message }) => failed.push(message),
+    const persistence = new Persistence(store, "a", { changed: () => {}, failed: ({ message }) => failed.push(message),
       ours: (rows) => rows, epoch: () => null, take: () => {}, waiting: () => [], row: () => row(1),
       version: () => there, meta: () => null });
     store.append = () => new Promise(() => {});
-    keeper.add(row(1));
+    persistence.add(row(1));
     await tick(9000);
-    assert.deepEqual([failed.length, keeper.idle], [0, false]);
+    assert.deepEqual([failed.length, persistence.idle], [0, false]);
     await tick(4000);
-    assert.deepEqual([failed.length, keeper.idle, (await store.load("a")).rows], [1, true, [row(1)]]);
-    await keeper.close();
+    assert.deepEqual([failed.length, persistence.idle, (await store.load("a")).rows], [1, true, [row(1)]]);
+    await persistence.close();
   });
 }
 
 // Each transaction costs a page as much as a key does.
 async function continuousTypingIsSavedInFewTransactions() {
   const store = new MemoryStore(), document = { changed: () => {}, failed: assert.fail };
-  const keeper = new Keeper(store, "a", document), sizes = [];
+  const persistence = new Persistence(store, "a", document), sizes = [];
   const append = store.append.bind(store);
   store.append = (name, rows) => {
     sizes.push(rows.length);
     return append(name, rows);
   };
   for (let at = 1; at <= 50; at++) {
-    keeper.add(row(at, [{ agent: 5n, end: BigInt(at), at, edits: 1 }]));
+    persistence.add(row(at, [{ agent: 5n, end: BigInt(at), at, edits: 1 }]));
     await new Promise((done) => setTimeout(done, 15));
   }
-  assert.equal(keeper.idle, false);
+  assert.equal(persistence.idle, false);
   assert(sizes.length > 0 && sizes.length < 10, `all the time, but not each by itself: ${sizes}`);
-  await keeper.settled();
-  assert.equal(keeper.idle, true);
+  await persistence.settled();
+  assert.equal(persistence.idle, true);
   assert.equal((await store.load("a")).rows.length, 50);
 }
 
 async function batchedEditsAreSavedAsOneRowUnlessSomeAwaitDependencies() {
   const store = new MemoryStore(), own = (end) => [{ agent: 5n, end, at: 1, edits: 1 }];
-  const keeper = new Keeper(store, "a", { version: () => Uint8Array.of(0), row: () => row(9), changed: () => {},
+  const persistence = new Persistence(store, "a", { version: () => Uint8Array.of(0), row: () => row(9), changed: () => {},
     failed: assert.fail });
   const kept = async (...rows) => {
-    for (const each of rows) keeper.add(each);
-    await keeper.settled();
+    for (const each of rows) persistence.add(each);
+    await persistence.settled();
     return (await store.load("a")).rows;
   };
-  keeper.note([], null);
+  persistence.note([], null);
   const first = row(9, [...own(1n), ...own(2n)]), apart = [row(3, own(3n)), row(4)];
   assert.deepEqual(await kept(row(1, own(1n)), row(2, own(2n))), [first]);
-  keeper.keepApart();
+  persistence.keepApart();
   assert.deepEqual(await kept(...apart), [first, ...apart]);
 }
 
 async function editsMadeWhileAnOldEpochIsArchivedSurviveClosingThePage() {
-  const store = new MemoryStore(), keeper = new Keeper(store, "a", { changed: () => {}, failed: () => {} });
+  const store = new MemoryStore(), persistence = new Persistence(store, "a", { changed: () => {}, failed: () => {} });
   const [old, now] = [1, 2].map((byte) => new Uint8Array(24).fill(byte));
   const kept = async (epoch) => {
-    keeper.add({ ...row(1, [{ agent: 5n, end: 1n, at: 1, edits: 1 }]), epoch });
-    keeper.hurry();
+    persistence.add({ ...row(1, [{ agent: 5n, end: 1n, at: 1, edits: 1 }]), epoch });
+    persistence.hurry();
     await new Promise((done) => setImmediate(done));
     return (await store.load("a")).rows.length;
   };
   store.replace = () => new Promise(() => {}); // it takes its time
-  keeper.setAside({ epoch: old, clusters: [] }, { reason: "epoch" });
+  persistence.setAside({ epoch: old, clusters: [] }, { reason: "epoch" });
   assert.equal(await kept(old), 0, "that would be set aside as well");
-  keeper.setAside({ epoch: old, clusters: [] }, { reason: "epoch" });
+  persistence.setAside({ epoch: old, clusters: [] }, { reason: "epoch" });
   assert.equal(await kept(now), 1);
 }
 

@@ -4,7 +4,7 @@ import { difference } from "./difference.js";
 import { Emitter, hold } from "./emitter.js";
 import { FIRST_EPOCH } from "./epochs.js";
 import { History } from "./history.js";
-import { inTime } from "./keeper.js";
+import { inTime } from "./persistence.js";
 import { Ledger } from "./ledger.js";
 import { formatCursor, parseCursor, Presence } from "./presence.js";
 import { Replication } from "./replication.js";
@@ -83,14 +83,14 @@ export class WeftDocument extends Emitter {
 
   /** Whether this device stores edits on its disk; null until that is known. */
   get persisted() {
-    const { keeper } = this.#replication;
-    return keeper === null ? null : this.#options.store.persistent && !keeper.broken;
+    const { persistence } = this.#replication;
+    return persistence === null ? null : this.#options.store.persistent && !persistence.broken;
   }
 
   /** See Ledger.summary(). `kept` says whether all edits are on this device's disk. */
   get pending() {
-    const { life, keeper, scheduled } = this.#replication, ledger = life?.ledger ?? new Ledger(DURABLE);
-    return { ...ledger.summary(), kept: this.persisted === true && keeper.idle && !scheduled };
+    const { life, persistence, scheduled } = this.#replication, ledger = life?.ledger ?? new Ledger(DURABLE);
+    return { ...ledger.summary(), kept: this.persisted === true && persistence.idle && !scheduled };
   }
 
   get agent() {
@@ -132,7 +132,7 @@ export class WeftDocument extends Emitter {
   /** Resolves to the recovery copies: [{ key, epoch, text, delta, at, reason }]. */
   async copies() {
     await this.#loaded;
-    await this.#replication.keeper.settled();
+    await this.#replication.persistence.settled();
     return inTime(this.#options.store.copies(this.name));
   }
 
@@ -196,10 +196,10 @@ export class WeftDocument extends Emitter {
    */
   async flush({ level = "durable" } = {}) {
     await this.#loaded;
-    const { keeper } = this.#replication, { ledger } = this.#life; // throws if the document was destroyed
+    const { persistence } = this.#replication, { ledger } = this.#life; // throws if the document was destroyed
     this.#replication.flush();
     if (level === "kept") {
-      await keeper.settled();
+      await persistence.settled();
       if (!this.persisted) throw new WeftError({ reason: "not_kept", detail: "this device can't store edits" });
       return;
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Signing out: sends a user's edits to a node, then deletes what the browser has saved for that user.
-import { inTime } from "./keeper.js";
+import { inTime } from "./persistence.js";
 import { countUnsent, IndexedDBStore } from "./store_indexeddb.js";
 
 const TABS_MS = 500; // time for other tabs to close their documents

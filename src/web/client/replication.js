@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Stores a document on this device and syncs it with other tabs and with a node.
 //
-//   own edits -> life --- at the end of the turn ---> keeper -> storage
+//   own edits -> life --- at the end of the turn ---> persistence -> storage
 //                                                 |-> tabs
 //                                                 '-> room -> node: received, durable, replicated
-//   node, tabs -> life -> change event, keeper
+//   node, tabs -> life -> change event, persistence
 //
 // When an epoch or a branch ends, a new life is created and filled by the node; then the two are swapped (life.js). The
-// room and the keeper serve one life after the other. This object is the host that room.js and keeper.js describe.
+// room and Persistence serve one life after the other. This object is the host that room.js and persistence.js describe.
 import { difference } from "./difference.js";
 import { hold, holdLater } from "./emitter.js";
 import { compareEpochs, FIRST_EPOCH, latestEpoch, rowsOf, sameEpoch } from "./epochs.js";
-import { inTime, Keeper } from "./keeper.js";
+import { inTime, Persistence } from "./persistence.js";
 import { Life } from "./life.js";
 import { Merged } from "./merged.js";
 import { copyOfLife, copyOfRows, REFUSED } from "./recovery.js";
@@ -35,7 +35,7 @@ export class Replication {
   life = null; // the current one, or one that has ended while the next is filled; null until loaded
   #next = null; // the life that is being filled; `given` says why the current one ended
 
-  keeper = null;
+  persistence = null;
   room = null;
   stuck = null; // the error that keeps edits from reaching the node
   #tabs = null;
@@ -58,7 +58,7 @@ export class Replication {
     this.#options = { ...options, name: document.name, level: session.replicas >= 2 ? session.replicas : DURABLE };
   }
 
-  // For the keeper and the room.
+  // For Persistence and the room.
   version = () => this.life.doc.version();
   changed = () => this.#document.emit("pending", this.#document.pending);
   failed = (error) => this.on.failed({ reason: "not_kept", detail: String(error) });
@@ -68,7 +68,7 @@ export class Replication {
   waiting = (rows) => this.life.waiting(rows, readVersion(this.room.kept.version));
   replica = () => this.#next ?? this.life;
   earlier = () => this.life.ledger.earlier(this.life.agent);
-  keep = () => this.keeper.touch();
+  keep = () => this.persistence.touch();
   later = holdLater;
   refused = () => this.#next === null && this.life.ledger.summary().count > 0;
   presence = (entries, own, all) => this.#document.presence.hear(entries, own, all);
@@ -110,12 +110,12 @@ export class Replication {
     this.room = new Room(name, this, { level: ledger.level, kept: meta });
     const copies = this.right < WRITE ? await inTime(this.#options.store.copies(name)).catch(() => []) : [];
     this.#document.refused = copies.filter(({ reason }) => reason === REFUSED);
-    this.keeper = new Keeper(this.#options.store, name, this);
-    this.keeper.note(now, first);
-    for (const { epoch } of over) this.keeper.setAside({ epoch, clusters }, { reason: "epoch" });
+    this.persistence = new Persistence(this.#options.store, name, this);
+    this.persistence.note(now, first);
+    for (const { epoch } of over) this.persistence.setAside({ epoch, clusters }, { reason: "epoch" });
     hold(() => {
       if (this.right < MANAGE) this.#document.emit("access", this.#document.access);
-      if (error) this.keeper.refused(error);
+      if (error) this.persistence.refused(error);
       if (!this.#document.destroyed) this.#beginTelling();
     });
   }
@@ -173,11 +173,11 @@ export class Replication {
       : changesUpon(begun.text(), doc, agent, next.given);
     this.#next = null;
     this.#begin(next);
-    this.keeper.setAside(life, copy ?? { reason });
-    this.keeper.touch();
-    if (elsewhere) this.keeper.doubt(true); // this device may have rows of the new cluster's document
+    this.persistence.setAside(life, copy ?? { reason });
+    this.persistence.touch();
+    if (elsewhere) this.persistence.doubt(true); // this device may have rows of the new cluster's document
     const whole = next.doc.deltaSince();
-    if (whole.length > 0) this.keeper.add({ ...this.#home, delta: whole, own: [] });
+    if (whole.length > 0) this.persistence.add({ ...this.#home, delta: whole, own: [] });
     if (changes?.length > 0) this.#document.editElsewhere((by) => makeChanges(changes, begun, next.doc, by), text);
     else this.on.changed(difference(text, next.doc.text()));
     begun.destroy();
@@ -246,7 +246,7 @@ export class Replication {
     this.scheduled = false;
     const told = this.life?.tell();
     if (!told) return;
-    this.keeper.add({ ...this.#home, ...told });
+    this.persistence.add({ ...this.#home, ...told });
     this.#tabs?.tell(told.delta, told.own);
     this.room.edited();
     if (this.#options.persist && this.#options.store.persistent)
@@ -257,22 +257,22 @@ export class Replication {
 
   /** Stores everything at once: the page may be about to close. */
   hurry() {
-    if (this.keeper === null) return;
+    if (this.persistence === null) return;
     this.flush();
-    this.keeper.hurry();
+    this.persistence.hurry();
   }
 
   /** Frees everything once it is stored. loaded: the promise of load(). The room has left the session already. */
   async close(loaded) {
     this.#tabs?.close();
     await loaded.catch(() => {});
-    await this.keeper?.close();
+    await this.persistence?.close();
     this.life?.free();
     this.#next?.free();
     if (this.#options.ownsStore) this.#options.store.close();
   }
 
-  // ----------------------------------------------------------------------------------------------- for the keeper
+  // ----------------------------------------------------------------------------------------------- for Persistence
 
   // Identifies the document and the sender in saved rows and in messages to tabs.
   get #home() {
@@ -332,7 +332,7 @@ export class Replication {
     const { doc } = this.life, { length } = doc;
     const before = this.#filling && length < FILLING_LENGTH_MAX ? doc.text() : null;
     const { atoms, parked, patches } = this.#read(doc, delta, { patches: before === null });
-    if (parked > 0) this.keeper?.keepApart();
+    if (parked > 0) this.persistence?.keepApart();
     if (atoms === 0) return parked > 0;
     const changes = before === null ? this.life.changes(patches, length) : difference(before, doc.text());
     this.#came = (this.#came ?? []).concat(changes);
@@ -348,7 +348,7 @@ export class Replication {
       else if (this.#apply(delta)) {
         this.life.heard.push(...own);
         if (own.length > 0) this.life.ledger.reached = 0; // only the other tab hears how far they get
-        this.keeper.add({ ...this.#home, delta, own });
+        this.persistence.add({ ...this.#home, delta, own });
         return true;
       }
     } catch (error) {
@@ -363,8 +363,8 @@ export class Replication {
     if (this.#document.destroyed || this.ours([message]).length === 0 || !sameEpoch(epoch, life.epoch)) return;
     if (epoch !== null && life.epoch === null) this.adopt(epoch);
     if (kind === "acked") {
-      if (ledger.reach(DURABLE, message.agent, message.end)) this.keeper.touch("acked");
-    } else if (kind === "over") this.keeper.doubt(ledger.waiting().length > 0);
+      if (ledger.reach(DURABLE, message.agent, message.end)) this.persistence.touch("acked");
+    } else if (kind === "over") this.persistence.doubt(ledger.waiting().length > 0);
     else if (kind === "hello") this.#tabs.answer(message, life.doc, ledger.waiting());
     else {
       if (delta.length > 0 && this.#gather(() => this.#hear(delta, own))) this.room.widened();
@@ -384,7 +384,7 @@ export class Replication {
   adopt(epoch) {
     if (compareEpochs(epoch, FIRST_EPOCH) !== 0) this.life.move(this.#core, epoch);
     this.life.epoch = epoch;
-    if (!this.replica().empty) this.keeper.doubt(true);
+    if (!this.replica().empty) this.persistence.doubt(true);
   }
 
   remote(deltas) {
@@ -394,10 +394,10 @@ export class Replication {
 
   acked(level, seq, of = this.life.agent) {
     if (this.life.ledger.reach(level, of, seq)) {
-      this.keeper.touch("acked");
+      this.persistence.touch("acked");
       this.#tabs?.acked(of, seq);
     }
-    if (level > DURABLE) this.keeper.touch(); // the meta has the number of disks
+    if (level > DURABLE) this.persistence.touch(); // the meta has the number of disks
     this.on.reached();
     this.changed();
   }
@@ -419,7 +419,7 @@ export class Replication {
     const strays = this.#strays.splice(0), isKept = strays.some(({ cluster }) => clusters.includes(cluster));
     for (const { epoch, cluster, at } of strays) // rows with another URL belong to another document
       if (this.#session.urls.includes(at) && !clusters.includes(cluster))
-        this.keeper.setAside({ epoch, clusters: [cluster] }, { reason: "cluster" });
+        this.persistence.setAside({ epoch, clusters: [cluster] }, { reason: "cluster" });
     if (this.#next?.given.reason === "cluster" && isIts(this.life)) { // back at a node of the earlier cluster
       this.#next.free();
       this.#next = null;
@@ -432,7 +432,7 @@ export class Replication {
     }
     life.clusters = clusters;
     if (before === clusters[0] || life !== this.life) return false;
-    if (isKept || !life.empty) this.keeper.doubt(true); // write the rows again, with the cluster's id
+    if (isKept || !life.empty) this.persistence.doubt(true); // write the rows again, with the cluster's id
     this.#tabs?.hello(this.version());
     return false;
   }
@@ -488,7 +488,7 @@ export class Replication {
       this.#takeNext();
     }
     if (right === NONE) this.#document.forgetCopies();
-    this.keeper.touch();
+    this.persistence.touch();
     this.#document.emit("access", this.#document.access);
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Lists documents, most recently changed first. The list comes from a node, or from this device if no node answers.
 import { IndexedDBStore } from "../client/index.js";
-import { inTime } from "../client/keeper.js";
+import { inTime } from "../client/persistence.js";
 import { remember, remembered } from "./dom.js";
 import { askAny } from "./nodes.js";
 import { credentialsFor, database, entered } from "./passes.js";

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Saves one document on this device. Rows are written in order, one transaction at a time, and new rows queue up
 // meanwhile. A transaction costs the page as much as a key press, and costs the device a disk sync. So during typing,
-// the keeper writes only now and then, between keys. Other people's edits are also saved elsewhere, so they can wait
+// Persistence writes only now and then, between keys. Other people's edits are also saved elsewhere, so they can wait
 // longer. The queued rows are merged into one, because the overhead of a row outweighs its contents.
 //
 //     add(row) -> rows ---append---> storage          now and then, and after a failure: one row instead of all
-//                  '---- stay until they are saved; the keeper retries by itself
+//                  '---- stay until they are saved; Persistence retries by itself
 //
 // The host (replication.js) provides:
 //     ours(rows, life)     the rows that belong to the document in its cluster, or in that of a life { clusters }
@@ -48,7 +48,7 @@ export function inTime(answer, ms = ANSWER_MS) {
   return Promise.race([answer, late]).finally(() => clearTimeout(timer));
 }
 
-export class Keeper {
+export class Persistence {
   #store;
   #name;
   #document;
