@@ -235,7 +235,7 @@ async function undoKeepsRemoteTextEvenAfterAReconnect() {
 }
 
 // Runs in a page: sets when each kept document was used, and gives what is known of them, by name.
-async function keptDocuments(used) {
+async function savedDocuments(used) {
   const done = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
   const database = await done(indexedDB.open("weft")), known = {};
   const store = database.transaction("documents", "readwrite").objectStore("documents");
@@ -261,18 +261,18 @@ async function aFullBrowserFreesSpaceByEvictingLongUnusedDocuments() {
     const page = await visit(context, [node], name);
     await writeMuch(page, words);
     await until("it is known to be on the node", async () =>
-      (await page.evaluate(keptDocuments, {}))[name]?.version?.length > 1);
+      (await page.evaluate(savedDocuments, {}))[name]?.version?.length > 1);
     await page.close();
   }
   const page = await visit(context, [node], "new", { connect: false });
-  await page.evaluate(keptDocuments, { older: Date.now() - 2 * month, old: Date.now() - month });
+  await page.evaluate(savedDocuments, { older: Date.now() - 2 * month, old: Date.now() - month });
   await writeMuch(page, 700000);
   // That makes room, as soon as the browser has counted what there is.
   await until("the oldest went", async () => {
     await writeMuch(page, 1);
-    return (await page.evaluate(keptDocuments, {})).older === undefined;
+    return (await page.evaluate(savedDocuments, {})).older === undefined;
   });
-  assert((await page.evaluate(keptDocuments, {})).recent?.version.length > 1, "others stay");
+  assert((await page.evaluate(savedDocuments, {})).recent?.version.length > 1, "others stay");
   await context.close();
 }
 

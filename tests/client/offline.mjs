@@ -282,9 +282,9 @@ async function failingStorageIsReportedAndCatchesUpWhenItRecovers() {
   };
   one.disconnect();
   one.text.insert(5, "refused ");
-  await assert.rejects(() => one.flush({ level: "kept" }), /not_kept/);
+  await assert.rejects(() => one.flush({ level: "kept" }), /not_saved/);
   one.text.insert(13, "as well ");
-  assert.deepEqual([at.errors[0].reason, one.pending.kept, one.persisted], ["not_kept", false, false]);
+  assert.deepEqual([at.errors[0].reason, one.pending.kept, one.persisted], ["not_saved", false, false]);
   Object.assign(storage, { append, replace });
   await until("it is tried again by itself", () => one.pending.kept);
   one.text.insert(21, "and on");

@@ -414,7 +414,7 @@ function roomOf(text = "") {
       told.push(["giveUp", reason]);
       here.replica = make();
     } };
-  for (const name of ["acked", "holds", "joined", "closed", "synced", "keep", "presence", "error"])
+  for (const name of ["acked", "holds", "joined", "closed", "synced", "save", "presence", "error"])
     host[name] = note(name);
   const room = new Room("notes", host);
   let refs = 0;
@@ -503,12 +503,12 @@ async function eachStorageKeepsRowsInOrderAndReplacesAllOrNothing() {
     await assert.rejects(store.replace("a", () => {
       throw new Error("no");
     }), /no/);
-    await store.replace("a", (kept) => {
-      assert.deepEqual(kept, { meta, rows: [row(1), row(2, own), row(3)] });
-      return { meta: null, rows: [row(4), kept.rows[2]], copy: { text: "old", at: 1 } };
+    await store.replace("a", (saved) => {
+      assert.deepEqual(saved, { meta, rows: [row(1), row(2, own), row(3)] });
+      return { meta: null, rows: [row(4), saved.rows[2]], copy: { text: "old", at: 1 } };
     });
     assert.deepEqual(await store.load("a"), { meta: null, rows: [row(4), row(3)] });
-    for (let at = 2; at < 40; at++) await store.replace("a", (kept) => ({ ...kept, copy: { text: "old", at } }));
+    for (let at = 2; at < 40; at++) await store.replace("a", (saved) => ({ ...saved, copy: { text: "old", at } }));
     const copies = await store.copies("a");
     assert.deepEqual([copies.length, copies[0].at, copies.at(-1).at], [32, 8, 39]);
     await store.forgetCopy("a", copies[0].key);
@@ -524,15 +524,15 @@ async function eachStorageKeepsRowsInOrderAndReplacesAllOrNothing() {
 async function longUnusedDocumentsAreEvictedWhenSpaceIsLow() {
   const store = await IndexedDBStore.open({ factory: new IDBFactory() });
   const there = writeVersion(new Map([[5n, 3n]])), own = [{ agent: 5n, end: 3n, at: 1, edits: 1 }];
-  const keep = (name, days, version) => store.replace(name, () => ({
+  const save = (name, days, version) => store.replace(name, () => ({
     meta: { token: null, version, seen: null, used: Date.now() - days * 86400000 },
     rows: [row(1), row(2, own)], copy: { text: "old", at: 1 } }));
-  await keep("last month", 30, there);
-  await keep("last year", 365, there);
-  await keep("yesterday", 1, there);
-  await keep("some edits wait", 400, writeVersion(new Map([[5n, 2n]])));
-  await keep("no node has it", 400, null);
-  await keep("open", 400, there);
+  await save("last month", 30, there);
+  await save("last year", 365, there);
+  await save("yesterday", 1, there);
+  await save("some edits wait", 400, writeVersion(new Map([[5n, 2n]])));
+  await save("no node has it", 400, null);
+  await save("open", 400, there);
   const stay = ["no node has it", "open", "some edits wait", "yesterday"];
   for (const names of [["last month", ...stay], stay, stay]) {
     await store.makeRoom("open", 1);
@@ -610,22 +610,22 @@ async function batchedEditsAreSavedAsOneRowUnlessSomeAwaitDependencies() {
   const store = new MemoryStore(), own = (end) => [{ agent: 5n, end, at: 1, edits: 1 }];
   const persistence = new Persistence(store, "a", { version: () => Uint8Array.of(0), row: () => row(9), changed: () => {},
     failed: assert.fail });
-  const kept = async (...rows) => {
+  const saved = async (...rows) => {
     for (const each of rows) persistence.add(each);
     await persistence.settled();
     return (await store.load("a")).rows;
   };
   persistence.note([], null);
   const first = row(9, [...own(1n), ...own(2n)]), apart = [row(3, own(3n)), row(4)];
-  assert.deepEqual(await kept(row(1, own(1n)), row(2, own(2n))), [first]);
-  persistence.keepApart();
-  assert.deepEqual(await kept(...apart), [first, ...apart]);
+  assert.deepEqual(await saved(row(1, own(1n)), row(2, own(2n))), [first]);
+  persistence.saveUnmerged();
+  assert.deepEqual(await saved(...apart), [first, ...apart]);
 }
 
 async function editsMadeWhileAnOldEpochIsArchivedSurviveClosingThePage() {
   const store = new MemoryStore(), persistence = new Persistence(store, "a", { changed: () => {}, failed: () => {} });
   const [old, now] = [1, 2].map((byte) => new Uint8Array(24).fill(byte));
-  const kept = async (epoch) => {
+  const saved = async (epoch) => {
     persistence.add({ ...row(1, [{ agent: 5n, end: 1n, at: 1, edits: 1 }]), epoch });
     persistence.hurry();
     await new Promise((done) => setImmediate(done));
@@ -633,9 +633,9 @@ async function editsMadeWhileAnOldEpochIsArchivedSurviveClosingThePage() {
   };
   store.replace = () => new Promise(() => {}); // it takes its time
   persistence.setAside({ epoch: old, clusters: [] }, { reason: "epoch" });
-  assert.equal(await kept(old), 0, "that would be set aside as well");
+  assert.equal(await saved(old), 0, "that would be set aside as well");
   persistence.setAside({ epoch: old, clusters: [] }, { reason: "epoch" });
-  assert.equal(await kept(now), 1);
+  assert.equal(await saved(now), 1);
 }
 
 // ------------------------------------------------------------------------------------------------------------ presence

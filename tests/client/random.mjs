@@ -181,7 +181,7 @@ class Course {
     assert.deepEqual(lost, [], "nothing is lost");
     assert(!this.reasons.has("agent_conflict"), "a page took its own edits for those of somebody else");
     for (const { device, document } of this.pages) {
-      const passing = this.epochs > 1 ? ["not_kept", "behind", "epoch_mismatch"] : ["not_kept"];
+      const passing = this.epochs > 1 ? ["not_saved", "behind", "epoch_mismatch"] : ["not_saved"];
       assert.deepEqual(device.errors.filter(({ reason }) => !passing.includes(reason)), []);
       assert.equal(document.pending.count, 0);
     }

@@ -111,18 +111,18 @@ async function aDocumentStaysEditableWhenStorageFails() {
     await alone.destroy();
     const doc = await openWith({ open: refuse }, "refused", errors);
     await writeAllTheSame(doc, "refused");
-    await assert.rejects(() => doc.flush({ level: "kept" }), /not_kept/);
+    await assert.rejects(() => doc.flush({ level: "kept" }), /not_saved/);
     await doc.destroy();
   } finally {
     globalThis.BroadcastChannel = Channel;
   }
-  assert.deepEqual(errors, ["not_kept"], "it is told once");
+  assert.deepEqual(errors, ["not_saved"], "it is told once");
 }
 
 async function aDocumentStaysEditableWhenStorageNeverAnswers() {
   const errors = [], doc = await openWith({ open: () => ({}) }, "silent", errors);
   await writeAllTheSame(doc, "silent");
-  assert.deepEqual(errors, ["not_kept"]);
+  assert.deepEqual(errors, ["not_saved"]);
   doc.destroy();
 }
 

@@ -2,7 +2,7 @@
 // Uses everything that weft-client exports. It is compiled but never run; types.mjs reports any missing name.
 import {
   connect, forget, IndexedDBStore, MemoryStore, WeftError,
-  type Access, type At, type Change, type ChangeEvent, type Copy, type Cursor, type Events, type Kept, type Level,
+  type Access, type At, type Change, type ChangeEvent, type Copy, type Cursor, type Events, type Saved, type Level,
   type Meta, type Moment, type Options, type Other, type Pending, type PresenceState, type Row, type Selection,
   type Status, type Storage, type Text, type Version, type WeftDocument,
 } from "../../src/web/client/index.js";
@@ -16,7 +16,7 @@ class CountingStore extends MemoryStore {
 }
 
 async function lastSeen(store: Storage, name: string): Promise<Date | null> {
-  const { meta, rows }: Kept = await store.load(name);
+  const { meta, rows }: Saved = await store.load(name);
   const known: Meta | null = rows.length > 0 ? meta : null;
   return known?.seen ? new Date(known.seen) : null;
 }

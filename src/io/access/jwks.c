@@ -155,7 +155,7 @@ static void keep(const struct jwks *jwks, const struct weft_buffer *body)
     bool written = file && fwrite(body->data, 1, body->size, file) == body->size;
     written = file && fclose(file) == 0 && written;
     if (!written || rename(path, kept) != 0)
-        log_event(jwks, NODE_LOG_WARNING, "login_keys_not_kept", strerror(errno));
+        log_event(jwks, NODE_LOG_WARNING, "login_keys_not_saved", strerror(errno));
 }
 
 static bool refresh(struct jwks *jwks, struct jwk_set *set_out)

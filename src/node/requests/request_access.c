@@ -37,7 +37,7 @@ static const struct {
     [NODE_ASK_RENEW] = {RIGHT_MANAGE, "document_renewed"},
     [NODE_ASK_RECOVERY_LIST] = {RIGHT_MANAGE, NULL},
     [NODE_ASK_RECOVERY_TEXT] = {RIGHT_MANAGE, "copy_read"},
-    [NODE_ASK_RECOVERY_RESTORE] = {RIGHT_MANAGE, "copy_put_back"},
+    [NODE_ASK_RECOVERY_RESTORE] = {RIGHT_MANAGE, "copy_restored"},
     [NODE_ASK_ACCESS] = {RIGHT_MANAGE, NULL},
     [NODE_ASK_GRANT] = {RIGHT_MANAGE, "granted"},
     [NODE_ASK_REVOKE] = {RIGHT_MANAGE, "revoked"},

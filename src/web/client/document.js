@@ -200,7 +200,7 @@ export class WeftDocument extends Emitter {
     this.#replication.flush();
     if (level === "kept") {
       await persistence.settled();
-      if (!this.persisted) throw new WeftError({ reason: "not_kept", detail: "this device can't store edits" });
+      if (!this.persisted) throw new WeftError({ reason: "not_saved", detail: "this device can't store edits" });
       return;
     }
     const wanted = { received: RECEIVED, durable: DURABLE, replicated: ledger.level }[level];

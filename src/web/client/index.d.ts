@@ -221,14 +221,14 @@ export interface Meta {
   /** The id that nodes use for the person this copy belongs to. */
   person?: string | null;
 }
-export interface Kept { meta: Meta | null; rows: Row[] }
+export interface Saved { meta: Meta | null; rows: Row[] }
 
 /** Stores documents. store_memory.js describes what each method must guarantee. */
 export interface Storage {
   readonly persistent: boolean;
-  load(name: string): Promise<Kept>;
+  load(name: string): Promise<Saved>;
   append(name: string, rows: Row[], meta?: Meta | null): Promise<boolean>;
-  replace(name: string, make: (kept: Kept) => Kept & { copy?: Copy | null }): Promise<void>;
+  replace(name: string, make: (saved: Saved) => Saved & { copy?: Copy | null }): Promise<void>;
   copies(name: string): Promise<(Copy & { key: number })[]>;
   forgetCopy(name: string, key: number): Promise<void>;
   names(): Promise<string[]>;

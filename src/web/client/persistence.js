@@ -111,7 +111,7 @@ export class Persistence {
   }
 
   /** The added row depends on edits that have not arrived, so no version covers it. Store it unmerged. */
-  keepApart() {
+  saveUnmerged() {
     this.#since = null;
   }
 
@@ -128,7 +128,7 @@ export class Persistence {
 
   /** A life has ended: turns its saved and unsaved rows into a recovery copy. copy: the content in memory. */
   setAside({ epoch, clusters }, copy) {
-    const lost = { epoch, clusters, copy, kept: this.idle && this.#rows.length === 0 }; // kept: if so, another tab may
+    const lost = { epoch, clusters, copy, saved: this.idle && this.#rows.length === 0 }; // saved: if so, another tab may
     this.#rows = this.#rows.filter((row) => !isOf(row, lost)); //                         have made the copy already
     this.#since = null;
     this.#lost.push(lost);
@@ -308,11 +308,11 @@ export class Persistence {
   }
 
   async #writeCopy(lost) {
-    const { epoch, copy, kept } = lost;
+    const { epoch, copy, saved } = lost;
     const copies = await inTime(this.#store.copies(this.#name));
     await inTime(this.#store.replace(this.#name, ({ meta, rows }) => {
       const over = this.#document.ours(rows, lost).filter((row) => sameEpoch(row.epoch, epoch));
-      const known = over.length === 0 && kept; // another tab made the copy
+      const known = over.length === 0 && saved; // another tab made the copy
       const none = known || (over.length === 0 && copy.delta === undefined); // nothing in memory either
       return { meta: known ? meta : null, rows: rows.filter((row) => !over.includes(row)),
         copy: none ? null : this.#document.copy(over, copy, copies) };

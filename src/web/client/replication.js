@@ -61,14 +61,14 @@ export class Replication {
   // For Persistence and the room.
   version = () => this.life.doc.version();
   changed = () => this.#document.emit("pending", this.#document.pending);
-  failed = (error) => this.on.failed({ reason: "not_kept", detail: String(error) });
+  failed = (error) => this.on.failed({ reason: "not_saved", detail: String(error) });
   gone = (life) => this.#document.destroyed || this.#tabs?.over(life);
   ours = (rows, life = this.life) => rowsOf(rows, life, this.#session.urls);
   row = (since) => ({ ...this.#home, delta: this.life.doc.deltaSince(since ?? undefined), own: [] });
-  waiting = (rows) => this.life.waiting(rows, readVersion(this.room.kept.version));
+  waiting = (rows) => this.life.waiting(rows, readVersion(this.room.saved.version));
   replica = () => this.#next ?? this.life;
   earlier = () => this.life.ledger.earlier(this.life.agent);
-  keep = () => this.persistence.touch();
+  save = () => this.persistence.touch();
   later = holdLater;
   refused = () => this.#next === null && this.life.ledger.summary().count > 0;
   presence = (entries, own, all) => this.#document.presence.hear(entries, own, all);
@@ -78,13 +78,13 @@ export class Replication {
   async load() {
     const { core, store, loadFullCore } = this.#options, { name } = this.#document;
     try {
-      const kept = inTime(store.load(name), LOADING_MS).catch((error) => ({ meta: null, rows: [], error }));
+      const saved = inTime(store.load(name), LOADING_MS).catch((error) => ({ meta: null, rows: [], error }));
       this.#core = await core;
-      await this.#loadKept(kept).catch(async (error) => {
+      await this.#loadSaved(saved).catch(async (error) => {
         if (error.status !== "UNSUPPORTED") throw error;
         this.#core = await loadFullCore();
         this.#complete = true;
-        await this.#loadKept(kept);
+        await this.#loadSaved(saved);
       });
     } catch (error) {
       this.on.failed({ reason: "not_loaded", detail: String(error), permanent: true });
@@ -94,8 +94,8 @@ export class Replication {
 
   // Rows of the latest epoch are loaded; older ones become recovery copies. If the storage fails or does not answer,
   // the document starts empty and merges the rows when the storage works again.
-  async #loadKept(kept) {
-    const { meta: last, rows: all, error } = await kept, life = { clusters: [] };
+  async #loadSaved(saved) {
+    const { meta: last, rows: all, error } = await saved, life = { clusters: [] };
     const rows = this.ours(all, life), { clusters } = life;
     const meta = all.length === 0 || last?.cluster === clusters[0] ? last : null;
     this.#strays = all.filter((row) => !rows.includes(row));
@@ -107,7 +107,7 @@ export class Replication {
     this.#person = meta?.person ?? null;
     if (meta?.version) ledger.settle(readVersion(meta.version), meta.disks);
     if (meta?.acked) for (const [agent, end] of readVersion(meta.acked)) ledger.reach(DURABLE, agent, end);
-    this.room = new Room(name, this, { level: ledger.level, kept: meta });
+    this.room = new Room(name, this, { level: ledger.level, saved: meta });
     const copies = this.right < WRITE ? await inTime(this.#options.store.copies(name)).catch(() => []) : [];
     this.#document.refused = copies.filter(({ reason }) => reason === REFUSED);
     this.persistence = new Persistence(this.#options.store, name, this);
@@ -281,7 +281,7 @@ export class Replication {
   }
 
   meta() {
-    const { token, version, right } = this.room.kept, { ledger } = this.life;
+    const { token, version, right } = this.room.saved, { ledger } = this.life;
     return { cluster: this.#home.cluster, token, version, acked: writeVersion(ledger.beyond(readVersion(version))),
       seen: this.#seen, used: Date.now(), disks: ledger.summary().replicated, right, person: this.#person };
   }
@@ -332,7 +332,7 @@ export class Replication {
     const { doc } = this.life, { length } = doc;
     const before = this.#filling && length < FILLING_LENGTH_MAX ? doc.text() : null;
     const { atoms, parked, patches } = this.#read(doc, delta, { patches: before === null });
-    if (parked > 0) this.persistence?.keepApart();
+    if (parked > 0) this.persistence?.saveUnmerged();
     if (atoms === 0) return parked > 0;
     const changes = before === null ? this.life.changes(patches, length) : difference(before, doc.text());
     this.#came = (this.#came ?? []).concat(changes);
@@ -416,7 +416,7 @@ export class Replication {
     this.#person = person ?? this.#person;
     if (clusters.length === 0) return false;
     const isIts = ({ clusters: ids }) => ids.length === 0 || ids.some((id) => clusters.includes(id));
-    const strays = this.#strays.splice(0), isKept = strays.some(({ cluster }) => clusters.includes(cluster));
+    const strays = this.#strays.splice(0), isSaved = strays.some(({ cluster }) => clusters.includes(cluster));
     for (const { epoch, cluster, at } of strays) // rows with another URL belong to another document
       if (this.#session.urls.includes(at) && !clusters.includes(cluster))
         this.persistence.setAside({ epoch, clusters: [cluster] }, { reason: "cluster" });
@@ -432,7 +432,7 @@ export class Replication {
     }
     life.clusters = clusters;
     if (before === clusters[0] || life !== this.life) return false;
-    if (isKept || !life.empty) this.persistence.doubt(true); // write the rows again, with the cluster's id
+    if (isSaved || !life.empty) this.persistence.doubt(true); // write the rows again, with the cluster's id
     this.#tabs?.hello(this.version());
     return false;
   }
@@ -484,7 +484,7 @@ export class Replication {
     if (right === NONE && !this.life.empty) {
       this.#next?.free();
       this.#next = null;
-      this.#prepare(null, { reason: REFUSED, version: readVersion(this.room.kept.version) });
+      this.#prepare(null, { reason: REFUSED, version: readVersion(this.room.saved.version) });
       this.#takeNext();
     }
     if (right === NONE) this.#document.forgetCopies();

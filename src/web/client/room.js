@@ -20,7 +20,7 @@
 //                             cluster, so the room must not send it; null if it belongs to another person
 //     joined(empty, fresh), closed()   fresh: this device has never had any of the node's content
 //     synced(equal)           whether the node held exactly what is here, at a POINT
-//     keep()                  token and tokenVersion of the room changed: save them for the next JOIN
+//     save()                  token and tokenVersion of the room changed: save them for the next JOIN
 //     giveUp(reason, epoch, version, left)  the replica's epoch or branch has ended, or it has edits that the user may
 //                             not make ("refused"): keep a copy and start over, empty, in this epoch (null: not known
 //                             yet). version: what a node had of the replica at the last POINT. left: for authors with
@@ -51,13 +51,13 @@ const HANDLERS = { DELTA: "onDelta", ACK: "onAck", POINT: "onPoint", RESYNC: "on
   EPOCH: "onEpoch", RIGHTS: "onRights" };
 
 export class Room {
-  // host: see above. level: the goal for each edit; 1 is durable, n >= 2 is on n disks. kept: the saved { token,
+  // host: see above. level: the goal for each edit; 1 is durable, n >= 2 is on n disks. saved: the saved { token,
   // version, right }, or null.
-  constructor(name, host, { level = DURABLE, kept = null } = {}) {
+  constructor(name, host, { level = DURABLE, saved = null } = {}) {
     Object.assign(this, { name, host, level });
-    this.token = kept?.token ?? null;
-    this.tokenVersion = kept?.version ?? EMPTY;
-    this.right = kept?.right ?? MANAGE; // the user's; a node without access control reports none
+    this.token = saved?.token ?? null;
+    this.tokenVersion = saved?.version ?? EMPTY;
+    this.right = saved?.right ?? MANAGE; // the user's; a node without access control reports none
     this.reached = 0n; // own atoms below this seq have reached the goal, on any connection
     this.cancel = new Map(); // timers by name
     this.reset("out");
@@ -68,7 +68,7 @@ export class Room {
   }
 
   /** The state to save for the next JOIN, even after a restart. */
-  get kept() {
+  get saved() {
     return { token: this.token, version: this.tokenVersion, right: this.right };
   }
 
@@ -364,7 +364,7 @@ export class Room {
     }
     if (equal) this.note(DURABLE, doc.nextSeq(agent));
     this.host.holds(this.nodeVersion);
-    this.host.keep();
+    this.host.save();
     this.host.synced(equal);
     if (equal) {
       this.restarts = 0;

@@ -26,11 +26,11 @@ function done(request) {
 // Ends a transaction without waiting for its requests: the page may be gone before they are answered.
 function commit(transaction) {
   transaction.commit?.();
-  return kept(transaction);
+  return committed(transaction);
 }
 
 // Settles when a transaction is on the disk, as far as the browser says.
-function kept(transaction) {
+function committed(transaction) {
   return new Promise((resolve, reject) => {
     transaction.oncomplete = () => resolve();
     transaction.onabort = () => reject(transaction.error ?? new Error("weft: the storage aborted a transaction"));
@@ -111,7 +111,7 @@ export class IndexedDBStore {
 
   // One transaction, so another tab's rows either come before it and are seen, or come after it.
   async replace(name, make) {
-    const transaction = await this.begin("readwrite", "documents", "rows", "copies"), settled = kept(transaction);
+    const transaction = await this.begin("readwrite", "documents", "rows", "copies"), settled = committed(transaction);
     const [documents, rows, copies] = ["documents", "rows", "copies"].map((store) => transaction.objectStore(store));
     try {
       const meta = (await done(documents.get(name))) ?? null;
@@ -164,7 +164,7 @@ export class IndexedDBStore {
   }
 
   async remove(name) {
-    const transaction = await this.begin("readwrite", "documents", "rows", "copies"), settled = kept(transaction);
+    const transaction = await this.begin("readwrite", "documents", "rows", "copies"), settled = committed(transaction);
     transaction.objectStore("documents").delete(name);
     for (const store of ["rows", "copies"].map((of) => transaction.objectStore(of)))
       for (const key of await keysOf(store, name)) store.delete(key);

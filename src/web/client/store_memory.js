@@ -48,16 +48,16 @@ export class MemoryStore {
   }
 
   async append(name, rows, meta = null) {
-    const kept = this.of(name);
-    kept.meta = meta ?? kept.meta;
-    return kept.rows.push(...rows) > rows.length;
+    const saved = this.of(name);
+    saved.meta = meta ?? saved.meta;
+    return saved.rows.push(...rows) > rows.length;
   }
 
   async replace(name, make) {
-    const kept = this.of(name);
-    const { meta, rows, copy = null } = make({ meta: kept.meta, rows: [...kept.rows] });
-    Object.assign(kept, { meta, rows });
-    if (copy !== null) kept.copies = [...kept.copies, { key: ++this.keys, ...copy }].slice(-COPIES_MAX);
+    const saved = this.of(name);
+    const { meta, rows, copy = null } = make({ meta: saved.meta, rows: [...saved.rows] });
+    Object.assign(saved, { meta, rows });
+    if (copy !== null) saved.copies = [...saved.copies, { key: ++this.keys, ...copy }].slice(-COPIES_MAX);
   }
 
   async copies(name) {
@@ -65,8 +65,8 @@ export class MemoryStore {
   }
 
   async forgetCopy(name, key) {
-    const kept = this.of(name);
-    kept.copies = kept.copies.filter((copy) => copy.key !== key);
+    const saved = this.of(name);
+    saved.copies = saved.copies.filter((copy) => copy.key !== key);
   }
 
   async names() {

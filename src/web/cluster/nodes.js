@@ -3,7 +3,7 @@
 // and the one that served this page may be down.
 const ANSWER_MS = 3000;
 const PATIENCE_MS = 15000; // for a node that others can reach: it may be busy, or behind a load balancer
-const KEPT = 60; // samples of each node
+const SAMPLES_MAX = 60; // samples of each node
 const GAP = { edits: null, commit: null }; // it did not answer
 
 /** GETs JSON from a node. Throws if there is no answer in time. */
@@ -82,7 +82,7 @@ export class Nodes {
       node.samples = [];
       node.since = Date.now() - self.up_ms;
     } else if (self.up_ms > before.up_ms) {
-      node.samples = [...node.samples, sampleOf(before, self)].slice(-KEPT);
+      node.samples = [...node.samples, sampleOf(before, self)].slice(-SAMPLES_MAX);
     }
     Object.assign(node, { self, answered: true, at: Date.now() });
     node.said = new Map(members.slice(1).map((member) => [placeOf(member), member]));
@@ -93,7 +93,7 @@ export class Nodes {
     const told = [...this.#known.values()].map((other) => saidBy(other, node)).filter(Boolean);
     const heard = told.map(({ heard_ms: heardMs }) => heardMs ?? Infinity);
     node.lastSeenMs = Math.min(...heard);
-    if (!node.answered && node.samples.length > 0) node.samples = [...node.samples, GAP].slice(-KEPT);
+    if (!node.answered && node.samples.length > 0) node.samples = [...node.samples, GAP].slice(-SAMPLES_MAX);
     if (node.answered) node.state = "up";
     else if (told.some(({ state }) => state === "up"))
       node.state = Date.now() - node.at < PATIENCE_MS ? "up" : "unreachable";

@@ -18,7 +18,7 @@ export function caughtUp(doc) {
 }
 
 /** Removes the text, unless it belongs to the document being opened. */
-export function keepEarly(name) {
+export function saveEarly(name) {
   if ($("early")?.dataset.name !== name) endEarly();
 }
 

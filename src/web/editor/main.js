@@ -7,7 +7,7 @@ import { closeDialogs } from "./dialogs.js";
 import { $, remembered } from "./dom.js";
 import { takeKey } from "./keys.js";
 import { offerKeys } from "./keys_help.js";
-import { keepEarly } from "./early_text.js";
+import { saveEarly } from "./early_text.js";
 import { beginList, hideList, showList } from "./list.js";
 import { returned } from "./login.js";
 import { offerMe, takeOwnName } from "./me.js";
@@ -33,7 +33,7 @@ async function route() {
   const open = name !== "" && wrong === "";
   sheet?.close();
   sheet = null;
-  keepEarly(name);
+  saveEarly(name);
   closeDialogs();
   $("list").hidden = open;
   $("sheet").hidden = !open;

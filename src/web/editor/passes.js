@@ -6,7 +6,7 @@ import { idToken, returned, whoIsIn } from "./login.js";
 
 const ASK_MS = 5000;
 const RENEW_MS = 86400000; // a pass older than this is renewed
-const KEPT = 500; // passes in this browser
+const PASSES_MAX = 500; // passes in this browser
 const SENT = 8; // for one document; a node accepts 16 for all documents of a connection
 const RIGHTS = ["view", "read", "write", "manage"];
 
@@ -16,7 +16,7 @@ const known = () => remembered("passes", []).filter(({ expires }) => !(expires *
 // Another tab may have changed the other passes meanwhile. Passes with a name come before those of guests.
 // Any website can make this browser open links, so new passes never push out old ones.
 function replace(old, now) {
-  const all = known().flatMap((each) => (each.pass === old.pass ? now : each)).slice(0, KEPT);
+  const all = known().flatMap((each) => (each.pass === old.pass ? now : each)).slice(0, PASSES_MAX);
   remember("passes", [...all.filter(({ name }) => name), ...all.filter(({ name }) => !name)]);
 }
 

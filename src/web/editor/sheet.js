@@ -210,7 +210,7 @@ export class Sheet {
 
   onError(error) {
     const { reason } = error;
-    if (reason === "not_kept") this.saving.refused(error);
+    if (reason === "not_saved") this.saving.refused(error);
     if (reason === "unauthorized") {
       this.stranger = true;
       this.tellAccess();

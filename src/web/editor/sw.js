@@ -8,7 +8,7 @@ const CACHE = `weft ${BUILD}`;
 const ANSWER_MS = 3000; // timeout for a network that is up but silent
 const KEPT_MS = 1000; // timeout for the browser's storage
 
-const kept = new Set(); // ids of pages that came from the cache
+const cachedPages = new Set(); // ids of pages that came from the cache
 
 async function install() {
   const cache = await caches.open(CACHE);
@@ -33,15 +33,15 @@ async function renew(path, answer) {
 }
 
 // Returns the cached file; undefined if there is none, or if the storage fails or hangs. The page opens either way.
-function keptFile(path) {
+function cachedFile(path) {
   const found = caches.open(CACHE).then((cache) => cache.match(path, { ignoreVary: true }));
   return Promise.race([found, new Promise((done) => setTimeout(done, KEPT_MS))]).catch(() => {});
 }
 
 async function answerTo(event, path) {
-  const { request, clientId, resultingClientId } = event, found = await keptFile(path);
+  const { request, clientId, resultingClientId } = event, found = await cachedFile(path);
   if (found === undefined) return fetch(request);
-  if (kept.has(clientId)) return found;
+  if (cachedPages.has(clientId)) return found;
   const late = new Promise((_, fail) => setTimeout(fail, ANSWER_MS, new Error("no answer in time")));
   try {
     const answer = await Promise.race([fetch(request), late]);
@@ -49,7 +49,7 @@ async function answerTo(event, path) {
     if (answer.ok && request.mode === "navigate") event.waitUntil(renew(path, answer));
     return answer;
   } catch {
-    if (resultingClientId) kept.add(resultingClientId);
+    if (resultingClientId) cachedPages.add(resultingClientId);
     return found;
   }
 }

@@ -6,7 +6,7 @@ import { connect } from "../client/index.js";
 import { remember, remembered } from "./dom.js";
 import { credentialsFor, onlyViews } from "./passes.js";
 
-const KEPT_S = 400 * 24 * 3600; // the longest that browsers keep a cookie
+const COOKIE_S = 400 * 24 * 3600; // the longest that browsers keep a cookie
 
 const left = new Set(); // documents
 
@@ -17,7 +17,7 @@ const left = new Set(); // documents
 export function tellNodes() {
   const differs = remembered("offline", false) || remembered("unsent", []).length > 0 || onlyViews();
   try {
-    document.cookie = `weft_unsent${location.port}=1; path=/; samesite=lax; max-age=${differs ? KEPT_S : 0}`;
+    document.cookie = `weft_unsent${location.port}=1; path=/; samesite=lax; max-age=${differs ? COOKIE_S : 0}`;
   } catch {
     // a sandboxed page has no cookies
   }

@@ -107,7 +107,7 @@ const ADVICE = {
   forbidden: null, // the page shows this in place of the text
   too_large: "This document has reached its size limit. Delete some text, or continue in a new document.",
   storage_full: "The server is full. Your changes are saved on this device and will be sent when there's room.",
-  not_kept: "This browser can't store your changes. Stay online until they reach the server, or download the text " +
+  not_saved: "This browser can't store your changes. Stay online until they reach the server, or download the text " +
     "before you close this page.",
   not_loaded: "The copy on this device can't be read. Reload the page.",
   quarantined: "The server can't open this document. Trying another server…",
@@ -131,7 +131,7 @@ export const remedyFor = ({ reason }) => (RELOADS.has(reason) ? "Reload" : PASSE
 
 /** Whether something may be lost. */
 export const isDangerous = ({ reason, permanent }) =>
-  reason === "not_kept" || reason === "not_loaded" || (permanent && ADVICE[reason] === undefined);
+  reason === "not_saved" || reason === "not_loaded" || (permanent && ADVICE[reason] === undefined);
 
 /** Returns why a name is invalid, or "". Works for documents, and for anything else with a limit in bytes. */
 export function wrongWithName(name, bytesMax = 256) {
