@@ -407,7 +407,7 @@ function roomOf(text = "") {
   const here = { replica: make() };
   if (text !== "") here.replica.doc.insert(0, text);
   const note = (name) => (...values) => told.push([name, ...values]);
-  const host = { replica: () => here.replica, adopt: () => {}, meet: () => false,
+  const host = { syncTarget: () => here.replica, adopt: () => {}, meet: () => false,
     earlier: () => new Map(), renew: () => {}, later: () => () => {},
     remote: (deltas) => deltas.forEach((delta) => here.replica.doc.apply(delta)),
     giveUp: (reason) => {

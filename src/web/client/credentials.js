@@ -13,8 +13,8 @@ const RENEWED_AT = 0.8; // fraction of a token's lifetime
 export function renewalMs(token, now = Date.now()) {
   try {
     const { iat, exp } = JSON.parse(atob(token.split(".")[1].replaceAll("-", "+").replaceAll("_", "/")));
-    const left = exp * 1000 - now, life = (exp - iat) * 1000;
-    return RENEWED_AT * (left > 0 && left < life ? left : life) || Infinity;
+    const left = exp * 1000 - now, lifetime = (exp - iat) * 1000;
+    return RENEWED_AT * (left > 0 && left < lifetime ? left : lifetime) || Infinity;
   } catch {
     return Infinity;
   }

@@ -50,7 +50,7 @@ export class WeftDocument extends Emitter {
       refuse: (error) => this.#refuseWaiters(error),
     });
     /** The one text of the document. */
-    this.text = new Text({ doc: () => this.#life.doc, edit: (call) => this.#edit(call),
+    this.text = new Text({ doc: () => this.#replica.doc, edit: (call) => this.#edit(call),
       on: (listener) => this.on("change", listener) });
     this.undo = new UndoManager({ step: (nameOf) => this.#undo(nameOf), changed: () => this.emit("undo") });
     this.presence = new Presence({ document: this, send: (state) => this.#replication.room?.tellPresence(state),
@@ -89,26 +89,26 @@ export class WeftDocument extends Emitter {
 
   /** See Ledger.summary(). `kept` says whether all edits are on this device's disk. */
   get pending() {
-    const { life, persistence, scheduled } = this.#replication, ledger = life?.ledger ?? new Ledger(DURABLE);
+    const { replica, persistence, scheduled } = this.#replication, ledger = replica?.ledger ?? new Ledger(DURABLE);
     return { ...ledger.summary(), kept: this.persisted === true && persistence.idle && !scheduled };
   }
 
   get agent() {
-    return this.#replication.life.agent.toString(16).padStart(16, "0");
+    return this.#replication.replica.agent.toString(16).padStart(16, "0");
   }
 
   /** 24 bytes. */
   get epoch() {
-    return this.#replication.life.epoch ?? FIRST_EPOCH;
+    return this.#replication.replica.epoch ?? FIRST_EPOCH;
   }
 
   /** The current version vector, encoded. */
   version() {
-    return this.#life.doc.version();
+    return this.#replica.doc.version();
   }
 
   deltaSince(version) {
-    return this.#life.doc.deltaSince(version);
+    return this.#replica.doc.deltaSince(version);
   }
 
   /**
@@ -116,14 +116,14 @@ export class WeftDocument extends Emitter {
    * Its JSON form is a string, which position() also accepts.
    */
   cursor(index, side = "after") {
-    const cursor = this.#life.doc.cursorAt(index, side);
+    const cursor = this.#replica.doc.cursorAt(index, side);
     return { ...cursor, toJSON: () => formatCursor(cursor) };
   }
 
   /** The index of a stable cursor; null if its character is not here. */
   position(cursor) {
     try {
-      return this.#life.doc.indexOfCursor(parseCursor(cursor) || cursor);
+      return this.#replica.doc.indexOfCursor(parseCursor(cursor) || cursor);
     } catch {
       return null;
     }
@@ -161,7 +161,7 @@ export class WeftDocument extends Emitter {
   /** Makes all edits in `call` one change event and one undo step. The event carries `source`. */
   transact(call, source = null) {
     if (this.#transaction !== null) return call();
-    this.#life; // throws if the document cannot be edited
+    this.#replica; // throws if the document cannot be edited
     return hold(() => {
       this.#transaction = { changes: [], source };
       try {
@@ -181,11 +181,11 @@ export class WeftDocument extends Emitter {
     this.#writable;
     hold(() => {
       this.#replication.sign(this.author);
-      const { life } = this.#replication, { doc } = life, { length } = doc, delta = make(life.agent);
+      const { replica } = this.#replication, { doc } = replica, { length } = doc, delta = make(replica.agent);
       if (delta === null) return;
       this.undo.stop();
       const { patches } = doc.apply(delta, { strict: true });
-      this.#edited(before === null ? life.changes(patches, length) : difference(before, doc.text()));
+      this.#edited(before === null ? replica.changes(patches, length) : difference(before, doc.text()));
       this.undo.stop();
     });
   }
@@ -196,7 +196,7 @@ export class WeftDocument extends Emitter {
    */
   async flush({ level = "durable" } = {}) {
     await this.#loaded;
-    const { persistence } = this.#replication, { ledger } = this.#life; // throws if the document was destroyed
+    const { persistence } = this.#replication, { ledger } = this.#replica; // throws if the document was destroyed
     this.#replication.flush();
     if (level === "kept") {
       await persistence.settled();
@@ -262,19 +262,19 @@ export class WeftDocument extends Emitter {
     if (!this.destroyed) this.#replication.hurry();
   }
 
-  // The current life. Throws if there is none.
-  get #life() {
+  // The current replica. Throws if there is none.
+  get #replica() {
     if (this.destroyed) throw new WeftError({ reason: "destroyed", detail: "the document was destroyed" });
-    if (this.#replication.life === null) throw new WeftError({ reason: "not_ready", detail: "await doc.ready first" });
-    return this.#replication.life;
+    if (this.#replication.replica === null) throw new WeftError({ reason: "not_ready", detail: "await doc.ready first" });
+    return this.#replication.replica;
   }
 
-  // Like #life, but also throws if the document is read-only.
+  // Like #replica, but also throws if the document is read-only.
   get #writable() {
-    const life = this.#life;
+    const replica = this.#replica;
     if (this.#replication.right < WRITE)
       throw new WeftError({ reason: "forbidden", detail: "read-only" });
-    return life;
+    return replica;
   }
 
   #edit(call) {
@@ -301,18 +301,18 @@ export class WeftDocument extends Emitter {
     this.#changed(changes, origin, source);
     if (origin === "local") {
       this.undo.noted();
-      this.#life.undo.note(this.undo.clock());
+      this.#replica.undo.note(this.undo.clock());
     }
     this.#replication.edited(changes);
   }
 
   #undo(name) {
-    const life = this.#life;
+    const replica = this.#replica;
     if (this.#replication.right < WRITE) return false;
     if (this.#transaction !== null) this.#endStep();
-    const { length } = life.doc, step = life.undo[name]();
+    const { length } = replica.doc, step = replica.undo[name]();
     if (step === null) return false;
-    this.#edited(life.changes(step.patches, length), "undo");
+    this.#edited(replica.changes(step.patches, length), "undo");
     return true;
   }
 
@@ -328,9 +328,9 @@ export class WeftDocument extends Emitter {
     if (changes.length > 0) this.emit("change", { changes, origin, source });
   }
 
-  // Resolves the flush() calls whose edits have reached their level. again: a new life began; wait for its edits.
+  // Resolves the flush() calls whose edits have reached their level. again: a new replica began; wait for its edits.
   #wake(again = false) {
-    const { ledger } = this.#replication.life;
+    const { ledger } = this.#replication.replica;
     this.#waiters = this.#waiters.filter((waiter) => {
       if (again) waiter.id = ledger.ids;
       const there = ledger.hasReached(waiter.level, waiter.id);

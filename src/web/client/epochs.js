@@ -19,12 +19,12 @@ export function sameEpoch(a, b) {
 }
 
 /**
- * Selects the rows, or messages from tabs, that belong to a life of a document (life.js). Rows without a cluster match
- * by URL. A life without a cluster adopts the one that was last seen at its URLs.
+ * Selects the rows, or messages from tabs, that belong to a replica of a document (replica.js). Rows without a cluster match
+ * by URL. A replica without a cluster adopts the one that was last seen at its URLs.
  */
-export function rowsOf(rows, life, urls) {
+export function rowsOf(rows, replica, urls) {
   const isHere = ({ at }) => at === undefined || urls.includes(at);
   const last = rows.filter((row) => row.cluster && isHere(row)).at(-1);
-  if (life.clusters.length === 0 && last) life.clusters = [last.cluster];
-  return rows.filter((row) => (row.cluster ? life.clusters.includes(row.cluster) : isHere(row)));
+  if (replica.clusters.length === 0 && last) replica.clusters = [last.cluster];
+  return rows.filter((row) => (row.cluster ? replica.clusters.includes(row.cluster) : isHere(row)));
 }

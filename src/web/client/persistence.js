@@ -8,7 +8,7 @@
 //                  '---- stay until they are saved; Persistence retries by itself
 //
 // The host (replication.js) provides:
-//     ours(rows, life)     the rows that belong to the document in its cluster, or in that of a life { clusters }
+//     ours(rows, replica)     the rows that belong to the document in its cluster, or in that of a replica { clusters }
 //     epoch(rows)          the epoch of the replica; if it has none, it takes the one of these rows
 //     row(since)           a row with everything here that a version lacks
 //     version()            the current version
@@ -18,9 +18,9 @@
 //     copy(rows, lost, copies)  a recovery copy of one epoch's rows and the lost text; copies: the existing ones
 //     changed()            a write succeeded or failed
 //     failed(error)        the storage refused, or does not answer
-//     gone(life)           everything saved of a life, by other tabs too, is now a recovery copy
+//     gone(replica)           everything saved of a replica, by other tabs too, is now a recovery copy
 //
-// A life of a document is one epoch of it in one cluster: { epoch, clusters }, as in life.js.
+// A replica of a document is one epoch of it in one cluster: { epoch, clusters }, as in replica.js.
 import { hold } from "./emitter.js";
 import { sameEpoch } from "./epochs.js";
 
@@ -37,8 +37,8 @@ const ANSWER_MS = 10000; // a storage that doesn't answer within this time has f
 const RETRY_MS = 1000; // after a failure; doubles
 const RETRY_MAX_MS = 60000; // up to this
 
-const isOf = ({ epoch, cluster }, life) =>
-  sameEpoch(epoch, life.epoch) && (!cluster || life.clusters.includes(cluster));
+const isOf = ({ epoch, cluster }, replica) =>
+  sameEpoch(epoch, replica.epoch) && (!cluster || replica.clusters.includes(cluster));
 
 /** Waits for a storage's answer, with a timeout: in a damaged browser profile, the answer may never come. */
 export function inTime(answer, ms = ANSWER_MS) {
@@ -54,7 +54,7 @@ export class Persistence {
   #document;
   #rows = []; // waiting to be saved
   #since = null; // a version that the storage has; null if the storage may be missing something
-  #lost = []; // lives to turn into recovery copies: { epoch, clusters, copy, kept }
+  #lost = []; // replicas to turn into recovery copies: { epoch, clusters, copy, kept }
   #writing = null; // a promise
   #hurried = null; // a promise for the extra write that hurry() started
   #broken = false; // the last write failed, so the storage may be incomplete
@@ -126,7 +126,7 @@ export class Persistence {
     if (now && !this.#broken) this.#start();
   }
 
-  /** A life has ended: turns its saved and unsaved rows into a recovery copy. copy: the content in memory. */
+  /** A replica has ended: turns its saved and unsaved rows into a recovery copy. copy: the content in memory. */
   setAside({ epoch, clusters }, copy) {
     const lost = { epoch, clusters, copy, saved: this.idle && this.#rows.length === 0 }; // saved: if so, another tab may
     this.#rows = this.#rows.filter((row) => !isOf(row, lost)); //                         have made the copy already

@@ -7,14 +7,14 @@ import { writeVersion } from "./versions.js";
 export const REFUSED = "refused"; // the reason of a copy with edits that the user may not make
 
 /**
- * Returns a recovery copy of a life that ends, or null if it has nothing to keep. After a refusal, the copy has only
- * the refused edits, because the user may no longer be allowed to read the rest. The second argument says why the life
+ * Returns a recovery copy of a replica that ends, or null if it has nothing to keep. After a refusal, the copy has only
+ * the refused edits, because the user may no longer be allowed to read the rest. The second argument says why the replica
  * ends.
  */
-export function copyOfLife(life, { reason, version }) {
-  const { doc, ledger } = life, epoch = life.epoch ?? FIRST_EPOCH, at = Date.now();
+export function copyOfReplica(replica, { reason, version }) {
+  const { doc, ledger } = replica, epoch = replica.epoch ?? FIRST_EPOCH, at = Date.now();
   if (reason === REFUSED) {
-    const delta = doc.deltaSince(writeVersion(version)), text = textOf(doc, life.waiting([], version), version);
+    const delta = doc.deltaSince(writeVersion(version)), text = textOf(doc, replica.waiting([], version), version);
     return text === "" ? null : { epoch, text, delta, at, reason };
   }
   const text = doc.text();
@@ -22,7 +22,7 @@ export function copyOfLife(life, { reason, version }) {
 }
 
 /**
- * Returns a recovery copy of one epoch's saved rows, plus what a life held of that epoch. If they refer to missing
+ * Returns a recovery copy of one epoch's saved rows, plus what a replica held of that epoch. If they refer to missing
  * text, another tab has moved that text to an earlier copy. doc: an empty one. read(doc, delta): applies a delta.
  */
 export function copyOfRows(doc, read, rows, { epoch, delta = null, at = Date.now(), reason }, copies) {

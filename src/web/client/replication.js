@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: MIT
 // Stores a document on this device and syncs it with other tabs and with a node.
 //
-//   own edits -> life --- at the end of the turn ---> persistence -> storage
+//   own edits -> replica --- at the end of the turn ---> persistence -> storage
 //                                                 |-> tabs
 //                                                 '-> room -> node: received, durable, replicated
-//   node, tabs -> life -> change event, persistence
+//   node, tabs -> replica -> change event, persistence
 //
-// When an epoch or a branch ends, a new life is created and filled by the node; then the two are swapped (life.js). The
-// room and Persistence serve one life after the other. This object is the host that room.js and persistence.js describe.
+// When an epoch or a branch ends, a new replica is created and filled by the node; then the two are swapped (replica.js). The
+// room and Persistence serve one replica after the other. This object is the host that room.js and persistence.js describe.
 import { difference } from "./difference.js";
 import { hold, holdLater } from "./emitter.js";
 import { compareEpochs, FIRST_EPOCH, latestEpoch, rowsOf, sameEpoch } from "./epochs.js";
 import { inTime, Persistence } from "./persistence.js";
-import { Life } from "./life.js";
+import { Replica } from "./replica.js";
 import { Merged } from "./merged.js";
-import { copyOfLife, copyOfRows, REFUSED } from "./recovery.js";
+import { copyOfReplica, copyOfRows, REFUSED } from "./recovery.js";
 import { applyBeginning, changesUpon, makeChanges } from "./renewal.js";
 import { Room } from "./room.js";
 import { Tabs } from "./tabs.js";
@@ -32,8 +32,8 @@ export class Replication {
   #core;
   #complete = null; // true: this is the complete core; false: that is being loaded; null: this is the small one
 
-  life = null; // the current one, or one that has ended while the next is filled; null until loaded
-  #next = null; // the life that is being filled; `given` says why the current one ended
+  replica = null; // the current one, or one that has ended while the next is filled; null until loaded
+  #next = null; // the replica that is being filled; `given` says why the current one ended
 
   persistence = null;
   room = null;
@@ -50,7 +50,7 @@ export class Replication {
   #merged = null; // what others wrote during an absence, from JOINED to the first equal POINT
 
   // on: the document's callbacks. changed(changes): others edited. failed(error). For flush(): reached(again), edits
-  // made progress (again: a new life began); refuse(error), edits will never reach their level.
+  // made progress (again: a new replica began); refuse(error), edits will never reach their level.
   constructor(document, session, options, on) {
     this.on = on;
     this.#document = document;
@@ -59,18 +59,18 @@ export class Replication {
   }
 
   // For Persistence and the room.
-  version = () => this.life.doc.version();
+  version = () => this.replica.doc.version();
   changed = () => this.#document.emit("pending", this.#document.pending);
   failed = (error) => this.on.failed({ reason: "not_saved", detail: String(error) });
-  gone = (life) => this.#document.destroyed || this.#tabs?.over(life);
-  ours = (rows, life = this.life) => rowsOf(rows, life, this.#session.urls);
-  row = (since) => ({ ...this.#home, delta: this.life.doc.deltaSince(since ?? undefined), own: [] });
-  waiting = (rows) => this.life.waiting(rows, readVersion(this.room.saved.version));
-  replica = () => this.#next ?? this.life;
-  earlier = () => this.life.ledger.earlier(this.life.agent);
+  gone = (replica) => this.#document.destroyed || this.#tabs?.over(replica);
+  ours = (rows, replica = this.replica) => rowsOf(rows, replica, this.#session.urls);
+  row = (since) => ({ ...this.#home, delta: this.replica.doc.deltaSince(since ?? undefined), own: [] });
+  waiting = (rows) => this.replica.waiting(rows, readVersion(this.room.saved.version));
+  syncTarget = () => this.#next ?? this.replica;
+  earlier = () => this.replica.ledger.earlier(this.replica.agent);
   save = () => this.persistence.touch();
   later = holdLater;
-  refused = () => this.#next === null && this.life.ledger.summary().count > 0;
+  refused = () => this.#next === null && this.replica.ledger.summary().count > 0;
   presence = (entries, own, all) => this.#document.presence.hear(entries, own, all);
 
   // ------------------------------------------------------------------------------------------------------- loading
@@ -95,14 +95,14 @@ export class Replication {
   // Rows of the latest epoch are loaded; older ones become recovery copies. If the storage fails or does not answer,
   // the document starts empty and merges the rows when the storage works again.
   async #loadSaved(saved) {
-    const { meta: last, rows: all, error } = await saved, life = { clusters: [] };
-    const rows = this.ours(all, life), { clusters } = life;
+    const { meta: last, rows: all, error } = await saved, replica = { clusters: [] };
+    const rows = this.ours(all, replica), { clusters } = replica;
     const meta = all.length === 0 || last?.cluster === clusters[0] ? last : null;
     this.#strays = all.filter((row) => !rows.includes(row));
     const epoch = latestEpoch(rows);
     const now = rows.filter((row) => sameEpoch(row.epoch, epoch)), over = rows.filter((row) => !now.includes(row));
     this.#begin(this.#create(epoch, clusters));
-    const { ledger } = this.life, { name } = this.#document, first = this.life.load(now);
+    const { ledger } = this.replica, { name } = this.#document, first = this.replica.load(now);
     this.#seen = meta?.seen ?? null;
     this.#person = meta?.person ?? null;
     if (meta?.version) ledger.settle(readVersion(meta.version), meta.disks);
@@ -138,19 +138,19 @@ export class Replication {
     return this.room?.right ?? MANAGE;
   }
 
-  // --------------------------------------------------------------------------------------------------------- lives
+  // --------------------------------------------------------------------------------------------------------- replicas
 
-  #create(epoch, clusters = this.replica().clusters) {
-    return new Life(this.#core, epoch, clusters, this.#options);
+  #create(epoch, clusters = this.syncTarget().clusters) {
+    return new Replica(this.#core, epoch, clusters, this.#options);
   }
 
-  #begin(life) {
-    this.life?.free();
-    this.life = life;
+  #begin(replica) {
+    this.replica?.free();
+    this.replica = replica;
     this.#document.undo.clear();
   }
 
-  // Creates the next life, or replaces it. clusters: given only if the cluster has changed.
+  // Creates the next replica, or replaces it. clusters: given only if the cluster has changed.
   #prepare(epoch, given, clusters) {
     const before = this.#next;
     this.#setSynced(false);
@@ -159,12 +159,12 @@ export class Replication {
     before?.free();
   }
 
-  // Swaps the lives and keeps a recovery copy of the old one. A renewed document starts with the old text; edits that
-  // came too late to be included are reapplied in the new life.
+  // Swaps the replicas and keeps a recovery copy of the old one. A renewed document starts with the old text; edits that
+  // came too late to be included are reapplied in the new replica.
   #takeNext() {
     this.hurry(); // the page may close before the copy is stored
-    const { life } = this, { doc, epoch, agent } = life, next = this.#next, { reason } = next.given;
-    const text = doc.text(), elsewhere = reason === "cluster", copy = copyOfLife(life, next.given);
+    const { replica } = this, { doc, epoch, agent } = replica, next = this.#next, { reason } = next.given;
+    const text = doc.text(), elsewhere = reason === "cluster", copy = copyOfReplica(replica, next.given);
     if (reason === REFUSED && copy !== null) this.#document.refused.push(copy);
     const begun = this.#core.create({ name: this.#document.name, epoch: next.epoch });
     applyBeginning(begun, next.doc);
@@ -173,7 +173,7 @@ export class Replication {
       : changesUpon(begun.text(), doc, agent, next.given);
     this.#next = null;
     this.#begin(next);
-    this.persistence.setAside(life, copy ?? { reason });
+    this.persistence.setAside(replica, copy ?? { reason });
     this.persistence.touch();
     if (elsewhere) this.persistence.doubt(true); // this device may have rows of the new cluster's document
     const whole = next.doc.deltaSince();
@@ -211,7 +211,7 @@ export class Replication {
     if (this.#document.destroyed) return;
     if (!this.#complete) this.room.joinLater();
     else hold(() => {
-      this.life.move(this.#core, this.life.epoch);
+      this.replica.move(this.#core, this.replica.epoch);
       if (this.#next !== null) this.#prepare(this.#next.epoch);
       this.#tabs?.hello(this.version());
       this.room.resume();
@@ -222,19 +222,19 @@ export class Replication {
 
   /** Call this before an edit. A new author gets a new agent, so that earlier edits keep their author. */
   sign(author) {
-    const { life } = this;
-    if (life.signed === author) return;
-    if (life.doc.nextSeq(life.agent) > 0n) {
+    const { replica } = this;
+    if (replica.signed === author) return;
+    if (replica.doc.nextSeq(replica.agent) > 0n) {
       this.flush();
-      life.changeAgent();
+      replica.changeAgent();
       this.room.beginAgent();
     }
-    life.sign(author);
+    replica.sign(author);
   }
 
   /** The user's edit made `changes`. */
   edited(changes) {
-    this.life.edited();
+    this.replica.edited();
     this.#merged?.note(changes, false);
     this.#setSynced(false);
     if (!this.scheduled) queueMicrotask(() => this.flush());
@@ -244,7 +244,7 @@ export class Replication {
   /** Sends the latest own edits to the storage, the tabs and the node. */
   flush() {
     this.scheduled = false;
-    const told = this.life?.tell();
+    const told = this.replica?.tell();
     if (!told) return;
     this.persistence.add({ ...this.#home, ...told });
     this.#tabs?.tell(told.delta, told.own);
@@ -267,7 +267,7 @@ export class Replication {
     this.#tabs?.close();
     await loaded.catch(() => {});
     await this.persistence?.close();
-    this.life?.free();
+    this.replica?.free();
     this.#next?.free();
     if (this.#options.ownsStore) this.#options.store.close();
   }
@@ -276,25 +276,25 @@ export class Replication {
 
   // Identifies the document and the sender in saved rows and in messages to tabs.
   get #home() {
-    const { clusters: [cluster], epoch, agent: by } = this.life;
+    const { clusters: [cluster], epoch, agent: by } = this.replica;
     return { cluster, at: this.#session.urls[0], epoch, by };
   }
 
   meta() {
-    const { token, version, right } = this.room.saved, { ledger } = this.life;
+    const { token, version, right } = this.room.saved, { ledger } = this.replica;
     return { cluster: this.#home.cluster, token, version, acked: writeVersion(ledger.beyond(readVersion(version))),
       seen: this.#seen, used: Date.now(), disks: ledger.summary().replicated, right, person: this.#person };
   }
 
   // Another tab's rows may name the epoch before a node does.
   epoch(rows) {
-    const latest = this.life.epoch === null ? latestEpoch(rows) : null;
+    const latest = this.replica.epoch === null ? latestEpoch(rows) : null;
     if (latest !== null) this.adopt(latest);
-    return this.life.epoch;
+    return this.replica.epoch;
   }
 
   take(rows) {
-    const news = this.#gather(() => rows.filter((row) => row.by !== this.life.agent && this.#apply(row.delta)));
+    const news = this.#gather(() => rows.filter((row) => row.by !== this.replica.agent && this.#apply(row.delta)));
     if (news.length > 0) this.room.widened();
   }
 
@@ -329,12 +329,12 @@ export class Replication {
   // Call this in #gather(). Returns whether the delta had anything new. Text that fills an empty document is compared
   // as a whole: that gives one change, not one for each place.
   #apply(delta) {
-    const { doc } = this.life, { length } = doc;
+    const { doc } = this.replica, { length } = doc;
     const before = this.#filling && length < FILLING_LENGTH_MAX ? doc.text() : null;
     const { atoms, parked, patches } = this.#read(doc, delta, { patches: before === null });
     if (parked > 0) this.persistence?.saveUnmerged();
     if (atoms === 0) return parked > 0;
-    const changes = before === null ? this.life.changes(patches, length) : difference(before, doc.text());
+    const changes = before === null ? this.replica.changes(patches, length) : difference(before, doc.text());
     this.#came = (this.#came ?? []).concat(changes);
     this.#merged?.note(changes, true);
     return true;
@@ -346,8 +346,8 @@ export class Replication {
     try {
       if (next !== null) this.#read(next.doc, delta, { patches: false });
       else if (this.#apply(delta)) {
-        this.life.heard.push(...own);
-        if (own.length > 0) this.life.ledger.reached = 0; // only the other tab hears how far they get
+        this.replica.heard.push(...own);
+        if (own.length > 0) this.replica.ledger.reached = 0; // only the other tab hears how far they get
         this.persistence.add({ ...this.#home, delta, own });
         return true;
       }
@@ -359,16 +359,16 @@ export class Replication {
   }
 
   #hearTab(message) {
-    const { life } = this, { ledger } = life, { kind, epoch, version, delta, own } = message;
-    if (this.#document.destroyed || this.ours([message]).length === 0 || !sameEpoch(epoch, life.epoch)) return;
-    if (epoch !== null && life.epoch === null) this.adopt(epoch);
+    const { replica } = this, { ledger } = replica, { kind, epoch, version, delta, own } = message;
+    if (this.#document.destroyed || this.ours([message]).length === 0 || !sameEpoch(epoch, replica.epoch)) return;
+    if (epoch !== null && replica.epoch === null) this.adopt(epoch);
     if (kind === "acked") {
       if (ledger.reach(DURABLE, message.agent, message.end)) this.persistence.touch("acked");
     } else if (kind === "over") this.persistence.doubt(ledger.waiting().length > 0);
-    else if (kind === "hello") this.#tabs.answer(message, life.doc, ledger.waiting());
+    else if (kind === "hello") this.#tabs.answer(message, replica.doc, ledger.waiting());
     else {
       if (delta.length > 0 && this.#gather(() => this.#hear(delta, own))) this.room.widened();
-      if (kind === "here") this.#tabs.tell(life.doc.deltaSince(version), ledger.waiting()); // edited meanwhile
+      if (kind === "here") this.#tabs.tell(replica.doc.deltaSince(version), ledger.waiting()); // edited meanwhile
     }
   }
 
@@ -382,9 +382,9 @@ export class Replication {
   // The epoch is now known, and everything written so far belongs to it. Rewrite the rows to record that, or they would
   // count as part of whichever epoch comes next.
   adopt(epoch) {
-    if (compareEpochs(epoch, FIRST_EPOCH) !== 0) this.life.move(this.#core, epoch);
-    this.life.epoch = epoch;
-    if (!this.replica().empty) this.persistence.doubt(true);
+    if (compareEpochs(epoch, FIRST_EPOCH) !== 0) this.replica.move(this.#core, epoch);
+    this.replica.epoch = epoch;
+    if (!this.syncTarget().empty) this.persistence.doubt(true);
   }
 
   remote(deltas) {
@@ -392,8 +392,8 @@ export class Replication {
     this.#gather(() => deltas.forEach((delta) => this.#hear(delta.slice(), [], this.#next)));
   }
 
-  acked(level, seq, of = this.life.agent) {
-    if (this.life.ledger.reach(level, of, seq)) {
+  acked(level, seq, of = this.replica.agent) {
+    if (this.replica.ledger.reach(level, of, seq)) {
       this.persistence.touch("acked");
       this.#tabs?.acked(of, seq);
     }
@@ -403,7 +403,7 @@ export class Replication {
   }
 
   holds(version) {
-    this.life.ledger.settle(version);
+    this.replica.ledger.settle(version);
     this.on.reached();
   }
 
@@ -411,7 +411,7 @@ export class Replication {
   // the node's text has arrived, then becomes a recovery copy. Returns whether that is the case. Returns null if the
   // text belongs to another person, unless the program has set the `user` option.
   meet(clusters, person) {
-    if (this.#options.user === undefined && person && this.#person && person !== this.#person && !this.life.empty)
+    if (this.#options.user === undefined && person && this.#person && person !== this.#person && !this.replica.empty)
       return null;
     this.#person = person ?? this.#person;
     if (clusters.length === 0) return false;
@@ -420,19 +420,19 @@ export class Replication {
     for (const { epoch, cluster, at } of strays) // rows with another URL belong to another document
       if (this.#session.urls.includes(at) && !clusters.includes(cluster))
         this.persistence.setAside({ epoch, clusters: [cluster] }, { reason: "cluster" });
-    if (this.#next?.given.reason === "cluster" && isIts(this.life)) { // back at a node of the earlier cluster
+    if (this.#next?.given.reason === "cluster" && isIts(this.replica)) { // back at a node of the earlier cluster
       this.#next.free();
       this.#next = null;
       return true;
     }
-    const life = this.replica(), [before] = life.clusters;
-    if (!isIts(life) && !life.empty) {
+    const replica = this.syncTarget(), [before] = replica.clusters;
+    if (!isIts(replica) && !replica.empty) {
       this.#prepare(FIRST_EPOCH, { reason: "cluster" }, clusters);
       return true;
     }
-    life.clusters = clusters;
-    if (before === clusters[0] || life !== this.life) return false;
-    if (isSaved || !life.empty) this.persistence.doubt(true); // write the rows again, with the cluster's id
+    replica.clusters = clusters;
+    if (before === clusters[0] || replica !== this.replica) return false;
+    if (isSaved || !replica.empty) this.persistence.doubt(true); // write the rows again, with the cluster's id
     this.#tabs?.hello(this.version());
     return false;
   }
@@ -440,7 +440,7 @@ export class Replication {
   joined(empty, fresh) {
     this.stuck = null;
     const since = this.#seen ?? this.#opened;
-    const absent = Date.now() - since >= ABSENCE_MS || this.life.ledger.waiting().length > 0;
+    const absent = Date.now() - since >= ABSENCE_MS || this.replica.ledger.waiting().length > 0;
     this.#filling = empty;
     this.#merged = absent && !fresh ? new Merged(since) : null;
     this.#document.presence.begin();
@@ -469,7 +469,7 @@ export class Replication {
   }
 
   #setSynced(equal) {
-    const synced = equal && this.life.ledger.summary().count === 0, document = this.#document;
+    const synced = equal && this.replica.ledger.summary().count === 0, document = this.#document;
     if (document.synced === synced) return;
     document.synced = synced;
     document.emit("synced", synced);
@@ -481,7 +481,7 @@ export class Replication {
 
   // A user who may no longer read keeps only their own edits that no node has.
   allowed(right) {
-    if (right === NONE && !this.life.empty) {
+    if (right === NONE && !this.replica.empty) {
       this.#next?.free();
       this.#next = null;
       this.#prepare(null, { reason: REFUSED, version: readVersion(this.room.saved.version) });

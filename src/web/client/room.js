@@ -8,7 +8,7 @@
 // On every connect the room sends everything that the node lacks, this device's edits and others', acked or not.
 //
 // The host (replication.js) provides:
-//     replica()               { doc, agent, epoch, empty }; epoch: null until a node has named it
+//     syncTarget()            { doc, agent, epoch, empty }; epoch: null until a node has named it
 //     renew(epoch)            makes an empty replica in an epoch
 //     adopt(epoch)            sets the replica's epoch, which was null
 //     remote(deltas)          applies a node's deltas
@@ -152,12 +152,12 @@ export class Room {
 
   // The local version, cut to fit in a frame. The node resends everything by the agents that are left out.
   held() {
-    const version = [...readVersion(this.host.replica().doc.version())];
+    const version = [...readVersion(this.host.syncTarget().doc.version())];
     return writeVersion(new Map(version.slice(-(this.link.frameBytes / AGENT_BYTES - 99))));
   }
 
   join() {
-    const { epoch, empty } = this.host.replica();
+    const { epoch, empty } = this.host.syncTarget();
     this.reset("joining");
     this.ref = this.link.ref();
     this.link.send({ type: "JOIN", ref: this.ref, document: this.name, epoch: empty ? null : epoch,
@@ -210,7 +210,7 @@ export class Room {
 
   // Sends everything that a version lacks, plus own atoms that have not reached the goal.
   push(version) {
-    const { doc, agent } = this.host.replica();
+    const { doc, agent } = this.host.syncTarget();
     const known = overlapVersion(version, (of) => doc.nextSeq(of), agent);
     if (known.get(agent) > this.reached) known.set(agent, this.reached);
     this.earlier = this.host.earlier();
@@ -224,12 +224,12 @@ export class Room {
 
   readFrom(version) {
     this.backlog?.return();
-    this.backlog = withLast(this.host.replica().doc.deltas(writeVersion(version), PIECE_BYTES));
+    this.backlog = withLast(this.host.syncTarget().doc.deltas(writeVersion(version), PIECE_BYTES));
   }
 
   // Returns the next delta to send, or null. Once it is sent, so are all own atoms below `sentSeq`.
   piece() {
-    const { doc, agent } = this.host.replica();
+    const { doc, agent } = this.host.syncTarget();
     if (this.backlog !== null) {
       const { value, done } = this.backlog.next();
       if (done || value[1]) {
@@ -295,7 +295,7 @@ export class Room {
   }
 
   onJoined({ room, epoch, version, token, presence, right }) {
-    const { epoch: known, empty } = this.host.replica();
+    const { epoch: known, empty } = this.host.syncTarget();
     this.state = "in";
     this.number = room;
     if (known === null) this.host.adopt(epoch.slice());
@@ -307,20 +307,20 @@ export class Room {
     const current = token.length > 0 && version.length === 0; // the node holds what the token stands for
     this.nodeVersion = readVersion(current ? this.tokenVersion : version);
     if (token.length > 0) this.token = token.slice();
-    this.note(DURABLE, this.nodeVersion.get(this.host.replica().agent) ?? 0n);
+    this.note(DURABLE, this.nodeVersion.get(this.host.syncTarget().agent) ?? 0n);
     this.host.holds(this.nodeVersion);
     this.host.joined(empty, empty || known === null);
     this.retryMs = RETRY_MS;
     this.allow(right ?? MANAGE);
     if (this.right >= WRITE || !this.host.refused()) return this.push(this.nodeVersion);
     this.tokenVersion = writeVersion(this.nodeVersion);
-    return this.lose("refused", new Map(), this.host.replica().epoch);
+    return this.lose("refused", new Map(), this.host.syncTarget().epoch);
   }
 
   onDelta({ deltas }) {
-    const { agent, doc } = this.host.replica(), before = doc.nextSeq(agent);
+    const { agent, doc } = this.host.syncTarget(), before = doc.nextSeq(agent);
     this.host.remote(deltas);
-    const now = this.host.replica();
+    const now = this.host.syncTarget();
     if (now.agent === agent && now.doc.nextSeq(agent) !== before) this.giveUpBranch("agent_conflict");
   }
 
@@ -351,7 +351,7 @@ export class Room {
   }
 
   onPoint({ version, digest, token }) {
-    const { doc, agent } = this.host.replica();
+    const { doc, agent } = this.host.syncTarget();
     if (version.length > 0) this.tokenVersion = version.slice();
     this.token = token.slice();
     this.nodeVersion = readVersion(this.tokenVersion);
@@ -434,14 +434,14 @@ export class Room {
 
   // The local content is a different branch from the node's, so the node may lack any part of it.
   giveUpBranch(reason) {
-    if (++this.restarts <= RESTARTS_MAX) return this.lose(reason, new Map(), this.host.replica().epoch);
+    if (++this.restarts <= RESTARTS_MAX) return this.lose(reason, new Map(), this.host.syncTarget().epoch);
     this.unsubscribe();
     return this.end({ code: 0, reason: "broken", detail: `never equal to the node's document: ${reason}` });
   }
 
   // Hands in whatever the node may lack, and starts over with an empty replica in the epoch `next`.
   lose(reason, version, next, left = new Map()) {
-    const { doc, epoch, empty } = this.host.replica(), last = this.tokenVersion;
+    const { doc, epoch, empty } = this.host.syncTarget(), last = this.tokenVersion;
     if (!empty && this.right >= WRITE)
       for (const delta of doc.deltas(writeVersion(version), PIECE_BYTES))
         this.link.send({ type: "ORPHANS", ref: this.link.ref(), document: this.name,
@@ -472,7 +472,7 @@ export class Room {
   }
 
   onMismatch(detail, ofJoin) {
-    const { epoch, empty } = this.host.replica();
+    const { epoch, empty } = this.host.syncTarget();
     if (empty) return this.joinLater();
     const named = bytesOfHex(detail), same = equalBytes(named, epoch);
     return this.lose("epoch", ofJoin || same ? new Map() : this.nodeVersion,

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: MIT
-// One life of a document: what this page has of one epoch. It holds the text and its history in the core, the agent
+// One replica of a document: what this page has of one epoch. It holds the text and its history in the core, the agent
 // that edits here, the undo steps, and how far the agent's edits have got.
 //
-//                         it has all that            its epoch or branch               the next life
+//                         it has all that            its epoch or branch               the next replica
 //                         the node has               has ended                         is filled
 //     filling (hidden) ------------------> current ---------------------> ended -------------------> recovery copy
 //                                          shown and edited               still shown and edited
 //
-// The first life is current from the start: it holds what this device saved. Each life picks a new agent, which no
-// other life uses (docs/decisions/0012-each-page-is-an-agent.md).
+// The first replica is current from the start: it holds what this device saved. Each replica picks a new agent, which no
+// other replica uses (docs/decisions/0012-each-page-is-an-agent.md).
 import { authorDelta } from "./author.js";
 import { Ledger } from "./ledger.js";
 
 const NOTHING_BYTES = 1; // of a version vector without agents
 
-export class Life {
+export class Replica {
   // epoch: null until a node reports it. clusters: ids of the document's cluster, its own first; empty until then.
   constructor(core, epoch, clusters, { name, drawAgent, level }) {
     Object.assign(this, { name, epoch, clusters, drawAgent });
