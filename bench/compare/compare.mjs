@@ -151,17 +151,17 @@ if (options.help) {
   process.stdout.write(USAGE);
 } else {
   const results = [];
-  const tell = (result) => {
+  const report = (result) => {
     results.push(result);
     if (options.output === "ndjson") console.log(JSON.stringify(result));
     else process.stderr.write(`${result.trace} ${result.peer}${result.failed ? `: ${result.failed}` : ""}\n`);
   };
   if (options.from) {
-    for (const line of fs.readFileSync(options.from, "utf8").trim().split("\n")) tell(JSON.parse(line));
+    for (const line of fs.readFileSync(options.from, "utf8").trim().split("\n")) report(JSON.parse(line));
   } else {
     for (const file of filesOf(positionals.length > 0 ? positionals : DEFAULT_TRACES)) {
-      measureNative(file).forEach(tell);
-      for (const peer of peers) tell(await measure(peer, file));
+      measureNative(file).forEach(report);
+      for (const peer of peers) report(await measure(peer, file));
     }
   }
   if (options.output === "table") {

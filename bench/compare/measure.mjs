@@ -46,7 +46,7 @@ if (kept) {
 const trace = read(file);
 trace.clamp = trace.name === "git-makefile"; // see its README
 
-function tell(task, figures) {
+function report(task, figures) {
   console.log(JSON.stringify({ task, ...figures }));
 }
 
@@ -66,7 +66,7 @@ function measureMemory(bytes) {
   };
   const held = [open()], before = bytesUsed();
   for (let i = 0; i < COPIES; i++) held.push(open());
-  tell("memory", { bytes: Math.round((bytesUsed() - before) / COPIES), documents: held.length });
+  report("memory", { bytes: Math.round((bytesUsed() - before) / COPIES), documents: held.length });
 }
 
 // The same in another process, which prints it.
@@ -118,7 +118,7 @@ function build(message) {
 }
 
 const isSnapshot = name.endsWith("_snapshot"); // a variant of a library that is also measured
-tell("about", { code: peer.code, notes: peer.notes });
+report("about", { code: peer.code, notes: peer.notes });
 let doc;
 if (trace.sequential) {
   const edits = trace.txns.flatMap((txn) => txn.edits);
@@ -127,7 +127,7 @@ if (trace.sequential) {
     for (const edit of edits) peer.edit(made, edit);
     return made;
   };
-  if (!isSnapshot) tell("local", repeat(local, rightAndFree));
+  if (!isSnapshot) report("local", repeat(local, rightAndFree));
   doc = local();
 } else {
   doc = build(() => {});
@@ -136,11 +136,11 @@ right(doc);
 
 const encode = repeat(() => peer.encode(doc), () => {});
 const bytes = peer.encode(doc);
-tell("encode", { ...encode, bytes: bytes.length });
+report("encode", { ...encode, bytes: bytes.length });
 peer.free(doc);
 doc = null;
 
-tell("load", repeat(() => {
+report("load", repeat(() => {
   const opened = peer.open(bytes);
   peer.text(opened);
   return opened;
@@ -152,7 +152,7 @@ if (!isSnapshot) {
   const updates = [];
   peer.free(build((_, update) => updates.push(update)));
   const size = updates.reduce((sum, update) => sum + (update?.length ?? 0), 0);
-  tell("update", {
+  report("update", {
     ...repeat(() => {
       const target = peer.create(trace.agents + 2);
       for (const update of updates) peer.apply(target, update);

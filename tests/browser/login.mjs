@@ -35,14 +35,14 @@ class Issuer {
 
   async answer(request, response) {
     const { pathname, searchParams: query } = new URL(request.url, this.url);
-    const say = (status, body) => response.writeHead(status, { "Content-Type": "application/json",
+    const sendJson = (status, body) => response.writeHead(status, { "Content-Type": "application/json",
       "Access-Control-Allow-Origin": request.headers.origin ?? "*" }).end(JSON.stringify(body));
     if (pathname.endsWith("/openid-configuration"))
-      say(200, { issuer: this.url, jwks_uri: `${this.url}/keys`, authorization_endpoint: `${this.url}/auth?theme=acme`,
+      sendJson(200, { issuer: this.url, jwks_uri: `${this.url}/keys`, authorization_endpoint: `${this.url}/auth?theme=acme`,
         token_endpoint: `${this.url}/token`, end_session_endpoint: `${this.url}/logout` });
     else if (pathname.endsWith("/keys"))
-      say(200, { keys: [{ ...this.keys.publicKey.export({ format: "jwk" }), kid: "one", use: "sig" }] });
-    else if (pathname.endsWith("/logout")) say(200, "Goodbye");
+      sendJson(200, { keys: [{ ...this.keys.publicKey.export({ format: "jwk" }), kid: "one", use: "sig" }] });
+    else if (pathname.endsWith("/logout")) sendJson(200, "Goodbye");
     else if (pathname.endsWith("/auth")) {
       const back = new URL(query.get("redirect_uri")), code = randomUUID();
       this.asked++;
@@ -54,9 +54,9 @@ class Issuer {
       const fields = new URLSearchParams(Buffer.concat(await request.toArray()).toString());
       const hash = createHash("sha256").update(fields.get("code_verifier") ?? "").digest("base64url");
       const first = this.codes.get(fields.get("code")) === hash && this.codes.delete(fields.get("code"));
-      if (!first && fields.get("refresh_token") !== "again") return void say(400, { error: "invalid_grant" });
+      if (!first && fields.get("refresh_token") !== "again") return void sendJson(400, { error: "invalid_grant" });
       this.renewed += !first;
-      say(200, { id_token: this.token(), refresh_token: "again" });
+      sendJson(200, { id_token: this.token(), refresh_token: "again" });
     }
   }
 }

@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 
 import { Cluster } from "./support/cluster.mjs";
 import { openPage } from "./support/fixture.mjs";
-import { run, say } from "./support/tap.mjs";
+import { run, diagnostic } from "./support/tap.mjs";
 
 const STEPS = 400;
 const rounds = Math.ceil(Number(process.env.WEFT_ROUNDS ?? 1) / 20);
@@ -18,14 +18,14 @@ const [cluster, page] = await Promise.all([Cluster.start(2), openPage("random_pa
 const [near, far] = cluster.nodes.map(({ origin }) => origin);
 
 async function course(seed) {
-  say(`seed ${seed}`);
+  diagnostic(`seed ${seed}`);
   await page.evaluate(([...all]) => globalThis.course(...all), [[near, near, far], seed, STEPS]);
   await page.waitForFunction(() => settled());
   const { text, written, mounted, ...wrong } = await page.evaluate(() => verdict());
   const errors = await page.evaluate(() => globalThis.errors.splice(0));
   assert.deepEqual([wrong, errors], [{ lost: 0, doubled: 0 }, []]);
   assert.equal(text, await cluster.equal(`random-${seed}`));
-  say(`${written} letters written, ${text.length} left, ${mounted} editors`);
+  diagnostic(`${written} letters written, ${text.length} left, ${mounted} editors`);
 }
 
 await run([

@@ -93,14 +93,14 @@ async function aDocumentWithAnExpiredTokenStaysOpenUntilItGetsANewOne() {
 // ------------------------------------------------------------------------------------------------------------- rights
 
 async function aReaderReadsAndSendsNoEdits() {
-  const at = await begin({ rightOf: () => READ }), writer = await device().open("read"), told = [];
+  const at = await begin({ rightOf: () => READ }), writer = await device().open("read"), notified = [];
   writer.text.insert(0, "Hello");
   await writer.flush();
   const reader = await device([at]).open("read");
-  reader.on("access", (access) => told.push(access));
+  reader.on("access", (access) => notified.push(access));
   await sameText([reader], "Hello");
   await synced(reader);
-  assert.deepEqual([reader.access, told], ["read", ["read"]]);
+  assert.deepEqual([reader.access, notified], ["read", ["read"]]);
   assert.throws(() => reader.text.insert(0, "no"), /forbidden/);
   assert.equal(reader.undo.undo(), false);
   writer.text.insert(5, ", world");

@@ -13,7 +13,7 @@ import { decode } from "../../src/web/client/msgpack.js";
 import { Core, Document } from "../../src/web/core/core.js";
 import { Cluster, copyData, sleep, until } from "../browser/support/cluster.mjs";
 import { esbuild } from "../browser/support/fixture.mjs";
-import { run, say } from "../browser/support/tap.mjs";
+import { run, diagnostic } from "../browser/support/tap.mjs";
 import { modules, next, sameText, synced, twoNodes, WebSocket, WebSocketServer, wsPath } from "./support.mjs";
 
 const { pair, first, second, device, stop } = await twoNodes();
@@ -38,9 +38,9 @@ async function twoWritersConvergeAndAreSyncedWhenDigestsMatch() {
   await sameText([one, two], "> Hello, world");
   await Promise.all([synced(one), synced(two)]);
   assert.deepEqual([await first.text("together"), await second.text("together")], Array(2).fill("> Hello, world"));
-  const told = next(two, "synced");
+  const notified = next(two, "synced");
   one.text.delete(0, 2);
-  assert.equal(await told, false);
+  assert.equal(await notified, false);
   await synced(two);
   assert.equal(two.text.toString(), "Hello, world");
 }
@@ -77,10 +77,10 @@ async function diskCountsAreCorrectEvenForEditsFromAnEarlierPage() {
   await one.flush({ level: "kept" });
   await at.close(one);
   const again = await at.open("some-disks", options);
-  const told = [];
-  again.on("pending", ({ replicated }) => told.push(replicated));
+  const notified = [];
+  again.on("pending", ({ replicated }) => notified.push(replicated));
   await until("they have what was written offline", () => again.pending.replicated === 2);
-  assert(told.every((replicated) => replicated <= 2), `${told}`);
+  assert(notified.every((replicated) => replicated <= 2), `${notified}`);
   assert.equal(await second.text("some-disks"), "abc");
   await at.close(again);
   const enough = await at.open("some-disks", { replicas: 2 });
@@ -543,11 +543,11 @@ async function peopleOnAnyNodeAppearOnceWithTheirNamesAndCursors() {
   assert.deepEqual(two.presence.others[0].cursor, { anchor: 3, head: 7 });
   for (const end of [7, 3]) two.text.insert(end, "|"); // is not selected
   assert.deepEqual(two.presence.others[0].cursor, { anchor: 4, head: 8 });
-  let told = null;
-  two.presence.on("change", (others) => (told = others));
+  let notified = null;
+  two.presence.on("change", (others) => (notified = others));
   one.disconnect();
   await until("Ann is gone", () => two.presence.others.length === 0);
-  assert.deepEqual(told, []);
+  assert.deepEqual(notified, []);
   assert.throws(() => two.presence.on("presence", () => {}), RangeError);
   one.connect();
   await until("Ann is back", () => two.presence.others.length === 1);
@@ -585,7 +585,7 @@ async function theBrowserDownloadIsSmall() {
       done(response.headers["content-encoding"] === "gzip" ? size : NaN);
     }).on("error", fail);
   })));
-  say(`client.js ${sizes[0]} bytes, weft_core.wasm ${sizes[1]}, gzipped; together at most ${SIZE_MAX}`);
+  diagnostic(`client.js ${sizes[0]} bytes, weft_core.wasm ${sizes[1]}, gzipped; together at most ${SIZE_MAX}`);
   assert(sizes[0] + sizes[1] <= SIZE_MAX);
 }
 

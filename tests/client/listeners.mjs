@@ -105,8 +105,8 @@ async function aListenerCanRespondToAnotherPageWhileOffline() {
 }
 
 async function aTransactionShowsItsTextAndMayUndo() {
-  const one = await device().open("transaction", { connect: false }), copy = mirror(one), told = [];
-  one.on("undo", () => told.push(one.text.toString()));
+  const one = await device().open("transaction", { connect: false }), copy = mirror(one), notified = [];
+  one.on("undo", () => notified.push(one.text.toString()));
   one.text.insert(0, "one ");
   one.undo.stop();
   const seen = one.transact(() => {
@@ -120,7 +120,7 @@ async function aTransactionShowsItsTextAndMayUndo() {
   }, "here");
   assert.deepEqual(seen, ["one ", "one two ", "one three "]);
   assert.deepEqual([copy.text, copy.events], ["one three ", ["local", "local", "undo", "local"]]);
-  assert(told.every((text) => text === "one " || text === "one three "), "no listener is called in the middle");
+  assert(notified.every((text) => text === "one " || text === "one three "), "no listener is called in the middle");
   one.undo.undo();
   assert.deepEqual([one.text.toString(), copy.text], ["one ", "one "]);
 }
@@ -142,21 +142,21 @@ async function aListenerCanWaitForSynced() {
   const one = await device().open("waits");
   one.text.insert(0, "old");
   await synced(one);
-  const told = new Promise((done) => one.on("epoch", () => one.on("synced", (isSo) => isSo && done())));
+  const notified = new Promise((done) => one.on("epoch", () => one.on("synced", (isSo) => isSo && done())));
   assert((await fetch(`${first.origin}/v1/docs/waits`, { method: "DELETE" })).ok);
-  await told;
+  await notified;
 }
 
 async function aDocumentDestroyedInAListenerEmitsNoMoreEvents() {
-  const at = device(), one = await at.open("let go"), told = [];
+  const at = device(), one = await at.open("let go"), notified = [];
   one.on("change", () => {
     append(one, ", and more");
     at.close(one);
   });
-  one.on("change", () => told.push(one.text.toString()));
+  one.on("change", () => notified.push(one.text.toString()));
   one.text.insert(0, "kept");
   await sleep(0);
-  assert.deepEqual(told, []);
+  assert.deepEqual(notified, []);
   const again = await at.open("let go");
   await synced(again);
   assert.equal(again.text.toString(), "kept, and more");

@@ -29,13 +29,13 @@ async function offlineEditsSurviveARestartAndMerge() {
 
   one = await at.open("offline", { connect: false });
   assert.deepEqual([one.text.toString(), one.pending.count, one.status], [mine, 900, "disconnected"]);
-  const merged = next(one, "merged"), told = next(other, "change");
+  const merged = next(one, "merged"), notified = next(other, "change");
   one.connect();
   const { ranges, deleted } = await merged, text = one.text.toString();
   assert.equal(text, `theirs ${mine} end`);
   const others = ranges.map(({ index, length }) => text.slice(index, index + length));
   assert.deepEqual([others, deleted], [["theirs ", " end"], 0]);
-  assert.equal((await told).origin, "remote");
+  assert.equal((await notified).origin, "remote");
   await Promise.all([synced(one), synced(other)]);
   assert.deepEqual([other.text.toString(), one.pending.count], [text, 0]);
 }
@@ -114,13 +114,13 @@ async function typingContinuesThroughARenewal() {
 
 // Each writes on into a line of its own, letters that nobody else writes.
 async function typeWhileNodesRenew(name, renewing) {
-  const pages = [], told = [], typed = ["", "", "", ""];
+  const pages = [], notified = [], typed = ["", "", "", ""];
   for (const nodes of [first, first, second, second]) pages.push(await device(nodes).open(name));
   const text = () => typed.map((letters, index) => `${index}${letters}\n`).join("");
   pages[0].text.insert(0, text());
   await sameText(pages, text());
   await Promise.all(pages.map((page) => synced(page)));
-  for (const page of pages) page.on("epoch", ({ recovery }) => told.push(recovery?.text ?? null));
+  for (const page of pages) page.on("epoch", ({ recovery }) => notified.push(recovery?.text ?? null));
   for (let round = 0, letter = 0x4e00; round < 6; round++) {
     let renewed = null;
     for (let key = 0; key < 25; key++) {
@@ -135,11 +135,11 @@ async function typeWhileNodesRenew(name, renewing) {
       }
     }
     assert((await renewed).every(({ ok }) => ok));
-    await until("all heard of it", () => told.length === 4 * (round + 1));
+    await until("all heard of it", () => notified.length === 4 * (round + 1));
     await sameText(pages, text());
     await Promise.all(pages.map((page) => synced(page)));
   }
-  assert.deepEqual(told, Array(24).fill(null));
+  assert.deepEqual(notified, Array(24).fill(null));
 }
 
 async function severalPeopleKeepTypingThroughARenewal() {
@@ -188,9 +188,9 @@ async function anEpochThatEndedWhileOfflineBecomesARecoveryCopy() {
   gone.text.insert(0, "written offline, ");
   await fetch(`${first.origin}/v1/docs/ended`, { method: "DELETE" });
   await first.put("ended", "another text");
-  const told = next(gone, "epoch");
+  const notified = next(gone, "epoch");
   gone.connect();
-  assert.equal((await told).recovery.text, "written offline, kept by all");
+  assert.equal((await notified).recovery.text, "written offline, kept by all");
   await sameText([gone], "another text");
   await synced(gone);
   const [copy, ...more] = await gone.copies();
@@ -406,10 +406,10 @@ async function editsUnderTwoNamesStayPendingInThePageThatReceivesThem() {
 }
 
 async function aDestroyedDocumentSaysSoAndClosesItsConnection() {
-  const at = device(), one = await at.open("destroyed"), told = [];
+  const at = device(), one = await at.open("destroyed"), notified = [];
   await synced(one);
   for (const event of ["synced", "pending", "presence", "status"])
-    one.on(event, () => one.destroyed && told.push(event)); // who listens asks for a text that is gone
+    one.on(event, () => one.destroyed && notified.push(event)); // who listens asks for a text that is gone
   one.disconnect();
   one.text.insert(0, "x");
   const waiting = assert.rejects(one.flush(), /destroyed/);
@@ -418,7 +418,7 @@ async function aDestroyedDocumentSaysSoAndClosesItsConnection() {
   await at.close(one);
   await waiting;
   await one.destroy();
-  assert.deepEqual(told, []);
+  assert.deepEqual(notified, []);
   assert.throws(() => one.text.insert(0, "y"), /destroyed/);
   await assert.rejects(() => one.flush(), /destroyed/);
   assert.equal(one.status, "disconnected");

@@ -133,19 +133,19 @@ async function eventsAreDeliveredInOrder() {
 async function remoteNamesColoursAndCursorsAreAlwaysValid() {
   const document = { position: ({ seq }) => Number(seq) };
   const presence = new Presence({ document, send: () => {}, changed: () => {} });
-  const say = (state) => {
+  const diagnostic = (state) => {
     presence.hear([{ who: 5n, state: new TextEncoder().encode(JSON.stringify(state)) }], 1n, true);
     return presence.others[0];
   };
   const cursor = { anchor: "a.3.b", head: "a.5.b" };
-  assert.deepEqual(say({ name: "Ann", color: "rgb(10% 20% 30% / 0.5)", cursor, more: [1] }),
+  assert.deepEqual(diagnostic({ name: "Ann", color: "rgb(10% 20% 30% / 0.5)", cursor, more: [1] }),
     { id: "5", name: "Ann", color: "rgb(10% 20% 30% / 0.5)", cursor: { anchor: 3, head: 5 }, more: [1] });
-  for (const color of ["#fff", "#2f6fd0", "teal", "hsl(1.5turn, 20%, 3%)"]) assert.equal(say({ color }).color, color);
+  for (const color of ["#fff", "#2f6fd0", "teal", "hsl(1.5turn, 20%, 3%)"]) assert.equal(diagnostic({ color }).color, color);
   for (const odd of [{ toString: 1 }, [], 7, true, null, "var(--x, url(//example.net))", "red;"])
-    assert.equal(say({ color: odd }).color, undefined);
+    assert.equal(diagnostic({ color: odd }).color, undefined);
   for (const odd of [{ toString: 1 }, [["a.3.b"]], 7, null]) {
-    assert.deepEqual(say({ name: odd, id: odd, cursor: { anchor: odd, head: "a.5.b" } }), { id: "5", cursor: null });
-    assert.deepEqual(say({ cursor: odd }), { id: "5", cursor: null });
+    assert.deepEqual(diagnostic({ name: odd, id: odd, cursor: { anchor: odd, head: "a.5.b" } }), { id: "5", cursor: null });
+    assert.deepEqual(diagnostic({ cursor: odd }), { id: "5", cursor: null });
   }
 }
 
@@ -221,7 +221,7 @@ async function editsWaitingForAnUnreachableNodeUseBoundedMemory() {
 
 // A session whose sockets and clock are the test's.
 function sessionOf(urls) {
-  const sockets = [], told = [], hello = goldenMessages().find(({ title }) => title === "hello of a node").bytes;
+  const sockets = [], notified = [], hello = goldenMessages().find(({ title }) => title === "hello of a node").bytes;
   class Socket {
     readyState = 1;
     sent = [];
@@ -239,9 +239,9 @@ function sessionOf(urls) {
       this.onmessage({ data: hello.buffer.slice(hello.byteOffset, hello.byteOffset + hello.length) });
     }
   }
-  const session = new Session({ urls, WebSocket: Socket, changed: (status) => told.push(status),
-    failed: (error) => told.push(error.code ?? error.reason) });
-  return { session, sockets, told };
+  const session = new Session({ urls, WebSocket: Socket, changed: (status) => notified.push(status),
+    failed: (error) => notified.push(error.code ?? error.reason) });
+  return { session, sockets, notified };
 }
 
 // With timers that tick(ms) lets run, each at its time.
@@ -262,7 +262,7 @@ async function withClock(call) {
 
 async function nodesAreTriedInTurnWithIncreasingDelays() {
   await withClock(async (tick, pause) => {
-    const { session, sockets, told } = sessionOf(["ws://a", "ws://b"]);
+    const { session, sockets, notified } = sessionOf(["ws://a", "ws://b"]);
     session.start();
     await pause();
     const order = sockets[0].url === "ws://a" ? ["ws://b", "ws://a"] : ["ws://a", "ws://b"];
@@ -278,7 +278,7 @@ async function nodesAreTriedInTurnWithIncreasingDelays() {
     await tick(6000);
     sockets[9].onclose({ code: 1006, reason: "" });
     await tick(250);
-    assert.deepEqual([sockets.length, told], [11, ["connecting", "reconnecting", "unreachable",
+    assert.deepEqual([sockets.length, notified], [11, ["connecting", "reconnecting", "unreachable",
       "connected", "reconnecting"]]);
     session.stop();
   });
@@ -366,13 +366,13 @@ async function theCloseCodeDecidesWhetherToReconnect() {
     const closes = [[4400, true], [4413, true], [1009, true], [4408, false, 250], [4500, false, 250], [4503, false, 1],
       [1001, false, 250]];
     for (const [code, ends, within] of closes) {
-      const { session, sockets, told } = sessionOf(["ws://a", "ws://b"]);
+      const { session, sockets, notified } = sessionOf(["ws://a", "ws://b"]);
       session.start();
       await pause();
       sockets[0].greet();
       sockets[0].onclose({ code, reason: "" });
       await tick(ends ? 60000 : within);
-      const said = told.at(-1) === (code === 1009 ? 4413 : code);
+      const said = notified.at(-1) === (code === 1009 ? 4413 : code);
       assert.deepEqual([code, sockets.length, said], [code, ends ? 1 : 2, ends]);
       session.stop();
     }
@@ -397,7 +397,7 @@ const EPOCH = new Uint8Array(24), TOKEN = new Uint8Array(32);
 
 // A room of a replica, and a node that says what the test wants. sent: the messages of the room.
 function roomOf(text = "") {
-  const sent = [], told = [];
+  const sent = [], notified = [];
   let agent = 10n;
   const make = () => {
     const doc = core.create();
@@ -406,12 +406,12 @@ function roomOf(text = "") {
   };
   const here = { replica: make() };
   if (text !== "") here.replica.doc.insert(0, text);
-  const note = (name) => (...values) => told.push([name, ...values]);
+  const note = (name) => (...values) => notified.push([name, ...values]);
   const host = { syncTarget: () => here.replica, adopt: () => {}, meet: () => false,
     earlier: () => new Map(), renew: () => {}, later: () => () => {},
     remote: (deltas) => deltas.forEach((delta) => here.replica.doc.apply(delta)),
     giveUp: (reason) => {
-      told.push(["giveUp", reason]);
+      notified.push(["giveUp", reason]);
       here.replica = make();
     } };
   for (const name of ["acked", "holds", "joined", "closed", "synced", "save", "presence", "error"])
@@ -423,7 +423,7 @@ function roomOf(text = "") {
   const join = (version) => room.receive({ type: "JOINED", ref: room.ref, room: 7, epoch: EPOCH, version,
     token: new Uint8Array(), presence: null });
   const take = () => sent.splice(0).map(({ type }) => type).join(" ");
-  return { room, here, sent, told, join, take };
+  return { room, here, sent, notified, join, take };
 }
 
 async function sendingIsPacedByDurableAcks() {
@@ -443,18 +443,18 @@ async function sendingIsPacedByDurableAcks() {
 }
 
 async function aForkedClientSubmitsItsBranchAndStartsOverALimitedNumberOfTimes() {
-  const { room, here, told, join, take } = roomOf("mine"), digest = new Uint8Array(16);
+  const { room, here, notified, join, take } = roomOf("mine"), digest = new Uint8Array(16);
   for (let times = 1; times <= 3; times++) {
     join(here.replica.doc.version());
     take();
     if (times > 1) here.replica.doc.insert(0, "again");
     room.receive({ type: "POINT", room: 7, version: here.replica.doc.version(), digest, token: TOKEN });
     assert.equal(take(), "ORPHANS LEAVE JOIN");
-    assert.deepEqual(told.at(-1), ["giveUp", "fork"]);
+    assert.deepEqual(notified.at(-1), ["giveUp", "fork"]);
   }
   join(here.replica.doc.version());
   room.receive({ type: "POINT", room: 7, version: here.replica.doc.version(), digest, token: TOKEN });
-  const [name, { reason, permanent }, stuck] = told.at(-1);
+  const [name, { reason, permanent }, stuck] = notified.at(-1);
   assert.deepEqual([name, reason, permanent, stuck, room.state], ["error", "broken", true, true, "ended"]);
 }
 
@@ -467,7 +467,7 @@ async function anEpochLearnedFromAnotherTabIsAnnouncedBeforeSending() {
 }
 
 async function aRefusedDeltaIsResentOnceTheNodeSaysWhatItLacks() {
-  const { room, here, told, join, take } = roomOf("one");
+  const { room, here, notified, join, take } = roomOf("one");
   join(Uint8Array.of(0));
   assert.equal(take(), "JOIN DELTA");
   const refuse = (number, code) =>
@@ -475,7 +475,7 @@ async function aRefusedDeltaIsResentOnceTheNodeSaysWhatItLacks() {
   refuse(1, 4507);
   here.replica.doc.insert(0, "two");
   room.edited();
-  assert.deepEqual([take(), told.at(-1)], ["", ["synced", false]], "nothing is sent in vain");
+  assert.deepEqual([take(), notified.at(-1)], ["", ["synced", false]], "nothing is sent in vain");
   room.ask();
   room.receive({ type: "POINT", room: 7, version: Uint8Array.of(0), digest: new Uint8Array(16), token: TOKEN });
   assert.equal(take(), "SYNC DELTA");

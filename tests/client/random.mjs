@@ -9,7 +9,7 @@
 import assert from "node:assert/strict";
 
 import { Cluster, sleep, until } from "../browser/support/cluster.mjs";
-import { run, say } from "../browser/support/tap.mjs";
+import { run, diagnostic } from "../browser/support/tap.mjs";
 import { IndexedDBStore } from "../../src/web/client/index.js";
 import { Device, seeded, WebSocket } from "./support.mjs";
 
@@ -198,7 +198,7 @@ async function history(seed) {
   try {
     for (let step = 0; step < STEPS; step++) await course.step();
     const left = await course.settle();
-    say(`seed ${seed}: ${course.written} pieces, ${left} left, ${course.epochs} epochs`);
+    diagnostic(`seed ${seed}: ${course.written} pieces, ${left} left, ${course.epochs} epochs`);
   } catch (error) {
     error.message = `seed ${seed}: ${error.message}`;
     throw error;

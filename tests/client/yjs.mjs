@@ -11,7 +11,7 @@ import { WeftProvider } from "../../src/web/bindings/yjs.js";
 import * as Y from "../../src/web/node_modules/yjs/dist/yjs.mjs"; // the copy that the provider uses
 import { Cluster, sleep, until } from "../browser/support/cluster.mjs";
 import { gate, READ, WRITE } from "../browser/support/gate.mjs";
-import { run, say } from "../browser/support/tap.mjs";
+import { run, diagnostic } from "../browser/support/tap.mjs";
 import { Device, next, seeded, synced, WebSocket } from "./support.mjs";
 
 const STEPS = 250;
@@ -146,7 +146,7 @@ async function everybodyHasEveryEditWhateverHappens() {
       for (let step = 0; step < STEPS; step++) await course.step();
       const settling = Date.now();
       await course.settle();
-      say(`seed ${seed}: ${JSON.stringify(course.counts)}, ${settling - begun} + ${Date.now() - settling} ms`);
+      diagnostic(`seed ${seed}: ${JSON.stringify(course.counts)}, ${settling - begun} + ${Date.now() - settling} ms`);
     } catch (error) {
       error.message = `seed ${seed}: ${error.message}`;
       throw error;

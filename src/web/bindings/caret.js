@@ -61,18 +61,18 @@ export class Caret {
     clearTimeout(this.timer);
     this.timer = setTimeout(() => {
       this.timer = null;
-      this.tell();
+      this.publish();
     }, NAMED_MS);
-    this.tell();
+    this.publish();
   }
 
   /** Sets whether the mouse is over the caret. */
   point(pointed) {
     this.pointed = pointed;
-    this.tell();
+    this.publish();
   }
 
-  tell() {
+  publish() {
     this.element.classList.toggle("weft-named", this.pointed || this.timer !== null);
   }
 

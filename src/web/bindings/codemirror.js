@@ -62,7 +62,7 @@ function difference(before, after) {
 
 class Binding {
   constructor(view, doc, options) {
-    Object.assign(this, { view, doc, options, held: null, timer: null, kind: "", told: false, refused: false });
+    Object.assign(this, { view, doc, options, held: null, timer: null, kind: "", hadFocus: false, refused: false });
     this.seen = view.state.doc; // the view's text at its last update
     this.ends = new LineEnds("");
     this.changed = this.composed = -Infinity; // when the view last changed, and when the last composition ended
@@ -74,7 +74,7 @@ class Binding {
     if (options.cursors) {
       const look = () => this.held === null && this.receive({ changes: [] });
       this.listening.push(doc.on("presence", look), doc.on("epoch", () => {
-        this.tellCursor(); // the text may be the same, but its ids are new
+        this.sendCursor(); // the text may be the same, but its ids are new
         look();
       }));
     }
@@ -105,7 +105,7 @@ class Binding {
     // Remote edits elsewhere change the cursor's index, but not the stable position that others were sent.
     const { from, to } = update.startState.selection.main;
     if (this.options.cursors && (update.selectionSet || update.focusChanged || update.changes.touchesRange(from, to)))
-      this.tellCursor();
+      this.sendCursor();
   }
 
   send(transaction) {
@@ -169,11 +169,11 @@ class Binding {
     this.kind = kind;
   }
 
-  tellCursor() {
+  sendCursor() {
     const { anchor, head } = this.view.state.selection.main;
     const there = (position) => this.ends.toDocument(this.held === null ? position : this.held.mapPos(position));
-    this.told ||= this.view.hasFocus; // no cursor until the first focus
-    if (!this.told) return;
+    this.hadFocus ||= this.view.hasFocus; // no cursor until the first focus
+    if (!this.hadFocus) return;
     try {
       this.options.tell(this.doc, { anchor: there(anchor), head: there(head) });
     } catch {

@@ -12,7 +12,7 @@ const NAME_MAX = 40; // characters of a name that are shown
 
 class Binding {
   constructor(monaco, editor, doc, tell) {
-    Object.assign(this, { monaco, editor, doc, tell, text: null, told: false, due: false, composing: false });
+    Object.assign(this, { monaco, editor, doc, tell, text: null, hadFocus: false, due: false, composing: false });
     const later = () => this.later(), { Explicit } = monaco.editor.CursorChangeReason;
     const listening = [
       editor.onDidChangeModel(() => this.attach()),
@@ -84,15 +84,15 @@ class Binding {
     queueMicrotask(() => {
       this.due = false;
       if (this.text === null || this.doc.destroyed) return;
-      this.tellCursor();
+      this.sendCursor();
       this.draw();
     });
   }
 
-  tellCursor() {
+  sendCursor() {
     const { editor, text } = this, selection = editor.getSelection();
-    this.told ||= editor.hasTextFocus(); // no cursor until the first focus
-    if (!this.told || selection === null) return;
+    this.hadFocus ||= editor.hasTextFocus(); // no cursor until the first focus
+    if (!this.hadFocus || selection === null) return;
     const at = (lineNumber, column) => text.documentPlace({ lineNumber, column });
     this.tell({
       anchor: at(selection.selectionStartLineNumber, selection.selectionStartColumn),

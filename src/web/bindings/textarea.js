@@ -158,7 +158,7 @@ class Binding {
   }
 
   #send() {
-    if (this.#ended || !this.#told) return;
+    if (this.#ended || !this.#notified) return;
     const area = this.#area, before = this.#seen, after = area.value, scripted = this.#scripted;
     this.#scripted = null;
     if (after === before || !this.#writable) return;
@@ -188,7 +188,7 @@ class Binding {
     }));
     const last = batch.at(-1), undone = origin === "undo" && last !== undefined;
     for (const change of [...batch].reverse()) this.#alignment.editedThere(change);
-    if (this.#told) this.#synchronize(undone ? positionAfter(batch, last.index + last.deleted, true) : null);
+    if (this.#notified) this.#synchronize(undone ? positionAfter(batch, last.index + last.deleted, true) : null);
     else this.#later();
   }
 
@@ -197,7 +197,7 @@ class Binding {
     this.#timer ??= setTimeout(() => {
       this.#timer = null;
       if (this.#ended) return;
-      if (!this.#told) this.#align(); // edits of this area were a part of somebody else's transact()
+      if (!this.#notified) this.#align(); // edits of this area were a part of somebody else's transact()
       const half = /[\ud800-\udbff]/.test(this.#area.value[this.#area.selectionEnd - 1]); // the other half will follow
       if (!half) this.#synchronize();
     });
@@ -284,7 +284,7 @@ class Binding {
   }
 
   // Whether the document has reported all changes. It may be edited while it is still reporting an earlier one.
-  get #told() {
+  get #notified() {
     return this.#lines.text.length === this.#doc.text.length;
   }
 

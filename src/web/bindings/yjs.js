@@ -61,15 +61,15 @@ export class WeftProvider extends Emitter {
     this.#readAll();
     if (hadText) this.#writeMissing();
     const edited = (update, origin) => origin !== this && this.#add(update);
-    const told = (_, origin) => origin !== this && this.#tell();
+    const onAwareness = (_, origin) => origin !== this && this.#sendPresence();
     ydoc.on("update", edited);
-    awareness.on("update", told);
-    this.#stops.push(() => ydoc.off("update", edited), () => awareness.off("update", told),
+    awareness.on("update", onAwareness);
+    this.#stops.push(() => ydoc.off("update", edited), () => awareness.off("update", onAwareness),
       doc.on("change", ({ changes, source }) => source !== this && this.#hear(changes)),
       doc.on("access", () => this.#writeMissing()), doc.on("epoch", (event) => this.#beginAgain(event)),
       doc.on("presence", (others) => this.#meet(others)), doc.on("status", (status) => this.emit("status", { status })),
       doc.on("synced", (synced) => ["sync", "synced"].forEach((event) => this.emit(event, synced))));
-    this.#tell();
+    this.#sendPresence();
     this.#meet(doc.presence.others);
   }
 
@@ -222,7 +222,7 @@ export class WeftProvider extends Emitter {
 
   // --------------------------------------------------------------------------------------------------- who is here
 
-  #tell() {
+  #sendPresence() {
     const { awareness, doc } = this, client = awareness.clientID, state = awareness.getLocalState();
     if (state === null) return doc.presence.set(null);
     const { name, color } = state.user ?? {};

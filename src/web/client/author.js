@@ -10,9 +10,9 @@ const encoder = new TextEncoder();
 
 /** Cleans up a name so that nodes accept it. The result may be empty. */
 export function authorName(name) {
-  let said = name.replace(CONTROLS, " ").trim();
-  while (encoder.encode(said).length > NAME_BYTES_MAX) said = [...said].slice(0, -1).join("");
-  return said;
+  let cleaned = name.replace(CONTROLS, " ").trim();
+  while (encoder.encode(cleaned).length > NAME_BYTES_MAX) cleaned = [...cleaned].slice(0, -1).join("");
+  return cleaned;
 }
 
 /** Builds the delta in which a new agent states its name; null if the cleaned-up name is empty. */

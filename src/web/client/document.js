@@ -53,7 +53,7 @@ export class WeftDocument extends Emitter {
     this.text = new Text({ doc: () => this.#replica.doc, edit: (call) => this.#edit(call),
       on: (listener) => this.on("change", listener) });
     this.undo = new UndoManager({ step: (nameOf) => this.#undo(nameOf), changed: () => this.emit("undo") });
-    this.presence = new Presence({ document: this, send: (state) => this.#replication.room?.tellPresence(state),
+    this.presence = new Presence({ document: this, send: (state) => this.#replication.room?.sendPresence(state),
       changed: () => this.emit("presence", this.presence.others) });
     this.history = new History(this, options.loadFullCore);
     this.#loaded = this.#replication.load();
@@ -319,7 +319,7 @@ export class WeftDocument extends Emitter {
   // -------------------------------------------------------------------------------------------------------- events
 
   // Listeners usually read the text, which a destroyed document no longer has.
-  tells(event) {
+  shouldNotify(event) {
     return !this.destroyed || event === "error";
   }
 

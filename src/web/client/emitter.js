@@ -12,7 +12,7 @@ export function hold(call) {
   try {
     return call();
   } finally {
-    if (--depth === 0) for (const emitter of waiting) emitter.tell();
+    if (--depth === 0) for (const emitter of waiting) emitter.notify();
   }
 }
 
@@ -25,7 +25,7 @@ export function holdLater(ms, call) {
 export class Emitter {
   #listeners = new Map();
   #events = []; // { event, value, listeners }; listeners: for a change, those registered when it happened
-  #telling = false;
+  #notifying = false;
 
   /** Calls `listener` for each event of this name. Returns a function that removes the listener. */
   on(event, listener) {
@@ -46,25 +46,25 @@ export class Emitter {
   }
 
   /** Whether an event may still be delivered. */
-  tells() {
+  shouldNotify() {
     return true;
   }
 
-  tell() {
+  notify() {
     waiting.delete(this);
-    if (this.#telling) return; // called from a listener: the running loop delivers its event
-    this.#telling = true;
-    for (let next; (next = this.#events.shift()) !== undefined;) this.#tell(next);
-    this.#telling = false;
+    if (this.#notifying) return; // called from a listener: the running loop delivers its event
+    this.#notifying = true;
+    for (let next; (next = this.#events.shift()) !== undefined;) this.#notify(next);
+    this.#notifying = false;
   }
 
   #of(event) {
     return [...this.#listeners.get(event) ?? []];
   }
 
-  #tell({ event, value, listeners }) {
+  #notify({ event, value, listeners }) {
     for (const listener of listeners ?? this.#of(event)) {
-      if (!this.#listeners.get(event).has(listener) || !this.tells(event)) continue;
+      if (!this.#listeners.get(event).has(listener) || !this.shouldNotify(event)) continue;
       try {
         listener(value);
       } catch (error) {

@@ -14,7 +14,7 @@ const TABS_MS = 500; // time for other tabs to close their documents
  * @param {string} options.database
  * @param {() => void} options.tell tells other tabs to close the user's documents
  */
-export async function forgetUser({ open, connect, database, tell, anyway }) {
+export async function forgetUser({ open, connect, database, notify, anyway }) {
   const store = new IndexedDBStore({ database }), opened = [];
   let left = 0; // edits
   for (const name of await store.names()) {
@@ -30,7 +30,7 @@ export async function forgetUser({ open, connect, database, tell, anyway }) {
     return left;
   }
   await open()[0]?.http("/v1/pass", { method: "DELETE" }).catch(() => {});
-  tell();
+  notify();
   await Promise.all(open().map((document) => document.destroy()));
   await new Promise((done) => setTimeout(done, TABS_MS));
   await store.delete();

@@ -164,5 +164,5 @@ export function forget(user, { database, anyway = false } = {}) {
   hearOfSignOut();
   return forgetUser({ anyway, database: databaseOf({ database, user }), open: () => documentsOf(user),
     connect: [...connections].find(({ key }) => key.user === user)?.open ?? null,
-    tell: () => tabsOfAll?.postMessage({ forget: user }) });
+    notify: () => tabsOfAll?.postMessage({ forget: user }) });
 }

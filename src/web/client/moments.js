@@ -48,11 +48,11 @@ function areSeconds(marks, atoms) {
 // Marks phrases that were sent later than they were written. Either the author had not seen much older edits by others,
 // or the text has corrected typos but arrived all at once. phrases: in time order.
 function markLate(phrases, arrivalOf) {
-  const told = phrases.filter(({ second }) => second !== 0 && second !== LATER);
+  const timed = phrases.filter(({ second }) => second !== 0 && second !== LATER);
   let seen = 0, at = 0;
-  for (const phrase of [...told].sort((a, b) => a.began.second - b.began.second)) {
+  for (const phrase of [...timed].sort((a, b) => a.began.second - b.began.second)) {
     const { began, slips } = phrase;
-    for (; told[at].second <= began.second - AWAY_S; at++) seen = Math.max(seen, told[at].began.lamport);
+    for (; timed[at].second <= began.second - AWAY_S; at++) seen = Math.max(seen, timed[at].began.lamport);
     if (began.lamport <= seen || slips >= SLIPS) arrivalOf(phrase).late = true;
   }
   for (const phrase of phrases) phrase.late = arrivalOf(phrase).late === true;

@@ -5,7 +5,7 @@ import { authorName } from "./author.js";
 import { bytesOfHex } from "./bytes.js";
 import { labelsOf } from "./labels.js";
 import { Moments } from "./moments.js";
-import { momentsTold } from "./moments_told.js";
+import { describeMoments } from "./moment_descriptions.js";
 import { LATER, runsOf, UNDELETE } from "./phrases.js";
 import { readVersion, writeVersion } from "./versions.js";
 import { whoWrote } from "./who.js";
@@ -105,7 +105,7 @@ export class Past {
     const sent = this.document.pending.oldestMs || Date.now();
     const timeOf = ({ second }) => (times === null || second === 0 ? null
       : new Date(second === LATER ? sent : second * 1000));
-    return momentsTold(moments, { who: this.#authors(), labels, timeOf, pauseMs });
+    return describeMoments(moments, { who: this.#authors(), labels, timeOf, pauseMs });
   }
 
   /** The labelled versions, as the node's HTTP API returns them: [{ label, version (text), ... }]. */

@@ -58,7 +58,7 @@ export class Persistence {
   #writing = null; // a promise
   #hurried = null; // a promise for the extra write that hurry() started
   #broken = false; // the last write failed, so the storage may be incomplete
-  #told = false; // the failure has been reported
+  #reported = false; // the failure has been reported
   #doubted = false; // another tab removed rows that future rows depend on
   #due = false; // a write is due now
   #written = -OWN_MS; // when own edits were last written
@@ -224,7 +224,7 @@ export class Persistence {
         else if (this.#rows.length > 0 || this.#metaDue) await this.#append();
       }
       this.#retryMs = RETRY_MS;
-      this.#madeRoom = this.#told = false;
+      this.#madeRoom = this.#reported = false;
     } catch (error) {
       // Browsers may take a while to free space, so evict more only after the longest retry delay.
       if (/^Quota/.test(error) && (!this.#madeRoom || this.#retryMs === RETRY_MAX_MS)) {
@@ -246,8 +246,8 @@ export class Persistence {
       this.#timers.retry.unref?.();
       this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MAX_MS);
     }
-    if (!this.#told) this.#document.failed(error);
-    this.#told = true;
+    if (!this.#reported) this.#document.failed(error);
+    this.#reported = true;
   }
 
   get #hasLongTail() {

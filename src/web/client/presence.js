@@ -5,7 +5,7 @@
 //     state      { name, color, cursor: { anchor, head }, ... any other fields }             positions are UTF-16
 //     in bytes   {"name":..,"color":..,"cursor":{"anchor":"AGENT.SEQ.SIDE","head":..},...}   AGENT in hex, SIDE b or a
 
-const TELL_MS = 80; // updates within this time are sent as one
+const PUBLISH_MS = 80; // updates within this time are sent as one
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -47,7 +47,7 @@ export class Presence {
       if (cursor === null) delete this.state.cursor;
       else if (cursor !== undefined) this.state.cursor = this.#stable(cursor);
     }
-    if (JSON.stringify(this.state) !== before) this.timer ??= setTimeout(() => this.tell(), TELL_MS);
+    if (JSON.stringify(this.state) !== before) this.timer ??= setTimeout(() => this.publish(), PUBLISH_MS);
   }
 
   /** The other people, in order of arrival: [{ id, name, color, cursor: { anchor, head } or null, ... }]. */
@@ -64,10 +64,10 @@ export class Presence {
   // After joining a room, we know nobody in it, and nobody knows us.
   begin() {
     this.clear();
-    if (this.state !== null) this.tell();
+    if (this.state !== null) this.publish();
   }
 
-  tell() {
+  publish() {
     clearTimeout(this.timer);
     this.timer = null;
     this.send(this.state === null ? null : encoder.encode(JSON.stringify(this.state)));

@@ -44,8 +44,8 @@ export function changesUpon(text, doc, agent, { version, left }) {
 
 /** Applies changes to a document's initial text, as one of its agents. Returns the delta. */
 export function makeChanges(changes, begun, doc, agent) {
-  const said = doc.deltaOwn(agent, 0n);
-  if (said.length > 0) begun.apply(said, { patches: false });
+  const signature = doc.deltaOwn(agent, 0n);
+  if (signature.length > 0) begun.apply(signature, { patches: false });
   begun.setAgent(agent);
   const from = begun.nextSeq(agent);
   for (const { index, deleted, text } of changes) {

@@ -19,7 +19,7 @@ export class Replica {
   constructor(core, epoch, clusters, { name, drawAgent, level }) {
     Object.assign(this, { name, epoch, clusters, drawAgent });
     this.signed = null; // the name that the agent gave as its author
-    this.told = 0n; // the storage, the tabs and the room have the agent's atoms below this seq
+    this.takenSeq = 0n; // the storage, the tabs and the room have the agent's atoms below this seq
     this.edits = 0; // the number of edits that they do not have yet
     this.ledger = new Ledger(level);
     this.heard = []; // edits from other tabs that a node may lack: { agent, end, at, edits }
@@ -62,11 +62,11 @@ export class Replica {
     this.#take(moved, agent, steps);
   }
 
-  /** Replaces the agent. Call tell() first, or the old agent's last edits are lost. */
+  /** Replaces the agent. Call takeEdits() first, or the old agent's last edits are lost. */
   changeAgent() {
     const steps = this.undo.steps();
     this.undo.destroy();
-    this.told = 0n;
+    this.takenSeq = 0n;
     this.#take(this.doc, this.drawAgent(), steps);
   }
 
@@ -84,12 +84,12 @@ export class Replica {
   }
 
   /** Returns the edits since the last call as { delta, own }, see store_memory.js; null if there are none. */
-  tell() {
-    const { doc, agent, told, edits } = this, end = doc.nextSeq(agent);
-    this.told = end;
-    if (end <= told) return null;
+  takeEdits() {
+    const { doc, agent, takenSeq, edits } = this, end = doc.nextSeq(agent);
+    this.takenSeq = end;
+    if (end <= takenSeq) return null;
     this.edits = 0;
-    return { delta: doc.deltaOwn(agent, told), own: [{ agent, end, at: Date.now(), edits }] };
+    return { delta: doc.deltaOwn(agent, takenSeq), own: [{ agent, end, at: Date.now(), edits }] };
   }
 
   /** Turns the core's patches into changes. Without patches, the whole text of the old length was replaced. */

@@ -116,11 +116,11 @@ export class Replication {
     hold(() => {
       if (this.right < MANAGE) this.#document.emit("access", this.#document.access);
       if (error) this.persistence.refused(error);
-      if (!this.#document.destroyed) this.#beginTelling();
+      if (!this.#document.destroyed) this.#startSyncing();
     });
   }
 
-  #beginTelling() {
+  #startSyncing() {
     const { scope, tabs } = this.#options, { name, agent, offline, token } = this.#document;
     try {
       if (tabs)
@@ -244,10 +244,10 @@ export class Replication {
   /** Sends the latest own edits to the storage, the tabs and the node. */
   flush() {
     this.scheduled = false;
-    const told = this.replica?.tell();
-    if (!told) return;
-    this.persistence.add({ ...this.#home, ...told });
-    this.#tabs?.tell(told.delta, told.own);
+    const edits = this.replica?.takeEdits();
+    if (!edits) return;
+    this.persistence.add({ ...this.#home, ...edits });
+    this.#tabs?.send(edits.delta, edits.own);
     this.room.edited();
     if (this.#options.persist && this.#options.store.persistent)
       Promise.resolve().then(() => navigator.storage.persist()).catch(() => {}); // not every browser has it
@@ -368,7 +368,7 @@ export class Replication {
     else if (kind === "hello") this.#tabs.answer(message, replica.doc, ledger.waiting());
     else {
       if (delta.length > 0 && this.#gather(() => this.#hear(delta, own))) this.room.widened();
-      if (kind === "here") this.#tabs.tell(replica.doc.deltaSince(version), ledger.waiting()); // edited meanwhile
+      if (kind === "here") this.#tabs.send(replica.doc.deltaSince(version), ledger.waiting()); // edited meanwhile
     }
   }
 

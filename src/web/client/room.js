@@ -264,7 +264,7 @@ export class Room {
   }
 
   // Sends our presence state to the others in the room: bytes, or null to leave the list.
-  tellPresence(state) {
+  sendPresence(state) {
     if (this.state === "in" && this.presence !== null) this.link.send({ type: "PRESENCE", room: this.number, state });
   }
 

@@ -91,14 +91,14 @@ export class Session {
     this.tries = 0;
     this.fresh = false;
     this.ended = null;
-    this.tell("connecting");
+    this.setStatus("connecting");
     this.connect();
   }
 
   stop() {
     this.drop();
     this.clear("retry");
-    this.tell("disconnected");
+    this.setStatus("disconnected");
   }
 
   /** The device says that the network is back. */
@@ -112,7 +112,7 @@ export class Session {
 
   // --------------------------------------------------------------------------------------------------------- inside
 
-  tell(status) {
+  setStatus(status) {
     if (this.status === status) return;
     this.status = status;
     this.changed(status);
@@ -213,7 +213,7 @@ export class Session {
     this.connections++;
     this.pingMs = heartbeatMs;
     this.set("ping", this.pingMs, () => this.listen());
-    this.tell("connected");
+    this.setStatus("connected");
     this.openAll();
     return undefined;
   }
@@ -341,7 +341,7 @@ export class Session {
 
   wait(ms = this.backoff()) {
     this.drop();
-    this.tell("reconnecting");
+    this.setStatus("reconnecting");
     this.set("retry", ms, () => this.connect());
   }
 
@@ -362,7 +362,7 @@ export class Session {
     this.drop();
     this.clear("retry");
     this.ended = { ...error, permanent: true };
-    this.tell("disconnected");
+    this.setStatus("disconnected");
     this.failed(this.ended);
   }
 }

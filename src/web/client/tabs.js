@@ -37,7 +37,7 @@ export class Tabs {
     this.post({ kind: "here", to: from, version: doc.version(), delta: doc.deltaSince(version), own });
   }
 
-  tell(delta, own) {
+  send(delta, own) {
     if (!this.alone && delta.length > 0) this.post({ kind: "delta", delta, own });
   }
 

@@ -8,13 +8,13 @@ const APART_MS = 3600000; // added to the clock to force a new step; longer than
 
 export class UndoManager {
   #step;
-  #tell;
+  #notify;
   #ahead = 0;
 
   // step("undo" or "redo"): does it, or returns false if it can't. changed(): canUndo or canRedo may have changed.
   constructor({ step, changed }) {
     this.#step = step;
-    this.#tell = changed;
+    this.#notify = changed;
     this.clear();
   }
 
@@ -56,7 +56,7 @@ export class UndoManager {
       const done = this.#step(name);
       this[done ? back : way] = done;
       this.stop();
-      this.#tell();
+      this.#notify();
       return done;
     });
   }
@@ -65,6 +65,6 @@ export class UndoManager {
     if (this.canUndo === undo && this.canRedo === redo) return;
     this.canUndo = undo;
     this.canRedo = redo;
-    this.#tell();
+    this.#notify();
   }
 }

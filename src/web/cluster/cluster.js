@@ -18,7 +18,7 @@ const documents = new Documents();
 const rows = new Map(); // place of a node -> its elements
 
 // Updates only what has changed, so that neither the focus nor a screen reader loses its place.
-function say(where, text, tone = "") {
+function setText(where, text, tone = "") {
   if (where.textContent !== text) where.textContent = text;
   if (where.dataset.tone !== tone) where.dataset.tone = tone;
 }
@@ -30,10 +30,10 @@ const number = (value) => value.toLocaleString([], { maximumFractionDigits: valu
 // ------------------------------------------------------------------------------------------------------------- nodes
 
 // A node's condition: [words, tone].
-function conditionOf({ state, since, lastSeenMs, self, said }) {
+function conditionOf({ state, since, lastSeenMs, self, reports }) {
   if (state === "down") return [Number.isFinite(lastSeenMs) ? `Down, last seen ${ago(lastSeenMs)} ago` : "Down", "bad"];
   if (state === "unreachable") return ["Up, but not reachable from this browser", "warn"];
-  const [why] = self.unready, lag = lagOf({ said });
+  const [why] = self.unready, lag = lagOf({ reports });
   if (why !== undefined) return [BUSY[why] ?? why, why === "storage" || why === "space" ? "bad" : "warn"];
   if (lag.ms >= LAG_MS) return [`${plural(lag.edits, "edit")} behind for ${ago(lag.ms)}`, "warn"];
   return [`Up since ${moment(since)}`, ""];
@@ -51,12 +51,12 @@ function rowOf(place) {
 function showNode(node, top) {
   const row = rows.get(node.place) ?? rowOf(node.place), { samples, self } = node, up = node.state === "up";
   const commits = samples.map(({ commit }) => commit), known = commits.filter((commit) => commit !== null);
-  say(row.name, node.name);
+  setText(row.name, node.name);
   if (node.url !== "" && row.name.href !== `${node.url}/cluster`) row.name.href = `${node.url}/cluster`;
-  say(row.condition, ...conditionOf(node));
-  say(row.clients, up ? self.clients.toLocaleString() : "–");
-  say(row.edits, up ? number(samples.at(-1)?.edits ?? 0) : "–");
-  say(row.commit, up && known.length > 0 ? `${number(known.at(-1))} ms` : "–");
+  setText(row.condition, ...conditionOf(node));
+  setText(row.clients, up ? self.clients.toLocaleString() : "–");
+  setText(row.edits, up ? number(samples.at(-1)?.edits ?? 0) : "–");
+  setText(row.commit, up && known.length > 0 ? `${number(known.at(-1))} ms` : "–");
   drawBars(row.editBars, samples.map(({ edits }) => edits), top.edits);
   drawBars(row.commitBars, commits, top.commit);
   return row.row;
@@ -70,7 +70,7 @@ function showLinks(all) {
     : all.length > 1 ? "All running nodes are connected." : "";
   drawLinks($("links").querySelector("svg"), all, (a, b) => nodes.linked(a, b));
   $("links").hidden = all.length < 2;
-  say($("links_note"), note);
+  setText($("links_note"), note);
   $("links_note").classList.toggle("spoken", cut.length === 0); // the summary or the drawing already shows it
   return cut;
 }
@@ -92,10 +92,10 @@ function showNodes() {
   const body = $("nodes").querySelector("tbody"), shown = all.map((node) => showNode(node, top));
   if (shown.length !== body.children.length || shown.some((row, i) => body.children[i] !== row))
     body.replaceChildren(...shown);
-  say($("verdict"), ...verdictOn(all, showLinks(all)));
+  setText($("verdict"), ...verdictOn(all, showLinks(all)));
   const up = all.filter(({ state }) => state === "up");
   const edits = up.reduce((sum, node) => sum + (node.samples.at(-1)?.edits ?? 0), 0);
-  say($("totals"), `${plural(up.reduce((sum, { self }) => sum + self.clients, 0), "client")}, ${number(edits)} ${
+  setText($("totals"), `${plural(up.reduce((sum, { self }) => sum + self.clients, 0), "client")}, ${number(edits)} ${
     edits === 1 ? "edit" : "edits"}/s`);
   $("nodes").hidden = false;
 }
@@ -124,14 +124,14 @@ function showDocuments() {
       body.append(element("tr", {}, element("th", { scope: "row" }, element("a")), element("td"), element("td")));
     }
     const [name, length, state] = body.children[i].children, href = `${base}/?doc=${encodeURIComponent(row.name)}`;
-    say(name.firstChild, row.name);
+    setText(name.firstChild, row.name);
     if (name.firstChild.getAttribute("href") !== href) name.firstChild.setAttribute("href", href);
-    say(length, row.length === undefined ? "–" : row.length.toLocaleString());
-    say(state, ...stateOf(row, all.length));
+    setText(length, row.length === undefined ? "–" : row.length.toLocaleString());
+    setText(state, ...stateOf(row, all.length));
   });
   const count = plural(found.length, "document");
   const which = after !== "" ? `${count} after “${after}”` : next === null ? count : `First ${count}`;
-  say($("documents_note"), found.length === 0 ? "No documents yet." : differ > 0
+  setText($("documents_note"), found.length === 0 ? "No documents yet." : differ > 0
     ? `${which}, ${differ} ${differ === 1 ? "differs" : "differ"} between nodes.` : `${which}.`);
   $("home").href = `${base}/`;
   $("documents").querySelector("table").hidden = found.length === 0;
@@ -163,7 +163,7 @@ async function look() {
       await compareDocuments();
     }
   } catch {
-    say($("verdict"), "The node isn't responding. Trying again…", "bad");
+    setText($("verdict"), "The node isn't responding. Trying again…", "bad");
   }
   const pause = Math.max(LOOK_MS, 100 * nodes.all.length);
   await new Promise((done) => setTimeout(done, pause));

@@ -22,7 +22,7 @@ export async function ask(url, path) {
 const placeOf = ({ gossip, name }) => gossip || name;
 
 // What a node said of another one just now.
-const saidBy = (node, other) => node.answered ? node.said.get(other.place) : undefined;
+const reportBy = (node, other) => node.answered ? node.reports.get(other.place) : undefined;
 
 // The rates between two answers from a node: { edits per second, ms per commit or null }.
 function sampleOf(before, now) {
@@ -85,34 +85,34 @@ export class Nodes {
       node.samples = [...node.samples, sampleOf(before, self)].slice(-SAMPLES_MAX);
     }
     Object.assign(node, { self, answered: true, at: Date.now() });
-    node.said = new Map(members.slice(1).map((member) => [placeOf(member), member]));
+    node.reports = new Map(members.slice(1).map((member) => [placeOf(member), member]));
   }
 
   // state: up, unreachable (other nodes can reach it, this page cannot), down, or gone for good.
   #judge(node) {
-    const told = [...this.#known.values()].map((other) => saidBy(other, node)).filter(Boolean);
-    const heard = told.map(({ heard_ms: heardMs }) => heardMs ?? Infinity);
+    const views = [...this.#known.values()].map((other) => reportBy(other, node)).filter(Boolean);
+    const heard = views.map(({ heard_ms: heardMs }) => heardMs ?? Infinity);
     node.lastSeenMs = Math.min(...heard);
     if (!node.answered && node.samples.length > 0) node.samples = [...node.samples, GAP].slice(-SAMPLES_MAX);
     if (node.answered) node.state = "up";
-    else if (told.some(({ state }) => state === "up"))
+    else if (views.some(({ state }) => state === "up"))
       node.state = Date.now() - node.at < PATIENCE_MS ? "up" : "unreachable";
-    else if (told.some(({ state }) => state === "down")) node.state = "down";
-    else if (told.length > 0) node.state = "gone"; // it left, or was forgotten
+    else if (views.some(({ state }) => state === "down")) node.state = "down";
+    else if (views.length > 0) node.state = "gone"; // it left, or was forgotten
     else if (node.state !== "gone") node.state = "down";
   }
 
   /** Whether two nodes are connected, according to either of them; null if neither answers. */
   linked(a, b) {
-    const told = [saidBy(a, b), saidBy(b, a)].filter(Boolean);
-    if (told.length > 0) return told.some(({ state }) => state === "up");
+    const views = [reportBy(a, b), reportBy(b, a)].filter(Boolean);
+    if (views.length > 0) return views.some(({ state }) => state === "up");
     return a.answered || b.answered ? false : null;
   }
 }
 
 /** How far a node is behind the others: { edits, ms }. */
-export function lagOf({ said }) {
-  const ahead = [...said?.values() ?? []].filter(({ state }) => state === "up");
+export function lagOf({ reports }) {
+  const ahead = [...reports?.values() ?? []].filter(({ state }) => state === "up");
   const most = (values) => Math.max(0, ...values);
   return { edits: most(ahead.map(({ lag }) => lag)), ms: most(ahead.map(({ lag_ms: lagMs = 0 }) => lagMs)) };
 }

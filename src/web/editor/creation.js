@@ -8,7 +8,7 @@ import { wrongWithName } from "./words.js";
 
 const PATIENCE_MS = 1000; // to learn whether the name is taken; after that, just open it
 
-function say(wrong, taken = false) {
+function showProblem(wrong, taken = false) {
   $("creation_wrong").textContent = wrong;
   $("creation_do").textContent = taken ? "Open it" : "Create";
 }
@@ -17,11 +17,11 @@ async function submit(event) {
   event.preventDefault();
   const name = $("creation_name").value.trim(), wrong = wrongWithName(name);
   const isKnown = $("creation_do").textContent !== "Create"; // the user has seen that it exists
-  say(wrong, isKnown);
+  showProblem(wrong, isKnown);
   if (wrong !== "") return;
   const patience = new Promise((done) => setTimeout(done, PATIENCE_MS, false));
   if (!isKnown && await Promise.race([isThere(name), patience])) {
-    if ($("creation").open && $("creation_name").value.trim() === name) say(`“${name}” already exists.`, true);
+    if ($("creation").open && $("creation_name").value.trim() === name) showProblem(`“${name}” already exists.`, true);
     return;
   }
   if (!$("creation").open) return;
@@ -32,12 +32,12 @@ async function submit(event) {
 /** Asks for the name of a new document. */
 export function askForName() {
   $("creation_name").value = "";
-  say("");
+  showProblem("");
   show($("creation"));
 }
 
 export function offerCreation() {
   $("creation_form").addEventListener("submit", submit);
-  $("creation_name").addEventListener("input", () => say(""));
+  $("creation_name").addEventListener("input", () => showProblem(""));
   $("creation_cancel").addEventListener("click", () => hide($("creation")));
 }

@@ -6,7 +6,7 @@ import { $ } from "./dom.js";
 import { notice, unnotice } from "./notices.js";
 
 const NO_NODE = "You need to be online to delete a document.";
-const TELL_MS = 200; // time for the others to learn who is deleting it
+const NOTIFY_MS = 200; // time for the others to learn who is deleting it
 const OVER_MS = 2000; // time for the deletion to reach this device, which then saves a recovery copy
 
 const isOver = (doc) => new Promise((done) => {
@@ -20,7 +20,7 @@ async function remove(doc) {
   const over = isOver(doc);
   try {
     doc.presence.set({ deletes: true });
-    await new Promise((done) => setTimeout(done, TELL_MS));
+    await new Promise((done) => setTimeout(done, NOTIFY_MS));
     await doc.flush(); // or edits in flight would create the document again
     const { ok, status } = await doc.http("", { method: "DELETE" });
     if (!ok) doc.presence.set({ deletes: undefined });
@@ -46,13 +46,13 @@ export function offerDeletion(current) {
   $("delete").addEventListener("click", () => {
     const doc = current();
     hide($("menu_card"));
-    const tell = () => {
+    const updateStatus = () => {
       $("deletion_do").disabled = doc.status !== "connected";
       $("deletion_wrong").textContent = $("deletion_do").disabled ? NO_NODE : "";
     };
     $("deletion_title").textContent = `Delete “${doc.name}”?`;
-    stop = doc.on("status", tell);
-    tell();
+    stop = doc.on("status", updateStatus);
+    updateStatus();
     show($("deletion"));
   });
   $("deletion").addEventListener("close", () => stop());

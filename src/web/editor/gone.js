@@ -9,12 +9,12 @@ function change(gone) {
 }
 
 /** Shows who deleted the document; "" if that is unknown. */
-export function tellWhoDeleted(who) {
+export function showDeleter(who) {
   $("gone_title").textContent = who === "" ? "This document was deleted" : `${who} deleted this document`;
 }
 
 /** Explains what restoring brings back. Offline, that is only the text. */
-export function tellWhatComesBack(connected) {
+export function showRestorable(connected) {
   $("gone_way").textContent = connected ? "Restore brings the document and its history back for everyone."
     : "You're offline, so if you restore it now, you get only the text. If you want the history too, don't " +
       "restore it until you're back online.";
@@ -23,7 +23,7 @@ export function tellWhatComesBack(connected) {
 /** Shows the choice. Calls restoreCopy() for "Restore" and awaits it, or startOver() for "Start over". */
 export function showGone(who, { restoreCopy, startOver }) {
   const writing = document.querySelector("dialog[open]:not(.beside)") === null;
-  tellWhoDeleted(who);
+  showDeleter(who);
   const disable = (way) => ($("gone_back").disabled = $("gone_start").disabled = way);
   disable(false);
   $("gone_back").onclick = async () => {

@@ -83,7 +83,7 @@ function renewRows(rows) {
 
 // ---------------------------------------------------------------------------------------------------------- the list
 
-function sayNote(offline, isEmpty) {
+function showNote(offline, isEmpty) {
   const isChosen = remembered("offline", false);
   const here = isEmpty ? "" : " These documents are saved on this device.";
   const note = offline ? `${isChosen ? "You're working offline." : "You're offline."}${here}` : "";
@@ -91,7 +91,7 @@ function sayNote(offline, isEmpty) {
   $("list_online").hidden = !isChosen;
 }
 
-function sayNone(search, offline) {
+function showNone(search, offline) {
   const isNew = search === "" && !offline;
   $("none_title").textContent = isNew ? "No documents yet" : search === "" ? "No documents on this device"
     : `Nothing found for “${search}”`;
@@ -126,11 +126,11 @@ function show(still) {
   $("more").hidden = !more;
   // An empty list has its own button for the first document, and nothing to search.
   $("create").hidden = $("find").hidden = isEmpty && search === "";
-  sayNote(offline, isEmpty);
-  if (isEmpty) sayNone(search, offline);
+  showNote(offline, isEmpty);
+  if (isEmpty) showNone(search, offline);
 }
 
-function sayLoading() {
+function showLoading() {
   $("documents").replaceChildren(...[0, 1, 2].map(() => element("li", { className: "gray", "aria-hidden": "true" })));
   $("documents").setAttribute("aria-busy", "true");
   $("documents").hidden = false;
@@ -141,7 +141,7 @@ const isPointedAt = () => $("documents").matches(":hover, :focus-within");
 /** `asks`: the user asked for different rows, as opposed to a background refresh. */
 async function load(asks) {
   const mine = ++asked, search = $("wanted").value.trim();
-  const patience = found === null ? setTimeout(sayLoading, PATIENCE_MS) : 0;
+  const patience = found === null ? setTimeout(showLoading, PATIENCE_MS) : 0;
   underWay++;
   const now = await findDocuments(search, limit);
   underWay--;

@@ -18,7 +18,7 @@ import { keepInSight } from "./screen_keyboard.js";
 import { offerShare } from "./share.js";
 import { offerSignOut } from "./sign_out.js";
 import { PAST, Sheet } from "./sheet.js";
-import { isLeftUnsafe, noteOffline, sendUnsent, switchLeft, tellNodes } from "./unsent.js";
+import { isLeftUnsafe, noteOffline, sendUnsent, switchLeft, shareNodes } from "./unsent.js";
 import { wrongWithName } from "./words.js";
 
 const UNSENT_MS = 2000; // wait until the page has loaded its own content
@@ -98,7 +98,7 @@ addEventListener("unhandledrejection", ({ reason }) => {
   notice("fault", `Something went wrong. ${what} (${detail})`, { tone: isSaved ? "" : "bad", actions });
 });
 $("offline").checked = offline;
-offerMe(() => sheet?.doc.presence.others ?? [], () => sheet?.tellMe());
+offerMe(() => sheet?.doc.presence.others ?? [], () => sheet?.publishMe());
 offerDeletion(() => sheet?.doc);
 offerShare(() => sheet?.doc);
 offerSignOut();
@@ -108,6 +108,6 @@ beginTools();
 offerKeys();
 keepInSight($("sheet"));
 returned.then(route);
-entered.then(tellNodes);
+entered.then(shareNodes);
 setTimeout(beginWorker, WORKER_MS);
 setTimeout(async () => sendUnsent((await nodes()).urls, sheet?.name), UNSENT_MS);

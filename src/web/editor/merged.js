@@ -6,7 +6,7 @@ import { markRanges, markedRanges } from "./view.js";
 import { mergedWords } from "./words.js";
 
 /** merged: the client's event. select(position): moves the caret there. */
-export function tellMerged(view, merged, select) {
+export function showMerged(view, merged, select) {
   catchUp(view);
   const ranges = merged.ranges.map(({ index, length }) => {
     const [from, to] = [index, index + length].map((position) => shownAt(view, position));

@@ -17,10 +17,10 @@ export class Mode {
     this.unlisten = doc.on("change", () => {
       if (this.reading !== null) this.frame ||= requestAnimationFrame(() => this.show());
     });
-    this.tell();
+    this.updateButtons();
   }
 
-  tell() {
+  updateButtons() {
     for (const button of $("mode").children)
       button.setAttribute("aria-pressed", (button.value === "read") === (this.reading !== null));
     $("menu_read").lastElementChild.textContent = this.reading === null ? "Read" : "Write";
@@ -36,7 +36,7 @@ export class Mode {
         toggleTask(view, view.state.doc.line(Math.min(line + 1, view.state.doc.lines)).from);
       };
       this.reading = new Reading($("paper"), view.contentDOM.ariaLabel, mayWrite(this.doc.access) ? tick : null);
-      this.tell();
+      this.updateButtons();
       this.show();
       view.dom.hidden = true;
       this.reading.place = place;
@@ -60,7 +60,7 @@ export class Mode {
     this.reading?.close();
     if (this.reading !== null && view !== null) view.dom.hidden = false;
     this.reading = null;
-    this.tell();
+    this.updateButtons();
   }
 
   close() {

@@ -25,21 +25,21 @@ async function rename(doc, version, name) {
 /** Asks for a version's name. named(name) is called once it is saved, and resolves when the name is shown. */
 export function askName(doc, version, named) {
   const dialog = $("naming"), field = $("naming_name"), note = $("naming_note");
-  const tell = (text, wrong) => {
+  const showStatus = (text, wrong) => {
     note.textContent = text;
     note.classList.toggle("bad", wrong);
   };
   $("naming_title").textContent = version.label === null ? "Name this version" : "Rename this version";
   field.value = version.label ?? "";
-  tell("", false);
+  showStatus("", false);
   $("naming_cancel").onclick = () => dialog.close();
   dialog.querySelector("form").onsubmit = async (event) => {
     event.preventDefault();
     const name = field.value.trim();
     if (name !== version.label) {
-      tell("Saving…", false);
+      showStatus("Saving…", false);
       const wrong = await rename(doc, version, name);
-      tell(wrong, wrong !== "");
+      showStatus(wrong, wrong !== "");
       if (wrong !== "") {
         field.focus();
         return;

@@ -50,18 +50,18 @@ export class Past {
   }
 
   async open() {
-    const { doc } = this, loading = setTimeout(() => this.say("Loading history…"), LOADING_MS);
+    const { doc } = this, loading = setTimeout(() => this.showNote("Loading history…"), LOADING_MS);
     this.view = readerView($("paper"), "Text of this version");
     this.view.dispatch({ changes: { from: 0, insert: shown(doc.text.toString()) } });
     this.list.show([]);
     this.appear(true);
-    this.tell(null);
-    this.say("");
+    this.showTitle(null);
+    this.showNote("");
     try {
       await this.load();
     } catch (error) {
       if (doc.status === "connected") throw error;
-      this.say("Couldn't load the history. Try again when you're online."); // its code is not cached
+      this.showNote("Couldn't load the history. Try again when you're online."); // its code is not cached
     } finally {
       clearTimeout(loading);
     }
@@ -73,7 +73,7 @@ export class Past {
     this.who = await history.authors();
     if (this.view === null) return;
     this.colors = colorsOf(this.who.values(), this.here);
-    this.say(versions.length === 0 ? "No history yet. Versions appear here as people write."
+    this.showNote(versions.length === 0 ? "No history yet. Versions appear here as people write."
       : versions.every(({ time }) => time === null) ? "You're offline, so versions are shown without dates." : "");
     let last = null;
     for (const version of versions) {
@@ -108,7 +108,7 @@ export class Past {
     $("history").setAttribute("aria-pressed", way);
   }
 
-  say(text) {
+  showNote(text) {
     $("past_note").textContent = text;
   }
 
@@ -117,19 +117,19 @@ export class Past {
   }
 
   // Shows a version's details in the bar.
-  tell(version) {
+  showTitle(version) {
     const isLatest = version === null || this.isLatest(version), { time = null, label = null } = version ?? {};
     $("past_when").textContent = label ?? (version === null ? "History" : time === null ? "Date unknown"
       : `${day(time)}, ${clock(time)}`) + (this.place.get(version) ?? "");
     $("past_by").firstElementChild.textContent = isLatest && version !== null ? "Latest version" : "";
-    this.tellAuthors(isLatest ? [] : version.people);
+    this.showAuthors(isLatest ? [] : version.people);
     $("past_restore").hidden = isLatest;
     $("past_label").hidden = version === null;
     $("past_label").lastElementChild.textContent = label === null ? "Name this version" : "Rename";
   }
 
   // Hovering over an author highlights their text.
-  tellAuthors(names) {
+  showAuthors(names) {
     const more = names.length - AUTHORS_SHOWN;
     $("past_authors").replaceChildren(...names.slice(0, AUTHORS_SHOWN).map((name) => element("li", {
       style: `--color: ${this.colors.get(name)}`, onpointerenter: () => this.mark(name),
@@ -149,7 +149,7 @@ export class Past {
   // Shows a version. If calls come in quick succession, the last one wins.
   async show(version) {
     const mine = ++this.wanted, { history } = this.doc;
-    this.tell(version);
+    this.showTitle(version);
     await new Promise((done) => setTimeout(done)); // a held key repeats faster than a long text is drawn
     if (mine !== this.wanted) return;
     const spans = await history.diff(this.before.get(version)?.version ?? NOTHING, version.version);
@@ -161,7 +161,7 @@ export class Past {
     this.view.dispatch({ changes: difference(this.view.state.doc.toString(), shown(text)).map((change) =>
       ({ from: change.index, to: change.index + change.deleted, insert: change.text })) });
     this.mark();
-    if (this.isLatest(version)) this.tellAuthors(this.authors);
+    if (this.isLatest(version)) this.showAuthors(this.authors);
     const first = this.pieces.find(({ kind }) => kind !== "kept");
     const yMargin = this.view.scrollDOM.clientHeight / 4;
     if (first !== undefined) this.view.dispatch({ effects: EditorView.scrollIntoView(first.index, { yMargin }) });

@@ -8,9 +8,9 @@ const KEYS = { ArrowUp: -1, ArrowDown: 1, Home: -Infinity, End: Infinity };
 
 function countOf({ added, removed, offline }) {
   const words = [[added, "+", "more"], [removed, "−", "less"]].filter(([count]) => count > 0);
-  const said = `${plural(added, "word")} added, ${removed.toLocaleString()} removed`;
+  const description = `${plural(added, "word")} added, ${removed.toLocaleString()} removed`;
   return element("small", {}, ...(offline ? [element("i", {}, "offline")] : []),
-    element("span", { className: "spoken" }, said),
+    element("span", { className: "spoken" }, description),
     ...words.map(([count, sign, className]) =>
       element("b", { className, "aria-hidden": "true" }, `${sign}${count.toLocaleString()}`)));
 }

@@ -49,7 +49,7 @@ const button = (properties, ...inside) => element("button", { type: "button", ..
 export function showPeople(me, others, go) {
   const people = peopleOf(me, others).map((tabs) =>
     ({ ...personOf(tabs[0]), go: (name) => go(tabs.map(({ id }) => id), name) }));
-  const all = [...people, me], said = people.length === 0 ? "Only you" : `${all.length} people here`;
+  const all = [...people, me], description = people.length === 0 ? "Only you" : `${all.length} people here`;
   const more = people.length - SHOWN, few = people.slice(0, SHOWN_TOGETHER), rest = people.length - few.length;
   $("people").replaceChildren(...[
     ...people.slice(0, SHOWN).map((person) => {
@@ -60,10 +60,10 @@ export function showPeople(me, others, go) {
       onclick: ({ currentTarget }) => show($("people_card"), currentTarget) }, shown(`+${more}`))] : []),
     button({ className: "you", "aria-label": `You: ${me.name}`, "aria-haspopup": "dialog" }, disc(me, all), "You"),
   ].map((each) => element("li", {}, each)));
-  $("people").setAttribute("aria-label", said);
+  $("people").setAttribute("aria-label", description);
   $("crowd").replaceChildren(...(few.length > 0 ? few : [me]).map((person) => disc(person, all)),
     shown(rest > 0 ? `+${rest}` : ""));
-  $("crowd").setAttribute("aria-label", said);
+  $("crowd").setAttribute("aria-label", description);
   $("people_card").replaceChildren(...people.map((person) => button({ onclick: () => {
     hide($("people_card"), { elsewhere: true });
     person.go(person.name);

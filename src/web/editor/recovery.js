@@ -5,12 +5,12 @@ import { readVersion } from "../client/versions.js";
 import { hide } from "./dialogs.js";
 import { $, element } from "./dom.js";
 import { download } from "./download.js";
-import { hideGone, showGone, tellWhatComesBack, tellWhoDeleted } from "./gone.js";
+import { hideGone, showGone, showRestorable, showDeleter } from "./gone.js";
 import { notice, unnotice } from "./notices.js";
 import { personOf } from "./people.js";
 import { moment, plural } from "./words.js";
 
-const TOLD_MS = 10000; // how long someone's announcement that they are deleting stays valid
+const ANNOUNCED_MS = 10000; // how long someone's announcement that they are deleting stays valid
 
 export class Recovery {
   // doc: the client's document. begin() and end() create and remove the editor. restore(copy, caret): restores a copy.
@@ -20,7 +20,7 @@ export class Recovery {
       deleter: { name: "", at: -Infinity } });
     this.listening = [
       doc.on("change", () => this.gone !== null && doc.text.length > 0 && queueMicrotask(() => this.comeBack())),
-      doc.on("status", (status) => tellWhatComesBack(status === "connected")),
+      doc.on("status", (status) => showRestorable(status === "connected")),
       doc.on("synced", () => this.lookBack()),
       doc.on("presence", (others) => this.noteDeleter(others)),
       doc.on("epoch", ({ recovery }) => this.onEpoch(recovery)),
@@ -35,19 +35,19 @@ export class Recovery {
   // A renewed document still has its text, so restoring the copy would duplicate it.
   onEpoch(recovery) {
     this.replaced();
-    this.tellCopies();
+    this.showCopies();
     if (recovery === null) return;
     if (recovery.reason === "refused") {
-      this.tellRefused(recovery);
+      this.showRefused(recovery);
       return;
     }
     this.endOffer();
-    let told = false;
+    let notified = false;
     const look = (synced) => {
       if (!synced || this.gone !== null) return;
       if (this.doc.text.toString().includes(recovery.text)) this.endOffer();
-      else if (!told) this.offer(recovery, stop);
-      told = true;
+      else if (!notified) this.offer(recovery, stop);
+      notified = true;
     };
     const stop = this.doc.on("synced", look);
     this.listening.push(stop);
@@ -65,7 +65,7 @@ export class Recovery {
   }
 
   // The user wrote offline, and has since lost the right to write.
-  tellRefused({ text }) {
+  showRefused({ text }) {
     notice("refused", "You can't edit this document any more. What you wrote offline is saved on this device.",
       { tone: "bad", actions: { Download: () => download(this.doc.name, text) } });
   }
@@ -85,8 +85,8 @@ export class Recovery {
     const caret = this.end();
     this.gone = recovery;
     this.asked = true;
-    tellWhatComesBack(this.doc.status === "connected");
-    showGone(Date.now() - this.deleter.at < TOLD_MS ? this.deleter.name : "", {
+    showRestorable(this.doc.status === "connected");
+    showGone(Date.now() - this.deleter.at < ANNOUNCED_MS ? this.deleter.name : "", {
       restoreCopy: () => {
         this.endOffer();
         return this.restore(recovery, caret);
@@ -110,7 +110,7 @@ export class Recovery {
     const found = others.find(({ deletes }) => deletes);
     if (found === undefined) return;
     this.deleter = { name: personOf(found).name, at: Date.now() };
-    if (this.gone !== null) tellWhoDeleted(this.deleter.name);
+    if (this.gone !== null) showDeleter(this.deleter.name);
   }
 
   // A copy from another cluster may be from another project at this address, or from a server that lost its data.
@@ -130,7 +130,7 @@ export class Recovery {
   }
 
   /** Lists the copies in the menu. */
-  async tellCopies() {
+  async showCopies() {
     const { doc } = this, copies = await doc.copies().catch(() => []);
     const button = (name, act) => element("button", { type: "button", onclick: act }, name);
     $("copies").hidden = copies.length === 0;
@@ -143,6 +143,6 @@ export class Recovery {
           if (doc.text.toString().includes(copy.text)) notice("there", "This text is already in the document.");
           this.restore(copy);
         }),
-        button("Delete copy", () => doc.forgetCopy(copy.key).then(() => this.tellCopies())))));
+        button("Delete copy", () => doc.forgetCopy(copy.key).then(() => this.showCopies())))));
   }
 }

@@ -4,14 +4,14 @@
 import { notice, unnotice } from "./notices.js";
 import { personOf } from "./people.js";
 
-const TOLD_MS = 10000; // how long it is announced; people who open the document later never saw the newer text
+const ANNOUNCED_MS = 10000; // how long it is announced; people who open the document later never saw the newer text
 
 export class Restored {
   // doc: the client's document. openHistory(): shows the history, which has the removed text.
   constructor(doc, openHistory) {
     Object.assign(this, { doc, openHistory, timer: 0, known: new Set() });
     this.listening = [
-      doc.on("presence", (others) => this.tellOfOthers(others)),
+      doc.on("presence", (others) => this.showOthers(others)),
       // After another local edit, the notice's Undo would undo that edit instead of the restore.
       doc.on("change", ({ origin }) => origin !== "remote" && unnotice("restored")),
     ];
@@ -22,7 +22,7 @@ export class Restored {
     for (const stop of this.listening) stop();
   }
 
-  tellOfOthers(others) {
+  showOthers(others) {
     const found = others.find(({ id, restored }) => restored && !this.known.has(`${id} ${restored.at}`));
     if (found === undefined) return;
     const { id, restored: { at, when } } = found;
@@ -37,7 +37,7 @@ export class Restored {
   }
 
   /** The user restored a version. when: its time, in words. changed: whether it differed from the current text. */
-  tell(when, changed) {
+  announce(when, changed) {
     const undo = (close) => {
       this.doc.undo.undo();
       close();
@@ -46,6 +46,6 @@ export class Restored {
     if (!changed) return;
     this.doc.presence.set({ restored: { at: Date.now(), when } });
     clearTimeout(this.timer);
-    this.timer = setTimeout(() => this.doc.presence.set({ restored: undefined }), TOLD_MS);
+    this.timer = setTimeout(() => this.doc.presence.set({ restored: undefined }), ANNOUNCED_MS);
   }
 }

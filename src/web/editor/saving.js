@@ -7,7 +7,7 @@ import { noteUnsent } from "./unsent.js";
 import { whereEdits } from "./words.js";
 
 const LOOK_MS = 5000; // times in words go stale
-const TELL_MS = 200; // an edit passes several stages within a few ms; report them as one
+const REFRESH_MS = 200; // an edit passes several stages within a few ms; report them as one
 
 const alarming = ({ tone }) => tone === "away" || tone === "bad";
 const isNew = (doc) => doc.text.length === 0 && readVersion(doc.version()).size === 0;
@@ -15,13 +15,13 @@ const isNew = (doc) => doc.text.length === 0 && readVersion(doc.version()).size 
 export class Saving {
   // doc: the client's document. count: the number of nodes.
   constructor(doc, count) {
-    Object.assign(this, { doc, count, full: false, said: {}, heard: "good", timer: 0, telling: null, waits: null,
+    Object.assign(this, { doc, count, full: false, shown: {}, heard: "good", timer: 0, refreshTimer: null, waits: null,
       changedMs: 0, loaded: false });
     doc.ready.then(() => (this.loaded = true), () => {});
     $("state").hidden = true;
     $("state").textContent = "";
     this.patience = new Patience();
-    const soon = () => (this.telling ??= setTimeout(() => this.tell(), TELL_MS));
+    const soon = () => (this.refreshTimer ??= setTimeout(() => this.refresh(), REFRESH_MS));
     this.listening = [
       ...["status", "synced", "pending"].map((event) => doc.on(event, soon)),
       ...["online", "offline"].map((event) => {
@@ -37,44 +37,44 @@ export class Saving {
   close() {
     clearInterval(this.looking);
     clearTimeout(this.timer);
-    clearTimeout(this.telling);
+    clearTimeout(this.refreshTimer);
     for (const stop of this.listening) stop();
   }
 
   // Good news waits until typing pauses, so that the status doesn't flicker. Everything else is shown at once.
-  tell(settled = false) {
-    const { doc, count: nodes, full, said } = this;
+  refresh(settled = false) {
+    const { doc, count: nodes, full, shown } = this;
     const { status, offline, synced, pending, persisted } = doc;
     const patienceMs = this.patience.ms, left = pending.oldestMs + patienceMs - Date.now();
     const now = whereEdits({ status, offline, synced, pending, persisted, nodes, full, cutOff: isCutOff(), patienceMs,
       changedMs: this.changedMs });
     now.isHidden = now.tone === "good" && (!this.loaded || isNew(doc)); // there was nothing to save yet
     clearTimeout(this.timer);
-    if (pending.count > 0 && left > 0) this.timer = setTimeout(() => this.tell(), left);
-    clearTimeout(this.telling);
-    this.telling = null;
+    if (pending.count > 0 && left > 0) this.timer = setTimeout(() => this.refresh(), left);
+    clearTimeout(this.refreshTimer);
+    this.refreshTimer = null;
     const waits = pending.count > 0 && (alarming(now) || this.waits);
     if (persisted !== null && waits !== this.waits) noteUnsent(doc.name, this.waits = waits);
-    if (["text", "detail", "isHidden"].every((part) => now[part] === said[part])) return;
+    if (["text", "detail", "isHidden"].every((part) => now[part] === shown[part])) return;
     // While a document is opening, there is usually nothing to report.
-    const waitsFor = now.tone === "good" ? said.tone === "busy" : now.tone === "busy" && said.tone === undefined;
+    const waitsFor = now.tone === "good" ? shown.tone === "busy" : now.tone === "busy" && shown.tone === undefined;
     if (waitsFor && !settled) {
-      this.timer = setTimeout(() => this.tell(true), STEADY_MS);
+      this.timer = setTimeout(() => this.refresh(true), STEADY_MS);
       return;
     }
-    this.said = now;
+    this.shown = now;
     this.show();
   }
 
   show() {
-    const { text, tone, title, detail, action, isHidden } = this.said;
+    const { text, tone, title, detail, action, isHidden } = this.shown;
     $("state").dataset.tone = tone;
     $("state").textContent = text;
     $("state").title = $("saved_text").textContent = detail;
     $("state").hidden = isHidden;
     $("saved_title").textContent = title;
     for (const each of ["download", "connect"]) $(`saved_${each}`).hidden = each !== action;
-    const heard = tone === "busy" ? this.heard : alarming(this.said) ? "bad" : "good";
+    const heard = tone === "busy" ? this.heard : alarming(this.shown) ? "bad" : "good";
     if (heard !== this.heard) speak(`${title}. ${detail}`); // announce only changes that the user should act on
     this.heard = heard;
   }
@@ -82,14 +82,14 @@ export class Saving {
   /** Announces the status, for people who press Ctrl+S out of habit. */
   speak() {
     speak("");
-    setTimeout(() => speak(`${this.said.title}. ${this.said.detail}`));
+    setTimeout(() => speak(`${this.shown.title}. ${this.shown.detail}`));
     return true;
   }
 
   /** The browser could not save an edit on this device. */
   refused({ detail }) {
     this.full = /quota/i.test(detail);
-    this.tell();
+    this.refresh();
   }
 
   /** Records whether there are unsent edits, since the page may be about to close. */

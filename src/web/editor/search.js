@@ -6,26 +6,26 @@ import { element } from "./dom.js";
 
 const PAUSE_MS = 200; // wait for a pause in typing: searching a long text takes a moment
 
-function tell(view) {
+function showCount(view) {
   const panel = view.dom.querySelector(".cm-search"), query = getSearchQuery(view.state);
   if (panel === null) return;
-  let said = panel.querySelector("[role=status]");
-  if (said === null) panel.querySelector("[name=search]").after(said = element("span", { role: "status" }));
+  let status = panel.querySelector("[role=status]");
+  if (status === null) panel.querySelector("[name=search]").after(status = element("span", { role: "status" }));
   const text = query.valid && query.getCursor(view.state).next().done ? "No results" : "";
-  if (said.textContent !== text) said.textContent = text;
+  if (status.textContent !== text) status.textContent = text;
 }
 
-const telling = ViewPlugin.define((view) => {
+const matchCount = ViewPlugin.define((view) => {
   let timer;
   return {
     update({ docChanged, state, transactions }) {
       const asked = transactions.some(({ effects }) => effects.some((effect) => effect.is(setSearchQuery)));
       if (!searchPanelOpen(state) || !asked && !docChanged) return;
       clearTimeout(timer);
-      timer = setTimeout(tell, PAUSE_MS, view);
+      timer = setTimeout(showCount, PAUSE_MS, view);
     },
     destroy: () => clearTimeout(timer),
   };
 });
 
-export const searching = [search({ top: true }), telling];
+export const searching = [search({ top: true }), matchCount];

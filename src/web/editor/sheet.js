@@ -12,7 +12,7 @@ import { $, element, speak } from "./dom.js";
 import { download } from "./download.js";
 import { caughtUp, endEarly } from "./early_text.js";
 import { askName, me, postponeQuestion, takeFreeColor } from "./me.js";
-import { tellMerged } from "./merged.js";
+import { showMerged } from "./merged.js";
 import { Mode } from "./mode.js";
 import { clearNotices, notice, unnotice } from "./notices.js";
 import { Past } from "./past.js";
@@ -58,22 +58,22 @@ export class Sheet {
         if (doc.text.length === 0 && this.view !== null) this.caret = this.view.state.selection.main.head;
       }),
       doc.on("change", ({ origin }) => origin === "local" && this.askName()),
-      doc.on("access", () => this.tellAccess()),
+      doc.on("access", () => this.updateAccess()),
       doc.on("status", () => {
         this.arrived = Infinity;
-        this.tellKnown();
+        this.updateKnown();
       }),
       doc.on("synced", (synced) => synced && (this.arrived = Math.min(this.arrived, Date.now()))),
       doc.on("synced", (synced) => {
         if (!synced || !this.expectsView) return;
         this.expectsView = false; // the node lets this user do more than their links say
-        this.tellAccess();
+        this.updateAccess();
       }),
       doc.on("presence", (others) => this.onPresence(others)),
       doc.on("error", (error) => this.onError(error)),
       doc.on("merged", async (merged) => {
         await this.opened;
-        if (this.view !== null) tellMerged(this.view, merged, (position) => this.select(position));
+        if (this.view !== null) showMerged(this.view, merged, (position) => this.select(position));
       }),
     ];
     this.opened = this.open();
@@ -83,18 +83,18 @@ export class Sheet {
     const { doc, name } = this;
     $("name").textContent = $("name").title = name;
     document.title = `${name} · weft`;
-    this.tellPeople();
-    this.tellAccess();
+    this.updatePeople();
+    this.updateAccess();
     await doc.ready;
     await caughtUp(doc);
     await this.recovery.lookBack();
     if (doc.destroyed) return;
     const place = endEarly();
     if (this.recovery.gone === null) this.begin(place);
-    this.tellMe();
-    this.tellAccess();
-    this.recovery.tellCopies();
-    this.tellKnown();
+    this.publishMe();
+    this.updateAccess();
+    this.recovery.showCopies();
+    this.updateKnown();
     this.showPast(history.state === PAST); // after a reload
   }
 
@@ -140,11 +140,11 @@ export class Sheet {
 
   // --------------------------------------------------------------------------------------------------------- telling
 
-  tellMe() {
-    const { author, ...told } = me;
+  publishMe() {
+    const { author, ...shared } = me;
     this.doc.author = author;
-    this.doc.presence.set(told);
-    this.tellPeople();
+    this.doc.presence.set(shared);
+    this.updatePeople();
   }
 
   // Readers are never asked. While the history is shown, there is no room for the question.
@@ -153,7 +153,7 @@ export class Sheet {
   }
 
   // Cursors move many times a second, so redraw only when the people change.
-  tellPeople(others = this.doc.presence.others) {
+  updatePeople(others = this.doc.presence.others) {
     const who = JSON.stringify([me, others.map(({ id, name, color, device }) => [id, name, color, device])]);
     if (who === this.who) return;
     this.who = who;
@@ -165,7 +165,7 @@ export class Sheet {
   }
 
   // Without a valid pass, the user can still work on what this device has saved.
-  tellAccess() {
+  updateAccess() {
     const { doc, view, stranger, views } = this, { access } = doc;
     const isEmpty = view === null || doc.text.length === 0, shut = access === "none" || (stranger && isEmpty);
     if (shut !== this.shut) this.look(shut);
@@ -179,7 +179,7 @@ export class Sheet {
     if (view !== null && this.past === null) view.dom.hidden = shut || this.mode.reading !== null;
     const isViewer = shut || (this.expectsView && isEmpty); // even before the node says so
     showAccess(isViewer ? "view" : access, shut && views === false);
-    this.saving.tell();
+    this.saving.refresh();
   }
 
   // Someone who may not open the document may still be allowed to view its text.
@@ -188,12 +188,12 @@ export class Sheet {
     this.views = null; // not known yet
     this.viewer = way ? new Viewer(this.doc, (views) => {
       this.views = views;
-      this.tellAccess();
+      this.updateAccess();
     }) : null;
   }
 
   // Without a node, a text that is empty here may have content that others wrote.
-  tellKnown() {
+  updateKnown() {
     const { doc, looked, view } = this, { status } = doc;
     $("paper").classList.toggle("known", status !== "connecting"); // whether an empty text is known to be empty
     if (status === "connected") unnotice("unseen");
@@ -204,8 +204,8 @@ export class Sheet {
   }
 
   onPresence(others) {
-    if (Date.now() - this.arrived < ARRIVAL_MS && takeFreeColor(others)) this.tellMe();
-    else this.tellPeople(others);
+    if (Date.now() - this.arrived < ARRIVAL_MS && takeFreeColor(others)) this.publishMe();
+    else this.updatePeople(others);
   }
 
   onError(error) {
@@ -213,14 +213,14 @@ export class Sheet {
     if (reason === "not_saved") this.saving.refused(error);
     if (reason === "unauthorized") {
       this.stranger = true;
-      this.tellAccess();
+      this.updateAccess();
     }
     if (this.shut) return;
     const advice = adviceOn(error), remedy = remedyFor(error);
     const act = { Reload: () => location.reload(), Download: () => this.download() }[remedy];
     if (advice !== null)
       notice(reason, advice, { tone: isDangerous(error) ? "bad" : "", actions: act ? { [remedy]: act } : {} });
-    this.saving.tell();
+    this.saving.refresh();
   }
 
   // ------------------------------------------------------------------------------------------------------------ doing
@@ -296,7 +296,7 @@ export class Sheet {
         if (matchMedia("(pointer: fine)").matches) this.view.focus(); // a phone would show its keyboard
         if (history.state === PAST) history.back();
       },
-      restored: (when, changed) => this.restored.tell(when, changed),
+      restored: (when, changed) => this.restored.announce(when, changed),
     });
     this.past.open();
     for (const kind of ["restored", "gone_back"]) unnotice(kind); // they offer the history, which is open now

@@ -63,15 +63,15 @@ class Toolbar {
     }, { signal });
     view.scrollDOM.addEventListener("scroll", () => this.element.hidden || look(), { signal, passive: true });
     this.element.addEventListener("focusout", () => setTimeout(look), { signal });
-    this.stop = doc.on("undo", () => this.tellUndo(doc.undo));
-    this.tellUndo(doc.undo);
+    this.stop = doc.on("undo", () => this.updateUndo(doc.undo));
+    this.updateUndo(doc.undo);
   }
 
   update({ focusChanged, selectionSet, docChanged, geometryChanged }) {
     if (focusChanged || selectionSet || docChanged || geometryChanged) this.look();
   }
 
-  tellUndo({ canUndo, canRedo }) {
+  updateUndo({ canUndo, canRedo }) {
     this.undo.disabled = !canUndo;
     this.redo.disabled = !canRedo;
   }

@@ -14,7 +14,7 @@ const left = new Set(); // documents
  * Sets a cookie that tells the nodes to put no text into the page, if this browser's text differs from theirs. Viewers
  * get it too, because their text is laid out differently. All ports of a host share cookies, so the name has the port.
  */
-export function tellNodes() {
+export function shareNodes() {
   const differs = remembered("offline", false) || remembered("unsent", []).length > 0 || onlyViews();
   try {
     document.cookie = `weft_unsent${location.port}=1; path=/; samesite=lax; max-age=${differs ? COOKIE_S : 0}`;
@@ -28,13 +28,13 @@ export function noteUnsent(name, waits) {
   const before = remembered("unsent", []);
   if (before.includes(name) === waits) return;
   remember("unsent", waits ? [...before, name] : before.filter((each) => each !== name));
-  tellNodes();
+  shareNodes();
 }
 
 /** Remembers whether the user has chosen to work offline. */
 export function noteOffline(offline) {
   remember("offline", offline);
-  tellNodes();
+  shareNodes();
 }
 
 /** Closes a document as soon as a node has all of its edits. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Runs tests in order and reports the results as TAP. A test is a function whose name says what it shows. A failure
 // does not stop the other tests. A test that cannot run here returns the reason.
-export const say = (text) => console.log(String(text).replace(/^/gm, "# "));
+export const diagnostic = (text) => console.log(String(text).replace(/^/gm, "# "));
 
 const titleOf = ({ name }) => name.replace(/[A-Z]|\d+/g, (start) => ` ${start.toLowerCase()}`);
 
@@ -27,11 +27,11 @@ export async function run(tests, { skip = null, eachMs = 240000 } = {}) {
     } catch (error) {
       failed++;
       console.log(`not ok ${number} - ${titleOf(test)}`);
-      say(error.stack ?? error);
+      diagnostic(error.stack ?? error);
     } finally {
       clearTimeout(timer);
     }
-    say(`${Date.now() - start} ms`);
+    diagnostic(`${Date.now() - start} ms`);
   }
   process.exitCode = failed === 0 ? 0 : 1;
 }

@@ -6,7 +6,7 @@ import { expect, run } from "../../browser/support/tap.mjs";
 import { authorDelta } from "../../../src/web/client/author.js";
 import { covers, readVersion, writeVersion } from "../../../src/web/client/versions.js";
 import { Moments } from "../../../src/web/client/moments.js";
-import { momentsTold } from "../../../src/web/client/moments_told.js";
+import { describeMoments } from "../../../src/web/client/moment_descriptions.js";
 import { runsOf } from "../../../src/web/client/phrases.js";
 import { whoWrote } from "../../../src/web/client/who.js";
 import { Core } from "../../../src/web/core/complete.js";
@@ -43,7 +43,7 @@ class History {
   told({ labels = [], pauseMs = 0 } = {}) {
     const log = this.doc.bytes("doc_runs"), said = this.doc.people().map(({ agent, name }) => [agent, name]);
     const named = labels.map(({ version }) => readVersion(version));
-    return momentsTold(new Moments(log, this.times, readVersion(this.doc.version()), named), {
+    return describeMoments(new Moments(log, this.times, readVersion(this.doc.version()), named), {
       who: whoWrote(log, new Map(said)), labels, pauseMs, timeOf: ({ second }) => new Date(second * 1000) });
   }
 

@@ -32,7 +32,7 @@ function groupsOf(rows, pauseMs) {
  * @param {object} told who: the agents' names; labels: [{ label, version }]; timeOf(moment): a Date or null; pauseMs:
  *   see index.d.ts
  */
-export function momentsTold(moments, { who, labels, timeOf, pauseMs }) {
+export function describeMoments(moments, { who, labels, timeOf, pauseMs }) {
   const { all, words } = moments;
   if (all.length === 0) return [];
   const named = new Map(labels.map((label) => [moments.near(readVersion(label.version)), label]));
