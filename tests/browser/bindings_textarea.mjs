@@ -180,14 +180,14 @@ async function aFormInAWebComponentIsResetForEverybody(page) {
 // As React does, which keeps the text of an area by itself.
 async function aScriptIsNotifiedOfRemoteEdits(page) {
   await begin(page, "");
-  const heard = await page.evaluate(() => {
+  const received = await page.evaluate(() => {
     const said = [];
     document.body.addEventListener("input", () => said.push(area.value), { once: true });
     docs[1].text.replace(0, 0, "news");
     exchange(docs);
     return said;
   });
-  equal(heard, ["news"]);
+  equal(received, ["news"]);
 }
 
 async function aReadOnlyAreaChangesNothingAndShowsWhatOthersWrite(page) {

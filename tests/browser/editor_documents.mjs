@@ -571,7 +571,7 @@ async function aLinkGrantsItsRightsAndIsRemovedFromTheAddressBar() {
   expect(reader.url() === `${at.origin}/?doc=shared`, reader.url());
   await reader.reload(); // the pass is kept
   await showing(reader, "We meet on Tuesday. At nine.");
-  expect(at.heard.filter(([type]) => type === HELLO).at(-1).at(-1).includes("Pread"), "another pass");
+  expect(at.received.filter(([type]) => type === HELLO).at(-1).at(-1).includes("Pread"), "another pass");
 
   await page.click("#mode [value=read]");
   at.allow(READ);

@@ -17,7 +17,7 @@ async function begin(rules) {
   return gates.at(-1);
 }
 
-const sent = ({ heard }, ...types) => heard.filter(([type]) => types.includes(type)).length;
+const sent = ({ received }, ...types) => received.filter(([type]) => types.includes(type)).length;
 
 // A JWT that lives for so many seconds. Nobody checks its signature here.
 const jwt = (id, lifeS) => {
@@ -38,7 +38,7 @@ async function documentsWithSeparateTokensShareASocketAndSendThemWithRequests() 
   const late = await ada.open("d", { token: "for d" });
   await synced(late);
   assert.equal(at.sockets, 1);
-  const [tokens] = at.heard.filter(([type]) => type === HELLO || type === AUTH).at(-1).slice(-1);
+  const [tokens] = at.received.filter(([type]) => type === HELLO || type === AUTH).at(-1).slice(-1);
   assert.deepEqual(tokens, ["for a", "for b", "for c", "for d"]);
   await docs[1].history.versions();
   assert.equal(asked.at(-1), "Bearer for b");
@@ -126,7 +126,7 @@ async function offlineEditsWithoutPermissionAreRefusedButKept() {
   doc.text.delete(0, 3);
   await ada.close(doc);
   at.rightOf = () => READ;
-  at.heard.length = 0;
+  at.received.length = 0;
   doc = await ada.open(name);
   await sameText([doc], "We offer 60 days.\n");
   await synced(doc);
@@ -176,7 +176,7 @@ async function editsSavedByAnotherUserAreNotSent() {
   doc.text.insert(10, ", today");
   await browser.close(doc);
   at.person = 2;
-  at.heard.length = 0;
+  at.received.length = 0;
   await browser.open(name);
   await until("it is told", () => browser.errors.length > 0);
   assert.deepEqual([browser.errors[0].reason, browser.errors[0].permanent, sent(at, JOIN, DELTA)],

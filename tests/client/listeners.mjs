@@ -44,7 +44,7 @@ async function anEditMadeInAListenerReachesEveryone() {
 // Whatever a listener does, to whichever event, all of it gets to the node, and events make the text.
 async function listenersOfAllEventsMayEditUndoAndReconnect() {
   const at = device(first), one = await at.open("all events"), other = await device(second).open("all events");
-  const copies = [mirror(one)], heard = new Set();
+  const copies = [mirror(one)], received = new Set();
   const acts = [
     () => append(one, "x"),
     () => one.transact(() => {
@@ -54,7 +54,7 @@ async function listenersOfAllEventsMayEditUndoAndReconnect() {
       append(one, "z");
     }),
     () => one.undo.undo() && one.undo.redo(),
-    () => one.presence.set({ name: `${heard.size}` }),
+    () => one.presence.set({ name: `${received.size}` }),
     () => {
       one.disconnect();
       one.connect();
@@ -64,7 +64,7 @@ async function listenersOfAllEventsMayEditUndoAndReconnect() {
   one.on("epoch", ({ recovery }) => (lost = recovery));
   for (const event of ["change", "synced", "pending", "epoch", "presence", "status", "merged", "undo"])
     one.on(event, () => {
-      heard.add(event);
+      received.add(event);
       if (left > 0 && left--) acts[act++ % acts.length]();
     });
   copies.push(mirror(one));
@@ -78,7 +78,7 @@ async function listenersOfAllEventsMayEditUndoAndReconnect() {
   await meet();
   left = 20;
   assert((await fetch(`${first.origin}/v1/docs/all%20events/renew`, { method: "POST" })).ok);
-  await until("the end of the epoch is heard of", () => heard.has("epoch"));
+  await until("the end of the epoch is heard of", () => received.has("epoch"));
   await meet();
   one.disconnect();
   append(one, "offline ");
@@ -87,7 +87,7 @@ async function listenersOfAllEventsMayEditUndoAndReconnect() {
   left = 20;
   one.connect();
   await meet();
-  assert.equal(heard.size, 8, `${[...heard]}`);
+  assert.equal(received.size, 8, `${[...received]}`);
   assert.equal(one.text.toString(), other.text.toString());
   assert.match(one.text.toString(), /offline /);
   for (const { text } of copies) assert.equal(text, one.text.toString());

@@ -123,18 +123,18 @@ async function valuesRoundTrip() {
 // --------------------------------------------------------------------------------------------------------- small parts
 
 async function eventsAreDeliveredInOrder() {
-  const emitter = new Emitter(), heard = [];
+  const emitter = new Emitter(), received = [];
   emitter.on("change", (value) => value < 3 && emitter.emit("change", value + 1));
-  emitter.on("change", (value) => heard.push(value));
+  emitter.on("change", (value) => received.push(value));
   emitter.emit("change", 1);
-  assert.deepEqual(heard, [1, 2, 3]);
+  assert.deepEqual(received, [1, 2, 3]);
 }
 
 async function remoteNamesColoursAndCursorsAreAlwaysValid() {
   const document = { position: ({ seq }) => Number(seq) };
   const presence = new Presence({ document, send: () => {}, changed: () => {} });
   const diagnostic = (state) => {
-    presence.hear([{ who: 5n, state: new TextEncoder().encode(JSON.stringify(state)) }], 1n, true);
+    presence.receive([{ who: 5n, state: new TextEncoder().encode(JSON.stringify(state)) }], 1n, true);
     return presence.others[0];
   };
   const cursor = { anchor: "a.3.b", head: "a.5.b" };
@@ -646,7 +646,7 @@ function aRemoteCursorStaysPutUntilItsTextArrives() {
   const presence = new Presence({ document, send: assert.fail, changed: () => {} });
   const heads = (seq) => {
     const cursor = { anchor: `7.${seq}.a`, head: `7.${seq}.a` };
-    presence.hear([{ who: 7n, state: new TextEncoder().encode(JSON.stringify({ cursor })) }], 1n, false);
+    presence.receive([{ who: 7n, state: new TextEncoder().encode(JSON.stringify({ cursor })) }], 1n, false);
     return presence.others[0].cursor?.head;
   };
   assert.deepEqual([heads(9), heads(3), heads(4)], [undefined, 3, 3]);

@@ -65,7 +65,7 @@ export class WeftProvider extends Emitter {
     ydoc.on("update", edited);
     awareness.on("update", onAwareness);
     this.#stops.push(() => ydoc.off("update", edited), () => awareness.off("update", onAwareness),
-      doc.on("change", ({ changes, source }) => source !== this && this.#hear(changes)),
+      doc.on("change", ({ changes, source }) => source !== this && this.#receive(changes)),
       doc.on("access", () => this.#writeMissing()), doc.on("epoch", (event) => this.#beginAgain(event)),
       doc.on("presence", (others) => this.#meet(others)), doc.on("status", (status) => this.emit("status", { status })),
       doc.on("synced", (synced) => ["sync", "synced"].forEach((event) => this.emit(event, synced))));
@@ -143,7 +143,7 @@ export class WeftProvider extends Emitter {
   // A change may contain any part of a line, or leave only a part of one: a document may be renewed while a line
   // arrives. If lines were deleted, perhaps by a program that knows nothing of Yjs, this page writes the missing ones
   // again.
-  #hear(changes) {
+  #receive(changes) {
     if (changes.some(({ deleted }) => deleted > 0)) {
       this.#torn = true;
       this.#check ??= setTimeout(() => this.#writeMissing(), 1000 + 4000 * Math.random()); // one page is enough

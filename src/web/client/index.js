@@ -94,7 +94,7 @@ const documentsOf = (user) =>
   [...connections].flatMap(({ key, documents }) => (key.user === user ? [...documents] : []));
 
 // Listens for other tabs announcing that a user has signed out.
-function hearOfSignOut() {
+function onSignOut() {
   if (tabsOfAll !== null || !globalThis.BroadcastChannel) return;
   tabsOfAll = new BroadcastChannel("weft");
   tabsOfAll.unref?.(); // does not keep a node process alive
@@ -146,7 +146,7 @@ export function connect(url, name, options = {}) {
     },
   });
   connection.documents.add(document);
-  if (user) hearOfSignOut();
+  if (user) onSignOut();
   if (options.connect !== false) session.start();
   else document.disconnect();
   return document;
@@ -161,7 +161,7 @@ export function connect(url, name, options = {}) {
  * @returns {Promise<number>}
  */
 export function forget(user, { database, anyway = false } = {}) {
-  hearOfSignOut();
+  onSignOut();
   return forgetUser({ anyway, database: databaseOf({ database, user }), open: () => documentsOf(user),
     connect: [...connections].find(({ key }) => key.user === user)?.open ?? null,
     notify: () => tabsOfAll?.postMessage({ forget: user }) });

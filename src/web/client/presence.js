@@ -74,7 +74,7 @@ export class Presence {
   }
 
   // Applies entries { who, state } from a node. all: the list is complete.
-  hear(entries, own, all) {
+  receive(entries, own, all) {
     let changed = all && this.there.size > 0;
     if (all) this.#forget();
     for (const { who, state } of entries) {

@@ -22,7 +22,7 @@ export class Replica {
     this.takenSeq = 0n; // the storage, the tabs and the room have the agent's atoms below this seq
     this.edits = 0; // the number of edits that they do not have yet
     this.ledger = new Ledger(level);
-    this.heard = []; // edits from other tabs that a node may lack: { agent, end, at, edits }
+    this.tabEdits = []; // edits from other tabs that a node may lack: { agent, end, at, edits }
     this.#take(core.create({ name, epoch }), drawAgent());
   }
 
@@ -102,9 +102,9 @@ export class Replica {
     const there = new Map([...version, ...this.ledger.beyond(version)]);
     const waiting = this.ledger.waiting();
     const lacks = ({ agent, end }) => agent !== this.agent && (there.get(agent) ?? 0n) < end;
-    this.heard = this.heard.filter(lacks);
+    this.tabEdits = this.tabEdits.filter(lacks);
     for (const { agent, end } of waiting) there.set(agent, end); // so that none is listed twice
-    for (const own of [...rows.flatMap((row) => row.own), ...this.heard]) {
+    for (const own of [...rows.flatMap((row) => row.own), ...this.tabEdits]) {
       if (!lacks(own)) continue;
       there.set(own.agent, own.end);
       waiting.push(own);

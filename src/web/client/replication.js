@@ -71,7 +71,7 @@ export class Replication {
   save = () => this.persistence.touch();
   later = holdLater;
   refused = () => this.#next === null && this.replica.ledger.summary().count > 0;
-  presence = (entries, own, all) => this.#document.presence.hear(entries, own, all);
+  presence = (entries, own, all) => this.#document.presence.receive(entries, own, all);
 
   // ------------------------------------------------------------------------------------------------------- loading
 
@@ -124,7 +124,7 @@ export class Replication {
     const { scope, tabs } = this.#options, { name, agent, offline, token } = this.#document;
     try {
       if (tabs)
-        this.#tabs = new Tabs(scope, name, agent, () => this.#home, (message) => hold(() => this.#hearTab(message)));
+        this.#tabs = new Tabs(scope, name, agent, () => this.#home, (message) => hold(() => this.#receiveFromTab(message)));
       this.#tabs?.hello(this.version());
     } catch { // some browsers refuse this to a page that may store nothing
       this.#tabs = null;
@@ -342,11 +342,11 @@ export class Replication {
 
   // Applies and stores edits by others. Those of other tabs are stored, too: later rows refer to them, and the tab may
   // close before it stores them itself. own: those that no node has.
-  #hear(delta, own = [], next = null) {
+  #receive(delta, own = [], next = null) {
     try {
       if (next !== null) this.#read(next.doc, delta, { patches: false });
       else if (this.#apply(delta)) {
-        this.replica.heard.push(...own);
+        this.replica.tabEdits.push(...own);
         if (own.length > 0) this.replica.ledger.reached = 0; // only the other tab hears how far they get
         this.persistence.add({ ...this.#home, delta, own });
         return true;
@@ -358,7 +358,7 @@ export class Replication {
     return false;
   }
 
-  #hearTab(message) {
+  #receiveFromTab(message) {
     const { replica } = this, { ledger } = replica, { kind, epoch, version, delta, own } = message;
     if (this.#document.destroyed || this.ours([message]).length === 0 || !sameEpoch(epoch, replica.epoch)) return;
     if (epoch !== null && replica.epoch === null) this.adopt(epoch);
@@ -367,7 +367,7 @@ export class Replication {
     } else if (kind === "over") this.persistence.doubt(ledger.waiting().length > 0);
     else if (kind === "hello") this.#tabs.answer(message, replica.doc, ledger.waiting());
     else {
-      if (delta.length > 0 && this.#gather(() => this.#hear(delta, own))) this.room.widened();
+      if (delta.length > 0 && this.#gather(() => this.#receive(delta, own))) this.room.widened();
       if (kind === "here") this.#tabs.send(replica.doc.deltaSince(version), ledger.waiting()); // edited meanwhile
     }
   }
@@ -389,7 +389,7 @@ export class Replication {
 
   remote(deltas) {
     // slice(): the frame's memory is reused. An error ends the room, or it would ask for the same delta forever.
-    this.#gather(() => deltas.forEach((delta) => this.#hear(delta.slice(), [], this.#next)));
+    this.#gather(() => deltas.forEach((delta) => this.#receive(delta.slice(), [], this.#next)));
   }
 
   acked(level, seq, of = this.replica.agent) {

@@ -64,7 +64,7 @@ export class Session {
     this.ready = false;
     this.timers = {};
     this.asked = 0; // when a PING was sent
-    this.heard = 0; // when something last arrived, but no earlier than the last PING
+    this.lastSeen = 0; // when something last arrived, but no earlier than the last PING
     this.edited = 0; // when the first edit since then was sent
     this.connections = 0;
     // Others see one person for all connections with the same secret. Node 18 has no crypto: a new person each time.
@@ -158,14 +158,14 @@ export class Session {
   send(message) {
     if (this.socket?.readyState !== 1) return;
     this.socket.send(encodeMessage(message));
-    if (message.type !== "DELTA" || this.edited > this.heard || this.asked > this.heard) return;
-    this.edited = Math.max(Date.now(), this.heard + 1);
+    if (message.type !== "DELTA" || this.edited > this.lastSeen || this.asked > this.lastSeen) return;
+    this.edited = Math.max(Date.now(), this.lastSeen + 1);
     this.set("ping", EDIT_MS, () => this.listen());
   }
 
   receive(data) {
-    const answered = this.ready && this.asked > this.heard;
-    this.heard = Date.now();
+    const answered = this.ready && this.asked > this.lastSeen;
+    this.lastSeen = Date.now();
     if (answered) this.set("ping", this.pingMs, () => this.listen());
     try {
       const message = data instanceof ArrayBuffer ? decodeMessage(new Uint8Array(data)) : null;
@@ -268,22 +268,22 @@ export class Session {
   // minute late, and the device may have slept, so only an unanswered PING counts.
   listen() {
     const now = Date.now();
-    if (now < Math.max(this.asked, this.heard)) { // the clock was set back
+    if (now < Math.max(this.asked, this.lastSeen)) { // the clock was set back
       this.ask();
       return;
     }
-    if (this.asked > this.heard && now - this.asked >= ANSWER_MS) {
+    if (this.asked > this.lastSeen && now - this.asked >= ANSWER_MS) {
       this.lose();
       return;
     }
-    const quiet = this.edited > this.heard || now - this.heard >= this.pingMs;
-    if (this.asked <= this.heard && quiet) this.ask();
+    const quiet = this.edited > this.lastSeen || now - this.lastSeen >= this.pingMs;
+    if (this.asked <= this.lastSeen && quiet) this.ask();
     else this.set("ping", this.pingMs, () => this.listen());
   }
 
   ask() {
     this.asked = Date.now();
-    this.heard = Math.min(this.heard, this.asked - 1);
+    this.lastSeen = Math.min(this.lastSeen, this.asked - 1);
     this.send({ type: "PING", n: 0 });
     this.set("ping", ANSWER_MS, () => this.listen());
   }

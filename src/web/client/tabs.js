@@ -12,15 +12,15 @@
 // cluster its document belongs.
 
 export class Tabs {
-  // heard(message): gets other tabs' messages. self: this tab's id. of(): the document's { cluster, at, epoch }.
-  constructor(scope, name, self, of, heard, Channel = globalThis.BroadcastChannel) {
+  // receive(message): gets other tabs' messages. self: this tab's id. of(): the document's { cluster, at, epoch }.
+  constructor(scope, name, self, of, receive, Channel = globalThis.BroadcastChannel) {
     this.self = String(self);
     this.of = of;
     this.alone = true;
     this.channel = new Channel(`weft ${scope} ${name}`);
     this.channel.onmessage = ({ data }) => {
       this.alone = false;
-      if (data.kind !== "here" || data.to === this.self) heard(data);
+      if (data.kind !== "here" || data.to === this.self) receive(data);
     };
     this.channel.unref?.(); // does not keep a node process alive
   }

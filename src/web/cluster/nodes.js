@@ -48,12 +48,12 @@ export class Nodes {
 
   /** Polls all known nodes, and learns of any others that they name. */
   async look() {
-    if (this.#known.size === 0) this.#hear(await ask(this.origin, "/v1/cluster/status"), this.origin);
+    if (this.#known.size === 0) this.#receive(await ask(this.origin, "/v1/cluster/status"), this.origin);
     await Promise.all([...this.#known.values()].map(async (node) => {
       node.answered = false;
       if (node.url === "") return;
       try {
-        this.#hear(await ask(node.url, "/v1/cluster/status"), node.url);
+        this.#receive(await ask(node.url, "/v1/cluster/status"), node.url);
       } catch {
         // rely on what the others report about it
       }
@@ -61,7 +61,7 @@ export class Nodes {
     for (const node of this.#known.values()) this.#judge(node);
   }
 
-  #hear({ members }, url) {
+  #receive({ members }, url) {
     const [self] = members;
     for (const member of members) {
       const place = placeOf(member), known = this.#known.get(place);
@@ -91,8 +91,8 @@ export class Nodes {
   // state: up, unreachable (other nodes can reach it, this page cannot), down, or gone for good.
   #judge(node) {
     const views = [...this.#known.values()].map((other) => reportBy(other, node)).filter(Boolean);
-    const heard = views.map(({ heard_ms: heardMs }) => heardMs ?? Infinity);
-    node.lastSeenMs = Math.min(...heard);
+    const silences = views.map(({ heard_ms: heardMs }) => heardMs ?? Infinity);
+    node.lastSeenMs = Math.min(...silences);
     if (!node.answered && node.samples.length > 0) node.samples = [...node.samples, GAP].slice(-SAMPLES_MAX);
     if (node.answered) node.state = "up";
     else if (views.some(({ state }) => state === "up"))

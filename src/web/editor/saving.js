@@ -15,7 +15,7 @@ const isNew = (doc) => doc.text.length === 0 && readVersion(doc.version()).size 
 export class Saving {
   // doc: the client's document. count: the number of nodes.
   constructor(doc, count) {
-    Object.assign(this, { doc, count, full: false, shown: {}, heard: "good", timer: 0, refreshTimer: null, waits: null,
+    Object.assign(this, { doc, count, full: false, shown: {}, announced: "good", timer: 0, refreshTimer: null, waits: null,
       changedMs: 0, loaded: false });
     doc.ready.then(() => (this.loaded = true), () => {});
     $("state").hidden = true;
@@ -74,9 +74,9 @@ export class Saving {
     $("state").hidden = isHidden;
     $("saved_title").textContent = title;
     for (const each of ["download", "connect"]) $(`saved_${each}`).hidden = each !== action;
-    const heard = tone === "busy" ? this.heard : alarming(this.shown) ? "bad" : "good";
-    if (heard !== this.heard) speak(`${title}. ${detail}`); // announce only changes that the user should act on
-    this.heard = heard;
+    const announced = tone === "busy" ? this.announced : alarming(this.shown) ? "bad" : "good";
+    if (announced !== this.announced) speak(`${title}. ${detail}`); // announce only changes that the user should act on
+    this.announced = announced;
   }
 
   /** Announces the status, for people who press Ctrl+S out of habit. */

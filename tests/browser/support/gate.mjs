@@ -23,7 +23,7 @@ const longer = (message, element) => Uint8Array.of(message[0] + 1, ...message.su
  *   from now on everybody may do this. The rules can be changed at any time.
  */
 export async function gate(node, rules = {}) {
-  const it = { rightOf: () => WRITE, person: null, answer: () => null, heard: [], sockets: 0, ...rules };
+  const it = { rightOf: () => WRITE, person: null, answer: () => null, received: [], sockets: 0, ...rules };
   const open = new Set(); // functions that change the right of a connection
   const http = createServer(async (asked, response) => {
     const { method, url, headers } = asked;
@@ -51,7 +51,7 @@ export async function gate(node, rules = {}) {
     const pass = (bytes) => (beyond.readyState === 1 ? beyond.send(bytes) : waiting.push(bytes));
     socket.on("message", (bytes) => {
       const [type, ...fields] = decode(bytes);
-      it.heard.push([type, ...fields]);
+      it.received.push([type, ...fields]);
       if (type === HELLO) right = it.rightOf(fields[5]);
       if (type === HELLO && right === null) socket.close(4401, "unauthorized");
       else if (type === JOIN && right < READ) refuse(null, fields[0], null);
