@@ -377,10 +377,10 @@ async function theHistoryShowsWhatEachVersionChangedAndRestoresIt() {
   await until("the first version is shown", async () => await page.textContent(BESIDE) === "First of all.");
   await page.hover("#past_authors >> text=Ada");
   await page.waitForSelector(`${BESIDE} .written[title=Ada]`);
-  const named = async (name, answer) => {
+  const named = async (name, response) => {
     await page.fill("#naming_name", name);
     await page.keyboard.press("Enter");
-    await page.waitForSelector(answer);
+    await page.waitForSelector(response);
   };
   await page.click("#past_label");
   await named("", "#naming_note >> text=Enter a name");
@@ -529,7 +529,7 @@ const aboutLinks = (rights) => (method, path, body, { host, authorization }) => 
 async function aLinkGrantsItsRightsAndIsRemovedFromTheAddressBar() {
   const rights = { Pwrite: WRITE, Pread: READ, Pview: VIEW }, [node] = cluster.nodes, page = await somebody(FOX);
   const rightOf = (passes) => Math.max(...passes.map((pass) => rights[pass])) || null;
-  const at = await gate(node, { rightOf, answer: aboutLinks(rights) });
+  const at = await gate(node, { rightOf, response: aboutLinks(rights) });
   await node.put("shared", "We meet on Tuesday.");
   await page.goto(`${at.origin}/?doc=shared`);
   await page.waitForSelector("text=You need a link to open this document");

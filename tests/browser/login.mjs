@@ -13,7 +13,7 @@ class Issuer {
   constructor() {
     Object.assign(this, { codes: new Map(), asked: 0, renewed: 0, who: { sub: "17", name: "Ada" } });
     this.keys = generateKeyPairSync("rsa", { modulusLength: 2048 });
-    this.server = createServer((request, response) => this.answer(request, response).catch((error) => {
+    this.server = createServer((request, response) => this.respond(request, response).catch((error) => {
       response.writeHead(500).end(String(error));
     }));
   }
@@ -33,7 +33,7 @@ class Issuer {
     return `${text}.${sign("sha256", Buffer.from(text), this.keys.privateKey).toString("base64url")}`;
   }
 
-  async answer(request, response) {
+  async respond(request, response) {
     const { pathname, searchParams: query } = new URL(request.url, this.url);
     const sendJson = (status, body) => response.writeHead(status, { "Content-Type": "application/json",
       "Access-Control-Allow-Origin": request.headers.origin ?? "*" }).end(JSON.stringify(body));

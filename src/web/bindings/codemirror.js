@@ -332,7 +332,7 @@ export function weft(doc, options = {}) {
       },
     },
   });
-  const asked = (name) => (view) => {
+  const command = (name) => (view) => {
     if (!view.state.readOnly && view.state.facet(EditorView.editable)) doc.undo[name]();
     return true;
   };
@@ -344,16 +344,16 @@ export function weft(doc, options = {}) {
   if (settings.undo) {
     extensions.push(
       Prec.high(keymap.of([
-        { key: "Mod-z", run: asked("undo"), preventDefault: true },
-        { key: "Mod-Shift-z", run: asked("redo"), preventDefault: true },
-        { key: "Mod-y", run: asked("redo"), preventDefault: true },
+        { key: "Mod-z", run: command("undo"), preventDefault: true },
+        { key: "Mod-Shift-z", run: command("redo"), preventDefault: true },
+        { key: "Mod-y", run: command("redo"), preventDefault: true },
       ])),
       Prec.high(EditorView.domEventHandlers({
         beforeinput(event, view) {
           const name = { historyUndo: "undo", historyRedo: "redo" }[event.inputType];
           if (!name) return false;
           event.preventDefault();
-          return asked(name)(view);
+          return command(name)(view);
         },
       })));
   }

@@ -96,7 +96,7 @@ export class Past {
 
   /** The moments in which the text was written, newest last. See index.d.ts. */
   async moments({ pauseMs = 0 } = {}) {
-    const [times, labels] = await Promise.all([this.times().then((answer) => answer.times, () => null),
+    const [times, labels] = await Promise.all([this.times().then((response) => response.times, () => null),
       this.#labels(), this.open()]);
     this.#follow();
     const now = readVersion(this.copy.version());
@@ -110,7 +110,7 @@ export class Past {
 
   /** The labelled versions, as the node's HTTP API returns them: [{ label, version (text), ... }]. */
   versions() {
-    return this.#ask("versions");
+    return this.#request("versions");
   }
 
   /** Labels a version, in the name of the current author. If the label exists, it moves to this version. */
@@ -128,7 +128,7 @@ export class Past {
 
   /** When edits arrived, as the node's HTTP API reports it. */
   times() {
-    return this.#ask("times");
+    return this.#request("times");
   }
 
   close() {
@@ -146,14 +146,14 @@ export class Past {
 
   async #name(name, method, body) {
     const author = encodeURIComponent(authorName(this.document.author ?? ""));
-    await this.#ask("versions", `?label=${encodeURIComponent(name)}`,
+    await this.#request("versions", `?label=${encodeURIComponent(name)}`,
       { method, body, headers: author ? { "X-Weft-Author": author } : {} });
   }
 
-  async #ask(what, query = "", options = {}) {
-    const answer = await this.document.http(what + query, options);
-    if (!answer.ok) throw new Error(`weft: ${answer.url} answered ${answer.status}`);
-    return answer.json();
+  async #request(what, query = "", options = {}) {
+    const response = await this.document.http(what + query, options);
+    if (!response.ok) throw new Error(`weft: ${response.url} answered ${response.status}`);
+    return response.json();
   }
 
   // Resolves a version, time or label to the bytes of a version. Also loads the core.

@@ -33,7 +33,7 @@ const OWN_MAX_MS = 500; // the longest that own edits wait, however fast the use
 const OTHERS_MS = 500;
 const META_MS = { meta: 2000, acked: 500 }; // acks that a crash loses show as unsent on the next visit
 const USED_MS = 86400000; // how often to record that the document is in use
-const ANSWER_MS = 10000; // a storage that doesn't answer within this time has failed
+const RESPONSE_MS = 10000; // a storage that doesn't answer within this time has failed
 const RETRY_MS = 1000; // after a failure; doubles
 const RETRY_MAX_MS = 60000; // up to this
 
@@ -41,11 +41,11 @@ const isOf = ({ epoch, cluster }, replica) =>
   sameEpoch(epoch, replica.epoch) && (!cluster || replica.clusters.includes(cluster));
 
 /** Waits for a storage's answer, with a timeout: in a damaged browser profile, the answer may never come. */
-export function inTime(answer, ms = ANSWER_MS) {
+export function inTime(response, ms = RESPONSE_MS) {
   let timer;
   const late = new Promise((_, fail) => (timer = setTimeout(fail, ms, new Error("the storage does not answer"))));
   timer.unref?.();
-  return Promise.race([answer, late]).finally(() => clearTimeout(timer));
+  return Promise.race([response, late]).finally(() => clearTimeout(timer));
 }
 
 export class Persistence {

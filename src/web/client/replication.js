@@ -365,7 +365,7 @@ export class Replication {
     if (kind === "acked") {
       if (ledger.reach(DURABLE, message.agent, message.end)) this.persistence.touch("acked");
     } else if (kind === "over") this.persistence.doubt(ledger.waiting().length > 0);
-    else if (kind === "hello") this.#tabs.answer(message, replica.doc, ledger.waiting());
+    else if (kind === "hello") this.#tabs.respond(message, replica.doc, ledger.waiting());
     else {
       if (delta.length > 0 && this.#gather(() => this.#receive(delta, own))) this.room.widened();
       if (kind === "here") this.#tabs.send(replica.doc.deltaSince(version), ledger.waiting()); // edited meanwhile

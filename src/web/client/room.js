@@ -86,7 +86,7 @@ export class Room {
     this.earlier = new Map(); // agents of earlier pages whose edits still need an ack
     this.earlierLevel = -1; // the level that they have reached
     this.whole = Infinity; // number of the DELTA that completed the backlog
-    this.asked = false; // SYNC was sent: its POINT says what the node lacks
+    this.syncPending = false; // SYNC was sent: its POINT says what the node lacks
     this.astray = 0; // POINTs in a row that named edits which are missing here
     this.refused = false; // nothing is sent before a POINT says what the node lacks
     this.missed = false; // the last delta was refused for missing dependencies; until one is accepted
@@ -205,7 +205,7 @@ export class Room {
 
   // Edits by others arrived from another tab or the storage. Their authors may not be connected.
   widened() {
-    if (this.state === "in") this.start("widened", SOON_MS, () => this.ask());
+    if (this.state === "in") this.start("widened", SOON_MS, () => this.requestSync());
   }
 
   // Sends everything that a version lacks, plus own atoms that have not reached the goal.
@@ -269,9 +269,9 @@ export class Room {
   }
 
   // Asks what the node has, and requests what is missing here.
-  ask() {
-    if (this.state !== "in" || this.asked) return;
-    this.asked = true;
+  requestSync() {
+    if (this.state !== "in" || this.syncPending) return;
+    this.syncPending = true;
     this.link.send({ type: "SYNC", room: this.number, version: this.held() });
   }
 
@@ -355,8 +355,8 @@ export class Room {
     if (version.length > 0) this.tokenVersion = version.slice();
     this.token = token.slice();
     this.nodeVersion = readVersion(this.tokenVersion);
-    const answered = this.asked;
-    this.asked = false;
+    const wasRequested = this.syncPending;
+    this.syncPending = false;
     const equal = equalBytes(doc.digest(), digest);
     if (equal && version.length === 0) {
       this.tokenVersion = doc.version(); // it did not fit in a frame, or is the token's version
@@ -376,7 +376,7 @@ export class Room {
     if (!covers(here, this.nodeVersion)) this.onAstray();
     else if (covers(this.nodeVersion, here)) this.giveUpBranch("fork");
     else if (this.full) return;
-    else if (answered || (this.sent.every((sent) => !sent.flying) && this.backlog === null)) {
+    else if (wasRequested || (this.sent.every((sent) => !sent.flying) && this.backlog === null)) {
       this.astray = 0;
       this.refused = false;
       this.push(this.nodeVersion);
@@ -386,12 +386,12 @@ export class Room {
   // A POINT named edits that should have arrived by now. Ask once more; after that, assume that this is a fork.
   onAstray() {
     if (this.astray++ > 0) this.giveUpBranch("fork");
-    else this.ask();
+    else this.requestSync();
   }
 
   onResync() {
-    this.asked = false;
-    this.ask();
+    this.syncPending = false;
+    this.requestSync();
   }
 
   onPresence({ entries, all }) {
@@ -490,7 +490,7 @@ export class Room {
     this.full ||= CODE.isPermanent(code);
     this.host.synced(false);
     if (!this.refused && !this.full)
-      this.start("ask", code === CODE.MISSING && !this.missed ? 0 : RETRY_MS, () => this.ask());
+      this.start("sync", code === CODE.MISSING && !this.missed ? 0 : RETRY_MS, () => this.requestSync());
     this.refused = true;
     this.missed = code === CODE.MISSING; // edits from another tab; they are sent when the node asks
   }

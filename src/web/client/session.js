@@ -16,7 +16,7 @@ const BACKOFF_MAX_MS = 10000; // up to this
 const TOKEN_MS = 60000; // timeout for fetching tokens
 const CONNECT_MS = 10000; // for a socket to open and the node to say hello
 const EDIT_MS = 5000; // send a PING after this much silence following an edit; otherwise after a heartbeat
-const ANSWER_MS = 7000; // if the PING gets no answer in this time, the node is gone
+const RESPONSE_MS = 7000; // if the PING gets no answer in this time, the node is gone
 const STEADY_MS = 5000; // a connection that lasts this long counts as good
 const RENEW_MS = 5000; // before retrying a failed token request
 const TIMER_MS_MAX = 2 ** 31 - 1;
@@ -63,7 +63,7 @@ export class Session {
     this.socket = null;
     this.ready = false;
     this.timers = {};
-    this.asked = 0; // when a PING was sent
+    this.pingedAt = 0; // when a PING was sent
     this.lastSeen = 0; // when something last arrived, but no earlier than the last PING
     this.edited = 0; // when the first edit since then was sent
     this.connections = 0;
@@ -103,7 +103,7 @@ export class Session {
 
   /** The device says that the network is back. */
   hurry() {
-    if (this.ready) this.ask(); // the socket may belong to the previous network
+    if (this.ready) this.ping(); // the socket may belong to the previous network
     if (this.status === "disconnected" || this.socket !== null) return;
     this.tries = 0;
     this.clear("retry");
@@ -158,15 +158,15 @@ export class Session {
   send(message) {
     if (this.socket?.readyState !== 1) return;
     this.socket.send(encodeMessage(message));
-    if (message.type !== "DELTA" || this.edited > this.lastSeen || this.asked > this.lastSeen) return;
+    if (message.type !== "DELTA" || this.edited > this.lastSeen || this.pingedAt > this.lastSeen) return;
     this.edited = Math.max(Date.now(), this.lastSeen + 1);
     this.set("ping", EDIT_MS, () => this.listen());
   }
 
   receive(data) {
-    const answered = this.ready && this.asked > this.lastSeen;
+    const isResponse = this.ready && this.pingedAt > this.lastSeen;
     this.lastSeen = Date.now();
-    if (answered) this.set("ping", this.pingMs, () => this.listen());
+    if (isResponse) this.set("ping", this.pingMs, () => this.listen());
     try {
       const message = data instanceof ArrayBuffer ? decodeMessage(new Uint8Array(data)) : null;
       if (message !== null) this.handle(message);
@@ -268,24 +268,24 @@ export class Session {
   // minute late, and the device may have slept, so only an unanswered PING counts.
   listen() {
     const now = Date.now();
-    if (now < Math.max(this.asked, this.lastSeen)) { // the clock was set back
-      this.ask();
+    if (now < Math.max(this.pingedAt, this.lastSeen)) { // the clock was set back
+      this.ping();
       return;
     }
-    if (this.asked > this.lastSeen && now - this.asked >= ANSWER_MS) {
+    if (this.pingedAt > this.lastSeen && now - this.pingedAt >= RESPONSE_MS) {
       this.lose();
       return;
     }
     const quiet = this.edited > this.lastSeen || now - this.lastSeen >= this.pingMs;
-    if (this.asked <= this.lastSeen && quiet) this.ask();
+    if (this.pingedAt <= this.lastSeen && quiet) this.ping();
     else this.set("ping", this.pingMs, () => this.listen());
   }
 
-  ask() {
-    this.asked = Date.now();
-    this.lastSeen = Math.min(this.lastSeen, this.asked - 1);
+  ping() {
+    this.pingedAt = Date.now();
+    this.lastSeen = Math.min(this.lastSeen, this.pingedAt - 1);
     this.send({ type: "PING", n: 0 });
-    this.set("ping", ANSWER_MS, () => this.listen());
+    this.set("ping", RESPONSE_MS, () => this.listen());
   }
 
   next() {

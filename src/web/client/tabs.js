@@ -33,7 +33,7 @@ export class Tabs {
     this.post({ kind: "hello", from: this.self, version });
   }
 
-  answer({ from, version }, doc, own) {
+  respond({ from, version }, doc, own) {
     this.post({ kind: "here", to: from, version: doc.version(), delta: doc.deltaSince(version), own });
   }
 

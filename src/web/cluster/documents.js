@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Fetches one page of the document list from every node, and compares the documents by digest.
-import { ask } from "./nodes.js";
+import { request } from "./nodes.js";
 
 const PAGE = 100;
 const AT_ONCE = 4; // parallel requests per node for digests missing from its list; each loads a document
@@ -15,12 +15,12 @@ function before(a, b) {
 
 // One node's list: { documents: Map of name -> { digest, length, damaged }, next }.
 async function list({ url }, after) {
-  const { documents, next } = await ask(url, `/v1/docs?limit=${PAGE}&after=${encodeURIComponent(after)}`);
+  const { documents, next } = await request(url, `/v1/docs?limit=${PAGE}&after=${encodeURIComponent(after)}`);
   const unknown = documents.filter(({ digest, damaged }) => digest === undefined && !damaged);
   await Promise.all(Array.from({ length: AT_ONCE }, async () => {
     for (let row = unknown.pop(); row !== undefined; row = unknown.pop()) {
       try {
-        Object.assign(row, await ask(url, `/v1/docs/${encodeURIComponent(row.name)}/digest`));
+        Object.assign(row, await request(url, `/v1/docs/${encodeURIComponent(row.name)}/digest`));
       } catch {
         // it may have been deleted; otherwise the next round retries
       }
@@ -66,16 +66,16 @@ export class Documents {
   async look(nodes) {
     const { after } = this;
     // Nodes behind one address count as one, since we can't tell which of them answers.
-    const asked = nodes.filter((node, i) =>
+    const queried = nodes.filter((node, i) =>
       node.state === "up" && nodes.findIndex(({ url }) => url === node.url) === i);
-    const answers = await Promise.all(asked.map(async (node) => {
+    const responses = await Promise.all(queried.map(async (node) => {
       try {
         return { name: node.name, ...await list(node, after) };
       } catch {
         return null;
       }
     }));
-    const lists = answers.filter(Boolean);
+    const lists = responses.filter(Boolean);
     if (lists.length === 0 || after !== this.after) return;
     // The lists can be compared only up to the earliest end.
     const ends = lists.map(({ next }) => next).filter((next) => next !== null);

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: MIT
 // Combines what the nodes report about themselves and each other. Each node is asked directly: none knows everything,
 // and the one that served this page may be down.
-const ANSWER_MS = 3000;
+const RESPONSE_MS = 3000;
 const PATIENCE_MS = 15000; // for a node that others can reach: it may be busy, or behind a load balancer
 const SAMPLES_MAX = 60; // samples of each node
 const GAP = { edits: null, commit: null }; // it did not answer
 
 /** GETs JSON from a node. Throws if there is no answer in time. */
-export async function ask(url, path) {
-  const late = new AbortController(), timer = setTimeout(() => late.abort(), ANSWER_MS);
+export async function request(url, path) {
+  const late = new AbortController(), timer = setTimeout(() => late.abort(), RESPONSE_MS);
   try {
-    const answer = await fetch(url + path, { signal: late.signal, cache: "no-store" });
-    if (!answer.ok) throw new Error(`${path}: ${answer.status}`);
-    return await answer.json();
+    const response = await fetch(url + path, { signal: late.signal, cache: "no-store" });
+    if (!response.ok) throw new Error(`${path}: ${response.status}`);
+    return await response.json();
   } finally {
     clearTimeout(timer);
   }
@@ -22,7 +22,7 @@ export async function ask(url, path) {
 const placeOf = ({ gossip, name }) => gossip || name;
 
 // What a node said of another one just now.
-const reportBy = (node, other) => node.answered ? node.reports.get(other.place) : undefined;
+const reportBy = (node, other) => node.responded ? node.reports.get(other.place) : undefined;
 
 // The rates between two answers from a node: { edits per second, ms per commit or null }.
 function sampleOf(before, now) {
@@ -48,12 +48,12 @@ export class Nodes {
 
   /** Polls all known nodes, and learns of any others that they name. */
   async look() {
-    if (this.#known.size === 0) this.#receive(await ask(this.origin, "/v1/cluster/status"), this.origin);
+    if (this.#known.size === 0) this.#receive(await request(this.origin, "/v1/cluster/status"), this.origin);
     await Promise.all([...this.#known.values()].map(async (node) => {
-      node.answered = false;
+      node.responded = false;
       if (node.url === "") return;
       try {
-        this.#receive(await ask(node.url, "/v1/cluster/status"), node.url);
+        this.#receive(await request(node.url, "/v1/cluster/status"), node.url);
       } catch {
         // rely on what the others report about it
       }
@@ -66,7 +66,7 @@ export class Nodes {
     for (const member of members) {
       const place = placeOf(member), known = this.#known.get(place);
       const client = /^https?:\/\//.test(member.client) ? member.client : "";
-      const node = known ?? { place, url: client, state: "new", samples: [], answered: false, at: -Infinity };
+      const node = known ?? { place, url: client, state: "new", samples: [], responded: false, at: -Infinity };
       if (member === self) {
         node.url = url; // the URL that worked
         this.#note(node, self, members);
@@ -84,7 +84,7 @@ export class Nodes {
     } else if (self.up_ms > before.up_ms) {
       node.samples = [...node.samples, sampleOf(before, self)].slice(-SAMPLES_MAX);
     }
-    Object.assign(node, { self, answered: true, at: Date.now() });
+    Object.assign(node, { self, responded: true, at: Date.now() });
     node.reports = new Map(members.slice(1).map((member) => [placeOf(member), member]));
   }
 
@@ -93,8 +93,8 @@ export class Nodes {
     const views = [...this.#known.values()].map((other) => reportBy(other, node)).filter(Boolean);
     const silences = views.map(({ heard_ms: heardMs }) => heardMs ?? Infinity);
     node.lastSeenMs = Math.min(...silences);
-    if (!node.answered && node.samples.length > 0) node.samples = [...node.samples, GAP].slice(-SAMPLES_MAX);
-    if (node.answered) node.state = "up";
+    if (!node.responded && node.samples.length > 0) node.samples = [...node.samples, GAP].slice(-SAMPLES_MAX);
+    if (node.responded) node.state = "up";
     else if (views.some(({ state }) => state === "up"))
       node.state = Date.now() - node.at < PATIENCE_MS ? "up" : "unreachable";
     else if (views.some(({ state }) => state === "down")) node.state = "down";
@@ -106,7 +106,7 @@ export class Nodes {
   linked(a, b) {
     const views = [reportBy(a, b), reportBy(b, a)].filter(Boolean);
     if (views.length > 0) return views.some(({ state }) => state === "up");
-    return a.answered || b.answered ? false : null;
+    return a.responded || b.responded ? false : null;
   }
 }
 

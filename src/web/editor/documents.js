@@ -3,7 +3,7 @@
 import { IndexedDBStore } from "../client/index.js";
 import { inTime } from "../client/persistence.js";
 import { remember, remembered } from "./dom.js";
-import { askAny } from "./nodes.js";
+import { requestAny } from "./nodes.js";
 import { credentialsFor, database, entered } from "./passes.js";
 
 const PAGES_MAX = 50; // the most pages to search
@@ -25,12 +25,12 @@ const query = (parameters) => Object.entries(parameters).map(([key, value]) =>
   `${key}=${encodeURIComponent(value)}`).join("&");
 
 // A page of results may be empty even though more follow.
-async function ask(search, count) {
+async function request(search, count) {
   const rows = [];
   let after = "";
   for (let page = 0; page < PAGES_MAX && after !== null && rows.length <= count; page++) {
     const wanted = { sort: "changed", limit: count + 1 - rows.length, search, after };
-    const { documents, next } = await askAny(`/v1/docs?${query(wanted)}`);
+    const { documents, next } = await requestAny(`/v1/docs?${query(wanted)}`);
     rows.push(...documents.filter(({ name }) => !name.startsWith(SYSTEM)));
     after = next;
   }
@@ -59,7 +59,7 @@ async function lookHere(search) {
  */
 export async function findDocuments(search, count) {
   let rows = null;
-  if (!remembered("offline", false)) rows = await ask(search, count).catch(() => null);
+  if (!remembered("offline", false)) rows = await request(search, count).catch(() => null);
   const offline = rows === null;
   if (offline) rows = await lookHere(search);
   else if (search === "") remember("listed", rows.slice(0, REMEMBERED).map(({ here, ...row }) => row));
@@ -68,15 +68,15 @@ export async function findDocuments(search, count) {
 
 /** Whether a document with this name exists, as far as we can tell right now. */
 export async function isThere(name) {
-  const answer = askAny(`/v1/docs?${query({ prefix: name, limit: 1 })}`);
-  const { documents } = await answer.catch(async () => ({ documents: (await lookHere("")).filter((row) =>
+  const response = requestAny(`/v1/docs?${query({ prefix: name, limit: 1 })}`);
+  const { documents } = await response.catch(async () => ({ documents: (await lookHere("")).filter((row) =>
     row.name === name) }));
   return documents[0]?.name === name;
 }
 
 /** Whether the user needs a link to open anything here. */
 export async function isStranger() {
-  const { right } = await askAny("/v1/access/*").catch(() => ({}));
+  const { right } = await requestAny("/v1/access/*").catch(() => ({}));
   return right === "none" && remembered("passes", []).length === 0;
 }
 

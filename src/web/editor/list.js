@@ -15,7 +15,7 @@ const UNSENT = "Not sent yet";
 
 let limit = SHOWN;
 let found = null; // what is shown: { search, rows, more, offline }; null: nothing was loaded yet
-let asked = 0; // counts requests, so that only the latest answer is shown
+let requests = 0; // counts requests, so that only the latest answer is shown
 let loading = Promise.resolve(); // the latest request
 let underWay = 0;
 let unfollow = null;
@@ -139,17 +139,17 @@ function showLoading() {
 const isPointedAt = () => $("documents").matches(":hover, :focus-within");
 
 /** `asks`: the user asked for different rows, as opposed to a background refresh. */
-async function load(asks) {
-  const mine = ++asked, search = $("wanted").value.trim();
+async function load(byUser) {
+  const mine = ++requests, search = $("wanted").value.trim();
   const patience = found === null ? setTimeout(showLoading, PATIENCE_MS) : 0;
   underWay++;
   const now = await findDocuments(search, limit);
   underWay--;
   clearTimeout(patience);
   const stranger = now.rows.length === 0 && search === "" && !now.offline && await isStranger();
-  if (mine !== asked) return;
+  if (mine !== requests) return;
   found = { search, stranger, ...now };
-  show(!asks && isPointedAt());
+  show(!byUser && isPointedAt());
 }
 
 function renew() {

@@ -7,7 +7,7 @@
 import { remember, remembered } from "./dom.js";
 import { notice } from "./notices.js";
 
-const ASK_MS = 10000;
+const REQUEST_MS = 10000;
 const LEFT_MS = 30000; // renew a token when it has this much time left
 
 const encode = (bytes) => btoa(String.fromCharCode(...new Uint8Array(bytes)))
@@ -17,10 +17,10 @@ const home = `${location.origin}/`;
 
 let refused = false; // by the provider, or its token by the node: signing in again would loop
 
-async function ask(url, body) {
-  const answer = await fetch(url, { method: body ? "POST" : "GET", body, signal: AbortSignal.timeout?.(ASK_MS) });
-  if (!answer.ok) throw Object.assign(new Error(`${url}: ${answer.status}`), { status: answer.status });
-  return answer.json();
+async function fetchJson(url, body) {
+  const response = await fetch(url, { method: body ? "POST" : "GET", body, signal: AbortSignal.timeout?.(REQUEST_MS) });
+  if (!response.ok) throw Object.assign(new Error(`${url}: ${response.status}`), { status: response.status });
+  return response.json();
 }
 
 // { id: the token, refresh, until, endpoint, client, end, person, name }
@@ -30,9 +30,9 @@ const fresh = () => (session()?.until > Date.now() + LEFT_MS ? session().id : nu
 // Gets an ID token, and the cookie that lets the node include the text in its first response.
 async function take({ endpoint, client, end }, fields) {
   const { id_token: id, refresh_token: refresh = fields.refresh_token } =
-    await ask(endpoint, new URLSearchParams({ client_id: client, ...fields }));
+    await fetchJson(endpoint, new URLSearchParams({ client_id: client, ...fields }));
   const { iat, exp } = JSON.parse(atob(id.split(".")[1].replaceAll("-", "+").replaceAll("_", "/")));
-  const { person, name } = await ask("/v1/pass", id);
+  const { person, name } = await fetchJson("/v1/pass", id);
   remember("login", { id, refresh, endpoint, client, end, person, name, until: Date.now() + 1000 * (exp - iat) });
   return id;
 }
@@ -60,9 +60,9 @@ export const whoIsIn = session;
 /** Redirects to the login provider, if the node has one. */
 export async function signIn() {
   if (refused || fresh()) return;
-  const { issuer, client } = await ask("/v1/login");
+  const { issuer, client } = await fetchJson("/v1/login");
   const { authorization_endpoint: authorizationEndpoint, token_endpoint: tokenEndpoint, end_session_endpoint: end } =
-    await ask(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
+    await fetchJson(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
   const state = draw(), verifier = draw(), url = new URL(authorizationEndpoint);
   const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier));
   const fields = { response_type: "code", client_id: client, redirect_uri: home, scope: "openid profile email", state,

@@ -5,34 +5,34 @@ import { remember, remembered } from "./dom.js";
 import { signIn } from "./login.js";
 import { credentialsFor, entered } from "./passes.js";
 
-const ASK_MS = 5000;
+const REQUEST_MS = 5000;
 const PATIENCE_MS = 300; // if nodes are remembered
 
 let known = remembered("nodes", null); // { urls of others, count of all }
 
-async function ask() {
+async function request() {
   await entered;
-  const get = () => fetch("/v1/cluster/members", { signal: AbortSignal.timeout?.(ASK_MS) });
-  let answer = await get();
-  if (answer.status === 401) answer = await get(); // the first was preloaded, perhaps before there was a cookie
-  if (answer.status === 401) await signIn();
-  const members = (await answer.json()).members.filter(({ state }) => ["self", "up", "down"].includes(state));
+  const get = () => fetch("/v1/cluster/members", { signal: AbortSignal.timeout?.(REQUEST_MS) });
+  let response = await get();
+  if (response.status === 401) response = await get(); // the first was preloaded, perhaps before there was a cookie
+  if (response.status === 401) await signIn();
+  const members = (await response.json()).members.filter(({ state }) => ["self", "up", "down"].includes(state));
   const urls = members.filter(({ state, client }) => state !== "self" && /^https?:/.test(client))
     .map(({ client }) => client);
   known = { urls, count: members.length };
   remember("nodes", known);
 }
 
-const asked = ask().catch(() => {}); // on page load; the node may be down
+const requested = request().catch(() => {}); // on page load; the node may be down
 
 /** GETs a path from this page's node or, if that fails, from whichever other node answers first. Fails if none does. */
-export async function askAny(path) {
+export async function requestAny(path) {
   await entered;
   const [pass] = await credentialsFor("").token(), headers = pass ? { Authorization: `Bearer ${pass}` } : {};
   const get = async (url) => {
-    const answer = await fetch(url + path, { headers, signal: AbortSignal.timeout?.(ASK_MS) });
-    if (!answer.ok) throw new Error(`${url}: ${answer.status}`);
-    return answer.json();
+    const response = await fetch(url + path, { headers, signal: AbortSignal.timeout?.(REQUEST_MS) });
+    if (!response.ok) throw new Error(`${url}: ${response.status}`);
+    return response.json();
   };
   return get(location.origin).catch(async () => Promise.any((await nodes()).urls.slice(1).map(get)));
 }
@@ -40,7 +40,7 @@ export async function askAny(path) {
 /** Returns { urls, count } of the nodes. If some are remembered, it waits only briefly for an answer. */
 export async function nodes() {
   const patience = new Promise((done) => setTimeout(done, PATIENCE_MS));
-  await (known === null ? asked : Promise.race([asked, patience]));
+  await (known === null ? requested : Promise.race([requested, patience]));
   const { urls, count } = known ?? { urls: [], count: 1 };
   return { urls: [location.origin, ...urls.filter((url) => url !== location.origin)], count };
 }

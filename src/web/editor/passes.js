@@ -4,7 +4,7 @@
 import { remember, remembered } from "./dom.js";
 import { idToken, returned, whoIsIn } from "./login.js";
 
-const ASK_MS = 5000;
+const REQUEST_MS = 5000;
 const RENEW_MS = 86400000; // a pass older than this is renewed
 const PASSES_MAX = 500; // passes in this browser
 const SENT = 8; // for one document; a node accepts 16 for all documents of a connection
@@ -21,12 +21,12 @@ function replace(old, now) {
 }
 
 async function exchange(entry) {
-  const answer = await fetch("/v1/pass", { method: "POST", body: entry.pass, headers: { "Content-Type": "text/plain" },
-    signal: AbortSignal.timeout?.(ASK_MS) });
-  if (answer.ok) {
-    const { pass, ...rest } = await answer.json();
+  const response = await fetch("/v1/pass", { method: "POST", body: entry.pass, headers: { "Content-Type": "text/plain" },
+    signal: AbortSignal.timeout?.(REQUEST_MS) });
+  if (response.ok) {
+    const { pass, ...rest } = await response.json();
     replace(entry, pass ? [{ pass, at: Date.now(), ...rest }] : []); // no pass is needed on an open server
-  } else if (answer.status < 500) replace(entry, []);
+  } else if (response.status < 500) replace(entry, []);
 }
 
 const renewAll = (which) => Promise.all(known().filter(which).map((entry) => exchange(entry).catch(() => {})));

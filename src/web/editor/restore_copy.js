@@ -2,7 +2,7 @@
 // Restores a recovery copy from this device. A node restores the original operations, with authors and history, and
 // only once however many people ask. Without a node, the text is inserted as a new edit.
 
-const ASK_MS = 20000;
+const REQUEST_MS = 20000;
 const COME_MS = 5000; // for the restored text to arrive from the node
 
 const hex = (bytes) => [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
@@ -10,11 +10,11 @@ const hex = (bytes) => [...bytes].map((byte) => byte.toString(16).padStart(2, "0
 // The node may lack what was typed just as the document was deleted, so send it the whole copy. If that is too large,
 // or from another branch, ask the node to restore only what it has. Returns whether the copy was restored, or null if
 // it may still be on its way. 412 means that the document was renewed, so old operations no longer apply.
-async function askNode(doc, { epoch, delta }) {
+async function requestRestore(doc, { epoch, delta }) {
   const path = `/v1/recovery/${encodeURIComponent(doc.name)}?epoch=${hex(epoch)}`;
   try {
     for (const body of [delta, null]) {
-      const { ok, status } = await doc.http(path, { method: "POST", body, signal: AbortSignal.timeout?.(ASK_MS) });
+      const { ok, status } = await doc.http(path, { method: "POST", body, signal: AbortSignal.timeout?.(REQUEST_MS) });
       if (ok) return true;
       if (status === 412) return doc.synced ? false : null;
     }
@@ -54,8 +54,8 @@ export async function restoreCopy(doc, copy) {
   if (place() >= 0) return place();
   const isThere = () => doc.destroyed || place() >= 0;
   // The text may arrive before the answer. Don't wait then, or the caret would jump after the user has resumed typing.
-  const asked = doc.status === "connected" && askNode(doc, copy);
-  const done = asked && await Promise.race([asked, arrival(doc, isThere, asked).then(() => null)]);
+  const requested = doc.status === "connected" && requestRestore(doc, copy);
+  const done = requested && await Promise.race([requested, arrival(doc, isThere, requested).then(() => null)]);
   if (done !== false) await arrival(doc, isThere);
   if (doc.destroyed) return 0;
   if (place() < 0 && !done) {

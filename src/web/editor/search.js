@@ -19,8 +19,8 @@ const matchCount = ViewPlugin.define((view) => {
   let timer;
   return {
     update({ docChanged, state, transactions }) {
-      const asked = transactions.some(({ effects }) => effects.some((effect) => effect.is(setSearchQuery)));
-      if (!searchPanelOpen(state) || !asked && !docChanged) return;
+      const queryChanged = transactions.some(({ effects }) => effects.some((effect) => effect.is(setSearchQuery)));
+      if (!searchPanelOpen(state) || !queryChanged && !docChanged) return;
       clearTimeout(timer);
       timer = setTimeout(showCount, PAUSE_MS, view);
     },

@@ -14,10 +14,10 @@ const post = (doc, path, fields) =>
 
 // 400 means that this node has no access control, so the plain address is enough.
 async function linkTo(doc, right) {
-  const answer = await post(doc, "/v1/links", { document: doc.name, right, for: LINK_S });
-  if (answer.status === 400) return null;
-  if (!answer.ok) throw new Error(String(answer.status));
-  return (await answer.json()).url;
+  const response = await post(doc, "/v1/links", { document: doc.name, right, for: LINK_S });
+  if (response.status === 400) return null;
+  if (!response.ok) throw new Error(String(response.status));
+  return (await response.json()).url;
 }
 
 async function copy(link, button) {

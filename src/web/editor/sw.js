@@ -5,7 +5,7 @@
 // the cache also gets its files from the cache, so that they are from the same build. bundle.mjs fills in FILES and
 // BUILD, so a change to any file makes a new worker with its own cache.
 const CACHE = `weft ${BUILD}`;
-const ANSWER_MS = 3000; // timeout for a network that is up but silent
+const RESPONSE_MS = 3000; // timeout for a network that is up but silent
 const KEPT_MS = 1000; // timeout for the browser's storage
 
 const cachedPages = new Set(); // ids of pages that came from the cache
@@ -23,10 +23,10 @@ async function activate() {
 
 // The end of the policy lists the current nodes, so copy it to the cached page. The rest lists the page's own scripts,
 // which may differ in the cached page.
-async function renew(path, answer) {
+async function renew(path, response) {
   const cache = await caches.open(CACHE), before = await cache.match(path, { ignoreVary: true });
-  if (before === undefined || !answer.headers.has("Content-Security-Policy")) return; // not a page
-  const [own, now] = [before, answer].map(({ headers }) => headers.get("Content-Security-Policy").split("connect-src"));
+  if (before === undefined || !response.headers.has("Content-Security-Policy")) return; // not a page
+  const [own, now] = [before, response].map(({ headers }) => headers.get("Content-Security-Policy").split("connect-src"));
   const headers = { "Content-Type": before.headers.get("Content-Type"),
     "Content-Security-Policy": `${own[0]}connect-src${now[1]}` };
   await cache.put(path, new Response(await before.blob(), { headers }));
@@ -38,16 +38,16 @@ function cachedFile(path) {
   return Promise.race([found, new Promise((done) => setTimeout(done, KEPT_MS))]).catch(() => {});
 }
 
-async function answerTo(event, path) {
+async function responseTo(event, path) {
   const { request, clientId, resultingClientId } = event, found = await cachedFile(path);
   if (found === undefined) return fetch(request);
   if (cachedPages.has(clientId)) return found;
-  const late = new Promise((_, fail) => setTimeout(fail, ANSWER_MS, new Error("no answer in time")));
+  const late = new Promise((_, fail) => setTimeout(fail, RESPONSE_MS, new Error("no answer in time")));
   try {
-    const answer = await Promise.race([fetch(request), late]);
-    if (answer.status >= 500) throw new Error(String(answer.status));
-    if (answer.ok && request.mode === "navigate") event.waitUntil(renew(path, answer));
-    return answer;
+    const response = await Promise.race([fetch(request), late]);
+    if (response.status >= 500) throw new Error(String(response.status));
+    if (response.ok && request.mode === "navigate") event.waitUntil(renew(path, response));
+    return response;
   } catch {
     if (resultingClientId) cachedPages.add(resultingClientId);
     return found;
@@ -59,5 +59,5 @@ addEventListener("activate", (event) => event.waitUntil(activate()));
 addEventListener("fetch", (event) => {
   const { request } = event, { origin, pathname } = new URL(request.url);
   if (request.method === "GET" && origin === location.origin && FILES.includes(pathname))
-    event.respondWith(answerTo(event, pathname));
+    event.respondWith(responseTo(event, pathname));
 });

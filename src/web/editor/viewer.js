@@ -16,15 +16,15 @@ export class Viewer {
   }
 
   async look() {
-    if (!document.hidden) await this.ask().catch(() => this.reading === null && this.seen(false)); // offline
+    if (!document.hidden) await this.request().catch(() => this.reading === null && this.seen(false)); // offline
     if (!this.ended) this.timer = setTimeout(() => this.look(), LOOK_MS);
   }
 
-  async ask() {
-    const answer = await this.doc.http("", { headers: this.tag ? { "If-None-Match": this.tag } : {} });
-    const text = answer.ok ? await answer.text() : "", { status } = answer;
+  async request() {
+    const response = await this.doc.http("", { headers: this.tag ? { "If-None-Match": this.tag } : {} });
+    const text = response.ok ? await response.text() : "", { status } = response;
     if (this.ended || status === 304) return;
-    if (answer.ok || status === 404) this.show(text, answer.headers.get("ETag")); // 404: nobody wrote in it yet
+    if (response.ok || status === 404) this.show(text, response.headers.get("ETag")); // 404: nobody wrote in it yet
     else if (status === 401 || status === 403) {
       this.close();
       this.seen(false);

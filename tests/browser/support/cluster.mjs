@@ -78,10 +78,10 @@ class Node {
   // Asks by way of the socket in the data directory, over which one may do everything. Resolves to the JSON.
   async operate(path) {
     const asked = request({ socketPath: join(this.data, "control"), path, method: "POST" }).end();
-    const [answer] = await once(asked, "response");
+    const [response] = await once(asked, "response");
     let body = "";
-    for await (const bytes of answer) body += bytes;
-    if (answer.statusCode !== 200) throw new Failed(`${path}: ${answer.statusCode} ${body}`);
+    for await (const bytes of response) body += bytes;
+    if (response.statusCode !== 200) throw new Failed(`${path}: ${response.statusCode} ${body}`);
     return JSON.parse(body);
   }
 

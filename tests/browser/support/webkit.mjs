@@ -38,9 +38,9 @@ export async function open(url) {
     env: { ...process.env, ...ENVIRONMENT, DISPLAY: `:${number}` } });
   process.once("exit", () => driver.kill());
   const send = async (method, path, body) => {
-    const answer = await fetch(`http://127.0.0.1:${port}${path}`, { method, body: body && JSON.stringify(body) });
-    const { value } = await answer.json();
-    if (!answer.ok) throw new Error(`${value.error}: ${value.message}`);
+    const response = await fetch(`http://127.0.0.1:${port}${path}`, { method, body: body && JSON.stringify(body) });
+    const { value } = await response.json();
+    if (!response.ok) throw new Error(`${value.error}: ${value.message}`);
     return value;
   };
   await until("WebKitWebDriver listens", async () => (await send("GET", "/status")).ready);

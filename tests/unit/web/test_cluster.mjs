@@ -9,9 +9,9 @@ import { lagOf, Nodes } from "../../../src/web/cluster/nodes.js";
 let answers = {};
 globalThis.fetch = async (url) => {
   const { origin, pathname, searchParams } = new URL(url);
-  const answer = answers[origin]?.[pathname];
-  if (answer === undefined) throw new TypeError("fetch failed");
-  return { ok: true, json: async () => structuredClone(typeof answer === "function" ? answer(searchParams) : answer) };
+  const response = answers[origin]?.[pathname];
+  if (response === undefined) throw new TypeError("fetch failed");
+  return { ok: true, json: async () => structuredClone(typeof response === "function" ? response(searchParams) : response) };
 };
 
 const member = (name, state, more = {}) =>
