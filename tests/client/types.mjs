@@ -34,13 +34,13 @@ function theTypesMatchTheExportsExactly() {
 }
 
 // What a value lacks of the members that its type names, and theirs.
-function lacking(type, value, at) {
+function missing(type, value, at) {
   return type.getProperties().flatMap((member) => {
     const where = `${at}.${member.name}`;
     if (!(member.name in value)) return member.flags & ts.SymbolFlags.Optional ? [] : [where];
     const inner = checker.getTypeOfSymbol(member);
     const ours = inner.symbol?.declarations?.[0].getSourceFile().fileName === types;
-    return ours && inner.getCallSignatures().length === 0 ? lacking(inner, value[member.name], where) : [];
+    return ours && inner.getCallSignatures().length === 0 ? missing(inner, value[member.name], where) : [];
   });
 }
 
@@ -64,9 +64,9 @@ async function declaredMembersOfDocumentsAndStoragesExist() {
   const memory = new client.MemoryStore(), indexed = await client.IndexedDBStore.open({ factory: new IDBFactory() });
   const document = client.connect("http://localhost:1", "a", { WebSocket, modules, storage: memory, connect: false });
   await document.ready;
-  assert.deepEqual([...lacking(typeOf("WeftDocument"), document, "document"),
-    ...lacking(typeOf("Storage"), memory, "memory"), ...lacking(typeOf("Storage"), indexed, "indexed"),
-    ...lacking(typeOf("WeftError"), new client.WeftError({ reason: "none" }), "error")], []);
+  assert.deepEqual([...missing(typeOf("WeftDocument"), document, "document"),
+    ...missing(typeOf("Storage"), memory, "memory"), ...missing(typeOf("Storage"), indexed, "indexed"),
+    ...missing(typeOf("WeftError"), new client.WeftError({ reason: "none" }), "error")], []);
   await document.destroy();
   indexed.close();
 }

@@ -26,9 +26,9 @@ export function copyOfReplica(replica, { reason, version }) {
  * text, another tab has moved that text to an earlier copy. doc: an empty one. read(doc, delta): applies a delta.
  */
 export function copyOfRows(doc, read, rows, { epoch, delta = null, at = Date.now(), reason }, copies) {
-  const lacks = (each) => read(doc, each.delta).parked > 0;
-  if ((delta === null ? rows : [{ delta }, ...rows]).filter(lacks).length > 0)
-    copies.filter((each) => sameEpoch(each.epoch, epoch)).forEach(lacks);
+  const isMissing = (each) => read(doc, each.delta).parked > 0;
+  if ((delta === null ? rows : [{ delta }, ...rows]).filter(isMissing).length > 0)
+    copies.filter((each) => sameEpoch(each.epoch, epoch)).forEach(isMissing);
   return { epoch: epoch ?? FIRST_EPOCH, text: doc.text(), delta: doc.deltaSince(), at, reason };
 }
 

@@ -101,11 +101,11 @@ export class Replica {
   waiting(rows, version) {
     const there = new Map([...version, ...this.ledger.beyond(version)]);
     const waiting = this.ledger.waiting();
-    const lacks = ({ agent, end }) => agent !== this.agent && (there.get(agent) ?? 0n) < end;
-    this.tabEdits = this.tabEdits.filter(lacks);
+    const isMissing = ({ agent, end }) => agent !== this.agent && (there.get(agent) ?? 0n) < end;
+    this.tabEdits = this.tabEdits.filter(isMissing);
     for (const { agent, end } of waiting) there.set(agent, end); // so that none is listed twice
     for (const own of [...rows.flatMap((row) => row.own), ...this.tabEdits]) {
-      if (!lacks(own)) continue;
+      if (!isMissing(own)) continue;
       there.set(own.agent, own.end);
       waiting.push(own);
     }

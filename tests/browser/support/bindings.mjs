@@ -13,9 +13,9 @@ export async function testBinding(source, tests) {
   try {
     await run(tests.map((test) => ({
       async [test.name]() {
-        const lacking = await test(page), errors = await page.evaluate(() => globalThis.errors.splice(0));
+        const missing = await test(page), errors = await page.evaluate(() => globalThis.errors.splice(0));
         expect(errors.length === 0, errors.join("\n"));
-        return lacking;
+        return missing;
       },
     })[test.name]));
   } finally {

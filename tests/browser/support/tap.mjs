@@ -22,8 +22,8 @@ export async function run(tests, { skip = null, eachMs = 240000 } = {}) {
       timer = setTimeout(() => fail(new Error(`longer than ${eachMs} ms`)), eachMs);
     });
     try {
-      const lacking = await Promise.race([test(), late]);
-      console.log(`ok ${number} - ${titleOf(test)}${typeof lacking === "string" ? ` # SKIP ${lacking}` : ""}`);
+      const missing = await Promise.race([test(), late]);
+      console.log(`ok ${number} - ${titleOf(test)}${typeof missing === "string" ? ` # SKIP ${missing}` : ""}`);
     } catch (error) {
       failed++;
       console.log(`not ok ${number} - ${titleOf(test)}`);
