@@ -368,7 +368,7 @@ async function aKeystrokeDoesNotReadTheWholeDocument() {
   }
   const most = 8 + 2 * Math.floor((Date.now() - begun) / 250); // each of the two keeps what gathered in that time
   const often = Object.entries(calls).filter(([, count]) => count > most);
-  assert.deepEqual(often, [], "at a POINT or when rows become one, not at a key");
+  assert.deepEqual(often, [], "at a SYNC_POINT or when rows become one, not at a key");
 }
 
 // A node that names the epoch makes the client move its edits to a new document. A new name means a new agent.

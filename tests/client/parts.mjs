@@ -448,12 +448,12 @@ async function aForkedClientSubmitsItsBranchAndStartsOverALimitedNumberOfTimes()
     join(here.replica.doc.version());
     take();
     if (times > 1) here.replica.doc.insert(0, "again");
-    room.receive({ type: "POINT", room: 7, version: here.replica.doc.version(), digest, token: TOKEN });
+    room.receive({ type: "SYNC_POINT", room: 7, version: here.replica.doc.version(), digest, token: TOKEN });
     assert.equal(take(), "ORPHANS LEAVE JOIN");
     assert.deepEqual(notified.at(-1), ["giveUp", "fork"]);
   }
   join(here.replica.doc.version());
-  room.receive({ type: "POINT", room: 7, version: here.replica.doc.version(), digest, token: TOKEN });
+  room.receive({ type: "SYNC_POINT", room: 7, version: here.replica.doc.version(), digest, token: TOKEN });
   const [name, { reason, permanent }, stuck] = notified.at(-1);
   assert.deepEqual([name, reason, permanent, stuck, room.state], ["error", "broken", true, true, "ended"]);
 }
@@ -477,10 +477,10 @@ async function aRefusedDeltaIsResentOnceTheNodeSaysWhatItLacks() {
   room.edited();
   assert.deepEqual([take(), notified.at(-1)], ["", ["synced", false]], "nothing is sent in vain");
   room.ask();
-  room.receive({ type: "POINT", room: 7, version: Uint8Array.of(0), digest: new Uint8Array(16), token: TOKEN });
+  room.receive({ type: "SYNC_POINT", room: 7, version: Uint8Array.of(0), digest: new Uint8Array(16), token: TOKEN });
   assert.equal(take(), "SYNC DELTA");
   refuse(2, 4413);
-  room.receive({ type: "POINT", room: 7, version: Uint8Array.of(0), digest: new Uint8Array(16), token: TOKEN });
+  room.receive({ type: "SYNC_POINT", room: 7, version: Uint8Array.of(0), digest: new Uint8Array(16), token: TOKEN });
   here.replica.doc.insert(0, "three");
   room.edited();
   assert.equal(take(), "", "what is too large is not sent again");

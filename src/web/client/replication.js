@@ -47,7 +47,7 @@ export class Replication {
   #opened = Date.now();
   #seen = null; // when a node was last connected, in ms; null if never
   #person = null; // whose copy this device has saved, by the nodes' id; null if unknown
-  #merged = null; // what others wrote during an absence, from JOINED to the first equal POINT
+  #merged = null; // what others wrote during an absence, from JOINED to the first equal SYNC_POINT
 
   // on: the document's callbacks. changed(changes): others edited. failed(error). For flush(): reached(again), edits
   // made progress (again: a new replica began); refuse(error), edits will never reach their level.

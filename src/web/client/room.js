@@ -2,7 +2,7 @@
 // Syncs one document across connections: the client's half of docs/reference/wire-protocol.md, without I/O or a clock.
 //
 //     out --open()--> joining --JOINED--> in: what the node lacks -> DELTA 1, 2, 3 ... (a bounded window)
-//      ^                 |                    what is missing here <- DELTA, POINT, ACK
+//      ^                 |                    what is missing here <- DELTA, SYNC_POINT, ACK
 //      '---- closed() ---+--------------------'      ended: a permanent error
 //
 // On every connect the room sends everything that the node lacks, this device's edits and others', acked or not.
@@ -19,11 +19,11 @@
 //                             node's id for the user, or null. Returns true if the local text belongs to another
 //                             cluster, so the room must not send it; null if it belongs to another person
 //     joined(empty, fresh), closed()   fresh: this device has never had any of the node's content
-//     synced(equal)           whether the node held exactly what is here, at a POINT
+//     synced(equal)           whether the node held exactly what is here, at a SYNC_POINT
 //     save()                  token and tokenVersion of the room changed: save them for the next JOIN
 //     giveUp(reason, epoch, version, left)  the replica's epoch or branch has ended, or it has edits that the user may
 //                             not make ("refused"): keep a copy and start over, empty, in this epoch (null: not known
-//                             yet). version: what a node had of the replica at the last POINT. left: for authors with
+//                             yet). version: what a node had of the replica at the last SYNC_POINT. left: for authors with
 //                             edits that the new epoch's initial text lacks, the seq up to which it has them
 //     allowed(right)          what the user may do from now on; NONE: not even read, so nothing may stay here
 //     refused()               whether there are own edits that no node has, now that the user may not write
@@ -47,7 +47,7 @@ const RESTARTS_MAX = 3; // how often in a row a replica may start over without e
 const SOON_MS = 1000; // before asking whether the node has the edits that came from another tab
 
 const EMPTY = new Uint8Array();
-const HANDLERS = { DELTA: "onDelta", ACK: "onAck", POINT: "onPoint", RESYNC: "onResync", PRESENCE: "onPresence",
+const HANDLERS = { DELTA: "onDelta", ACK: "onAck", SYNC_POINT: "onSyncPoint", RESYNC: "onResync", PRESENCE: "onPresence",
   EPOCH: "onEpoch", RIGHTS: "onRights" };
 
 export class Room {
@@ -76,7 +76,7 @@ export class Room {
   reset(state) {
     this.state = state;
     this.number = null; // of the room
-    this.nodeVersion = new Map(); // as of the last JOINED or POINT
+    this.nodeVersion = new Map(); // as of the last JOINED or SYNC_POINT
     this.sent = []; // { number, bytes, ownEnd, level }, without those that reached the level wanted
     this.last = 0; // number of the last DELTA
     this.flyingBytes = 0; // sent and not durable
@@ -86,9 +86,9 @@ export class Room {
     this.earlier = new Map(); // agents of earlier pages whose edits still need an ack
     this.earlierLevel = -1; // the level that they have reached
     this.whole = Infinity; // number of the DELTA that completed the backlog
-    this.syncPending = false; // SYNC was sent: its POINT says what the node lacks
-    this.astray = 0; // POINTs in a row that named edits which are missing here
-    this.refused = false; // nothing is sent before a POINT says what the node lacks
+    this.syncPending = false; // SYNC was sent: its SYNC_POINT says what the node lacks
+    this.astray = 0; // SYNC_POINTs in a row that named edits which are missing here
+    this.refused = false; // nothing is sent before a SYNC_POINT says what the node lacks
     this.missed = false; // the last delta was refused for missing dependencies; until one is accepted
     this.full = false; // nothing more is sent on this connection: the document would be too large
     for (const name of [...this.cancel.keys()]) this.stop(name);
@@ -350,7 +350,7 @@ export class Room {
     this.host.acked(level, seq);
   }
 
-  onPoint({ version, digest, token }) {
+  onSyncPoint({ version, digest, token }) {
     const { doc, agent } = this.host.syncTarget();
     if (version.length > 0) this.tokenVersion = version.slice();
     this.token = token.slice();
@@ -383,7 +383,7 @@ export class Room {
     }
   }
 
-  // A POINT named edits that should have arrived by now. Ask once more; after that, assume that this is a fork.
+  // A SYNC_POINT named edits that should have arrived by now. Ask once more; after that, assume that this is a fork.
   onAstray() {
     if (this.astray++ > 0) this.giveUpBranch("fork");
     else this.requestSync();

@@ -58,7 +58,7 @@ const INCOMING = {
     ["presence", u64], ["right", orNil(u32)]],
   67: ["DELTA", ["room", u32], ["deltas", bin, "rest"]],
   68: ["ACK", ["room", u32], ["level", u32], ["number", u32]],
-  69: ["POINT", ["room", u32], ["version", bin], ["digest", sized(DIGEST_SIZE)], ["receipt", orNil(bin)],
+  69: ["SYNC_POINT", ["room", u32], ["version", bin], ["digest", sized(DIGEST_SIZE)], ["receipt", orNil(bin)],
     ["token", bin]],
   70: ["EPOCH", ["room", u32], ["epoch", sized(EPOCH_SIZE)], ["version", bin]],
   71: ["ERROR", ["room", orNil(u32)], ["ref", orNil(u32)], ["number", orNil(u32)], ["code", u32], ["reason", str],
