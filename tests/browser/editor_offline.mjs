@@ -253,7 +253,8 @@ async function textIsReadableBeforeTheEditorLoadsAndDoesNotShift() {
       (globalThis.first = document.querySelector("#early").getBoundingClientRect().top)));
     await until("the page comes with the text", async () => { // a node does not wait for a slow disk
       await context.clearCookies(); // if the last page closed before its ack, a cookie keeps the text out
-      const response = await page.goto(`${cluster.nodes[0].origin}/?by=?doc=another&doc=early`, { waitUntil: "commit" });
+      const response = await page.goto(`${cluster.nodes[0].origin}/?by=?doc=another&doc=early`,
+        { waitUntil: "commit" });
       return (await response.text()).includes("Harbour rules");
     });
     await page.waitForSelector("#early");

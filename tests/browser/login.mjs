@@ -38,7 +38,8 @@ class Issuer {
     const sendJson = (status, body) => response.writeHead(status, { "Content-Type": "application/json",
       "Access-Control-Allow-Origin": request.headers.origin ?? "*" }).end(JSON.stringify(body));
     if (pathname.endsWith("/openid-configuration"))
-      sendJson(200, { issuer: this.url, jwks_uri: `${this.url}/keys`, authorization_endpoint: `${this.url}/auth?theme=acme`,
+      sendJson(200, { issuer: this.url, jwks_uri: `${this.url}/keys`,
+        authorization_endpoint: `${this.url}/auth?theme=acme`,
         token_endpoint: `${this.url}/token`, end_session_endpoint: `${this.url}/logout` });
     else if (pathname.endsWith("/keys"))
       sendJson(200, { keys: [{ ...this.keys.publicKey.export({ format: "jwk" }), kid: "one", use: "sig" }] });

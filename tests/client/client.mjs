@@ -297,7 +297,8 @@ async function aRestartedOrRestoredNodeIsSentTheEditsItLacks() {
 async function withServer(onConnection, call) {
   const server = new WebSocketServer({ port: 0, host: "127.0.0.1" });
   await new Promise((done) => server.on("listening", done));
-  server.on("connection", (socket, request) => onConnection(socket, request.headers["sec-websocket-protocol"].split(/, ?/)));
+  server.on("connection", (socket, request) =>
+    onConnection(socket, request.headers["sec-websocket-protocol"].split(/, ?/)));
   try {
     await call(`http://127.0.0.1:${server.address().port}`);
   } finally {

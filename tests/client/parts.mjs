@@ -28,6 +28,8 @@ const unhex = (text) => new Uint8Array(Buffer.from(text, "hex"));
 
 // ---------------------------------------------------------------------------------------------------------------- wire
 
+const camelCase = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
+
 function goldenMessages() {
   const blocks = readFileSync(join(golden, "wire.txt"), "utf8").split(/\n\n+/);
   return blocks.filter((block) => /^bytes /m.test(block)).map((block) => {
@@ -35,7 +37,7 @@ function goldenMessages() {
     const at = lines.findIndex((line) => line.startsWith("bytes "));
     const [type, ...fields] = lines.slice(at + 1).map((line) => line.trim());
     return { title: lines[at - 1], bytes: unhex(lines[at].slice(6)), type,
-      fields: fields.map((field) => [field.split(" ", 1)[0], field.slice(field.indexOf(" ") + 1)]) };
+      fields: fields.map((field) => [camelCase(field.split(" ", 1)[0]), field.slice(field.indexOf(" ") + 1)]) };
   });
 }
 
@@ -133,19 +135,19 @@ async function eventsAreDeliveredInOrder() {
 async function remoteNamesColoursAndCursorsAreAlwaysValid() {
   const document = { position: ({ seq }) => Number(seq) };
   const presence = new Presence({ document, send: () => {}, changed: () => {} });
-  const diagnostic = (state) => {
+  const shown = (state) => {
     presence.receive([{ who: 5n, state: new TextEncoder().encode(JSON.stringify(state)) }], 1n, true);
     return presence.others[0];
   };
   const cursor = { anchor: "a.3.b", head: "a.5.b" };
-  assert.deepEqual(diagnostic({ name: "Ann", color: "rgb(10% 20% 30% / 0.5)", cursor, more: [1] }),
+  assert.deepEqual(shown({ name: "Ann", color: "rgb(10% 20% 30% / 0.5)", cursor, more: [1] }),
     { id: "5", name: "Ann", color: "rgb(10% 20% 30% / 0.5)", cursor: { anchor: 3, head: 5 }, more: [1] });
-  for (const color of ["#fff", "#2f6fd0", "teal", "hsl(1.5turn, 20%, 3%)"]) assert.equal(diagnostic({ color }).color, color);
+  for (const color of ["#fff", "#2f6fd0", "teal", "hsl(1.5turn, 20%, 3%)"]) assert.equal(shown({ color }).color, color);
   for (const odd of [{ toString: 1 }, [], 7, true, null, "var(--x, url(//example.net))", "red;"])
-    assert.equal(diagnostic({ color: odd }).color, undefined);
+    assert.equal(shown({ color: odd }).color, undefined);
   for (const odd of [{ toString: 1 }, [["a.3.b"]], 7, null]) {
-    assert.deepEqual(diagnostic({ name: odd, id: odd, cursor: { anchor: odd, head: "a.5.b" } }), { id: "5", cursor: null });
-    assert.deepEqual(diagnostic({ cursor: odd }), { id: "5", cursor: null });
+    assert.deepEqual(shown({ name: odd, id: odd, cursor: { anchor: odd, head: "a.5.b" } }), { id: "5", cursor: null });
+    assert.deepEqual(shown({ cursor: odd }), { id: "5", cursor: null });
   }
 }
 
@@ -608,7 +610,8 @@ async function continuousTypingIsSavedInFewTransactions() {
 
 async function batchedEditsAreSavedAsOneRowUnlessSomeAwaitDependencies() {
   const store = new MemoryStore(), own = (end) => [{ agent: 5n, end, at: 1, edits: 1 }];
-  const persistence = new Persistence(store, "a", { version: () => Uint8Array.of(0), row: () => row(9), changed: () => {},
+  const persistence = new Persistence(store, "a", { version: () => Uint8Array.of(0), row: () => row(9),
+    changed: () => {},
     failed: assert.fail });
   const saved = async (...rows) => {
     for (const each of rows) persistence.add(each);

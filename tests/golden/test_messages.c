@@ -40,7 +40,7 @@ static const struct shape wire_shapes[] = {
     {WIRE_JOINED, "JOINED", "rmeV?Pq"},
     {WIRE_NODE_DELTA, "DELTA", "mD"},
     {WIRE_ACK, "ACK", "ml#"},
-    {WIRE_POINT, "POINT", "mVgp?"},
+    {WIRE_POINT, "SYNC_POINT", "mVgp?"},
     {WIRE_NEW_EPOCH, "EPOCH", "meV"},
     {WIRE_ERROR, "ERROR", "mr#kst"},
     {WIRE_PONG, "PONG", "n"},

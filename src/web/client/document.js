@@ -265,7 +265,8 @@ export class WeftDocument extends Emitter {
   // The current replica. Throws if there is none.
   get #replica() {
     if (this.destroyed) throw new WeftError({ reason: "destroyed", detail: "the document was destroyed" });
-    if (this.#replication.replica === null) throw new WeftError({ reason: "not_ready", detail: "await doc.ready first" });
+    if (this.#replication.replica === null)
+      throw new WeftError({ reason: "not_ready", detail: "await doc.ready first" });
     return this.#replication.replica;
   }
 

@@ -19,8 +19,8 @@ export function sameEpoch(a, b) {
 }
 
 /**
- * Selects the rows, or messages from tabs, that belong to a replica of a document (replica.js). Rows without a cluster match
- * by URL. A replica without a cluster adopts the one that was last seen at its URLs.
+ * Selects the rows, or messages from tabs, that belong to a replica of a document (replica.js). Rows without a cluster
+ * match by URL. A replica without a cluster adopts the one that was last seen at its URLs.
  */
 export function rowsOf(rows, replica, urls) {
   const isHere = ({ at }) => at === undefined || urls.includes(at);

@@ -8,7 +8,7 @@
 //                  '---- stay until they are saved; Persistence retries by itself
 //
 // The host (replication.js) provides:
-//     ours(rows, replica)     the rows that belong to the document in its cluster, or in that of a replica { clusters }
+//     ours(rows, replica)  the rows that belong to the document in its cluster, or in that of a replica { clusters }
 //     epoch(rows)          the epoch of the replica; if it has none, it takes the one of these rows
 //     row(since)           a row with everything here that a version lacks
 //     version()            the current version
@@ -18,7 +18,7 @@
 //     copy(rows, lost, copies)  a recovery copy of one epoch's rows and the lost text; copies: the existing ones
 //     changed()            a write succeeded or failed
 //     failed(error)        the storage refused, or does not answer
-//     gone(replica)           everything saved of a replica, by other tabs too, is now a recovery copy
+//     gone(replica)        everything saved of a replica, by other tabs too, is now a recovery copy
 //
 // A replica of a document is one epoch of it in one cluster: { epoch, clusters }, as in replica.js.
 import { hold } from "./emitter.js";
@@ -128,8 +128,9 @@ export class Persistence {
 
   /** A replica has ended: turns its saved and unsaved rows into a recovery copy. copy: the content in memory. */
   setAside({ epoch, clusters }, copy) {
-    const lost = { epoch, clusters, copy, saved: this.idle && this.#rows.length === 0 }; // saved: if so, another tab may
-    this.#rows = this.#rows.filter((row) => !isOf(row, lost)); //                         have made the copy already
+    // If everything is saved, another tab may have made the copy already.
+    const lost = { epoch, clusters, copy, saved: this.idle && this.#rows.length === 0 };
+    this.#rows = this.#rows.filter((row) => !isOf(row, lost));
     this.#since = null;
     this.#lost.push(lost);
     this.#start();

@@ -8,8 +8,8 @@ export const REFUSED = "refused"; // the reason of a copy with edits that the us
 
 /**
  * Returns a recovery copy of a replica that ends, or null if it has nothing to keep. After a refusal, the copy has only
- * the refused edits, because the user may no longer be allowed to read the rest. The second argument says why the replica
- * ends.
+ * the refused edits, because the user may no longer be allowed to read the rest. The second argument says why the
+ * replica ends.
  */
 export function copyOfReplica(replica, { reason, version }) {
   const { doc, ledger } = replica, epoch = replica.epoch ?? FIRST_EPOCH, at = Date.now();

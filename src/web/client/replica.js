@@ -7,8 +7,8 @@
 //     filling (hidden) ------------------> current ---------------------> ended -------------------> recovery copy
 //                                          shown and edited               still shown and edited
 //
-// The first replica is current from the start: it holds what this device saved. Each replica picks a new agent, which no
-// other replica uses (docs/decisions/0012-each-page-is-an-agent.md).
+// The first replica is current from the start: it holds what this device saved. Each replica picks a new agent, which
+// no other replica uses (docs/decisions/0012-each-page-is-an-agent.md).
 import { authorDelta } from "./author.js";
 import { Ledger } from "./ledger.js";
 

@@ -2,12 +2,13 @@
 // Stores a document on this device and syncs it with other tabs and with a node.
 //
 //   own edits -> replica --- at the end of the turn ---> persistence -> storage
-//                                                 |-> tabs
-//                                                 '-> room -> node: received, durable, replicated
+//                                                    |-> tabs
+//                                                    '-> room -> node: received, durable, replicated
 //   node, tabs -> replica -> change event, persistence
 //
-// When an epoch or a branch ends, a new replica is created and filled by the node; then the two are swapped (replica.js). The
-// room and Persistence serve one replica after the other. This object is the host that room.js and persistence.js describe.
+// When an epoch or a branch ends, a new replica is created and filled by the node; then the two are swapped
+// (replica.js). The room and Persistence serve one replica after the other. This object is the host that room.js and
+// persistence.js describe.
 import { difference } from "./difference.js";
 import { hold, holdLater } from "./emitter.js";
 import { compareEpochs, FIRST_EPOCH, latestEpoch, rowsOf, sameEpoch } from "./epochs.js";
@@ -124,7 +125,8 @@ export class Replication {
     const { scope, tabs } = this.#options, { name, agent, offline, token } = this.#document;
     try {
       if (tabs)
-        this.#tabs = new Tabs(scope, name, agent, () => this.#home, (message) => hold(() => this.#receiveFromTab(message)));
+        this.#tabs = new Tabs(scope, name, agent, () => this.#home,
+          (message) => hold(() => this.#receiveFromTab(message)));
       this.#tabs?.hello(this.version());
     } catch { // some browsers refuse this to a page that may store nothing
       this.#tabs = null;
@@ -159,8 +161,8 @@ export class Replication {
     before?.free();
   }
 
-  // Swaps the replicas and keeps a recovery copy of the old one. A renewed document starts with the old text; edits that
-  // came too late to be included are reapplied in the new replica.
+  // Swaps the replicas and keeps a recovery copy of the old one. A renewed document starts with the old text; edits
+  // that came too late to be included are reapplied in the new replica.
   #takeNext() {
     this.hurry(); // the page may close before the copy is stored
     const { replica } = this, { doc, epoch, agent } = replica, next = this.#next, { reason } = next.given;

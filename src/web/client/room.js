@@ -23,8 +23,8 @@
 //     save()                  token and tokenVersion of the room changed: save them for the next JOIN
 //     giveUp(reason, epoch, version, left)  the replica's epoch or branch has ended, or it has edits that the user may
 //                             not make ("refused"): keep a copy and start over, empty, in this epoch (null: not known
-//                             yet). version: what a node had of the replica at the last SYNC_POINT. left: for authors with
-//                             edits that the new epoch's initial text lacks, the seq up to which it has them
+//                             yet). version: what a node had of the replica at the last SYNC_POINT. left: for authors
+//                             with edits that the new epoch's initial text lacks, the seq up to which it has them
 //     allowed(right)          what the user may do from now on; NONE: not even read, so nothing may stay here
 //     refused()               whether there are own edits that no node has, now that the user may not write
 //     presence(entries, own, all)  who is there; own: the number of this client; all: the list is complete
@@ -47,8 +47,8 @@ const RESTARTS_MAX = 3; // how often in a row a replica may start over without e
 const SOON_MS = 1000; // before asking whether the node has the edits that came from another tab
 
 const EMPTY = new Uint8Array();
-const HANDLERS = { DELTA: "onDelta", ACK: "onAck", SYNC_POINT: "onSyncPoint", RESYNC: "onResync", PRESENCE: "onPresence",
-  EPOCH: "onEpoch", RIGHTS: "onRights" };
+const HANDLERS = { DELTA: "onDelta", ACK: "onAck", SYNC_POINT: "onSyncPoint", RESYNC: "onResync",
+  PRESENCE: "onPresence", EPOCH: "onEpoch", RIGHTS: "onRights" };
 
 export class Room {
   // host: see above. level: the goal for each edit; 1 is durable, n >= 2 is on n disks. saved: the saved { token,

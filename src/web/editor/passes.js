@@ -21,7 +21,8 @@ function replace(old, now) {
 }
 
 async function exchange(entry) {
-  const response = await fetch("/v1/pass", { method: "POST", body: entry.pass, headers: { "Content-Type": "text/plain" },
+  const response = await fetch("/v1/pass", { method: "POST", body: entry.pass,
+    headers: { "Content-Type": "text/plain" },
     signal: AbortSignal.timeout?.(REQUEST_MS) });
   if (response.ok) {
     const { pass, ...rest } = await response.json();

@@ -15,7 +15,8 @@ const isNew = (doc) => doc.text.length === 0 && readVersion(doc.version()).size 
 export class Saving {
   // doc: the client's document. count: the number of nodes.
   constructor(doc, count) {
-    Object.assign(this, { doc, count, full: false, shown: {}, announced: "good", timer: 0, refreshTimer: null, waits: null,
+    Object.assign(this, { doc, count, full: false, shown: {}, announced: "good", timer: 0,
+      refreshTimer: null, waits: null,
       changedMs: 0, loaded: false });
     doc.ready.then(() => (this.loaded = true), () => {});
     $("state").hidden = true;

@@ -26,7 +26,8 @@ async function activate() {
 async function renew(path, response) {
   const cache = await caches.open(CACHE), before = await cache.match(path, { ignoreVary: true });
   if (before === undefined || !response.headers.has("Content-Security-Policy")) return; // not a page
-  const [own, now] = [before, response].map(({ headers }) => headers.get("Content-Security-Policy").split("connect-src"));
+  const [own, now] = [before, response]
+    .map(({ headers }) => headers.get("Content-Security-Policy").split("connect-src"));
   const headers = { "Content-Type": before.headers.get("Content-Type"),
     "Content-Security-Policy": `${own[0]}connect-src${now[1]}` };
   await cache.put(path, new Response(await before.blob(), { headers }));

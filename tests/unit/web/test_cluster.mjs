@@ -11,7 +11,8 @@ globalThis.fetch = async (url) => {
   const { origin, pathname, searchParams } = new URL(url);
   const response = answers[origin]?.[pathname];
   if (response === undefined) throw new TypeError("fetch failed");
-  return { ok: true, json: async () => structuredClone(typeof response === "function" ? response(searchParams) : response) };
+  return { ok: true,
+    json: async () => structuredClone(typeof response === "function" ? response(searchParams) : response) };
 };
 
 const member = (name, state, more = {}) =>
@@ -31,7 +32,8 @@ async function nodesAreDiscoveredThroughAnyLiveNodeAndJudgedByAll() {
   await nodes.look(); // e was heard of by b alone
   expect(states(nodes) === "a up, b up, c unreachable, e down", states(nodes));
   const [a, b, c] = nodes.all;
-  assert.deepEqual([nodes.linked(a, b), nodes.linked(a, c), nodes.linked(b, c), c.lastSeenMs], [true, true, false, 7000]);
+  assert.deepEqual([nodes.linked(a, b), nodes.linked(a, c), nodes.linked(b, c), c.lastSeenMs],
+    [true, true, false, 7000]);
   answers = { "http://b": status(self("b"), member("a", "down"), member("c", "down"), member("e", "forgotten")) };
   await nodes.look();
   expect(states(nodes) === "a down, b up, c down", states(nodes));
