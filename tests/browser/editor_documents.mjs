@@ -529,7 +529,7 @@ const aboutLinks = (rights) => (method, path, body, { host, authorization }) => 
 async function aLinkGrantsItsRightsAndIsRemovedFromTheAddressBar() {
   const rights = { Pwrite: WRITE, Pread: READ, Pview: VIEW }, [node] = cluster.nodes, page = await somebody(FOX);
   const rightOf = (passes) => Math.max(...passes.map((pass) => rights[pass])) || null;
-  const at = await gate(node, { rightOf, response: aboutLinks(rights) });
+  const at = await gate(node, { rightOf, respond: aboutLinks(rights) });
   await node.put("shared", "We meet on Tuesday.");
   await page.goto(`${at.origin}/?doc=shared`);
   await page.waitForSelector("text=You need a link to open this document");

@@ -28,7 +28,7 @@ const jwt = (id, lifeS) => {
 // ------------------------------------------------------------------------------------------------------------- tokens
 
 async function documentsWithSeparateTokensShareASocketAndSendThemWithRequests() {
-  const asked = [], at = await begin({ response: (method, path, body, headers) => {
+  const asked = [], at = await begin({ respond: (method, path, body, headers) => {
     asked.push(headers.authorization);
     return {};
   } });

@@ -478,7 +478,7 @@ async function aRefusedDeltaIsResentOnceTheNodeSaysWhatItLacks() {
   here.replica.doc.insert(0, "two");
   room.edited();
   assert.deepEqual([take(), notified.at(-1)], ["", ["synced", false]], "nothing is sent in vain");
-  room.ask();
+  room.requestSync();
   room.receive({ type: "SYNC_POINT", room: 7, version: Uint8Array.of(0), digest: new Uint8Array(16), token: TOKEN });
   assert.equal(take(), "SYNC DELTA");
   refuse(2, 4413);

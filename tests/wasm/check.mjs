@@ -338,8 +338,8 @@ console.log(`1..${Object.keys(tests).length}`);
 let number = 0;
 for (const [name, test] of Object.entries(tests)) {
   try {
-    const told = await test();
-    console.log(`ok ${++number} - ${name}${told ? `: ${told}` : ""}`);
+    const note = await test();
+    console.log(`ok ${++number} - ${name}${note ? `: ${note}` : ""}`);
   } catch (error) {
     process.exitCode = 1;
     console.log(`not ok ${++number} - ${name}`);

@@ -18,18 +18,18 @@ const longer = (message, element) => Uint8Array.of(message[0] + 1, ...message.su
 /**
  * @param {object} node
  * @param {object} rules rightOf(tokens): what who shows these may do. person: a number that tells people apart.
- *   answer(method, path, body, headers): { status, json }, if the gate answers a request itself
+ *   respond(method, path, body, headers): { status, json }, if the gate answers a request itself
  * @returns {Promise<object>} origin; `heard`, the messages of clients; `sockets`, how many there were; allow(right):
  *   from now on everybody may do this. The rules can be changed at any time.
  */
 export async function gate(node, rules = {}) {
-  const it = { rightOf: () => WRITE, person: null, answer: () => null, received: [], sockets: 0, ...rules };
+  const it = { rightOf: () => WRITE, person: null, respond: () => null, received: [], sockets: 0, ...rules };
   const open = new Set(); // functions that change the right of a connection
   const http = createServer(async (asked, response) => {
     const { method, url, headers } = asked;
     let body = "";
     for await (const bytes of asked) body += bytes;
-    const own = it.answer(method, url, body, headers);
+    const own = it.respond(method, url, body, headers);
     if (own !== null) {
       response.writeHead(own.status ?? 200, { "Content-Type": "application/json" }).end(JSON.stringify(own.json ?? {}));
       return;
