@@ -28,8 +28,8 @@ int run_bench_core(const struct arguments *arguments)
 
 // ------------------------------------------------------------------------------------------ a node
 
-/// Resolves the address in http://HOST[:PORT]. @return EXIT_FINE, or another code after printing
-/// the error.
+/// Resolves the address in http://HOST[:PORT].
+/// @return EXIT_FINE, or another code after printing the error.
 static int resolve(struct sockaddr_in *address_out, const char *url)
 {
     static const char scheme[] = "http://";
@@ -83,8 +83,8 @@ static int read_options(struct scenarios *scenarios, const struct arguments *arg
     return code;
 }
 
-/// Runs the scenarios that were named, else all that need no name. @return EXIT_FINE, or another
-/// code after printing the error.
+/// Runs the scenarios that were named, else all that need no name.
+/// @return EXIT_FINE, or another code after printing the error.
 static int run_scenarios(struct scenarios *scenarios, const struct arguments *arguments)
 {
     for (int i = 0; i < arguments->positional_count; i++)

@@ -134,7 +134,8 @@ static uint64_t count_durable(const struct playing *playing)
     return edits;
 }
 
-/// Runs the client for a moment. @return EXIT_FINE, unless the connection has failed for good.
+/// Runs the client for a moment.
+/// @return EXIT_FINE, unless the connection has failed for good.
 static int step(struct playing *playing, uint32_t timeout_ms)
 {
     if (client_wait(playing->client, timeout_ms) == CLIENT_ENDED)

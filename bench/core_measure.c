@@ -46,7 +46,8 @@ static double now_ms(void)
     return (double)now.tv_sec * 1e3 + (double)now.tv_nsec * 1e-6;
 }
 
-/// Says what failed. @return true when nothing did.
+/// Says what failed.
+/// @return true when nothing did.
 static bool check(enum weft_status status, const char *what)
 {
     if (status != WEFT_OK)
@@ -66,7 +67,8 @@ static bool check_text(struct bench *bench, const struct weft_doc *doc)
     return true;
 }
 
-/// One run of a timing. @return its milliseconds, negative when a call failed.
+/// One run of a timing.
+/// @return its milliseconds, negative when a call failed.
 typedef double time_function(struct bench *bench);
 
 static double time_local(struct bench *bench)

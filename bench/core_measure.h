@@ -52,8 +52,8 @@ struct measurement {
     bool text_ok;         // every way gave it, or all ways gave one text when it is not known
 };
 
-/// @param seconds How long each timing may be repeated. @return false when a call failed, which
-/// says so.
+/// @param seconds How long each timing may be repeated.
+/// @return false when a call failed, which says so.
 bool measure_trace(struct measurement *measurement_out, const struct trace *trace, double seconds);
 
 #endif

@@ -5,8 +5,8 @@
 
 #include <stdint.h>
 
-/// Starts counting, in user space only. @return what instructions_stop() takes; negative when
-/// nothing is counted.
+/// Starts counting, in user space only.
+/// @return what instructions_stop() takes; negative when nothing is counted.
 int instructions_start(void);
 /// @return how many there were; negative when they were not counted.
 int64_t instructions_stop(int counter);

@@ -19,7 +19,8 @@ struct latency {
 void latency_add(struct latency *latency, uint64_t ns);
 /// Adds all times of another histogram.
 void latency_merge(struct latency *latency, const struct latency *other);
-/// @param share 0 to 1. @return ns; 0 if there are no times.
+/// @param share 0 to 1.
+/// @return ns; 0 if there are no times.
 uint64_t latency_quantile(const struct latency *latency, double share);
 
 #endif

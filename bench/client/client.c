@@ -266,7 +266,8 @@ static void connect_next(struct client *client, uint64_t now_us)
     socket_connect(client->socket, url->host, url->port, CLIENT_FRAME_BYTES_MAX);
 }
 
-/// Does everything that is due. @return microseconds until the next deadline.
+/// Does everything that is due.
+/// @return microseconds until the next deadline.
 static uint64_t run_deadlines(struct client *client, uint64_t now_us)
 {
     const uint64_t silence_us = UINT64_C(1000) * CLIENT_SILENCE_MS;

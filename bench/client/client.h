@@ -68,8 +68,8 @@ struct client_options {
 };
 
 /// Creates a client, which connects during the first client_wait(). The caller owns it.
-/// @param error CLIENT_ERROR_BYTES; one line on failure. @return WEFT_OK, WEFT_INVALID (an invalid
-/// URL) or WEFT_NO_MEMORY.
+/// @param error CLIENT_ERROR_BYTES; one line on failure.
+/// @return WEFT_OK, WEFT_INVALID (an invalid URL) or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status client_create(struct client **client_out,
                                              const struct client_options *options, char *error);
 /// Frees a client. Edits without an ack are lost, unless the caller has kept them. NULL is allowed.

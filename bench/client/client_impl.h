@@ -82,7 +82,8 @@ void client_end(struct client *client, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /// Gives up the connection. The next URL is tried after the back-off.
 void client_lose(struct client *client, const char *why);
-/// Replaces the replica by an empty one in `epoch`. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Replaces the replica by an empty one in `epoch`.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 enum weft_status client_renew(struct client *client, const struct weft_epoch *epoch);
 
 /// Handles a message from the node.
@@ -92,7 +93,8 @@ void client_receive(struct client *client, struct span bytes);
 void client_send_reset(struct client *client);
 /// Schedules everything that `version` lacks. The node must have `version` on its disk.
 void client_send_lacking(struct client *client, struct span version);
-/// Writes the next message to the socket's buffer. @return false if there is none to send now.
+/// Writes the next message to the socket's buffer.
+/// @return false if there is none to send now.
 bool client_send_next(struct client *client, struct weft_buffer *out);
 /// Returns whether client_send_next() has something.
 bool client_send_ready(const struct client *client);

@@ -321,7 +321,8 @@ static enum weft_status fill_orphans(struct client *client, struct wire_message 
     return status;
 }
 
-/// Fills in the next message other than edits. @return WEFT_NOT_FOUND when none is due.
+/// Fills in the next message other than edits.
+/// @return WEFT_NOT_FOUND when none is due.
 static enum weft_status fill_control(struct client *client, struct wire_message *message,
                                      struct weft_buffer *scratch)
 {

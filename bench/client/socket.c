@@ -53,7 +53,8 @@ static void tell_closed(struct socket *socket)
     socket->handlers.closed(socket->owner, socket->close_code, socket->close_reason);
 }
 
-/// Collects fragments of a message. @return false when the message is not acceptable.
+/// Collects fragments of a message.
+/// @return false when the message is not acceptable.
 static bool receive(struct socket *socket, struct lws *wsi, const void *bytes, size_t size)
 {
     if (!lws_frame_is_binary(wsi) || socket->incoming.size + size > socket->message_max)

@@ -20,11 +20,13 @@ struct socket_handlers {
     void (*opened)(void *context);
     void (*message)(void *context, struct span bytes); // a complete binary message
     void (*writable)(void *context);                   // after socket_ask_write(): send one message
-    /// The connection ended, or could not be opened. @param code The peer's close code, or 1006.
+    /// The connection ended, or could not be opened.
+    /// @param code The peer's close code, or 1006.
     void (*closed)(void *context, uint16_t code, const char *reason);
 };
 
-/// Creates a socket, which the caller owns. @return NULL if the system refuses or memory runs out.
+/// Creates a socket, which the caller owns.
+/// @return NULL if the system refuses or memory runs out.
 struct socket *socket_create(const struct socket_handlers *handlers, void *context);
 void socket_destroy(struct socket *socket);
 
@@ -38,8 +40,8 @@ void socket_close(struct socket *socket);
 void socket_ask_write(struct socket *socket);
 /// Returns an empty buffer for a message to send. Valid in writable().
 struct weft_buffer *socket_outgoing(struct socket *socket);
-/// Sends the message in socket_outgoing(). @return false if the connection is broken; closed()
-/// follows.
+/// Sends the message in socket_outgoing().
+/// @return false if the connection is broken; closed() follows.
 bool socket_send(struct socket *socket);
 
 /// Runs the loop until a handler was called, or until the time-out.

@@ -51,12 +51,14 @@ void figure_set_latency(struct figures *figures, enum figure figure, const struc
 
 /// Returns whether anything was measured of a server.
 bool figures_any(const struct figures *figures);
-/// All figures of a server by name. @return NULL if memory ran out.
+/// All figures of a server by name.
+/// @return NULL if memory ran out.
 json_t *figures_object(const struct figures *figures, enum server_kind kind);
 /// Prints a Markdown table: weft beside the bare server, and the best of the others if there are
 /// any.
 void figures_print(const struct figures *all);
-/// Draws all servers as SVG. @return false if the file could not be written.
+/// Draws all servers as SVG.
+/// @return false if the file could not be written.
 bool figures_draw(const struct figures *all, const char *path);
 
 #endif

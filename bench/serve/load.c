@@ -157,7 +157,8 @@ static void on_frame(struct load *load, struct load_connection *connection, uint
     }
 }
 
-/// Takes one frame. @return its size; 0 if it is not complete.
+/// Takes one frame.
+/// @return its size; 0 if it is not complete.
 static size_t take_frame(struct load *load, struct load_connection *connection, struct span bytes,
                          uint64_t now)
 {
@@ -188,7 +189,8 @@ static void come_back(struct load *load, struct load_connection *connection, uin
     load->waiting++;
 }
 
-/// Takes the answer to the upgrade. @return its size; 0 if it is not complete.
+/// Takes the answer to the upgrade.
+/// @return its size; 0 if it is not complete.
 static size_t take_head(struct load *load, struct load_connection *connection, struct span bytes)
 {
     const uint8_t *end = memmem(bytes.data, bytes.size, "\r\n\r\n", 4);

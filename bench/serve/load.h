@@ -103,7 +103,8 @@ void load_connect(struct load *load, uint32_t at_once, double seconds);
 /// Writers take turns. Waits at the end until everybody has everything, 10 seconds at most.
 /// @return whether there was memory for all edits.
 bool load_type(struct load *load, const struct pace *pace);
-/// Has one client of weft send a delta of any size. @return whether there was memory for it.
+/// Has one client of weft send a delta of any size.
+/// @return whether there was memory for it.
 bool load_hand_in(struct load *load, uint32_t connection, struct span delta);
 /// Handles what arrives for so long.
 void load_listen(struct load *load, double seconds);

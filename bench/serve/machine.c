@@ -14,7 +14,8 @@ enum {
     CONNECTION_BYTES = 13000, // of node, edge, generator and kernel, for both ends
 };
 
-/// Returns the number behind a word in a file of /proc or /sys. @param word Empty: the first one.
+/// Returns the number behind a word in a file of /proc or /sys.
+/// @param word Empty: the first one.
 /// @return UINT64_MAX if there is none.
 static uint64_t read_number(const char *path, const char *word)
 {

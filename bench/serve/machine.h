@@ -8,7 +8,8 @@
 
 /// Returns how many connections one process may hold.
 uint32_t machine_connections_each(void);
-/// Checks the system's limits. @param tell Is told about each that is too low, and how to raise it.
+/// Checks the system's limits.
+/// @param tell Is told about each that is too low, and how to raise it.
 /// @return whether there are none.
 bool machine_holds(uint64_t connections, void (*tell)(const char *format, ...));
 

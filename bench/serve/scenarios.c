@@ -59,7 +59,8 @@ static const char *connect_all(struct trial *trial, const struct load_options *o
     return note;
 }
 
-/// Connects a crowd to documents that nobody had before. @return NULL, or what went wrong.
+/// Connects a crowd to documents that nobody had before.
+/// @return NULL, or what went wrong.
 static const char *gather(struct trial *trial, const struct crowd *crowd)
 {
     const struct load_options options = {
@@ -90,7 +91,8 @@ static void end(struct trial *trial)
     server_stop(&trial->server);
 }
 
-/// Lets them type. @return NULL, or what went wrong.
+/// Lets them type.
+/// @return NULL, or what went wrong.
 static const char *type(struct trial *trial, double rate, uint32_t in_flight, double seconds)
 {
     const struct pace pace = {.rate = rate, .in_flight = in_flight, .seconds = seconds};

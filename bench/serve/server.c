@@ -102,7 +102,8 @@ static void add_word(struct words *words, const char *format, ...)
     words->argv[++words->count] = NULL;
 }
 
-/// Begins a process whose output goes to the server's log. @return 0 in the new process.
+/// Begins a process whose output goes to the server's log.
+/// @return 0 in the new process.
 static pid_t begin_process(const struct server *server)
 {
     char path[SERVER_PATH_BYTES + 8];
@@ -308,7 +309,8 @@ void server_stop(struct server *server)
 
 // ------------------------------------------------------------------------------------------- usage
 
-/// Returns a number of a process. @param word What stands before it in a line of the file.
+/// Returns a number of a process.
+/// @param word What stands before it in a line of the file.
 static double read_number(pid_t pid, const char *file_name, const char *word)
 {
     char line[256];

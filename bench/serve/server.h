@@ -51,13 +51,15 @@ struct usage {
     double bytes;
 };
 
-/// @param place_out Its folder is in $TMPDIR or /var/tmp. @return NULL, or what went wrong.
+/// @param place_out Its folder is in $TMPDIR or /var/tmp.
+/// @return NULL, or what went wrong.
 const char *server_place_open(struct server_place *place_out, const char *peers);
 /// Deletes the folder.
 void server_place_close(struct server_place *place);
 
-/// Starts a server and waits until it answers. @param shares Whether another server will have the
-/// same documents. @param other That one, if it runs already; else NULL.
+/// Starts a server and waits until it answers.
+/// @param shares Whether another server will have the same documents.
+/// @param other That one, if it runs already; else NULL.
 /// @return NULL, or what went wrong.
 const char *server_start(struct server *server_out, struct server_place *place,
                          enum server_kind kind, bool shares, const struct server *other);

@@ -29,14 +29,16 @@ struct replay {
     uint64_t clamped; // patches that were shortened because they reached beyond the end of the text
 };
 
-/// Replays `trace`. @param options For the documents; NULL means defaults. @return WEFT_OK, or the
-/// status of the first edit that failed.
+/// Replays `trace`.
+/// @param options For the documents; NULL means defaults.
+/// @return WEFT_OK, or the status of the first edit that failed.
 WEFT_MUST_USE enum weft_status replay_run(struct replay *replay_out, const struct trace *trace,
                                           const struct weft_doc_options *options);
 void replay_finish(struct replay *replay);
 
 /// Applies the patches of a transaction to `doc` as edits of its agent, which must be set. Adds to
-/// *clamped. @return the status of the first failure.
+/// *clamped.
+/// @return the status of the first failure.
 WEFT_MUST_USE enum weft_status replay_txn(struct weft_doc *doc, const struct trace *trace,
                                           const struct trace_txn *txn, uint64_t *clamped);
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/// Makes room for `extra` more elements. @return false when memory runs out or the count exceeds
-/// u32.
+/// Makes room for `extra` more elements.
+/// @return false when memory runs out or the count exceeds u32.
 static bool reserve(void **array, uint32_t *capacity, uint32_t count, uint32_t extra, size_t size)
 {
     uint64_t needed = (uint64_t)count + extra;

@@ -67,13 +67,15 @@ struct trace {
     size_t end_size;
 };
 
-/// Reads a trace from a file. @param error_out One line for people, unless the status is WEFT_OK.
+/// Reads a trace from a file.
+/// @param error_out One line for people, unless the status is WEFT_OK.
 /// @return WEFT_OK, WEFT_NOT_FOUND (cannot be read), WEFT_MALFORMED (not a trace), WEFT_LIMIT,
 /// WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status trace_load(struct trace *trace_out, const char *path,
                                           char error_out[TRACE_ERROR_SIZE]);
 
-/// Writes the trace as gzipped JSON. @param path NULL means standard output.
+/// Writes the trace as gzipped JSON.
+/// @param path NULL means standard output.
 /// @return WEFT_OK or WEFT_STORAGE.
 WEFT_MUST_USE enum weft_status trace_write(const struct trace *trace, const char *path,
                                            char error_out[TRACE_ERROR_SIZE]);
@@ -82,8 +84,9 @@ WEFT_MUST_USE enum weft_status trace_write(const struct trace *trace, const char
 /// with corrected mistakes, moves, cuts, pastes and replaced selections. With several authors,
 /// there are also concurrent edits, small delays and long offline periods. The same arguments give
 /// the same trace. One author gives the sequential form, several give the concurrent one. Its end
-/// text is that of the sided policy. @return WEFT_OK, WEFT_LIMIT (more than TRACE_EDITS_MAX or
-/// TRACE_AUTHORS_MAX, or zero) or WEFT_NO_MEMORY.
+/// text is that of the sided policy.
+/// @return WEFT_OK, WEFT_LIMIT (more than TRACE_EDITS_MAX or TRACE_AUTHORS_MAX, or zero) or
+/// WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status trace_generate(struct trace *trace_out, uint64_t edits,
                                               uint64_t authors, uint64_t seed,
                                               char error_out[TRACE_ERROR_SIZE]);
@@ -100,20 +103,23 @@ static inline const uint8_t *trace_patch_text(const struct trace *trace,
 
 // ---------------------------------------------------------------------------------- making a trace
 
-/// Starts a transaction. Patches added later belong to it. @return false if memory runs out.
+/// Starts a transaction. Patches added later belong to it.
+/// @return false if memory runs out.
 bool trace_add_txn(struct trace *trace, uint32_t agent, const uint32_t *parents,
                    uint32_t parent_count);
-/// Adds a patch to the last transaction. @return false if memory runs out.
+/// Adds a patch to the last transaction.
+/// @return false if memory runs out.
 bool trace_add_patch(struct trace *trace, uint64_t index, uint64_t deleted, const uint8_t *text,
                      uint32_t text_size);
-/// Copies the text at the end. @return false if memory runs out.
+/// Copies the text at the end.
+/// @return false if memory runs out.
 bool trace_set_end_text(struct trace *trace, const uint8_t *text, size_t size);
 
 // ---------------------------------------------------------------------------------- finding traces
 
 /// Finds the folder with recorded traces: $WEFT_TRACES, otherwise ../shared/traces next to the
-/// source tree. @return false if there is no such folder; path_out still names the last place that
-/// was tried.
+/// source tree.
+/// @return false if there is no such folder; path_out still names the last place that was tried.
 bool trace_find_dir(char path_out[TRACE_PATH_SIZE]);
 
 /// The trace files in a folder and its direct subfolders, sorted by path.
@@ -121,7 +127,8 @@ struct trace_files {
     char (*paths)[TRACE_PATH_SIZE];
     size_t count;
 };
-/// Finds trace files. An unreadable folder gives none. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Finds trace files. An unreadable folder gives none.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status trace_files_find(struct trace_files *files_out, const char *dir);
 void trace_files_finish(struct trace_files *files);
 

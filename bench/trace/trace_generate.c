@@ -52,7 +52,8 @@ struct generator {
     enum weft_status status;    // the first failure
 };
 
-/// Keeps the first failure. @return true while there was none.
+/// Keeps the first failure.
+/// @return true while there was none.
 static bool check(struct generator *generator, enum weft_status status)
 {
     if (generator->status == WEFT_OK)
@@ -95,7 +96,8 @@ static size_t make_word(struct random *random, uint8_t word[WORD_SIZE])
                                    after[random_below(random, sizeof(after) / sizeof(*after))]);
 }
 
-/// Fills `text` with whole words. @return the size.
+/// Fills `text` with whole words.
+/// @return the size.
 static size_t make_text(struct random *random, uint8_t *text, size_t size_max)
 {
     size_t size = 0;

@@ -97,7 +97,8 @@ static bool take(struct reader *reader, char wanted)
     return true;
 }
 
-/// Decodes one value. @return NULL when there is none.
+/// Decodes one value.
+/// @return NULL when there is none.
 static json_t *take_value(struct reader *reader)
 {
     json_error_t error;

@@ -93,7 +93,8 @@ struct weft_doc_options {
     struct weft_doc_limits limits;
 };
 
-/// Creates an empty document. @param options NULL means all defaults.
+/// Creates an empty document.
+/// @param options NULL means all defaults.
 /// @return WEFT_OK or WEFT_NO_MEMORY. The caller owns the document: weft_doc_destroy().
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_create(struct weft_doc **doc_out,
                                                         const struct weft_doc_options *options);
@@ -107,30 +108,34 @@ WEFT_API void weft_doc_destroy(struct weft_doc *doc);
 /// @return WEFT_OK; WEFT_INVALID if the id is 0 or reserved; WEFT_LIMIT; WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_set_agent(struct weft_doc *doc, uint64_t agent);
 
-/// Inserts UTF-8 text at `index`. Empty text changes nothing. @param text Borrowed; valid UTF-8
-/// without surrogates. @return WEFT_OK, WEFT_RANGE, WEFT_MALFORMED (not UTF-8), WEFT_INVALID (no
-/// agent set), WEFT_LIMIT or WEFT_NO_MEMORY. Cost: O(1) next to the last edit, otherwise O(log n).
+/// Inserts UTF-8 text at `index`. Empty text changes nothing.
+/// @param text Borrowed; valid UTF-8 without surrogates.
+/// @return WEFT_OK, WEFT_RANGE, WEFT_MALFORMED (not UTF-8), WEFT_INVALID (no agent set), WEFT_LIMIT
+/// or WEFT_NO_MEMORY. Cost: O(1) next to the last edit, otherwise O(log n).
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_insert(struct weft_doc *doc, enum weft_unit unit,
                                                         uint64_t index, const uint8_t *text,
                                                         size_t text_size);
 
-/// Deletes the text in [index, index + length). @return as weft_doc_insert().
+/// Deletes the text in [index, index + length).
+/// @return as weft_doc_insert().
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_delete(struct weft_doc *doc, enum weft_unit unit,
                                                         uint64_t index, uint64_t length);
 
 /// Changes the whole text to `text` with as few edits as possible (Myers 1986). Unchanged text
 /// keeps its ids, authors and cursors. A word that changed almost completely is replaced as a
-/// whole, even if some of its letters match. @return as weft_doc_insert(). Cost: O((n + m) d) for d
-/// changes, up to a limit. Beyond it, the texts are first split at lines that occur exactly once in
-/// both, and parts that still differ too much are replaced as a whole.
+/// whole, even if some of its letters match.
+/// @return as weft_doc_insert(). Cost: O((n + m) d) for d changes, up to a limit. Beyond it, the
+/// texts are first split at lines that occur exactly once in both, and parts that still differ too
+/// much are replaced as a whole.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_replace_text(struct weft_doc *doc, const uint8_t *text, size_t text_size);
 
 /// Fills an empty document with its first text. The same name, epoch and text give the same
 /// operations everywhere, so the text appears only once even if several replicas do this. No agent
 /// is needed. The text is split into runs of at most 16 KiB, each by a reserved agent whose id is
-/// the hash of that run. @return WEFT_OK; WEFT_CONFLICT if the document already has operations;
-/// otherwise as weft_doc_insert().
+/// the hash of that run.
+/// @return WEFT_OK; WEFT_CONFLICT if the document already has operations; otherwise as
+/// weft_doc_insert().
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_insert_initial(struct weft_doc *doc, const uint8_t *text, size_t text_size);
 
@@ -139,12 +144,14 @@ weft_doc_insert_initial(struct weft_doc *doc, const uint8_t *text, size_t text_s
 /// Returns the length of the visible text. Cost: O(1) for scalars, otherwise O(log n).
 WEFT_API uint64_t weft_doc_length(const struct weft_doc *doc, enum weft_unit unit);
 
-/// Appends the whole visible text as UTF-8. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Appends the whole visible text as UTF-8.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_text(struct weft_buffer *out,
                                                       const struct weft_doc *doc);
 
 /// Passes the visible text in [index, index + length) to `chunk`, piece by piece and without
-/// copying it. A piece is valid only during its call. @return WEFT_OK or WEFT_RANGE.
+/// copying it. A piece is valid only during its call.
+/// @return WEFT_OK or WEFT_RANGE.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_read(const struct weft_doc *doc, enum weft_unit unit, uint64_t index, uint64_t length,
               void (*chunk)(void *context, const uint8_t *text, size_t size), void *context);
@@ -153,26 +160,29 @@ weft_doc_read(const struct weft_doc *doc, enum weft_unit unit, uint64_t index, u
 /// the text as it was when the reader was created.
 struct weft_text_reader;
 /// Creates a reader of the visible text, without copying it. The caller owns the reader and
-/// destroys it before the document: weft_text_reader_destroy(). @return WEFT_OK or WEFT_NO_MEMORY.
-/// Cost: O(n), and 8 bytes for each span.
+/// destroys it before the document: weft_text_reader_destroy().
+/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(n), and 8 bytes for each span.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_text_reader_create(struct weft_text_reader **reader_out, const struct weft_doc *doc);
 /// Appends the next piece as UTF-8, or nothing at the end. Pieces end between characters.
-/// @param size_max In bytes; at least 64 KiB. @return WEFT_OK, WEFT_NO_MEMORY, or WEFT_COLLECTED if
-/// the text has been deleted and collected since. After an error, nothing was appended.
+/// @param size_max In bytes; at least 64 KiB.
+/// @return WEFT_OK, WEFT_NO_MEMORY, or WEFT_COLLECTED if the text has been deleted and collected
+/// since. After an error, nothing was appended.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_text_reader_next(struct weft_buffer *out, struct weft_text_reader *reader, size_t size_max);
 /// Frees a reader. NULL is allowed.
 WEFT_API void weft_text_reader_destroy(struct weft_text_reader *reader);
 
-/// Finds the element at `index` of the visible text. @return WEFT_OK or WEFT_RANGE. Cost: O(log n).
+/// Finds the element at `index` of the visible text.
+/// @return WEFT_OK or WEFT_RANGE. Cost: O(log n).
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_id_at(struct weft_id *id_out,
                                                        const struct weft_doc *doc,
                                                        enum weft_unit unit, uint64_t index);
 
 /// Finds the position of an element: the number of visible `unit`s before it. This works for
-/// deleted elements, too. @param visible_out False if the element is deleted. May be NULL. @return
-/// WEFT_OK or WEFT_NOT_FOUND. Cost: O(log n).
+/// deleted elements, too.
+/// @param visible_out False if the element is deleted. May be NULL.
+/// @return WEFT_OK or WEFT_NOT_FOUND. Cost: O(log n).
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_index_of(uint64_t *index_out, bool *visible_out,
                                                           const struct weft_doc *doc,
                                                           enum weft_unit unit, struct weft_id id);
@@ -210,9 +220,9 @@ enum weft_apply_mode {
 ///
 /// The whole delta is decoded first: after WEFT_MALFORMED, WEFT_UNSUPPORTED or WEFT_NO_MEMORY the
 /// document is unchanged. Invalid runs are skipped and counted; the others are applied.
-/// @param delta Borrowed for the call. Untrusted. @return WEFT_OK (see result), WEFT_MALFORMED,
-/// WEFT_UNSUPPORTED, WEFT_LIMIT (the result shows how much was applied) or WEFT_NO_MEMORY.
-/// Cost: O(k log n) for k runs.
+/// @param delta Borrowed for the call. Untrusted.
+/// @return WEFT_OK (see result), WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_LIMIT (the result shows how
+/// much was applied) or WEFT_NO_MEMORY. Cost: O(k log n) for k runs.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_apply(struct weft_apply_result *result_out,
                                                        struct weft_doc *doc,
                                                        enum weft_apply_mode mode,
@@ -227,15 +237,16 @@ struct weft_delta_extent {
 /// Measures a delta without applying it, so that a node can refuse it early. Two things are worth
 /// checking: a few bytes can delete millions of characters, and a Lamport time far in the future
 /// leaves none for later edits. In an honest delta it never exceeds the number of atoms that exist.
-/// @param delta Untrusted. @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED or WEFT_NO_MEMORY.
-/// Cost: O(delta_size).
+/// @param delta Untrusted.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED or WEFT_NO_MEMORY. Cost: O(delta_size).
 WEFT_API WEFT_MUST_USE enum weft_status weft_delta_measure(struct weft_delta_extent *extent_out,
                                                            const uint8_t *delta, size_t delta_size);
 
 /// Returns the number of parked runs. weft_doc_visit_parked() shows them.
 WEFT_API uint32_t weft_doc_parked(const struct weft_doc *doc);
 
-/// Appends this document's version vector (weft/version.h). @return WEFT_OK or WEFT_NO_MEMORY.
+/// Appends this document's version vector (weft/version.h).
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_version(struct weft_buffer *out,
                                                          const struct weft_doc *doc);
 
@@ -243,7 +254,8 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_doc_version(struct weft_buffer *out
 WEFT_API uint64_t weft_doc_next_seq(const struct weft_doc *doc, uint64_t agent);
 
 /// Appends everything that `version` lacks as one delta. Appends nothing if it lacks nothing.
-/// @param version Untrusted. @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
+/// @param version Untrusted.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_delta_since(struct weft_buffer *out,
                                                              const struct weft_doc *doc,
                                                              const uint8_t *version, size_t size);
@@ -258,14 +270,15 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_doc_delta_own(struct weft_buffer *o
 /// The document may change in the meantime; the reader then includes the new operations.
 struct weft_delta_reader;
 /// Creates a reader of everything that `version` lacks. The caller owns it and destroys it before
-/// the document: weft_delta_reader_destroy(). @param version Untrusted; copied.
+/// the document: weft_delta_reader_destroy().
+/// @param version Untrusted; copied.
 /// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_delta_reader_create(struct weft_delta_reader **reader_out, const struct weft_doc *doc,
                          const uint8_t *version, size_t size);
 /// Appends the next delta, or nothing at the end. A delta exceeds the limit only if it is a single
-/// run of a kind that this build does not know and so cannot split. @param size_max At least 32
-/// KiB.
+/// run of a kind that this build does not know and so cannot split.
+/// @param size_max At least 32 KiB.
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_delta_reader_next(struct weft_buffer *out, struct weft_delta_reader *reader, size_t size_max);
@@ -274,16 +287,17 @@ WEFT_API void weft_delta_reader_destroy(struct weft_delta_reader *reader);
 
 /// Returns the document's epoch.
 WEFT_API struct weft_epoch weft_doc_epoch(const struct weft_doc *doc);
-/// Compares two epochs. @return less than 0 if `b` wins, 0 if they are equal, otherwise more than
-/// 0.
+/// Compares two epochs.
+/// @return less than 0 if `b` wins, 0 if they are equal, otherwise more than 0.
 WEFT_API int weft_epoch_compare(const struct weft_epoch *a, const struct weft_epoch *b);
 /// Copies a document with all its operations into another epoch, so that it can be merged with what
 /// exists there. Ids stay the same except those of weft_doc_insert_initial(), which depend on the
 /// epoch. Every replica that does this creates the same operations.
 /// @param renamed_out Two uint64_t are appended for each agent whose id changed: the old and the
-/// new one. May be NULL. @param options The new epoch, and the document's name. @return WEFT_OK,
-/// WEFT_LIMIT, WEFT_CONFLICT (two agents would get the same id) or WEFT_NO_MEMORY. Cost: as much as
-/// applying the whole history.
+/// new one. May be NULL.
+/// @param options The new epoch, and the document's name.
+/// @return WEFT_OK, WEFT_LIMIT, WEFT_CONFLICT (two agents would get the same id) or WEFT_NO_MEMORY.
+/// Cost: as much as applying the whole history.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_carry_over(struct weft_doc **doc_out,
                                                             struct weft_buffer *renamed_out,
                                                             const struct weft_doc *doc,
@@ -294,8 +308,8 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_doc_carry_over(struct weft_doc **do
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_digest(struct weft_digest *digest_out,
                                                         struct weft_doc *doc);
 
-/// Computes an agent's chain: a 256-bit hash of its atoms [0, next). @return WEFT_OK,
-/// WEFT_NOT_FOUND or WEFT_NO_MEMORY.
+/// Computes an agent's chain: a 256-bit hash of its atoms [0, next).
+/// @return WEFT_OK, WEFT_NOT_FOUND or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_chain(uint64_t *next_out, uint8_t chain_out[32],
                                                        struct weft_doc *doc, uint64_t agent);
 
@@ -303,7 +317,8 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_doc_chain(uint64_t *next_out, uint8
 
 /// Saves the document in three parts: `structure` (all operations and the order of the elements),
 /// `text` (the visible text as plain UTF-8, readable without decoding the rest) and `tombs`
-/// (deleted text). Parked runs are not saved. @return WEFT_OK or WEFT_NO_MEMORY.
+/// (deleted text). Parked runs are not saved.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_snapshot(struct weft_buffer *structure_out,
                                                           struct weft_buffer *text_out,
                                                           struct weft_buffer *tombs_out,
@@ -320,10 +335,11 @@ struct weft_snapshot {
 };
 
 /// Creates a document from a snapshot, which also determines the epoch. The caller owns the
-/// document. @param snapshot Untrusted; borrowed for the call. Any bytes are safe. The only thing
-/// not verified is that the order of the elements follows from the operations: if somebody may have
-/// forged the snapshot, call weft_doc_check() as well. @return WEFT_OK, WEFT_MALFORMED,
-/// WEFT_UNSUPPORTED, WEFT_LIMIT or WEFT_NO_MEMORY.
+/// document.
+/// @param snapshot Untrusted; borrowed for the call. Any bytes are safe. The only thing not
+/// verified is that the order of the elements follows from the operations: if somebody may have
+/// forged the snapshot, call weft_doc_check() as well.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_LIMIT or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_load(struct weft_doc **doc_out,
                                                       const struct weft_snapshot *snapshot,
                                                       const struct weft_doc_options *options);
@@ -420,8 +436,8 @@ WEFT_API void weft_doc_visit_spans(const struct weft_doc *doc,
                                    bool (*visit)(void *context, const struct weft_span *span),
                                    void *context);
 
-/// Checks every invariant of docs/internals/crdt.md, for tests and `weft check`. @return NULL, or a
-/// static sentence about the first one that is violated. Cost: O(n).
+/// Checks every invariant of docs/internals/crdt.md, for tests and `weft check`.
+/// @return NULL, or a static sentence about the first one that is violated. Cost: O(n).
 WEFT_API const char *weft_doc_check(const struct weft_doc *doc);
 
 #ifdef __cplusplus

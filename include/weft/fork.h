@@ -39,28 +39,33 @@ struct weft_cut {
 
 /// Checks whether bytes are a valid set of cuts. They may be untrusted.
 WEFT_API bool weft_cuts_valid(const uint8_t *cuts, size_t size);
-/// Finds the cut of an agent. @param cuts A valid set. @return WEFT_OK or WEFT_NOT_FOUND. O(log n).
+/// Finds the cut of an agent.
+/// @param cuts A valid set.
+/// @return WEFT_OK or WEFT_NOT_FOUND. O(log n).
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_cuts_find(struct weft_cut *cut_out, const uint8_t *cuts, size_t size, uint64_t agent);
-/// Merges one cut into a set. @param changed_out Set to true if the set changes; otherwise
-/// untouched.
+/// Merges one cut into a set.
+/// @param changed_out Set to true if the set changes; otherwise untouched.
 /// @return WEFT_OK, WEFT_INVALID (agent 0), WEFT_LIMIT or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_cuts_add(bool *changed_out, struct weft_buffer *cuts,
                                                       const struct weft_cut *cut);
-/// Merges another set. @param more Untrusted; must not point into `cuts`. @return as
-/// weft_cuts_add(), and WEFT_MALFORMED.
+/// Merges another set.
+/// @param more Untrusted; must not point into `cuts`.
+/// @return as weft_cuts_add(), and WEFT_MALFORMED.
 WEFT_API WEFT_MUST_USE enum weft_status weft_cuts_merge(bool *changed_out, struct weft_buffer *cuts,
                                                         const uint8_t *more, size_t more_size);
-/// Checks that a version contains nothing that was cut. @param version Untrusted. @return WEFT_OK,
-/// WEFT_CONFLICT (it does) or WEFT_MALFORMED.
+/// Checks that a version contains nothing that was cut.
+/// @param version Untrusted.
+/// @return WEFT_OK, WEFT_CONFLICT (it does) or WEFT_MALFORMED.
 WEFT_API WEFT_MUST_USE enum weft_status weft_cuts_check_version(const uint8_t *cuts, size_t size,
                                                                 const uint8_t *version,
                                                                 size_t version_size);
 
 /// Adds the cuts that follow from a delta: those of agents that refer to removed atoms in it. Does
-/// the same as weft_doc_apply_within(), but without a document. @param changed_out Set to true if
-/// there are any; otherwise untouched. @param delta Untrusted. @return WEFT_OK, WEFT_LIMIT, or as
-/// weft_doc_apply().
+/// the same as weft_doc_apply_within(), but without a document.
+/// @param changed_out Set to true if there are any; otherwise untouched.
+/// @param delta Untrusted.
+/// @return WEFT_OK, WEFT_LIMIT, or as weft_doc_apply().
 WEFT_API WEFT_MUST_USE enum weft_status weft_cuts_follow(bool *changed_out,
                                                          struct weft_buffer *cuts,
                                                          const uint8_t *delta, size_t delta_size);
@@ -68,9 +73,10 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_cuts_follow(bool *changed_out,
 #define WEFT_CHAIN_PART 1024 // atoms
 
 /// Computes the chain over the first `next` atoms of an agent. If two replicas get different
-/// results, they hold different branches. @return WEFT_OK; WEFT_NOT_FOUND if the agent has fewer
-/// atoms; WEFT_COLLECTED if `next` lies inside a part whose text was dropped, because only the hash
-/// of the whole part remains. This cannot happen at multiples of WEFT_CHAIN_PART. Cost: O(next).
+/// results, they hold different branches.
+/// @return WEFT_OK; WEFT_NOT_FOUND if the agent has fewer atoms; WEFT_COLLECTED if `next` lies
+/// inside a part whose text was dropped, because only the hash of the whole part remains. This
+/// cannot happen at multiples of WEFT_CHAIN_PART. Cost: O(next).
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_chain_at(uint8_t chain_out[32], struct weft_doc *doc, uint64_t agent, uint64_t next);
 
@@ -78,9 +84,11 @@ weft_doc_chain_at(uint8_t chain_out[32], struct weft_doc *doc, uint64_t agent, u
 #define WEFT_OVERLAP_ATOMS 16
 /// Appends `version`, but without the last WEFT_OVERLAP_ATOMS atoms of each agent that has more of
 /// them here. A delta since the result repeats these atoms, so the receiver can check that the new
-/// ones continue its own branch. @param own Shorten this agent in any case, because somebody else
-/// may have used its ids; 0 for none. @param version Untrusted. @return WEFT_OK, WEFT_MALFORMED or
-/// WEFT_NO_MEMORY.
+/// ones continue its own branch.
+/// @param own Shorten this agent in any case, because somebody else may have used its ids; 0 for
+/// none.
+/// @param version Untrusted.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_overlap(struct weft_buffer *out,
                                                          const struct weft_doc *doc, uint64_t own,
                                                          const uint8_t *version, size_t size);
@@ -116,26 +124,30 @@ weft_doc_apply_within(struct weft_apply_result *result_out, uint32_t *runs_cut_o
                       size_t delta_size);
 
 /// Checks whether a delta belongs to another branch: it has a different operation under an id that
-/// the document knows, or contains or refers to something that was cut. @param delta Untrusted.
-/// @param at_out The first such atom. @return WEFT_OK, WEFT_CONFLICT (it does), WEFT_MALFORMED,
-/// WEFT_UNSUPPORTED or WEFT_NO_MEMORY. Cost: O(k log n) for k runs, plus the size of known text.
+/// the document knows, or contains or refers to something that was cut.
+/// @param delta Untrusted.
+/// @param at_out The first such atom.
+/// @return WEFT_OK, WEFT_CONFLICT (it does), WEFT_MALFORMED, WEFT_UNSUPPORTED or WEFT_NO_MEMORY.
+/// Cost: O(k log n) for k runs, plus the size of known text.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_check_delta(struct weft_id *at_out, const struct weft_doc *doc, const uint8_t *cuts,
                      size_t cuts_size, const uint8_t *delta, size_t delta_size);
 
 /// Visits text in a delta that the document does not have under the same ids, because it is parked,
 /// was rejected, or differs. Each insert is visited from its first such character to its end.
-/// @param visit Receives the id of the first character. @param delta Untrusted. @return as
-/// weft_doc_check_delta(), but never WEFT_CONFLICT. Cost: as weft_doc_check_delta().
+/// @param visit Receives the id of the first character.
+/// @param delta Untrusted.
+/// @return as weft_doc_check_delta(), but never WEFT_CONFLICT. Cost: as weft_doc_check_delta().
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_visit_unlike(
     const struct weft_doc *doc, const uint8_t *delta, size_t delta_size,
     void (*visit)(void *context, struct weft_id id, const uint8_t *text, size_t size),
     void *context);
 
-/// Finds the cut that resolves a conflict between a document and a delta. @param at The atom that
-/// weft_doc_check_delta() found. @return WEFT_OK, WEFT_NOT_FOUND (the delta does not contain enough
-/// of its branch), WEFT_COLLECTED (the document no longer has enough of its own), or as
-/// weft_doc_apply(). Cost: as weft_doc_rebuild().
+/// Finds the cut that resolves a conflict between a document and a delta.
+/// @param at The atom that weft_doc_check_delta() found.
+/// @return WEFT_OK, WEFT_NOT_FOUND (the delta does not contain enough of its branch),
+/// WEFT_COLLECTED (the document no longer has enough of its own), or as weft_doc_apply(). Cost: as
+/// weft_doc_rebuild().
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_find_cut(struct weft_cut *cut_out,
                                                           struct weft_doc *doc, struct weft_id at,
                                                           const uint8_t *delta, size_t delta_size);

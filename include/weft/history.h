@@ -22,9 +22,10 @@
 extern "C" {
 #endif
 
-/// Appends the text at a version, as UTF-8. @param version Untrusted. @return WEFT_OK,
-/// WEFT_MALFORMED (not a version vector), WEFT_BEHIND (the document lacks some of its operations),
-/// WEFT_COLLECTED or WEFT_NO_MEMORY.
+/// Appends the text at a version, as UTF-8.
+/// @param version Untrusted.
+/// @return WEFT_OK, WEFT_MALFORMED (not a version vector), WEFT_BEHIND (the document lacks some of
+/// its operations), WEFT_COLLECTED or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_text_at(struct weft_buffer *out,
                                                          const struct weft_doc *doc,
                                                          const uint8_t *version, size_t size);
@@ -59,8 +60,10 @@ struct weft_diff_span {
 /// kept and the deleted spans together are the text before, the kept and the inserted ones the text
 /// after. Elements are matched by their ids, not by comparing text. Each span has a single author,
 /// so several of one kind may follow each other. Neither version needs to be the older one. `visit`
-/// must not change the document. @param before, after Untrusted. @return WEFT_OK, WEFT_MALFORMED,
-/// WEFT_BEHIND or WEFT_NO_MEMORY; after an error, nothing was visited.
+/// must not change the document.
+/// @param before, after Untrusted.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_BEHIND or WEFT_NO_MEMORY; after an error, nothing was
+/// visited.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_visit_diff(const struct weft_doc *doc, enum weft_unit unit, const uint8_t *before,
                     size_t before_size, const uint8_t *after, size_t after_size,
@@ -83,8 +86,9 @@ weft_doc_visit_blame(const struct weft_doc *doc, enum weft_unit unit, uint64_t i
                      uint64_t length,
                      bool (*visit)(void *context, const struct weft_blame_run *run), void *context);
 
-/// Does the same for the text at a version. @param version Untrusted. @return as
-/// weft_doc_visit_blame(), and WEFT_MALFORMED, WEFT_BEHIND or WEFT_NO_MEMORY.
+/// Does the same for the text at a version.
+/// @param version Untrusted.
+/// @return as weft_doc_visit_blame(), and WEFT_MALFORMED, WEFT_BEHIND or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_visit_blame_at(const struct weft_doc *doc, const uint8_t *version, size_t size,
                         enum weft_unit unit, uint64_t index, uint64_t length,
@@ -94,9 +98,10 @@ weft_doc_visit_blame_at(const struct weft_doc *doc, const uint8_t *version, size
 /// Restores the text of a version. The document's agent deletes what was not there and undeletes
 /// what was, so the text keeps its ids and authors. These are ordinary edits: other replicas merge
 /// them, weft_doc_delta_own() returns them, and after weft_undo_note() they can be undone.
-/// @param version Untrusted. @return WEFT_OK, or with the document unchanged: WEFT_MALFORMED,
-/// WEFT_BEHIND, WEFT_COLLECTED (text that should come back was dropped), WEFT_INVALID (no agent
-/// set), WEFT_LIMIT or WEFT_NO_MEMORY. Cost: as above, plus O(log n) for each piece that changes.
+/// @param version Untrusted.
+/// @return WEFT_OK, or with the document unchanged: WEFT_MALFORMED, WEFT_BEHIND, WEFT_COLLECTED
+/// (text that should come back was dropped), WEFT_INVALID (no agent set), WEFT_LIMIT or
+/// WEFT_NO_MEMORY. Cost: as above, plus O(log n) for each piece that changes.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_restore(struct weft_doc *doc,
                                                          const uint8_t *version, size_t size);
 
@@ -115,8 +120,8 @@ struct weft_collected {
 /// Some deleted text is kept: text that was ever undeleted, text of reserved agents, up to the last
 /// 127 atoms of each agent, and text shorter than the hashes that would replace it (64 bytes for
 /// 1,024 atoms).
-/// @param version Untrusted. Pass the current version to drop all deleted text. @return WEFT_OK, or
-/// with the document unchanged: WEFT_MALFORMED, WEFT_BEHIND or WEFT_NO_MEMORY.
+/// @param version Untrusted. Pass the current version to drop all deleted text.
+/// @return WEFT_OK, or with the document unchanged: WEFT_MALFORMED, WEFT_BEHIND or WEFT_NO_MEMORY.
 /// Cost: O(n + r + elements).
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_collect(struct weft_collected *collected_out,
                                                          struct weft_doc *doc,

@@ -45,8 +45,8 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_doc_set_label(struct weft_doc *doc,
 
 /// Visits all labels in the order in which they were set, until `visit` returns false. If a name
 /// was set twice at the same time, the operation with the greater (Lamport time, agent) wins.
-/// `visit` must not change the document. @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(r + l log l)
-/// for r runs and l labels.
+/// `visit` must not change the document.
+/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(r + l log l) for r runs and l labels.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_visit_labels(const struct weft_doc *doc,
                       bool (*visit)(void *context, const struct weft_label *label), void *context);
@@ -62,14 +62,15 @@ struct weft_author {
 };
 
 /// Names an agent. Do this once, with the agent's first edit: the first name wins, but a name that
-/// the agent gave itself takes precedence over one that others gave it. @return WEFT_OK, or with
-/// the document unchanged: WEFT_INVALID (not a valid name, agent 0, or no agent set), WEFT_LIMIT or
-/// WEFT_NO_MEMORY.
+/// the agent gave itself takes precedence over one that others gave it.
+/// @return WEFT_OK, or with the document unchanged: WEFT_INVALID (not a valid name, agent 0, or no
+/// agent set), WEFT_LIMIT or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_set_author(struct weft_doc *doc, uint64_t agent,
                                                             const uint8_t *name, size_t name_size);
 
 /// Visits all agents that have a name in ascending order, until `visit` returns false. `visit` must
-/// not change the document. @return WEFT_OK or WEFT_NO_MEMORY. Cost: as weft_doc_visit_labels().
+/// not change the document.
+/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: as weft_doc_visit_labels().
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_visit_authors(const struct weft_doc *doc,
                        bool (*visit)(void *context, const struct weft_author *author),

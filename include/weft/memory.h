@@ -36,15 +36,17 @@ struct weft_buffer {
     struct weft_allocator allocator;
 };
 
-/// Initialises an empty buffer without allocating anything. @param allocator Copied; NULL means
-/// weft_allocator_libc().
+/// Initialises an empty buffer without allocating anything.
+/// @param allocator Copied; NULL means weft_allocator_libc().
 WEFT_API void weft_buffer_init(struct weft_buffer *buffer, const struct weft_allocator *allocator);
 /// Frees the contents. The buffer can be used again.
 WEFT_API void weft_buffer_finish(struct weft_buffer *buffer);
-/// Allocates enough memory for `extra` more bytes. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Allocates enough memory for `extra` more bytes.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_buffer_reserve(struct weft_buffer *buffer,
                                                             size_t extra);
-/// Appends `size` bytes. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Appends `size` bytes.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_buffer_append(struct weft_buffer *buffer,
                                                            const void *bytes, size_t size);
 

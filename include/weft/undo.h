@@ -39,8 +39,9 @@ struct weft_undo_options {
     struct weft_undo_steps steps;           // copied: the steps to start with
 };
 
-/// Creates an undo history for the edits that `agent` makes from now on. @param options NULL means
-/// all defaults. @return WEFT_OK or WEFT_NO_MEMORY. The caller owns it: weft_undo_destroy().
+/// Creates an undo history for the edits that `agent` makes from now on.
+/// @param options NULL means all defaults.
+/// @return WEFT_OK or WEFT_NO_MEMORY. The caller owns it: weft_undo_destroy().
 WEFT_API WEFT_MUST_USE enum weft_status weft_undo_create(struct weft_undo **undo_out,
                                                          const struct weft_doc *doc, uint64_t agent,
                                                          const struct weft_undo_options *options);
@@ -54,8 +55,8 @@ WEFT_API struct weft_undo_steps weft_undo_steps(const struct weft_undo *undo);
 /// Records the agent's latest edit. Call it after each one. The edit joins the previous step if it
 /// continues at the same place without a pause. Steps that were undone can then no longer be
 /// redone. Does nothing if the agent has made no new operations.
-/// @param now_ms The time of any clock that never goes back. @return WEFT_OK or WEFT_NO_MEMORY.
-/// Cost: O(log n).
+/// @param now_ms The time of any clock that never goes back.
+/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(log n).
 WEFT_API WEFT_MUST_USE enum weft_status weft_undo_note(struct weft_undo *undo,
                                                        const struct weft_doc *doc, uint64_t now_ms);
 
@@ -67,7 +68,8 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_undo_note(struct weft_undo *undo,
 /// step is forgotten.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_undo_undo(struct weft_buffer *delta_out, struct weft_undo *undo, struct weft_doc *doc);
-/// Redoes the step that was undone last. @return as weft_undo_undo().
+/// Redoes the step that was undone last.
+/// @return as weft_undo_undo().
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_undo_redo(struct weft_buffer *delta_out, struct weft_undo *undo, struct weft_doc *doc);
 

@@ -27,8 +27,8 @@ enum weft_order {
     WEFT_ORDER_CONCURRENT, // each has something that the other lacks
 };
 
-/// Compares two vectors, which may be untrusted. @return WEFT_OK or WEFT_MALFORMED. Cost:
-/// O(agents).
+/// Compares two vectors, which may be untrusted.
+/// @return WEFT_OK or WEFT_MALFORMED. Cost: O(agents).
 WEFT_API WEFT_MUST_USE enum weft_status weft_version_compare(enum weft_order *order_out,
                                                              const uint8_t *a, size_t a_size,
                                                              const uint8_t *b, size_t b_size);

@@ -28,7 +28,8 @@ static inline void hex_encode(void *digits_out, const void *bytes, size_t size)
     }
 }
 
-/// Reads `size` bytes from twice as many characters. @return false if one of them is not a digit.
+/// Reads `size` bytes from twice as many characters.
+/// @return false if one of them is not a digit.
 static inline bool hex_decode(uint8_t *bytes_out, const void *digits, size_t size)
 {
     const uint8_t *at = digits;

@@ -71,7 +71,8 @@ static inline void list_remove(struct list *list, struct link *link)
     *link = (struct link){NULL, NULL};
 }
 
-/// Removes the first link. @return that link; NULL if the list is empty.
+/// Removes the first link.
+/// @return that link; NULL if the list is empty.
 static inline struct link *list_pop(struct list *list)
 {
     struct link *link = list->first;

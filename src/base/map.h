@@ -27,8 +27,8 @@ void map_init(struct map *map, const struct weft_allocator *allocator);
 void map_finish(struct map *map);
 /// Removes all entries. Keeps the memory, unless most of it was unused. Cost: O(entries).
 void map_clear(struct map *map);
-/// Reserves memory for `extra` more entries. @return false if memory runs out; nothing has changed
-/// then.
+/// Reserves memory for `extra` more entries.
+/// @return false if memory runs out; nothing has changed then.
 bool map_reserve(struct map *map, uint32_t extra);
 /// Returns the value of a key, or MAP_NONE.
 uint32_t map_find(const struct map *map, uint64_t key);

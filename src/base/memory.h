@@ -15,13 +15,15 @@ struct memory {
     size_t used; // currently allocated bytes
 };
 
-/// Initializes the counter. @param parent Copied; NULL means libc.
+/// Initializes the counter.
+/// @param parent Copied; NULL means libc.
 void memory_init(struct memory *memory, const struct weft_allocator *parent);
 
 /// Returns an allocator that uses the parent and counts in `memory`.
 struct weft_allocator memory_allocator(struct memory *memory);
 
-/// Allocates memory. `size` must not be 0. @return NULL if memory runs out.
+/// Allocates memory. `size` must not be 0.
+/// @return NULL if memory runs out.
 static inline void *memory_alloc(const struct weft_allocator *allocator, size_t size)
 {
     return allocator->resize(allocator->context, NULL, 0, size);
@@ -34,8 +36,8 @@ static inline void memory_free(const struct weft_allocator *allocator, void *old
         allocator->resize(allocator->context, old, old_size, 0);
 }
 
-/// Enlarges an array to at least `count_min` elements, by doubling it. @return false if memory runs
-/// out or the number is too large; the array is unchanged then.
+/// Enlarges an array to at least `count_min` elements, by doubling it.
+/// @return false if memory runs out or the number is too large; the array is unchanged then.
 bool memory_grow(const struct weft_allocator *allocator, void **array, uint32_t *capacity,
                  uint64_t count_min, size_t element_size);
 

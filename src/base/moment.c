@@ -56,7 +56,8 @@ static bool take_date(int64_t *ms_out, const char **at)
     return parts.tm_mon == (int)month - 1;
 }
 
-/// Reads a time of day. @param length_out Gets the length of the period that it names.
+/// Reads a time of day.
+/// @param length_out Gets the length of the period that it names.
 static bool take_clock(int64_t *ms_out, int64_t *length_out, const char **at)
 {
     unsigned hour;

@@ -56,8 +56,8 @@ void ordmap_finish(struct ordmap *map);
 /// ordmap_reserve() for cases in which memory may be missing.
 bool ordmap_grow(struct ordmap *map, uint64_t puts);
 
-/// Reserves memory for `puts` calls of ordmap_put(). @return false if memory runs out; nothing has
-/// changed then.
+/// Reserves memory for `puts` calls of ordmap_put().
+/// @return false if memory runs out; nothing has changed then.
 static inline bool ordmap_reserve(struct ordmap *map, uint64_t puts)
 {
     return (puts <= map->reserved_puts && map->nodes.count == map->reserved_nodes) ||
@@ -96,8 +96,8 @@ static inline uint32_t ordmap_value(const struct ordmap *map, struct ordmap_at a
 }
 
 /// Prepares an empty map for `count` entries. Set all of them next, in any order, by their position
-/// in the ascending order of keys. Then call ordmap_load_finish(). @return false if memory runs
-/// out; nothing has changed then.
+/// in the ascending order of keys. Then call ordmap_load_finish().
+/// @return false if memory runs out; nothing has changed then.
 bool ordmap_load(struct ordmap *map, uint32_t count);
 static inline void ordmap_load_entry(struct ordmap *map, uint32_t place, uint64_t key,
                                      uint32_t value)

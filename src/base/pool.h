@@ -52,8 +52,8 @@ static inline bool pool_has_room(const struct pool *pool, uint64_t extra)
     return extra <= pool->capacity - pool->count;
 }
 
-/// Reserves memory for `extra` more elements. @return false if memory runs out; nothing has changed
-/// then.
+/// Reserves memory for `extra` more elements.
+/// @return false if memory runs out; nothing has changed then.
 static inline bool pool_reserve(struct pool *pool, uint64_t extra)
 {
     return pool_has_room(pool, extra) || pool_grow(pool, extra);

@@ -14,7 +14,8 @@
 
 /// Writes `text` in quotes, with a backslash before each quote and backslash. Control characters
 /// stay unchanged, because the log escapes them. Text that does not fit is cut between two
-/// characters. @param size Of `out`, including its NUL; at least QUOTE_BYTES_MIN.
+/// characters.
+/// @param size Of `out`, including its NUL; at least QUOTE_BYTES_MIN.
 void quote_text(char *out, size_t size, struct span text);
 
 #endif

@@ -25,7 +25,8 @@ static inline int span_compare(struct span a, struct span b)
 }
 
 /// Removes everything up to and including the first separator from `rest`; all of it if there is
-/// none. @return the part before the separator.
+/// none.
+/// @return the part before the separator.
 static inline struct span span_split(struct span *rest, uint8_t separator)
 {
     if (rest->size == 0)

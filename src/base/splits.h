@@ -14,10 +14,14 @@
 
 enum { SPLITS_LEVELS_MAX = 12 }; // enough for any tree with 2^32 entries
 
-/// Computes the limits. @param edits Places where something is inserted. @param entries Total
-/// number of entries inserted there. @param leaves, inner Existing nodes. @param height Levels
-/// above the leaves. @param half_leaf, half F/2 - 1 of leaves and of inner nodes.
-/// @param leaf_splits_out The most new leaves. @return the most new inner nodes.
+/// Computes the limits.
+/// @param edits Places where something is inserted.
+/// @param entries Total number of entries inserted there.
+/// @param leaves, inner Existing nodes.
+/// @param height Levels above the leaves.
+/// @param half_leaf, half F/2 - 1 of leaves and of inner nodes.
+/// @param leaf_splits_out The most new leaves.
+/// @return the most new inner nodes.
 static inline uint64_t splits_max(uint64_t *leaf_splits_out, uint64_t edits, uint64_t entries,
                                   uint64_t leaves, uint64_t inner, uint32_t height,
                                   uint32_t half_leaf, uint32_t half)

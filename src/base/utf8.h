@@ -15,14 +15,15 @@ struct utf8_counts {
     uint64_t utf16; // code units
 };
 
-/// Checks and counts `text`. @return false if it is not UTF-8.
+/// Checks and counts `text`.
+/// @return false if it is not UTF-8.
 bool utf8_count(struct utf8_counts *counts_out, struct span text);
 
 /// Only checks `text`.
 bool utf8_is_valid(struct span text);
 
-/// Finds the size of the first `scalars` characters. The bytes may be invalid. @return false if
-/// they are not UTF-8, or if there are fewer characters.
+/// Finds the size of the first `scalars` characters. The bytes may be invalid.
+/// @return false if they are not UTF-8, or if there are fewer characters.
 bool utf8_take(uint64_t *size_out, struct span text, uint64_t scalars);
 
 /// The space that some characters take.

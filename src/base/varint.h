@@ -20,8 +20,9 @@ struct varint {
 /// Reads integers that do not fit into three bytes. Use varint_take() instead.
 struct varint varint_read_long(const uint8_t *data, size_t size);
 
-/// Reads an integer and removes it from the front of `input`. @return false, with `input`
-/// unchanged, if it is incomplete, has more than 64 bits or is not in its shortest form.
+/// Reads an integer and removes it from the front of `input`.
+/// @return false, with `input` unchanged, if it is incomplete, has more than 64 bits or is not in
+/// its shortest form.
 static inline bool varint_take(uint64_t *value_out, struct span *input)
 {
     if (input->size > 0 && input->data[0] < 0x80) {
@@ -76,18 +77,22 @@ struct varint_input {
     uint8_t rest[2 * VARINT_ROOM];
 };
 
-/// Starts to read. @param bytes Borrowed. @return the position of the first integer.
+/// Starts to read.
+/// @param bytes Borrowed.
+/// @return the position of the first integer.
 const uint8_t *varint_begin(struct varint_input *input, struct span bytes);
 /// varint_go_on() for positions near the end.
 const uint8_t *varint_go_on_near(struct varint_input *input, const uint8_t *at);
 /// Makes sure that VARINT_ROOM bytes can be read at `at`, which must be at most VARINT_ROOM after
-/// the position of the last call. @return where to continue; NULL: the input ended earlier.
+/// the position of the last call.
+/// @return where to continue; NULL: the input ended earlier.
 static inline const uint8_t *varint_go_on(struct varint_input *input, const uint8_t *at)
 {
     return at <= input->near ? at : varint_go_on_near(input, at);
 }
 
-/// Writes `value`, at most VARINT_SIZE_MAX bytes. @return the number of bytes.
+/// Writes `value`, at most VARINT_SIZE_MAX bytes.
+/// @return the number of bytes.
 static inline size_t varint_put(uint8_t *out, uint64_t value)
 {
     size_t size = 0;

@@ -27,7 +27,8 @@ struct cluster_ids {
 
 /// Adds an id. Drops the newest one if there are more than CLUSTER_IDS_MAX.
 void cluster_ids_add(struct cluster_ids *ids, const uint8_t id[CLUSTER_ID_SIZE]);
-/// Adds all of `others`. @return Whether that changed `ids`.
+/// Adds all of `others`.
+/// @return Whether that changed `ids`.
 bool cluster_ids_merge(struct cluster_ids *ids, const struct cluster_ids *others);
 bool cluster_ids_equal(const struct cluster_ids *a, const struct cluster_ids *b);
 

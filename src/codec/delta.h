@@ -65,9 +65,10 @@ struct delta_reader {
     struct weft_allocator allocator;
 };
 
-/// Opens a delta. @param bytes Borrowed as long as the reader is used. @param allocator Used if
-/// there are more than DELTA_AGENTS_INLINE agents. @return WEFT_OK, WEFT_MALFORMED,
-/// WEFT_UNSUPPORTED or WEFT_NO_MEMORY.
+/// Opens a delta.
+/// @param bytes Borrowed as long as the reader is used.
+/// @param allocator Used if there are more than DELTA_AGENTS_INLINE agents.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED or WEFT_NO_MEMORY.
 enum weft_status delta_reader_init(struct delta_reader *reader,
                                    const struct weft_allocator *allocator, struct span bytes);
 void delta_reader_finish(struct delta_reader *reader);
@@ -78,19 +79,21 @@ uint64_t delta_count_rows(struct span bytes);
 /// Reads the next run. Its text is borrowed from the bytes. The text of an insert or undelete is
 /// valid UTF-8 with `length` characters, unless it is stored separately. A run of kind
 /// WEFT_RUN_COLLECTED has valid text with gaps, each in a part whose hash came earlier in this
-/// delta. @param run Undefined after WEFT_MALFORMED. @return WEFT_OK, WEFT_MALFORMED, or
-/// WEFT_NOT_FOUND after the last run.
+/// delta.
+/// @param run Undefined after WEFT_MALFORMED.
+/// @return WEFT_OK, WEFT_MALFORMED, or WEFT_NOT_FOUND after the last run.
 enum weft_status delta_reader_next(struct delta_reader *reader, struct weft_run *run);
 
 /// Makes the run that was just read, of kind WEFT_RUN_COLLECTED, independent of the runs before it:
-/// copies its text, together with the hash that it needs. @param text An empty buffer that must
-/// live as long as the run. @return WEFT_OK or WEFT_NO_MEMORY.
+/// copies its text, together with the hash that it needs.
+/// @param text An empty buffer that must live as long as the run.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 enum weft_status delta_reader_detach(const struct delta_reader *reader, struct weft_run *run,
                                      struct weft_buffer *text);
 
-/// Reads the most common delta: a keystroke, or another single insert or delete. @param run
-/// Undefined after false. @return false if it is something else or malformed; use delta_check() to
-/// find out.
+/// Reads the most common delta: a keystroke, or another single insert or delete.
+/// @param run Undefined after false.
+/// @return false if it is something else or malformed; use delta_check() to find out.
 bool delta_read_one(struct weft_run *run, struct span bytes);
 
 /// The contents of a whole delta.
@@ -100,8 +103,9 @@ struct delta_totals {
     uint64_t lamport; // the greatest of any atom
 };
 
-/// Checks a whole delta. @param text_apart Whether its text must be stored separately. @return as
-/// delta_reader_init().
+/// Checks a whole delta.
+/// @param text_apart Whether its text must be stored separately.
+/// @return as delta_reader_init().
 enum weft_status delta_check(struct delta_totals *totals_out,
                              const struct weft_allocator *allocator, struct span bytes,
                              bool text_apart);
@@ -144,9 +148,11 @@ struct delta_writer {
 /// Initializes a writer. Allocates nothing.
 void delta_writer_init(struct delta_writer *writer, const struct weft_allocator *allocator);
 void delta_writer_finish(struct delta_writer *writer);
-/// Starts a new delta. @param text_apart Leave out the text of inserts.
+/// Starts a new delta.
+/// @param text_apart Leave out the text of inserts.
 void delta_writer_begin(struct delta_writer *writer, bool text_apart);
-/// Adds atoms [first, end) of a row. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Adds atoms [first, end) of a row.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 enum weft_status delta_writer_add(struct delta_writer *writer, const struct rga *rga,
                                   const struct op *op, uint32_t first, uint32_t end);
 /// Adds the text of the last row, an undelete, or a part of this text.
@@ -157,7 +163,8 @@ uint32_t delta_writer_fitting(const struct rga *rga, const struct op *op, uint32
                               size_t size);
 /// Returns the greatest size that the delta can have.
 size_t delta_writer_size(const struct delta_writer *writer);
-/// Appends the delta, or nothing if no row was added. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Appends the delta, or nothing if no row was added.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 enum weft_status delta_writer_end(struct delta_writer *writer, const struct rga *rga,
                                   struct weft_buffer *out);
 

@@ -35,10 +35,12 @@ static inline size_t pack_left(const struct pack_reader *reader)
     return (size_t)(reader->end - reader->at);
 }
 
-/// Reads an array's head. @return its number of elements; 0 on failure. A count greater than the
-/// remaining bytes is a failure.
+/// Reads an array's head.
+/// @return its number of elements; 0 on failure. A count greater than the remaining bytes is a
+/// failure.
 uint32_t pack_read_array(struct pack_reader *reader);
-/// Reads a map's head. @return its number of pairs, with the same limit.
+/// Reads a map's head.
+/// @return its number of pairs, with the same limit.
 uint32_t pack_read_map(struct pack_reader *reader);
 uint64_t pack_read_u64(struct pack_reader *reader);
 /// Fails for values above 32 bits.
@@ -49,9 +51,11 @@ struct span pack_read_str(struct pack_reader *reader);
 struct span pack_read_bin(struct pack_reader *reader);
 /// Reads a bin or a str. Borrows the bytes.
 struct span pack_read_bytes(struct pack_reader *reader);
-/// Reads a bin of exactly `size` bytes. @return NULL on failure.
+/// Reads a bin of exactly `size` bytes.
+/// @return NULL on failure.
 const uint8_t *pack_read_fixed(struct pack_reader *reader, size_t size);
-/// Skips a nil if it comes next. @return whether it did.
+/// Skips a nil if it comes next.
+/// @return whether it did.
 bool pack_take_nil(struct pack_reader *reader);
 /// For a nil, `data` is NULL.
 struct span pack_read_bin_or_nil(struct pack_reader *reader);
@@ -71,7 +75,8 @@ struct pack_writer {
 };
 
 struct pack_writer pack_writer_begin(struct weft_buffer *out);
-/// Ends writing. @return WEFT_OK, or WEFT_NO_MEMORY; then the buffer is unchanged.
+/// Ends writing.
+/// @return WEFT_OK, or WEFT_NO_MEMORY; then the buffer is unchanged.
 WEFT_MUST_USE enum weft_status pack_writer_end(struct pack_writer *writer);
 
 void pack_array(struct pack_writer *writer, uint32_t count);

@@ -154,8 +154,8 @@ struct peer_message {
     bool more;               // RANGE, DOCUMENT: there is more, ask again
 };
 
-/// Decodes a message. @return WEFT_OK, WEFT_MALFORMED, or WEFT_UNSUPPORTED for an unknown type or
-/// version.
+/// Decodes a message.
+/// @return WEFT_OK, WEFT_MALFORMED, or WEFT_UNSUPPORTED for an unknown type or version.
 WEFT_MUST_USE enum weft_status peer_decode(struct peer_message *message_out, struct span bytes);
 
 // Encoding: begin a message, append its lists in the order of the table, and end it. The functions

@@ -56,7 +56,8 @@ struct record_key record_key_recovery(struct span document, const struct weft_ep
                                       uint64_t part);
 /// Later times give lesser keys.
 struct record_key record_key_recent(uint64_t wall_ms, struct span document);
-/// Decodes keys. @return whether the key belongs to that table. Spans borrow from it.
+/// Decodes keys.
+/// @return whether the key belongs to that table. Spans borrow from it.
 bool record_key_u64_decode(uint64_t *number_out, struct span key);
 bool record_key_change_decode(uint64_t *number_out, struct span *document_out, struct span key);
 bool record_key_recovery_decode(struct span *document_out, struct weft_epoch *epoch_out,
@@ -92,7 +93,8 @@ struct record_entry {
 };
 WEFT_MUST_USE enum weft_status record_entry_encode(struct weft_buffer *out,
                                                    const struct record_entry *entry);
-/// Decodes an entry. @return WEFT_OK, WEFT_MALFORMED, or WEFT_UNSUPPORTED for an unknown kind.
+/// Decodes an entry.
+/// @return WEFT_OK, WEFT_MALFORMED, or WEFT_UNSUPPORTED for an unknown kind.
 WEFT_MUST_USE enum weft_status record_entry_decode(struct record_entry *entry_out,
                                                    struct span value);
 

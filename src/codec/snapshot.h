@@ -18,11 +18,13 @@
 
 enum { SNAPSHOT_VERSION = 1 };
 
-/// Appends the three parts. On failure, all three are unchanged. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Appends the three parts. On failure, all three are unchanged.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 enum weft_status snapshot_encode(struct weft_buffer *structure, struct weft_buffer *text,
                                  struct weft_buffer *tombs, struct rga *rga);
 
-/// Reads the epoch. @return WEFT_OK, WEFT_MALFORMED or WEFT_UNSUPPORTED.
+/// Reads the epoch.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_UNSUPPORTED.
 enum weft_status snapshot_epoch(struct weft_epoch *epoch_out, const struct weft_snapshot *snapshot);
 
 /// Fills an empty sequence, whose epoch must be set. After a failure, it can only be freed.

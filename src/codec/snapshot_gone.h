@@ -17,8 +17,8 @@
 
 #include "codec/snapshot.h"
 
-/// Appends this description to the tombs, or nothing if all text is here. @return WEFT_OK or
-/// WEFT_NO_MEMORY: nothing was appended.
+/// Appends this description to the tombs, or nothing if all text is here.
+/// @return WEFT_OK or WEFT_NO_MEMORY: nothing was appended.
 enum weft_status snapshot_put_gone(struct weft_buffer *tombs, struct rga *rga);
 
 /// The description of collected text in a snapshot.
@@ -32,12 +32,13 @@ struct snapshot_gone {
     struct weft_buffer tombs;   // with a character for each element
 };
 
-/// Reads the description. @param snapshot Borrowed. @return WEFT_OK; WEFT_MALFORMED or
-/// WEFT_NO_MEMORY: nothing needs to be freed then.
+/// Reads the description.
+/// @param snapshot Borrowed.
+/// @return WEFT_OK; WEFT_MALFORMED or WEFT_NO_MEMORY: nothing needs to be freed then.
 enum weft_status snapshot_gone_open(struct snapshot_gone *gone,
                                     const struct weft_snapshot *snapshot, struct rga *rga);
-/// Drops the text that was collected, after the snapshot was read. @return WEFT_OK, WEFT_MALFORMED
-/// or WEFT_NO_MEMORY: the sequence can only be freed then.
+/// Drops the text that was collected, after the snapshot was read.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY: the sequence can only be freed then.
 enum weft_status snapshot_gone_drop(const struct snapshot_gone *gone, struct rga *rga);
 void snapshot_gone_finish(struct snapshot_gone *gone, struct rga *rga);
 

@@ -45,11 +45,12 @@ static inline const struct times_mark *times_at(const struct times *times, size_
     return (const struct times_mark *)(const void *)times->marks.data + index;
 }
 
-/// Notes that operations [from, next) of an agent arrived at a certain second. @return WEFT_OK or
-/// WEFT_NO_MEMORY: nothing was noted then.
+/// Notes that operations [from, next) of an agent arrived at a certain second.
+/// @return WEFT_OK or WEFT_NO_MEMORY: nothing was noted then.
 WEFT_MUST_USE enum weft_status times_note(struct times *times, uint64_t agent, uint64_t from,
                                           uint64_t next, uint64_t second);
-/// The same for all operations of a delta. @param delta Untrusted; malformed ones are ignored.
+/// The same for all operations of a delta.
+/// @param delta Untrusted; malformed ones are ignored.
 WEFT_MUST_USE enum weft_status times_note_delta(struct times *times, struct span delta,
                                                 uint64_t second);
 /// Returns when an operation arrived; 0 if unknown.
@@ -58,10 +59,12 @@ uint64_t times_of(const struct times *times, uint64_t agent, uint64_t seq);
 /// Returns when the latest operation arrived; 0 if no time is known.
 uint64_t times_newest(const struct times *times);
 
-/// Appends the encoded table. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Appends the encoded table.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status times_encode(struct weft_buffer *out, const struct times *times);
-/// Adds an encoded table. @param bytes Untrusted. @return WEFT_OK, WEFT_MALFORMED or
-/// WEFT_NO_MEMORY, after which a part of it may have been added.
+/// Adds an encoded table.
+/// @param bytes Untrusted.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY, after which a part of it may have been added.
 WEFT_MUST_USE enum weft_status times_merge(struct times *times, struct span bytes);
 
 #endif

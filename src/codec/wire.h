@@ -145,11 +145,13 @@ struct wire_message {
     uint32_t delta_count;
 };
 
-/// Decodes a message. @return WEFT_OK, WEFT_MALFORMED, or WEFT_UNSUPPORTED for an unknown type. On
-/// failure, `message_out` may be partly filled. Cost: O(elements).
+/// Decodes a message.
+/// @return WEFT_OK, WEFT_MALFORMED, or WEFT_UNSUPPORTED for an unknown type. On failure,
+/// `message_out` may be partly filled. Cost: O(elements).
 WEFT_MUST_USE enum weft_status wire_decode(struct wire_message *message_out, struct span bytes);
 
-/// Appends the message. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Appends the message.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status wire_encode(struct weft_buffer *out,
                                            const struct wire_message *message);
 

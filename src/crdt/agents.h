@@ -49,7 +49,8 @@ static inline uint32_t agents_find(struct agents *agents, uint64_t id)
     const struct agent_found *found = &agents->cached[id % AGENTS_CACHED];
     return id == found->id && id != 0 ? found->index : agents_find_far(agents, id);
 }
-/// Adds a new agent. Call agents_reserve() first. @return its index.
+/// Adds a new agent. Call agents_reserve() first.
+/// @return its index.
 uint32_t agents_add(struct agents *agents, uint64_t id);
 
 static inline struct agent *agents_at(const struct agents *agents, uint32_t index)
@@ -58,7 +59,8 @@ static inline struct agent *agents_at(const struct agents *agents, uint32_t inde
 }
 
 /// Prepares an empty table for `count` agents. Set all their ids next, in ascending order, then
-/// call agents_load_finish(). @return false if memory runs out.
+/// call agents_load_finish().
+/// @return false if memory runs out.
 bool agents_load(struct agents *agents, uint32_t count);
 static inline void agents_load_id(struct agents *agents, uint32_t index, uint64_t id)
 {

@@ -35,19 +35,21 @@ struct chain {
 /// out.
 const struct chain *chain_update(struct rga *rga, uint32_t agent);
 
-/// Computes the chain over an agent's first `next` atoms, which must be here. @return false if that
-/// is impossible, because `next` is inside a part with collected text. Cost: O(next).
+/// Computes the chain over an agent's first `next` atoms, which must be here.
+/// @return false if that is impossible, because `next` is inside a part with collected text. Cost:
+/// O(next).
 bool chain_over(struct rga *rga, uint32_t agent, uint32_t next, uint8_t chain_out[HASH_SIZE]);
 
 /// Discards what was computed for an agent, because the hashes of its text have changed.
 void chain_forget(struct rga *rga, uint32_t agent);
 
-/// Computes the hash of all text inserted in a part. All its atoms must be here. @return false if
-/// it is unknown.
+/// Computes the hash of all text inserted in a part. All its atoms must be here.
+/// @return false if it is unknown.
 bool chain_text(uint8_t out[HASH_SIZE], struct rga *rga, struct sums_part part);
 
 /// Computes the digest of the document. It differs from all others as long as an element has no
-/// text although no delete names it. @return false if memory runs out.
+/// text although no delete names it.
+/// @return false if memory runs out.
 bool chain_digest(struct weft_digest *digest_out, struct rga *rga);
 
 #endif

@@ -22,7 +22,8 @@ struct covers {
 /// Initializes empty counts. Allocates nothing.
 void covers_init(struct covers *covers, const struct weft_allocator *allocator);
 void covers_finish(struct covers *covers);
-/// Reserves memory for `runs` deletes or undeletes. @return false if memory runs out.
+/// Reserves memory for `runs` deletes or undeletes.
+/// @return false if memory runs out.
 bool covers_reserve(struct covers *covers, uint64_t runs);
 void covers_trim(struct covers *covers);
 
@@ -34,8 +35,8 @@ struct covers_range {
 };
 /// Makes steps begin at both ends of a range. Call covers_reserve() first.
 void covers_cut(struct ordmap *steps, struct covers_range range);
-/// Returns the value of the step at `first`, and how far into the range it is valid. @param end_out
-/// At most the end of the range. The range must not be empty, and must begin a step.
+/// Returns the value of the step at `first`, and how far into the range it is valid.
+/// @param end_out At most the end of the range. The range must not be empty, and must begin a step.
 uint32_t *covers_step(const struct ordmap *steps, struct covers_range range, uint32_t *end_out);
 
 /// Returns the value at the start of a range, which must not be empty but may begin anywhere.

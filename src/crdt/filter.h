@@ -27,16 +27,18 @@ struct filter {
 };
 
 /// Initializes an empty version. The sequence must be settled, and must not change until
-/// filter_finish(). @return false if memory runs out; nothing needs to be freed then.
+/// filter_finish().
+/// @return false if memory runs out; nothing needs to be freed then.
 bool filter_init(struct filter *filter, struct rga *rga);
 /// Initializes the current version. Allocates nothing, and needs no filter_build().
 void filter_init_now(struct filter *filter, struct rga *rga);
 void filter_finish(struct filter *filter);
 
-/// Adds an agent's atoms below `next` to the version. @return false if there are fewer.
+/// Adds an agent's atoms below `next` to the version.
+/// @return false if there are fewer.
 bool filter_admit(struct filter *filter, uint64_t agent, uint64_t next);
-/// Reads the deletes of the version. @return false if memory runs out. Cost: O(log rows of
-/// deletes), and finding their targets.
+/// Reads the deletes of the version.
+/// @return false if memory runs out. Cost: O(log rows of deletes), and finding their targets.
 bool filter_build(struct filter *filter);
 
 /// Returns the end of the atoms of a row that belong to the version: [op->seq, end). Not allowed
@@ -53,8 +55,9 @@ struct filter_piece {
 };
 
 /// Returns how many of `length` elements of a slot, from `iv` on, are in the same state as the
-/// first one. @param present Whether the slot is visible now. @param visible_out For the first
-/// element.
+/// first one.
+/// @param present Whether the slot is visible now.
+/// @param visible_out For the first element.
 uint32_t filter_see(const struct filter *filter, const struct op *op, uint32_t iv, uint32_t length,
                     bool present, bool *visible_out);
 
@@ -64,9 +67,11 @@ struct filter_walk {
     struct tree_at at;
 };
 
-/// Starts at the beginning. @param b NULL: only one filter.
+/// Starts at the beginning.
+/// @param b NULL: only one filter.
 struct filter_walk filter_walk_start(const struct filter *a, const struct filter *b);
-/// Reads the next piece. @return false at the end.
+/// Reads the next piece.
+/// @return false at the end.
 bool filter_walk_next(struct filter_walk *walk, struct filter_piece *piece_out);
 
 #endif

@@ -53,16 +53,18 @@ static inline struct gaps_reader gaps_reader_make(struct span text, uint64_t seq
     return (struct gaps_reader){.rest = text, .seq = seq, .end = seq + length};
 }
 
-/// Reads a token of at most `length` elements. When seq == end, all have been read. @return false
-/// if the token is invalid. Do not call this at the end.
+/// Reads a token of at most `length` elements. When seq == end, all have been read.
+/// @return false if the token is invalid. Do not call this at the end.
 bool gaps_take(struct gaps_reader *reader, uint32_t length, struct gaps_token *token_out);
 
-/// Writes the hash of a part. @return the number of bytes.
+/// Writes the hash of a part.
+/// @return the number of bytes.
 size_t gaps_put_sum(uint8_t out[GAPS_SUM_SIZE_MAX], uint64_t first, bool chunk,
                     const uint8_t hash[HASH_SIZE]);
 
 /// Appends elements [first, end) of a valid text, counted from the reader's position, with the
-/// hashes that their gaps need. @return WEFT_OK or WEFT_NO_MEMORY.
+/// hashes that their gaps need.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 enum weft_status gaps_slice(struct weft_buffer *out, struct gaps_reader reader, uint32_t first,
                             uint32_t end);
 
@@ -75,8 +77,8 @@ struct gaps_totals {
 };
 struct gaps_totals gaps_count(struct gaps_reader reader);
 
-/// Skips elements of a valid text, and the hashes before and between them. @param sum Called for
-/// each hash; may be NULL.
+/// Skips elements of a valid text, and the hashes before and between them.
+/// @param sum Called for each hash; may be NULL.
 void gaps_skip(struct gaps_reader *reader, uint32_t length,
                void (*sum)(void *context, const struct gaps_token *token), void *context);
 

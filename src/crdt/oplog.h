@@ -51,22 +51,26 @@ struct oplog {
 /// Initializes an empty log. Allocates nothing.
 void oplog_init(struct oplog *log, const struct weft_allocator *allocator);
 void oplog_finish(struct oplog *log);
-/// Reserves memory. @param stretches Stretches of consecutive rows of one agent.
+/// Reserves memory.
+/// @param stretches Stretches of consecutive rows of one agent.
 bool oplog_reserve(struct oplog *log, uint64_t rows, uint64_t stretches);
 bool oplog_reserve_payloads(struct oplog *log, uint64_t count, uint64_t bytes);
-/// Until oplog_hints_end(), notes each appended row where it will be looked for. @param rows, atoms
-/// Roughly how many there will be. @return false if memory runs out.
+/// Until oplog_hints_end(), notes each appended row where it will be looked for.
+/// @param rows, atoms Roughly how many there will be.
+/// @return false if memory runs out.
 bool oplog_hints_begin(struct oplog *log, uint64_t rows, uint64_t atoms);
 void oplog_hints_end(struct oplog *log);
 /// Returns the place of the hint for an atom's row.
 const uint32_t *oplog_hint(struct oplog *log, uint32_t agent, uint32_t seq);
-/// Copies `payload` to the log. Call oplog_reserve_payloads() first. @return its number.
+/// Copies `payload` to the log. Call oplog_reserve_payloads() first.
+/// @return its number.
 uint32_t oplog_add_payload(struct oplog *log, struct span payload);
 /// Makes the last row known to oplog_find(), if it begins a stretch or if many rows are appended.
 void oplog_note(struct oplog *log, uint32_t row);
 /// Makes rows known to oplog_find() that were loaded and not appended. They must be one array.
 /// @param stretches For each agent, how many of its rows follow a row of another agent;
-/// overwritten. @return false if memory runs out.
+/// overwritten.
+/// @return false if memory runs out.
 bool oplog_load_starts(struct oplog *log, uint32_t *stretches, uint32_t agents);
 /// oplog_find() for an atom that is not in the last row found.
 uint32_t oplog_find_far(struct oplog *log, uint32_t agent, uint32_t seq);
@@ -98,7 +102,8 @@ static inline struct op *oplog_next(const struct oplog *log)
     return oplog_at(log, log->ops.count);
 }
 
-/// Adds the row at oplog_next() to the log. @return its index.
+/// Adds the row at oplog_next() to the log.
+/// @return its index.
 static inline uint32_t oplog_append(struct oplog *log)
 {
     const struct op *last = oplog_last(log);

@@ -46,7 +46,8 @@ void parking_init(struct parking *parking, const struct weft_allocator *allocato
 void parking_finish(struct parking *parking);
 
 /// Copies a run that waits for atom `missing`. If it is already here, returns WEFT_OK without
-/// another copy. @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
+/// another copy.
+/// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
 enum weft_status parking_add(struct parking *parking, const struct weft_run *run,
                              struct weft_id missing);
 

@@ -124,7 +124,8 @@ enum rga_outcome {
     RGA_NO_MEMORY, // only from rga_apply_alone(): nothing changed
 };
 
-/// Initializes a sequence. Allocates nothing. @param options NULL means all defaults.
+/// Initializes a sequence. Allocates nothing.
+/// @param options NULL means all defaults.
 /// @param allocator For everything that the sequence holds.
 void rga_init(struct rga *rga, const struct weft_doc_options *options,
               const struct weft_allocator *allocator);
@@ -154,7 +155,8 @@ struct rga_need {
 };
 /// Adds what a run needs, except `agents` and `stretches`.
 void rga_need_run(struct rga_need *need, const struct weft_run *run);
-/// Reserves memory. @return false if memory runs out; the document is unchanged then.
+/// Reserves memory.
+/// @return false if memory runs out; the document is unchanged then.
 bool rga_reserve(struct rga *rga, const struct rga_need *need);
 /// Frees what is left of large reservations.
 void rga_trim(struct rga *rga);
@@ -190,8 +192,8 @@ struct rga_batch {
     uint64_t bytes;    // size of their text
 };
 /// Reserves memory for all edits. Until rga_batch_end(), they reserve nothing themselves and can
-/// only fail because of invalid positions. @return WEFT_OK, WEFT_INVALID, WEFT_LIMIT or
-/// WEFT_NO_MEMORY.
+/// only fail because of invalid positions.
+/// @return WEFT_OK, WEFT_INVALID, WEFT_LIMIT or WEFT_NO_MEMORY.
 enum weft_status rga_batch_begin(struct rga *rga, const struct rga_batch *batch);
 void rga_batch_end(struct rga *rga);
 
@@ -205,8 +207,9 @@ enum weft_status rga_undo(struct rga *rga, uint32_t agent, uint32_t first, uint3
 
 struct filter; // crdt/filter.h, after filter_build()
 /// Changes the text back to a version, with edits of the local agent: deletes what the version did
-/// not show, and undeletes what it did. @return WEFT_OK; or, with nothing changed: WEFT_INVALID (no
-/// agent set), WEFT_COLLECTED (text to restore was collected), WEFT_LIMIT or WEFT_NO_MEMORY.
+/// not show, and undeletes what it did.
+/// @return WEFT_OK; or, with nothing changed: WEFT_INVALID (no agent set), WEFT_COLLECTED (text to
+/// restore was collected), WEFT_LIMIT or WEFT_NO_MEMORY.
 enum weft_status rga_restore(struct rga *rga, const struct filter *filter);
 
 /// How much was freed.
@@ -215,19 +218,22 @@ struct rga_collected {
     uint64_t bytes;
 };
 /// Drops the text of elements that are deleted at a version, with the exceptions in
-/// docs/internals/crdt.md, *What is collected*. @param filter After filter_build(). @return
-/// WEFT_OK, or WEFT_NO_MEMORY: nothing changed. Cost: O(elements + rows).
+/// docs/internals/crdt.md, *What is collected*.
+/// @param filter After filter_build().
+/// @return WEFT_OK, or WEFT_NO_MEMORY: nothing changed. Cost: O(elements + rows).
 enum weft_status rga_collect(struct rga *rga, const struct filter *filter,
                              struct rga_collected *collected_out);
-/// Counts the elements without text that no delete names. @return false if memory runs out. Cost:
-/// O(1) as long as there are none, otherwise O(elements + rows).
+/// Counts the elements without text that no delete names.
+/// @return false if memory runs out. Cost: O(1) as long as there are none, otherwise O(elements +
+/// rows).
 bool rga_count_lacking(struct rga *rga, uint64_t *count_out);
-/// Visits these elements as ascending ranges of iv, until `visit` returns false. @return false if
-/// it did, or if memory runs out.
+/// Visits these elements as ascending ranges of iv, until `visit` returns false.
+/// @return false if it did, or if memory runs out.
 bool rga_visit_lacking(struct rga *rga, bool (*visit)(void *context, uint32_t iv, uint32_t length),
                        void *context);
-/// Deletes these elements, as an edit of the local agent. @return WEFT_OK; or, with nothing
-/// changed: WEFT_INVALID (no agent set), WEFT_LIMIT or WEFT_NO_MEMORY.
+/// Deletes these elements, as an edit of the local agent.
+/// @return WEFT_OK; or, with nothing changed: WEFT_INVALID (no agent set), WEFT_LIMIT or
+/// WEFT_NO_MEMORY.
 enum weft_status rga_delete_lacking(struct rga *rga);
 /// Returns whether elements without text satisfy invariants L8 and L9, and whether elements marked
 /// as such really have no text.
@@ -237,12 +243,14 @@ bool rga_part_lacks(struct rga *rga, struct sums_part part);
 /// Returns whether all of these known elements have their text.
 bool rga_has_text(struct rga *rga, struct covers_range elements);
 
-/// Applies a run of any agent. Memory must be reserved. @param atoms_out New atoms, for
-/// RGA_APPLIED. @param missing_out An atom that it waits for, for RGA_MISSING.
+/// Applies a run of any agent. Memory must be reserved.
+/// @param atoms_out New atoms, for RGA_APPLIED.
+/// @param missing_out An atom that it waits for, for RGA_MISSING.
 enum rga_outcome rga_apply(struct rga *rga, const struct weft_run *run, uint32_t *atoms_out,
                            struct weft_id *missing_out);
 
-/// Like rga_apply(), but reserves the memory itself. @return also RGA_NO_MEMORY: nothing changed.
+/// Like rga_apply(), but reserves the memory itself.
+/// @return also RGA_NO_MEMORY: nothing changed.
 static inline enum rga_outcome rga_apply_alone(struct rga *rga, const struct weft_run *run,
                                                uint32_t *atoms_out, struct weft_id *missing_out);
 /// rga_apply_alone() for anything except one more keystroke.
@@ -257,7 +265,8 @@ struct rga_named {
 };
 /// Starts with the targets of atoms [first, end) of an undelete row, given as offsets.
 struct rga_named rga_named_make(const struct op *op, uint32_t first, uint32_t end);
-/// Returns the next elements with consecutive, ascending iv. @return false at the end.
+/// Returns the next elements with consecutive, ascending iv.
+/// @return false at the end.
 bool rga_named_next(struct rga *rga, struct rga_named *named, uint32_t *iv_out,
                     uint32_t *length_out);
 
@@ -273,8 +282,8 @@ uint32_t rga_find_element(struct rga *rga, struct weft_id id);
 /// Returns the place of an element in row `row`.
 struct tree_at rga_locate(struct rga *rga, uint32_t row, uint32_t seq);
 
-/// Checks every invariant; docs/internals/crdt.md numbers them. Allocates memory. @return NULL, or
-/// a sentence about the first one that is violated. Cost: O(n log n).
+/// Checks every invariant; docs/internals/crdt.md numbers them. Allocates memory.
+/// @return NULL, or a sentence about the first one that is violated. Cost: O(n log n).
 const char *rga_check(struct rga *rga);
 
 /// Tells the observer, if there is one.

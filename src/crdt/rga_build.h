@@ -28,8 +28,10 @@ struct rga_build {
 /// Returns whether building is worthwhile: enough runs, an empty sequence, and no observer.
 bool rga_build_fits(const struct rga *rga, const struct rga_need *need);
 
-/// Makes rga_apply() leave out the tree from now on. @param need What was reserved, without gaps.
-/// @param atoms Atoms of all runs. @return false if memory runs out; nothing has changed then.
+/// Makes rga_apply() leave out the tree from now on.
+/// @param need What was reserved, without gaps.
+/// @param atoms Atoms of all runs.
+/// @return false if memory runs out; nothing has changed then.
 bool rga_build_begin(struct rga *rga, struct rga_build *build, const struct rga_need *need,
                      uint64_t atoms);
 
@@ -40,7 +42,8 @@ void rga_build_fetch(struct rga *rga, const struct weft_run *runs, uint32_t coun
 /// Builds the tree. Cannot fail.
 void rga_build_end(struct rga *rga);
 
-/// Notes a new row of inserts. @param parent The parent's row; OP_NONE: the root.
+/// Notes a new row of inserts.
+/// @param parent The parent's row; OP_NONE: the root.
 void rga_build_hang(struct rga_build *build, uint32_t row, uint32_t parent);
 
 #endif

@@ -6,7 +6,8 @@
 #include "crdt/rga.h"
 
 /// Traverses the tree of elements as docs/internals/crdt.md defines it, and checks O1 (the order)
-/// and O2 (exactly the deleted elements are hidden). @return as rga_check().
+/// and O2 (exactly the deleted elements are hidden).
+/// @return as rga_check().
 const char *rga_check_order(struct rga *rga);
 
 #endif

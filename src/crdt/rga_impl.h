@@ -15,9 +15,11 @@ struct rga_place {
     struct op_keys keys;
 };
 
-/// Returns the keys of the first element of a run. @param id Its own. @param side OP_FLAG,
-/// OP_BEHIND. @param parent Row of the parent; NULL: the root. @param offset Of the parent in its
-/// row.
+/// Returns the keys of the first element of a run.
+/// @param id Its own.
+/// @param side OP_FLAG, OP_BEHIND.
+/// @param parent Row of the parent; NULL: the root.
+/// @param offset Of the parent in its row.
 struct op_keys rga_keys(struct op_key id, uint32_t side, const struct op *parent, uint32_t offset);
 
 /// Returns the bits of a row that say on which side of its parent an insert is.
@@ -27,15 +29,18 @@ static inline uint32_t rga_side(const struct weft_run *run)
 }
 
 /// Finds the place of a new child among its siblings: before the first one with a lower id.
-/// @param row Of the parent; OP_NONE: the root. @param seq Of the parent. @param side OP_FLAG,
-/// OP_BEHIND. @param id Of the new element.
+/// @param row Of the parent; OP_NONE: the root.
+/// @param seq Of the parent.
+/// @param side OP_FLAG, OP_BEHIND.
+/// @param id Of the new element.
 struct rga_place rga_place_child(struct rga *rga, uint32_t row, uint32_t seq, uint32_t side,
                                  struct op_key id);
 
 /// Returns the place for the next element of the local agent, according to the document's policy:
 /// directly after the element that ends at `at` (slot and offset > 0), or at the start of the
-/// document if the leaf is TREE_NONE. @param behind Whether it comes after elements that others
-/// insert there without knowing of it, unless these say the same.
+/// document if the leaf is TREE_NONE.
+/// @param behind Whether it comes after elements that others insert there without knowing of it,
+/// unless these say the same.
 struct rga_place rga_place_after(struct rga *rga, struct tree_at at, bool behind);
 
 /// A run of elements that is being inserted.
@@ -48,16 +53,17 @@ struct rga_insertion {
     struct gaps_reader *gaps; // used instead of `text`; otherwise NULL
     struct rga_place place;
 };
-/// Appends rows, text and slots: one of each per page of text. @return where its last slot begins.
+/// Appends rows, text and slots: one of each per page of text.
+/// @return where its last slot begins.
 struct tree_at rga_insert_run(struct rga *rga, const struct rga_insertion *insertion);
 
-/// Appends a row of delete or undelete atoms, or extends the last row. @param backward Only if
-/// length > 1.
+/// Appends a row of delete or undelete atoms, or extends the last row.
+/// @param backward Only if length > 1.
 void rga_log_delete(struct rga *rga, const struct op *op);
 
 /// Notes that the run of the last row was extended. The text of the new elements is already there.
-/// They are children of the newest element, which is the last one in `slot`. @param size Of their
-/// text in bytes.
+/// They are children of the newest element, which is the last one in `slot`.
+/// @param size Of their text in bytes.
 void rga_extend_run(struct rga *rga, struct tree_at slot, uint32_t length, size_t size);
 
 /// Like rga_reserve(), for one run of inserts by a known agent. With length and size 0: for one run
@@ -65,7 +71,8 @@ void rga_extend_run(struct rga *rga, struct tree_at slot, uint32_t length, size_
 bool rga_reserve_run(struct rga *rga, uint32_t length, size_t size);
 
 /// Returns how many one-byte characters can be written after the last element without more memory,
-/// in its page and within all limits. @param text_out Where to write them.
+/// in its page and within all limits.
+/// @param text_out Where to write them.
 uint32_t rga_typing_room(const struct rga *rga, uint8_t **text_out);
 
 /// Prepares for keystrokes to be noted by rga_insert() and rga_delete(), the first one at visible
@@ -77,8 +84,9 @@ void rga_settle_typing(struct rga *rga);
 void rga_settle_deletes(struct rga *rga);
 void rga_settle_heard_deletes(struct rga *rga);
 
-/// Checks the rules for a run that do not depend on earlier operations. @param text_known False if
-/// its text is not available. Runs of reserved agents then need rga_check_initial() later.
+/// Checks the rules for a run that do not depend on earlier operations.
+/// @param text_known False if its text is not available. Runs of reserved agents then need
+/// rga_check_initial() later.
 bool rga_run_is_valid(const struct rga *rga, const struct weft_run *run, bool text_known);
 
 /// Returns the greatest seq that a valid delete names.
@@ -94,8 +102,8 @@ static inline bool rga_row_holds(const struct rga *rga, uint32_t row, struct wef
 /// Returns whether an atom is here, and finds the index of its agent.
 bool rga_is_known(struct rga *rga, struct weft_id id, uint32_t *agent_out);
 
-/// Finds the parent of an insert. *row_out is its row, or OP_NONE for the root. @return
-/// RGA_APPLIED, RGA_MISSING (sets *missing_out) or RGA_INVALID.
+/// Finds the parent of an insert. *row_out is its row, or OP_NONE for the root.
+/// @return RGA_APPLIED, RGA_MISSING (sets *missing_out) or RGA_INVALID.
 enum rga_outcome rga_find_parent(struct rga *rga, struct weft_id parent, uint32_t lamport,
                                  uint32_t *row_out, struct weft_id *missing_out);
 
@@ -133,7 +141,8 @@ enum rga_outcome rga_apply_gaps(struct rga *rga, const struct weft_run *run, uin
                                 struct weft_id *missing_out);
 
 /// Checks whether the text in an undelete, one character per atom, matches the elements that it
-/// names. @return RGA_APPLIED, RGA_INVALID or RGA_COLLECTED.
+/// names.
+/// @return RGA_APPLIED, RGA_INVALID or RGA_COLLECTED.
 enum rga_outcome rga_check_revived(struct rga *rga, const struct op *op, struct span text);
 /// Restores the text of the named elements that have none.
 void rga_fill_revived(struct rga *rga, const struct op *op, struct span text);
@@ -141,7 +150,8 @@ void rga_fill_revived(struct rga *rga, const struct op *op, struct span text);
 /// Sets a bit for each element to which a delete applies. Covers must be kept.
 void rga_mark_deleted(struct rga *rga, uint64_t *bits);
 
-/// Starts to keep covers. @return false if memory runs out; nothing has changed then.
+/// Starts to keep covers.
+/// @return false if memory runs out; nothing has changed then.
 bool rga_keep_covers(struct rga *rga);
 
 /// Notes that an agent has new atoms.

@@ -93,7 +93,8 @@ struct rga_load {
     size_t wide_size; // of both
 };
 
-/// Starts to load. @param need Exactly what will be loaded: runs (rows), elements, bytes, agents.
+/// Starts to load.
+/// @param need Exactly what will be loaded: runs (rows), elements, bytes, agents.
 /// @return false if memory runs out. Call rga_load_finish() in both cases.
 bool rga_load_init(struct rga_load *load, struct rga *rga, const struct rga_need *need);
 void rga_load_finish(struct rga_load *load);
@@ -106,11 +107,11 @@ static inline struct op *rga_load_next(const struct rga_load *load)
     return &load->rows[load->row_count];
 }
 
-/// Writes a row as it was stored. Its seqs follow the last ones of its agent. @param bits
-/// op_bits(), for 1 to OP_LENGTH_MAX atoms; an insert must be in one page of text. @param target
-/// Row of the parent (OP_NONE: the root) or of the first target. @param from Atoms between that and
-/// the most likely end of its row. That is the last atom for inserts to the right and for
-/// decreasing deletes, otherwise the first.
+/// Writes a row as it was stored. Its seqs follow the last ones of its agent.
+/// @param bits op_bits(), for 1 to OP_LENGTH_MAX atoms; an insert must be in one page of text.
+/// @param target Row of the parent (OP_NONE: the root) or of the first target.
+/// @param from Atoms between that and the most likely end of its row. That is the last atom for
+/// inserts to the right and for decreasing deletes, otherwise the first.
 static inline void rga_load_set_row(struct op *op, uint32_t bits, uint32_t agent, uint32_t lamport,
                                     uint32_t target, uint32_t from)
 {
@@ -120,15 +121,17 @@ static inline void rga_load_set_row(struct op *op, uint32_t bits, uint32_t agent
     op->target_agent = target; // until rga_load_rows() finds the atom
     op->target_seq = from;
 }
-/// Completes a row of an unknown kind. @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
+/// Completes a row of an unknown kind.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
 enum weft_status rga_load_payload(struct rga_load *load, struct op *op, struct span payload);
-/// Takes the next `count` rows. Their agents must be in the table. @return WEFT_OK, WEFT_MALFORMED
-/// (a row is not valid here) or WEFT_NO_MEMORY.
+/// Takes the next `count` rows. Their agents must be in the table.
+/// @return WEFT_OK, WEFT_MALFORMED (a row is not valid here) or WEFT_NO_MEMORY.
 enum weft_status rga_load_rows(struct rga_load *load, uint32_t count);
 enum weft_status rga_load_rows_end(struct rga_load *load);
 
-/// Starts to load slots. @param text, deleted_text Valid UTF-8 of the visible and of the deleted
-/// slots, in order. @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
+/// Starts to load slots.
+/// @param text, deleted_text Valid UTF-8 of the visible and of the deleted slots, in order.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
 enum weft_status rga_load_slots_begin(struct rga_load *load, uint32_t slots, struct span text,
                                       struct span deleted_text);
 /// Returns a leaf for the next slots, in document order. Each leaf has TREE_LOAD_SLOTS slots,
@@ -138,16 +141,17 @@ static inline struct tree_leaf *rga_load_leaf(const struct rga_load *load, uint3
     struct tree *tree = &load->rga->tree;
     return tree_leaf(tree, tree_load_leaf(tree, count));
 }
-/// Writes a slot as it was stored. It begins where the last slot of its row ended. @param length 0:
-/// everything that is left of the row.
+/// Writes a slot as it was stored. It begins where the last slot of its row ended.
+/// @param length 0: everything that is left of the row.
 static inline void rga_load_set_slot(struct tree_leaf *leaf, uint32_t index, uint32_t row,
                                      uint32_t length, bool deleted)
 {
     leaf->op[index] = row;
     leaf->len[index] = length | (deleted ? TREE_TOMBSTONE : 0);
 }
-/// Takes the slots of the last leaf. @return WEFT_OK, WEFT_MALFORMED (the slots are not exactly all
-/// elements in their states) or WEFT_NO_MEMORY.
+/// Takes the slots of the last leaf.
+/// @return WEFT_OK, WEFT_MALFORMED (the slots are not exactly all elements in their states) or
+/// WEFT_NO_MEMORY.
 enum weft_status rga_load_slots(struct rga_load *load, struct tree_leaf *leaf);
 enum weft_status rga_load_slots_end(struct rga_load *load);
 

@@ -106,7 +106,8 @@ static inline uint32_t text_room(const struct text *text)
     return TEXT_PAGE_ELEMENTS - (text->length & (TEXT_PAGE_ELEMENTS - 1));
 }
 
-/// Reserves memory for more text. @return false if memory runs out; nothing has changed then.
+/// Reserves memory for more text.
+/// @return false if memory runs out; nothing has changed then.
 static inline bool text_reserve(struct text *text, uint64_t elements, uint64_t bytes)
 {
     if (bytes == elements && elements <= text_room(text) &&
@@ -158,8 +159,8 @@ static inline bool text_lacks(const struct text *text, uint32_t iv, uint32_t len
     return text->gone > 0 && (text_alike(text, iv, length, &gone) < length || gone);
 }
 
-/// Drops the text of all elements whose bit is set. @return false if memory runs out; nothing has
-/// changed then.
+/// Drops the text of all elements whose bit is set.
+/// @return false if memory runs out; nothing has changed then.
 bool text_drop(struct text *text, const uint64_t *bits);
 
 /// Reserves what text_append_gone() needs in addition to text_reserve(), for this many elements in
@@ -170,7 +171,8 @@ bool text_reserve_gone(struct text *text, uint64_t elements);
 void text_append_gone(struct text *text, uint32_t elements);
 
 /// Reserves memory for `bytes` of restored text at any position, in addition to `appended` bytes
-/// after the last element. @return false if memory runs out.
+/// after the last element.
+/// @return false if memory runs out.
 bool text_reserve_fill(struct text *text, uint64_t bytes, uint64_t appended);
 /// Restores the text of dropped elements in one page: `length` characters.
 void text_fill(struct text *text, uint32_t iv, uint32_t length, struct span utf8);

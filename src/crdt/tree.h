@@ -116,8 +116,8 @@ void tree_finish(struct tree *tree);
 /// tree_reserve() for cases in which memory may be missing.
 bool tree_grow(struct tree *tree, uint64_t places, uint64_t slots);
 
-/// Reserves memory for `slots` new slots at `places` places. @return false if memory runs out;
-/// nothing has changed then.
+/// Reserves memory for `slots` new slots at `places` places.
+/// @return false if memory runs out; nothing has changed then.
 static inline bool tree_reserve(struct tree *tree, uint64_t places, uint64_t slots)
 {
     uint32_t count = tree->leaves.count + tree->nodes.count + tree->ranges.nodes.count;
@@ -130,11 +130,13 @@ static inline bool tree_reserve(struct tree *tree, uint64_t places, uint64_t slo
 void tree_trim(struct tree *tree);
 
 /// Inserts the elements of row `op`, which must be the newest ones, at a place. Memory for 2 slots
-/// must be reserved. @return the new slot, with offset 0.
+/// must be reserved.
+/// @return the new slot, with offset 0.
 struct tree_at tree_insert(struct tree *tree, struct tree_at at, uint32_t op, struct weight weight);
 
 /// Deletes `length` elements of a visible slot, from a place on. Memory for 2 slots must be
-/// reserved. @return the end of their tombstone.
+/// reserved.
+/// @return the end of their tombstone.
 struct tree_at tree_delete(struct tree *tree, struct tree_at at, uint32_t length);
 
 /// Shows `length` elements of a tombstone, from a place on. Memory for 2 slots must be reserved.
@@ -160,11 +162,13 @@ void tree_flush(struct tree *tree);
 
 // An empty tree is filled with slots in document order in three steps.
 
-/// 1. Reserves memory. @return false if memory runs out; nothing has changed then.
+/// 1. Reserves memory.
+/// @return false if memory runs out; nothing has changed then.
 bool tree_load_reserve(struct tree *tree, uint64_t slots);
 /// 2. For each leaf in order: creates it with `count` slots, which must be TREE_LOAD_SLOTS except
 /// in the last leaf. The caller fills it in and makes its rows refer to it, with tree_assign_leaf()
-/// or in another way. The former needs memory in `ranges`. @return its index.
+/// or in another way. The former needs memory in `ranges`.
+/// @return its index.
 uint32_t tree_load_leaf(struct tree *tree, uint32_t count);
 /// Notes the minima of each leaf. Call this once per leaf, in order.
 void tree_load_minima(struct tree *tree, uint32_t leaf, struct tree_minima minima);

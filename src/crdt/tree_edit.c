@@ -180,7 +180,8 @@ static struct tree_minima minima_left(const struct tree *tree, uint32_t index,
     return leaf_minima(tree, leaf, 0, leaf->count);
 }
 
-/// Moves the upper half of a leaf to a new one. @return the new one.
+/// Moves the upper half of a leaf to a new one.
+/// @return the new one.
 static uint32_t tree_split_leaf(struct tree *tree, uint32_t index)
 {
     tree_flush(tree);

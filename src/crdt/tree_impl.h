@@ -15,7 +15,8 @@ struct weight leaf_weight(const struct tree *tree, const struct tree_leaf *leaf,
 struct tree_minima node_minima(const struct tree *tree, const struct tree_node *node);
 struct weight node_weight(const struct tree_node *node);
 
-/// Returns the position of a child in its parent. @param place The child's `place`.
+/// Returns the position of a child in its parent.
+/// @param place The child's `place`.
 uint32_t node_slot(const struct tree_node *node, uint32_t child, uint32_t *place);
 
 /// Notes that the elements of a row are in `leaf` now, from `iv` up to its next range.

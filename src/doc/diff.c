@@ -59,8 +59,8 @@ static bool starts_scalar(uint8_t byte)
     return (byte & 0xC0) != 0x80;
 }
 
-/// Removes common bytes at both ends of the texts, at character boundaries. @return the size of the
-/// common start.
+/// Removes common bytes at both ends of the texts, at character boundaries.
+/// @return the size of the common start.
 static size_t cut_common(struct span *old_text, struct span *new_text)
 {
     const uint8_t *a = old_text->data;
@@ -149,8 +149,8 @@ static bool push_edit(struct diff *diff, struct diff_box box)
 }
 
 /// Takes the d-th difference on every diagonal of the path from the start of the box, then follows
-/// equal text. Diagonals are counted from the one where the path began. @return true when it met
-/// the path from the end; *old_out and *new_out are the place to cut.
+/// equal text. Diagonals are counted from the one where the path began.
+/// @return true when it met the path from the end; *old_out and *new_out are the place to cut.
 static bool step_forward(struct diff *diff, const struct diff_box *box, int32_t d, int32_t *old_out,
                          int32_t *new_out)
 {
@@ -333,7 +333,8 @@ static bool divide(struct diff *diff)
     return true;
 }
 
-/// Walks back over `count` scalars. @return the byte where they start.
+/// Walks back over `count` scalars.
+/// @return the byte where they start.
 static size_t walk_back(struct span text, size_t byte, int32_t count)
 {
     for (; count > 0; count--)

@@ -39,9 +39,10 @@ typedef enum weft_status diff_edit(void *context, uint64_t index_scalars, uint64
 
 /// Calls `edit` for every difference, from the end of the text to its start, so that the indexes of
 /// later edits remain valid. Equal texts cause no call. All memory is allocated before the first
-/// call. @param old_text, new_text Borrowed; valid UTF-8. Other bytes are safe: those that start no
-/// character count as part of the one before. @return WEFT_OK, WEFT_NO_MEMORY (no call was made),
-/// or what `edit` returned.
+/// call.
+/// @param old_text, new_text Borrowed; valid UTF-8. Other bytes are safe: those that start no
+/// character count as part of the one before.
+/// @return WEFT_OK, WEFT_NO_MEMORY (no call was made), or what `edit` returned.
 WEFT_MUST_USE enum weft_status diff_texts(const struct weft_allocator *allocator,
                                           struct span old_text, struct span new_text,
                                           diff_edit *edit, void *context);

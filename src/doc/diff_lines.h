@@ -48,13 +48,14 @@ struct diff_lines {
 };
 
 /// Finds the gaps of a box. There are none if no line is an anchor, or if there are too many lines.
-/// @param lines All zero; the caller calls diff_lines_finish(). @return false if memory runs out;
-/// `lines` is unchanged then. Cost: O(size + lines log lines).
+/// @param lines All zero; the caller calls diff_lines_finish().
+/// @return false if memory runs out; `lines` is unchanged then. Cost: O(size + lines log lines).
 bool diff_lines_find(struct diff_lines *lines, const struct weft_allocator *allocator,
                      struct diff_pair texts, struct diff_box box);
 void diff_lines_finish(struct diff_lines *lines, const struct weft_allocator *allocator);
 
-/// Returns the gaps from the end to the start. They may be empty. @return false if none is left.
+/// Returns the gaps from the end to the start. They may be empty.
+/// @return false if none is left.
 bool diff_lines_next(struct diff_lines *lines, struct diff_box *gap_out);
 
 #endif

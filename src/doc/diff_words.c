@@ -60,14 +60,16 @@ static bool replaces(const struct diff_words_edit *edit)
     return deleted(edit) > 0 && inserted(edit) > 0;
 }
 
-/// Moves one end of an edit outwards. @param out 1 for its end, -1 for its start.
+/// Moves one end of an edit outwards.
+/// @param out 1 for its end, -1 for its start.
 static void move(struct diff_words_edit *edit, ptrdiff_t out, ptrdiff_t bytes)
 {
     *(out > 0 ? &edit->old_end : &edit->old_start) += out * bytes;
     *(out > 0 ? &edit->new_end : &edit->new_start) += out * bytes;
 }
 
-/// Extends the edit over the rest of a word that it cuts. @param room Equal bytes from there on.
+/// Extends the edit over the rest of a word that it cuts.
+/// @param room Equal bytes from there on.
 static void widen(const struct collecting *to, struct diff_words_edit *edit, ptrdiff_t out,
                   ptrdiff_t room)
 {
@@ -98,8 +100,8 @@ static void narrow(const struct collecting *to, struct diff_words_edit *edit, pt
     move(edit, out, -whole);
 }
 
-/// Moves the ends of the edit to where they cut no word. @param start, end Limits in the old text:
-/// where the neighbouring edits are.
+/// Moves the ends of the edit to where they cut no word.
+/// @param start, end Limits in the old text: where the neighbouring edits are.
 static void settle(const struct collecting *to, struct diff_words_edit *edit, const uint8_t *start,
                    const uint8_t *end)
 {
@@ -124,8 +126,8 @@ static bool is_chance(const struct collecting *to, const struct diff_words_edit 
              cuts(to, next->old_start, next->new_start)));
 }
 
-/// Turns minimal edits into edits of whole words, as the header describes. @return the number of
-/// edits left.
+/// Turns minimal edits into edits of whole words, as the header describes.
+/// @return the number of edits left.
 static size_t join(const struct collecting *to, struct diff_words_edit *edits, size_t count)
 {
     size_t kept = 0;

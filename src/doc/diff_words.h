@@ -30,9 +30,10 @@ struct diff_words_edit {
     const uint8_t *new_start, *new_end;
 };
 
-/// Appends the edits that turn one text into the other, from the end to the start. @param edits
-/// Empty. @param old_text, new_text Borrowed, also by the edits; valid UTF-8. @return WEFT_OK or
-/// WEFT_NO_MEMORY. Cost: as diff_texts().
+/// Appends the edits that turn one text into the other, from the end to the start.
+/// @param edits Empty.
+/// @param old_text, new_text Borrowed, also by the edits; valid UTF-8.
+/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: as diff_texts().
 WEFT_MUST_USE enum weft_status diff_words(struct weft_buffer *edits, struct span old_text,
                                           struct span new_text);
 

@@ -25,15 +25,15 @@ static inline struct rga *doc_rga(const struct weft_doc *doc)
     return doc->unsettled;
 }
 
-/// Finds the scalars [*first_out, *end_out) of visible units [index, index + length). @return false
-/// if these are not within the text, or end inside a character.
+/// Finds the scalars [*first_out, *end_out) of visible units [index, index + length).
+/// @return false if these are not within the text, or end inside a character.
 bool doc_find_range(struct rga *rga, enum weft_unit unit, uint64_t index, uint64_t length,
                     uint64_t *first_out, uint64_t *end_out);
 
 /// doc_unpark() for the case that runs are ready.
 void doc_unpark_ready(struct weft_doc *doc, struct weft_apply_result *result);
-/// Applies the parked runs that are ready, and those that become ready as a result. @param result
-/// What was applied or left out is added to it.
+/// Applies the parked runs that are ready, and those that become ready as a result.
+/// @param result What was applied or left out is added to it.
 static inline void doc_unpark(struct weft_doc *doc, struct weft_apply_result *result)
 {
     if (doc->unsettled->parking.ready != PARKED_NONE)
@@ -45,7 +45,8 @@ static inline void doc_unpark(struct weft_doc *doc, struct weft_apply_result *re
 void doc_visit_payloads(const struct weft_doc *doc, enum weft_run_kind kind,
                         bool (*visit)(void *context, const struct weft_run *run), void *context);
 /// Appends the payload of a run that names no atoms. Replaces the agents that a label or an author
-/// names. @return WEFT_OK or WEFT_NO_MEMORY.
+/// names.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 enum weft_status labels_rename(struct weft_buffer *out, const struct weft_run *run,
                                uint64_t (*id_of)(void *context, uint64_t agent), void *context);
 

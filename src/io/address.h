@@ -20,8 +20,9 @@ struct address {
     uint16_t port;
 };
 
-/// Reads an address. @param port_default Used if the text has no port; negative: a port is
-/// required. @return false if it is not an address.
+/// Reads an address.
+/// @param port_default Used if the text has no port; negative: a port is required.
+/// @return false if it is not an address.
 bool address_parse(struct address *address_out, struct span text, int port_default);
 /// Returns whether the host is this machine's loopback, by name or number. Does not ask a resolver.
 bool address_is_loopback(const struct address *address);
@@ -29,12 +30,14 @@ bool address_is_loopback(const struct address *address);
 bool address_is_any(const struct address *address);
 /// Returns whether the host is a number, not a name.
 bool address_is_numeric(const struct address *address);
-/// Writes HOST:PORT, with brackets for IPv6. @param text_out ADDRESS_TEXT_BYTES.
+/// Writes HOST:PORT, with brackets for IPv6.
+/// @param text_out ADDRESS_TEXT_BYTES.
 void address_format(char *text_out, const struct address *address);
-/// Sets the host to the first address at which others may reach this machine. @return false if it
-/// has no network.
+/// Sets the host to the first address at which others may reach this machine.
+/// @return false if it has no network.
 bool address_of_machine(struct address *address);
-/// Reads the address that a socket is bound to. @return false if it is not an internet address.
+/// Reads the address that a socket is bound to.
+/// @return false if it is not an internet address.
 bool address_of_socket(struct address *address_out, int fd);
 
 #endif

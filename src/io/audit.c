@@ -130,8 +130,8 @@ static void *run(void *context)
     return NULL;
 }
 
-/// Lets the thread do its work, and waits for it for a moment. The caller holds the mutex. @return
-/// false when the thread failed or takes too long.
+/// Lets the thread do its work, and waits for it for a moment. The caller holds the mutex.
+/// @return false when the thread failed or takes too long.
 static bool hand_over(struct audit *audit)
 {
     struct timespec until;

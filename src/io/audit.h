@@ -22,16 +22,21 @@
 
 struct audit;
 
-/// Opens the log. @param path Borrowed: a file to append to, or "stderr". @param error Receives one
-/// line about a failure. @return WEFT_OK, WEFT_STORAGE or WEFT_NO_MEMORY.
+/// Opens the log.
+/// @param path Borrowed: a file to append to, or "stderr".
+/// @param error Receives one line about a failure.
+/// @return WEFT_OK, WEFT_STORAGE or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status audit_open(struct audit **audit_out, const char *path, char *error,
                                           size_t error_size);
 /// Closes the log. NULL is allowed.
 void audit_close(struct audit *audit);
-/// Opens the file again after it was moved. @return false if that fails; the old file stays in use.
+/// Opens the file again after it was moved.
+/// @return false if that fails; the old file stays in use.
 bool audit_reopen(struct audit *audit);
 
-/// Writes a line. @param node This node's name. @param from The client's address; "": unknown.
+/// Writes a line.
+/// @param node This node's name.
+/// @param from The client's address; "": unknown.
 /// @return whether it was written.
 bool audit_write(struct audit *audit, const char *node, const char *from,
                  const struct audit_event *event);

@@ -14,14 +14,17 @@
 #define LOCAL_PATH_BYTES 108
 
 /// Writes the path of a socket in a data directory. The kernel accepts only short paths, so a long
-/// one is reached through a descriptor of the directory. @param directory_fd_out Close it when the
-/// socket is no longer needed; -1: none. @return false if there is no such directory.
+/// one is reached through a descriptor of the directory.
+/// @param directory_fd_out Close it when the socket is no longer needed; -1: none.
+/// @return false if there is no such directory.
 bool local_path(char path_out[LOCAL_PATH_BYTES], int *directory_fd_out, const char *data_path,
                 const char *name);
 /// Creates a listening socket that only its owner may connect to, and replaces one that a killed
-/// process left. @return -1 with errno on failure.
+/// process left.
+/// @return -1 with errno on failure.
 int local_listen(const char *path);
-/// Connects to a socket; afterwards it does not block. @return -1 with errno on failure.
+/// Connects to a socket; afterwards it does not block.
+/// @return -1 with errno on failure.
 int local_connect(const char *path);
 
 #endif

@@ -144,7 +144,8 @@ static const char *value_end(const char *at)
     return end;
 }
 
-/// Reverses quote_text(), without the quotes. @return the size of the text.
+/// Reverses quote_text(), without the quotes.
+/// @return the size of the text.
 static size_t unescape(char *out, const char *text, size_t size)
 {
     size_t used = 0;
@@ -300,8 +301,8 @@ static void *write_lines(void *argument)
 
 // --------------------------------------------------------------------------------------- repeating
 
-/// Returns whether to hold back this line. @param held_out How many lines of this event were held
-/// back before. Requires the lock.
+/// Returns whether to hold back this line.
+/// @param held_out How many lines of this event were held back before. Requires the lock.
 static bool hold_back(struct log *log, const char *event, uint32_t *held_out)
 {
     uint32_t hash = 5381;

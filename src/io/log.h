@@ -29,8 +29,10 @@ struct log;
 /// marks an error.
 bool log_is_journal(int fd);
 
-/// Starts the writer thread. Lines for the journal begin with their priority. @param fd Borrowed.
-/// @param level The greatest enum node_log_level to write. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Starts the writer thread. Lines for the journal begin with their priority.
+/// @param fd Borrowed.
+/// @param level The greatest enum node_log_level to write.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status log_open(struct log **log_out, int fd, enum log_format format,
                                         int level);
 /// Writes the remaining lines, for at most LOG_FLUSH_MS, and closes the log. NULL is allowed.
@@ -40,10 +42,13 @@ void log_close(struct log *log);
 void log_set_node(struct log *log, const char *name);
 
 /// Logs an event. Any thread; locks only while copying. The type fits node_config.log and
-/// peers_config.log. @param context A struct log. @param event A stable name; static.
+/// peers_config.log.
+/// @param context A struct log.
+/// @param event A stable name; static.
 /// @param details `key=value` pairs, or NULL.
 void log_write(void *context, int level, const char *event, const char *details);
-/// The same, with details as for printf(). @param log NULL: does nothing.
+/// The same, with details as for printf().
+/// @param log NULL: does nothing.
 void log_printf(struct log *log, int level, const char *event, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 

@@ -60,7 +60,8 @@ struct loop {
     struct loop_delays longest;
 };
 
-/// Initializes a loop. @return false if the system refuses.
+/// Initializes a loop.
+/// @return false if the system refuses.
 WEFT_MUST_USE bool loop_init(struct loop *loop, loop_receiver *receiver, void *context);
 /// Runs until loop_stop(). NODE_TICK and NODE_TURN come only while it runs.
 void loop_run(struct loop *loop);

@@ -108,7 +108,8 @@ static void take_back_rooms(struct node *node, const struct staged_rooms *staged
     }
 }
 
-/// Logs why the group failed. @return The error code for people who edited.
+/// Logs why the group failed.
+/// @return The error code for people who edited.
 static uint32_t tell_failure(struct node *node, enum weft_status status)
 {
     uint32_t code = WIRE_INTERNAL;

@@ -79,8 +79,9 @@ struct store_space {
 /// STORE_GROUPS_MAX groups are in progress. Reads see what was committed when the view was taken,
 /// never what is staged.
 struct store {
-    /// Stages a write. The bytes are copied. @return WEFT_OK, or WEFT_NO_MEMORY: the whole open
-    /// group is then lost, and commit() will report that.
+    /// Stages a write. The bytes are copied.
+    /// @return WEFT_OK, or WEFT_NO_MEMORY: the whole open group is then lost, and commit() will
+    /// report that.
     enum weft_status (*put)(struct store *self, enum store_table table, struct span key,
                             struct span value);
     /// Stages a removal. Removing a missing key is no error.
@@ -92,11 +93,14 @@ struct store {
     void (*frees)(struct store *self);
     /// Returns the number of bytes staged in the open group.
     size_t (*staged)(struct store *self);
-    /// Closes the open group and starts to write it to disk. @return its number, counting from 1.
+    /// Closes the open group and starts to write it to disk.
+    /// @return its number, counting from 1.
     uint64_t (*commit)(struct store *self);
 
-    /// Reads a value. @param value_out Borrowed until release(). @return WEFT_OK, WEFT_NOT_FOUND,
-    /// WEFT_MALFORMED (the checksum of this record is wrong) or WEFT_STORAGE.
+    /// Reads a value.
+    /// @param value_out Borrowed until release().
+    /// @return WEFT_OK, WEFT_NOT_FOUND, WEFT_MALFORMED (the checksum of this record is wrong) or
+    /// WEFT_STORAGE.
     enum weft_status (*get)(struct store *self, struct span *value_out, enum store_table table,
                             struct span key);
     /// Visits records with key >= `from` in ascending order, until `visit` returns false. If a
@@ -104,8 +108,9 @@ struct store {
     enum weft_status (*scan)(struct store *self, enum store_table table, struct span from,
                              bool (*visit)(void *context, struct span key, struct span value),
                              void *context);
-    /// Finds the greatest key. @param key_out Borrowed until release(). @return WEFT_OK,
-    /// WEFT_NOT_FOUND or WEFT_STORAGE.
+    /// Finds the greatest key.
+    /// @param key_out Borrowed until release().
+    /// @return WEFT_OK, WEFT_NOT_FOUND or WEFT_STORAGE.
     enum weft_status (*last)(struct store *self, struct span *key_out, enum store_table table);
     /// Estimates the size of a table in bytes, without reading it.
     uint64_t (*taken)(struct store *self, enum store_table table);
@@ -165,8 +170,9 @@ struct node_response {
 
 struct links {
     // Clients. Sending never blocks.
-    /// Sends a frame and takes its own reference to it. @return false if the client can take no
-    /// more for now. The node then sends it nothing until NODE_CLIENT_WRITABLE.
+    /// Sends a frame and takes its own reference to it.
+    /// @return false if the client can take no more for now. The node then sends it nothing until
+    /// NODE_CLIENT_WRITABLE.
     bool (*send)(struct links *self, struct client_id client, struct frame *frame);
     /// Sends everything queued, then closes the connection with a code and reason of
     /// docs/reference/wire-protocol.md. NODE_CLIENT_CLOSED still follows.
@@ -175,7 +181,8 @@ struct links {
     // Requests.
     void (*respond)(struct links *self, struct request_id request,
                     const struct node_response *response);
-    /// Adds to a streamed body. @return as send().
+    /// Adds to a streamed body.
+    /// @return as send().
     bool (*stream)(struct links *self, struct request_id request, struct span piece);
     void (*stream_end)(struct links *self, struct request_id request);
 
@@ -242,8 +249,8 @@ enum verdict {
 
 /// Checks credentials. If a node has no guard, everybody may do everything.
 struct guard {
-    /// Checks a JSON Web Token, a link's key or a pass, in less than 100 us. @param claims_out
-    /// Written only for VERDICT_VALID.
+    /// Checks a JSON Web Token, a link's key or a pass, in less than 100 us.
+    /// @param claims_out Written only for VERDICT_VALID.
     enum verdict (*check)(struct guard *self, struct claims *claims_out, struct span credential);
 };
 

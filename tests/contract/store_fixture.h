@@ -47,7 +47,8 @@ bool store_has(struct store *store, enum store_table table, const char *key, con
 /// Commits the open group and expects success.
 void store_fixture_commit(struct store_fixture *self);
 
-/// A fresh directory below $TMPDIR or /tmp. @param path At least 64 bytes.
+/// A fresh directory below $TMPDIR or /tmp.
+/// @param path At least 64 bytes.
 void temporary_directory(char *path);
 void remove_directory(const char *path);
 

@@ -517,7 +517,8 @@ Test(store_damage, a_corrupted_record_is_never_returned)
 
 // ------------------------------------------------------------------------------------------ format
 
-/// Bytes of a word in hex, "-" being none. @return how many.
+/// Bytes of a word in hex, "-" being none.
+/// @return how many.
 static size_t from_hex(uint8_t *bytes, const char *hex)
 {
     size_t size = 0;

@@ -116,7 +116,8 @@ Test(store_lmdb, a_full_map_refuses_groups_until_there_is_room)
     remove_directory(path);
 }
 
-/// Adds records, ever smaller ones, until not even the smallest finds room. @return How many.
+/// Adds records, ever smaller ones, until not even the smallest finds room.
+/// @return How many.
 static uint64_t fill_up(struct store_lmdb *store)
 {
     static const size_t sizes[] = {40000, 3000, 100};
@@ -159,7 +160,8 @@ Test(store_lmdb, a_completely_full_map_still_accepts_deletions)
 }
 
 /// A small file system of its own, seen by this process only. A chroot's root is no mount, and what
-/// it is in decides who sees it. @return false: not allowed here.
+/// it is in decides who sees it.
+/// @return false: not allowed here.
 static bool mount_small(const char *path, const char *options)
 {
     int flags = CLONE_NEWNS | (geteuid() == 0 ? 0 : CLONE_NEWUSER);

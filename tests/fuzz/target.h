@@ -87,7 +87,8 @@ static inline bool target_same(const struct weft_buffer *a, const struct weft_bu
     return a->size == b->size && (a->size == 0 || memcmp(a->data, b->data, a->size) == 0);
 }
 
-/// Checks that the past is what it was, and frees the moment. @param restore Goes back to it, too.
+/// Checks that the past is what it was, and frees the moment.
+/// @param restore Goes back to it, too.
 static inline void target_past(struct weft_doc *doc, struct target_moment *moment, bool restore)
 {
     struct weft_buffer text;

@@ -131,7 +131,8 @@ Test(golden, deltas)
     golden_close(&golden, 5);
 }
 
-/// Loads a vector's snapshot. @return the document, which says what is expected of it.
+/// Loads a vector's snapshot.
+/// @return the document, which says what is expected of it.
 static struct weft_doc *load_snapshot(struct golden *golden)
 {
     struct weft_doc *doc;

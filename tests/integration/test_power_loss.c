@@ -195,7 +195,8 @@ static uint64_t last_record(struct store *port)
     return last;
 }
 
-/// Opens what a power cut would leave now. @return the last record in it.
+/// Opens what a power cut would leave now.
+/// @return the last record in it.
 static uint64_t last_after_power_cut(const struct machine *machine)
 {
     char error[STORE_LMDB_ERROR_BYTES];

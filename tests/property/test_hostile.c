@@ -327,7 +327,8 @@ Test(hostile, arbitrary_bytes_parse_as_a_version_vector_or_are_refused)
     }
 }
 
-/// A script that goes through most of the interface. @return the first failure.
+/// A script that goes through most of the interface.
+/// @return the first failure.
 static enum weft_status run_script(struct test_allocator *memory, bool *sound_out)
 {
     struct weft_allocator allocator = test_allocator_use(memory);

@@ -599,7 +599,8 @@ static void check_failed(const struct call *call, uint64_t n, const struct seen 
                    (unsigned long long)n, differs);
 }
 
-/// The n-th allocation of a call fails, `count` in all. @return whether one did.
+/// The n-th allocation of a call fails, `count` in all.
+/// @return whether one did.
 static bool try_once(const struct call *call, uint64_t n, uint64_t count, const struct seen *before,
                      const struct seen *after)
 {

@@ -46,7 +46,8 @@ void cluster_init(struct cluster *cluster, uint64_t seed, bool verbose,
                   const struct fault_plan *plan);
 void cluster_finish(struct cluster *cluster);
 
-/// A node with an empty directory. @return borrowed.
+/// A node with an empty directory.
+/// @return borrowed.
 struct sim_node *cluster_add_node(struct cluster *cluster);
 struct sim_client *cluster_add_client(struct cluster *cluster);
 /// A node that is up, by chance; NULL when there is none.

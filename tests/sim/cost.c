@@ -34,7 +34,8 @@ static struct traffic sent(const struct cluster *cluster)
     return sum;
 }
 
-/// Runs the world for a while. @param writer Types all the time; NULL: nobody does.
+/// Runs the world for a while.
+/// @param writer Types all the time; NULL: nobody does.
 static struct traffic measure(struct cluster *cluster, struct sim_room *writer)
 {
     struct world *world = &cluster->world;

@@ -101,7 +101,8 @@ void ledger_append_text(struct weft_buffer *out, uint32_t marker)
     (void)status;
 }
 
-/// Reads one scalar. @return its size, or 0 when the bytes are not UTF-8.
+/// Reads one scalar.
+/// @return its size, or 0 when the bytes are not UTF-8.
 static size_t read_scalar(uint32_t *scalar_out, const uint8_t *bytes, size_t size)
 {
     static const uint8_t masks[5] = {0, 0x7F, 0x1F, 0x0F, 0x07};
@@ -376,8 +377,8 @@ static bool is_held(const struct final_document *final, uint32_t index)
     return false;
 }
 
-/// @param seen How often each marker stands in the final text. @param kept Likewise, in recovery
-/// copies.
+/// @param seen How often each marker stands in the final text.
+/// @param kept Likewise, in recovery copies.
 static void check_marker(const struct ledger *ledger, const struct final_document *final,
                          uint32_t index, const uint8_t *seen, const uint8_t *kept)
 {

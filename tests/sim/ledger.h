@@ -92,14 +92,17 @@ struct marker_list {
 void ledger_init(struct ledger *ledger, struct world *world);
 void ledger_finish(struct ledger *ledger);
 
-/// A new marker. @param epoch NULL: not known. @return its index.
+/// A new marker.
+/// @param epoch NULL: not known.
+/// @return its index.
 uint32_t ledger_add(struct ledger *ledger, uint32_t document, uint32_t author,
                     const struct weft_epoch *epoch);
 /// From now on texts may have ends of lines, which nobody is promised.
 void ledger_add_line(struct ledger *ledger);
 /// Appends the marker's scalar as UTF-8.
 void ledger_append_text(struct weft_buffer *out, uint32_t marker);
-/// Reads a text that only markers make up. @return false when it has other content.
+/// Reads a text that only markers make up.
+/// @return false when it has other content.
 bool ledger_read_text(const struct ledger *ledger, struct marker_list *list_out, struct span text);
 
 void marker_list_add(struct marker_list *list, uint32_t marker);
@@ -108,7 +111,8 @@ void marker_list_splice(struct marker_list *list, uint32_t index, uint32_t delet
                         const struct marker_list *inserted);
 void marker_list_finish(struct marker_list *list);
 
-/// @param level 1 durable, n >= 2 replicated:n. @param sent_us When the store's node said so.
+/// @param level 1 durable, n >= 2 replicated:n.
+/// @param sent_us When the store's node said so.
 void ledger_note_ack(struct ledger *ledger, struct evidence *evidence, uint32_t store,
                      uint32_t level, uint64_t sent_us, const struct weft_epoch *epoch);
 /// Someone was shown it, or told that all is synced: it was on a disk, though not said on which.

@@ -87,7 +87,8 @@ static void round_of_events(struct probe *probe)
     node_step(probe->node, &(struct node_event){.kind = NODE_TURN});
 }
 
-/// Opens a copy of the disk. @return whether it could be opened.
+/// Opens a copy of the disk.
+/// @return whether it could be opened.
 static bool probe_open(struct probe *probe, struct sim_node *node)
 {
     *probe = (struct probe){
@@ -126,7 +127,8 @@ static void probe_close(struct probe *probe)
     weft_buffer_finish(&probe->text);
 }
 
-/// Asks for a document's state or its whole history. @return whether it answered.
+/// Asks for a document's state or its whole history.
+/// @return whether it answered.
 static bool probe_request(struct probe *probe, enum node_verb verb, uint32_t document)
 {
     struct request_params params = {.verb = verb, .document = cluster_document_name(document)};

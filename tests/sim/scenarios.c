@@ -405,7 +405,8 @@ static void note_status(void *context, uint64_t tag, const struct sim_request_re
     *asked = (struct asked){true, result->status};
 }
 
-/// Asks a node and waits for its answer. @return its status; 0: there was none.
+/// Asks a node and waits for its answer.
+/// @return its status; 0: there was none.
 static uint16_t submit(struct cluster *cluster, uint32_t slot, const struct request_params *params)
 {
     struct asked asked = {0};

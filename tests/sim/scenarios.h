@@ -6,7 +6,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/// Runs one scenario, or all for "". @return an exit code.
+/// Runs one scenario, or all for "".
+/// @return an exit code.
 int scenarios_run(const char *name, uint64_t seed, bool verbose);
 
 #endif

@@ -23,7 +23,8 @@ static struct ledger *ledger_of(const struct sim_room *room)
 // ------------------------------------------------------------------------------------------ epoch
 
 /// The room's epoch lost: what the node may not have is handed in for the recovery copy, most
-/// times. @param left The version of an EPOCH.
+/// times.
+/// @param left The version of an EPOCH.
 static void lose_epoch(struct sim_room *room, const struct weft_epoch *next, struct span left)
 {
     struct world *world = world_of(room);

@@ -90,8 +90,8 @@ void sim_node_copy_directory(struct sim_node *node, struct sim_node *clone);
 /// Whether this very life of the process is still there.
 bool sim_node_lives(const struct sim_node *node, uint64_t boot);
 bool sim_node_is_paused(const struct sim_node *node);
-/// While the process is stopped: plans `act` for its awakening and takes `owned`. @return whether
-/// so.
+/// While the process is stopped: plans `act` for its awakening and takes `owned`.
+/// @return whether so.
 bool sim_node_defer(struct sim_node *node, world_act *act, void *context, uint64_t a, uint64_t b,
                     void *owned);
 /// One event for the running process.

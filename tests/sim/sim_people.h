@@ -30,7 +30,8 @@ void sim_people_begin(struct sim_room *room, uint64_t own);
 void sim_people_hear(struct sim_room *room, const struct wire_message *message);
 /// Now and then a client says something else of itself, or nothing more.
 void sim_people_speak(struct sim_client *client);
-/// Whether the client takes those to be here who are, and nobody else. @param why What differs.
+/// Whether the client takes those to be here who are, and nobody else.
+/// @param why What differs.
 bool sim_people_agree(const struct cluster *cluster, const struct sim_room *room, char *why,
                       size_t why_size);
 

@@ -68,7 +68,8 @@ static bool add_author(void *context, uint64_t agent, uint64_t next)
     return true;
 }
 
-/// The document as it was begun: what agents did that do nothing else. @return owned.
+/// The document as it was begun: what agents did that do nothing else.
+/// @return owned.
 static struct weft_doc *begin_anew(const struct sim_room *room)
 {
     struct span name = cluster_document_name(room->document);
@@ -99,7 +100,8 @@ static struct weft_doc *begin_anew(const struct sim_room *room)
 
 // ------------------------------------------------------------------------------------- taking back
 
-/// The next entry of a version, whose `next` may be 0. @return false behind the last.
+/// The next entry of a version, whose `next` may be 0.
+/// @return false behind the last.
 static bool next_author(struct version_entry *entry_out, struct span *rest)
 {
     if (rest->size < 8)
@@ -127,7 +129,8 @@ static bool find_author(uint64_t *next_out, const struct weft_buffer *version, u
     return entry.agent == agent;
 }
 
-/// Undo of what an agent did that the next text may lack. @return owned.
+/// Undo of what an agent did that the next text may lack.
+/// @return owned.
 static struct weft_undo *undo_of(const struct sim_former *former, uint64_t agent)
 {
     struct weft_undo *undo;

@@ -22,7 +22,8 @@ struct sim_former {
 
 void sim_former_init(struct sim_former *former);
 void sim_former_finish(struct sim_former *former);
-/// Takes the room's replica, if none is kept yet. @param left The version of an EPOCH.
+/// Takes the room's replica, if none is kept yet.
+/// @param left The version of an EPOCH.
 void sim_former_keep(struct sim_room *room, struct span left);
 /// Makes again what the room's text lacks of the former replica's own edits, if it can be told.
 void sim_former_make_again(struct sim_room *room);

@@ -93,7 +93,8 @@ void sim_room_fork(struct sim_room *room, const struct sim_room *from);
 void sim_room_disconnect(struct sim_room *room);
 /// Joins, resends and retries what is due.
 void sim_room_work(struct sim_room *room);
-/// Takes a message of this room. @param sent_us When the node sent it.
+/// Takes a message of this room.
+/// @param sent_us When the node sent it.
 void sim_room_message(struct sim_room *room, const struct wire_message *message, uint64_t sent_us);
 bool sim_room_is_settled(const struct sim_room *room);
 

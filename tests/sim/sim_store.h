@@ -32,7 +32,9 @@ struct sim_store_options {
     const struct weft_allocator *allocator; // copied; NULL means libc's
 };
 
-/// An empty disk. @param store_out Owned: sim_store_destroy(). @return WEFT_OK or WEFT_NO_MEMORY.
+/// An empty disk.
+/// @param store_out Owned: sim_store_destroy().
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status sim_store_create(struct sim_store **store_out,
                                                 const struct sim_store_options *options);
 
@@ -57,7 +59,8 @@ unsigned sim_store_pending(const struct sim_store *store);
 bool sim_store_sync(struct sim_store *store);
 
 /// Takes the oldest outcome that the node was not told yet; to be handed to it as NODE_COMMITTED at
-/// once. @return false if there is none.
+/// once.
+/// @return false if there is none.
 bool sim_store_next(struct sim_store *store, uint64_t *group_out, enum weft_status *status_out);
 
 /// The process died: staged edits, groups under way, untold outcomes and the view are gone, and so
@@ -75,7 +78,8 @@ void sim_store_fail_next(struct sim_store *store, enum weft_status status);
 /// and it is writable at once.
 void sim_store_set_full(struct sim_store *store, bool full);
 
-/// The checksum of a record does not match any more. @return whether there is such a record.
+/// The checksum of a record does not match any more.
+/// @return whether there is such a record.
 bool sim_store_damage(struct sim_store *store, enum store_table table, struct span key);
 
 /// Bytes of all durable keys and values.

@@ -15,7 +15,8 @@ struct sim_node;
 void sim_user_start(struct cluster *cluster);
 
 /// One request whose promise goes to the ledger; for scenarios. Its answer is noted when it comes.
-/// @param node Where. @param wait_level As in request_params.
+/// @param node Where.
+/// @param wait_level As in request_params.
 void sim_user_create_document(struct cluster *cluster, struct sim_node *node, uint32_t document);
 void sim_user_delete_document(struct cluster *cluster, struct sim_node *node, uint32_t document);
 /// The next epoch begins with the text that this node has.

@@ -37,8 +37,8 @@ static struct world *survey_world(const struct survey *survey)
 
 // ---------------------------------------------------------------------------------------- reading
 
-/// Copies the string value of `key` in a JSON text, if it has the given length. @return where it
-/// ends.
+/// Copies the string value of `key` in a JSON text, if it has the given length.
+/// @return where it ends.
 static const char *find_string(char *out, size_t length, const char *key, const char *json,
                                const char *end)
 {

@@ -35,11 +35,13 @@ struct survey {
 
 void survey_init(struct survey *survey, struct cluster *cluster);
 void survey_finish(struct survey *survey);
-/// The epoch that a document's state names. @return false when it names none.
+/// The epoch that a document's state names.
+/// @return false when it names none.
 bool survey_read_epoch(struct weft_epoch *epoch_out, struct span json);
 /// Asks all nodes and lets the world go on until all have answered, or for too long.
 void survey_take(struct survey *survey);
-/// Whether all nodes and all clients agree. @param why Receives what differs.
+/// Whether all nodes and all clients agree.
+/// @param why Receives what differs.
 bool survey_agrees(const struct survey *survey, char *why, size_t why_size);
 /// Reads all recovery copies of all nodes.
 void survey_recover(struct survey *survey);

@@ -57,13 +57,15 @@ uint64_t world_random(struct world *world, uint64_t bound);
 uint64_t world_between(struct world *world, uint64_t low, uint64_t high);
 bool world_chance(struct world *world, uint32_t per_mille);
 
-/// Lets `act` happen at a time that is not before now. @param owned Taken; from malloc, or NULL.
+/// Lets `act` happen at a time that is not before now.
+/// @param owned Taken; from malloc, or NULL.
 void world_at(struct world *world, uint64_t time_us, world_act *act, void *context, uint64_t a,
               uint64_t b, void *owned);
 void world_after(struct world *world, uint64_t delay_us, world_act *act, void *context, uint64_t a,
                  uint64_t b, void *owned);
 
-/// Lets the next thing happen. @return false when nothing is left or something failed.
+/// Lets the next thing happen.
+/// @return false when nothing is left or something failed.
 bool world_step(struct world *world);
 /// Steps until `time_us`, nothing is left, or something failed.
 void world_run_until(struct world *world, uint64_t time_us);

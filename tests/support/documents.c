@@ -236,7 +236,8 @@ static bool look_for_text(void *context, const struct weft_run *run)
     return true;
 }
 
-/// Appends what a part of a delete named. @return false when some of it was collected.
+/// Appends what a part of a delete named.
+/// @return false when some of it was collected.
 static bool append_named(const struct property *property, struct weft_buffer *out,
                          const struct weft_doc *doc, const struct weft_run *found, uint32_t skipped,
                          uint32_t length)

@@ -61,8 +61,8 @@ void oracle_finish(struct oracle *oracle);
 
 /// Puts the elements into document order by the definition.
 void oracle_tree(struct oracle *oracle);
-/// Puts the elements into document order by the textbook. @return false when some are left
-/// children.
+/// Puts the elements into document order by the textbook.
+/// @return false when some are left children.
 bool oracle_rga(struct oracle *oracle);
 
 /// Appends what is visible, in the order that the elements are in.

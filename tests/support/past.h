@@ -35,7 +35,8 @@ void past_check_diff(struct property *property, const struct weft_doc *doc,
                      const struct moment *after);
 
 /// The authors of some range are those of the oracle's elements, which are in order.
-/// @param version What the oracle shows; NULL: what the document does. @param text Of that.
+/// @param version What the oracle shows; NULL: what the document does.
+/// @param text Of that.
 void past_check_blame(struct property *property, const struct weft_doc *doc,
                       const struct oracle *oracle, const struct weft_buffer *version,
                       const struct weft_buffer *text);

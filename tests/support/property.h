@@ -31,7 +31,8 @@ struct property {
 };
 
 struct property property_start(const char *name, uint64_t rounds);
-/// Begins the next round. @return false after the last.
+/// Begins the next round.
+/// @return false after the last.
 bool property_next(struct property *property);
 
 /// True when this build has a sanitizer, which makes it some five times slower.

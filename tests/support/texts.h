@@ -17,7 +17,8 @@ enum text_alphabet {
     TEXT_ALPHABETS,
 };
 
-/// Appends one character. @return its size.
+/// Appends one character.
+/// @return its size.
 size_t text_add_character(struct weft_buffer *text, struct random *random,
                           enum text_alphabet alphabet);
 /// Appends so many characters.

@@ -228,7 +228,8 @@ void access_url(char *out, const char *url, struct span pattern, const char *key
 
 // ------------------------------------------------------------------------------------------- files
 
-/// Reads a secret file, which must not be readable by every user. @return its size; 0 with `error`.
+/// Reads a secret file, which must not be readable by every user.
+/// @return its size; 0 with `error`.
 static size_t read_secret(uint8_t *out, size_t capacity, const char *path, char *error)
 {
     struct stat status;

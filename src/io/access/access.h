@@ -45,15 +45,18 @@ struct access_config {
     struct log *log;   // may be NULL
 };
 
-/// Creates a guard. @param error ACCESS_ERROR_BYTES; receives one line. @return WEFT_OK,
-/// WEFT_MALFORMED (an option is invalid), WEFT_STORAGE or WEFT_NO_MEMORY.
+/// Creates a guard.
+/// @param error ACCESS_ERROR_BYTES; receives one line.
+/// @return WEFT_OK, WEFT_MALFORMED (an option is invalid), WEFT_STORAGE or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status access_open(struct access **access_out,
                                            const struct access_config *config, char *error);
 /// Frees a guard. NULL is allowed.
 void access_close(struct access *access);
 
-/// Reads the file of --auth-secret. @param set_out Owned by the caller: jwk_set_finish().
-/// @param error As for access_open(). @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
+/// Reads the file of --auth-secret.
+/// @param set_out Owned by the caller: jwk_set_finish().
+/// @param error As for access_open().
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status access_read_secret(struct jwk_set *set_out, const char *path,
                                                   char *error);
 
@@ -68,9 +71,10 @@ const char *access_why(const struct access *access);
 bool access_lasts(const struct access *access);
 
 /// Creates a pass from a credential. The pass ends with the credential, or lasts as long as it is
-/// used. @param text_out TICKET_TEXT_BYTES. @param claims_out Of the pass; borrowed until the next
-/// check. @return as guard.check(); VERDICT_INVALID also if the credential has too many groups for
-/// a pass.
+/// used.
+/// @param text_out TICKET_TEXT_BYTES.
+/// @param claims_out Of the pass; borrowed until the next check.
+/// @return as guard.check(); VERDICT_INVALID also if the credential has too many groups for a pass.
 enum verdict access_pass(struct access *access, char *text_out, struct claims *claims_out,
                          struct span credential);
 
@@ -86,12 +90,13 @@ struct access_link {
     bool first; // the manager's: also allows operating nodes, and its passes outlive it
 };
 
-/// Writes a link's key. @param text_out TICKET_TEXT_BYTES. @return false if it is too long or
-/// memory runs out.
+/// Writes a link's key.
+/// @param text_out TICKET_TEXT_BYTES.
+/// @return false if it is too long or memory runs out.
 bool access_link(struct access *access, char *text_out, const struct access_link *link);
 
-/// Writes the address to open: URL/?doc=NAME#k=KEY, or for a pattern URL/#k=KEY. @param out
-/// ACCESS_URL_BYTES.
+/// Writes the address to open: URL/?doc=NAME#k=KEY, or for a pattern URL/#k=KEY.
+/// @param out ACCESS_URL_BYTES.
 void access_url(char *out, const char *url, struct span pattern, const char *key);
 
 #endif

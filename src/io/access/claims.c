@@ -45,7 +45,8 @@ static struct span text_of(const json_t *json, const char *name)
     return (struct span){(const uint8_t *)json_string_value(text), json_string_length(text)};
 }
 
-/// Converts Unix time in seconds to milliseconds. @return false if it is missing or invalid.
+/// Converts Unix time in seconds to milliseconds.
+/// @return false if it is missing or invalid.
 static bool read_time(uint64_t *ms_out, const json_t *json, const char *name)
 {
     const json_t *value = json_object_get(json, name);
@@ -103,7 +104,8 @@ static enum verdict check_conditions(struct claims *claims, const json_t *json,
 
 // ------------------------------------------------------------------------------------------- lists
 
-/// Allocates `count` elements to replace the earlier ones. @return the list, or NULL.
+/// Allocates `count` elements to replace the earlier ones.
+/// @return the list, or NULL.
 static void *make_room(void *list, size_t count, size_t size)
 {
     free(list);

@@ -30,12 +30,14 @@ struct claims_rules {
     uint64_t now_ms;    // Unix time
 };
 
-/// Reads claims. @param claims_out Borrows from `json` and `lists`. @param why_out Static text,
-/// unless the claims are valid.
+/// Reads claims.
+/// @param claims_out Borrows from `json` and `lists`.
+/// @param why_out Static text, unless the claims are valid.
 enum verdict claims_read(struct claims *claims_out, struct claims_lists *lists, const json_t *json,
                          const struct claims_rules *rules, const char **why_out);
 /// Reserves memory for this many groups or grants, replacing the earlier ones. A list with 0 stays
-/// unchanged. @return false if memory runs out.
+/// unchanged.
+/// @return false if memory runs out.
 bool claims_lists_reserve(struct claims_lists *lists, size_t groups, size_t grants);
 void claims_lists_finish(struct claims_lists *lists);
 
@@ -44,7 +46,8 @@ void claims_identify(struct claims *claims);
 
 /// Returns "none", "view", "read", "write", "manage" or "operate".
 const char *claims_right_name(enum right right);
-/// Finds a right by name. @return false if there is none.
+/// Finds a right by name.
+/// @return false if there is none.
 bool claims_right_of(enum right *right_out, const char *name);
 
 #endif

@@ -31,7 +31,8 @@ static const char *text_of(const json_t *jwk, const char *name)
     return !text ? "" : text;
 }
 
-/// Decodes a base64url field. @return its size; 0: missing, malformed or too long.
+/// Decodes a base64url field.
+/// @return its size; 0: missing, malformed or too long.
 static size_t decode(uint8_t *out, size_t capacity, const json_t *jwk, const char *name)
 {
     const char *text = text_of(jwk, name);

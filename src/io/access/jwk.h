@@ -39,11 +39,13 @@ struct jwk_set {
 /// Returns the name of an algorithm in tokens. Static.
 const char *jwk_algorithm_name(enum jwk_algorithm algorithm);
 
-/// Reads a set. @param why_out Static text, on failure. @return false if it is not a key set or has
-/// no usable key, or if memory runs out.
+/// Reads a set.
+/// @param why_out Static text, on failure.
+/// @return false if it is not a key set or has no usable key, or if memory runs out.
 bool jwk_set_read(struct jwk_set *set_out, struct span json, const char **why_out);
-/// Creates a set with one HS256 key. @param secret JWK_SECRET_BYTES_MIN to _MAX. @return false if
-/// memory runs out.
+/// Creates a set with one HS256 key.
+/// @param secret JWK_SECRET_BYTES_MIN to _MAX.
+/// @return false if memory runs out.
 bool jwk_set_of_secret(struct jwk_set *set_out, struct span secret);
 /// Frees a set, which may be empty.
 void jwk_set_finish(struct jwk_set *set);

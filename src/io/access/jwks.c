@@ -73,7 +73,9 @@ static bool read_file(struct weft_buffer *body, const char *path)
     return done;
 }
 
-/// Fetches a URL or a file. @param why DETAILS_BYTES. @return false with the reason in `why`.
+/// Fetches a URL or a file.
+/// @param why DETAILS_BYTES.
+/// @return false with the reason in `why`.
 static bool fetch(struct jwks *jwks, struct weft_buffer *body, const char *url, char *why)
 {
     char error[CURL_ERROR_SIZE] = "";

@@ -32,7 +32,8 @@ struct jwks_config {
     struct log *log;       // may be NULL
 };
 
-/// Starts to fetch the keys. @return NULL if there is no memory or no thread.
+/// Starts to fetch the keys.
+/// @return NULL if there is no memory or no thread.
 struct jwks *jwks_open(const struct jwks_config *config);
 /// Stops; waits at most a second for a fetch in progress. NULL is allowed.
 void jwks_close(struct jwks *jwks);

@@ -24,8 +24,8 @@ static bool decode(uint8_t *out, size_t capacity, size_t *size_out, struct span 
                              NULL, BASE64) == 0;
 }
 
-/// Decodes a JSON object. @return NULL if it is none, or if it has a key twice, because parsers
-/// would disagree about it.
+/// Decodes a JSON object.
+/// @return NULL if it is none, or if it has a key twice, because parsers would disagree about it.
 static json_t *decode_object(struct span part)
 {
     uint8_t bytes[JWT_BYTES_MAX];

@@ -33,8 +33,9 @@ enum jwt_verdict {
     JWT_KEY_UNKNOWN, // names a key that is not in the set
 };
 
-/// Parses a token without trusting it. @param why_out Static text, on failure. @return false if it
-/// is not a token, or one that weft never accepts.
+/// Parses a token without trusting it.
+/// @param why_out Static text, on failure.
+/// @return false if it is not a token, or one that weft never accepts.
 bool jwt_read(struct jwt *jwt_out, struct span token, const char **why_out);
 /// Frees a parsed token.
 void jwt_finish(struct jwt *jwt);
@@ -42,7 +43,8 @@ void jwt_finish(struct jwt *jwt);
 /// Checks the signature. Cost: up to 100 us for each matching key.
 enum jwt_verdict jwt_check(const struct jwt *jwt, const struct jwk_set *keys);
 
-/// Creates a token with an HS256 signature. @return owned text, or NULL if memory runs out.
+/// Creates a token with an HS256 signature.
+/// @return owned text, or NULL if memory runs out.
 char *jwt_make(const json_t *claims, const struct jwk *secret);
 
 #endif

@@ -72,7 +72,8 @@ static bool write_body(struct weft_buffer *body, const struct ticket *ticket)
     return pack_writer_end(&writer) == WEFT_OK && body->size <= BODY_BYTES_MAX;
 }
 
-/// Writes the body to be signed, after the space for its MAC. @return its size; 0: too long.
+/// Writes the body to be signed, after the space for its MAC.
+/// @return its size; 0: too long.
 static size_t finish_body(uint8_t signed_out[SIGNED_BYTES_MAX], const struct weft_buffer *body)
 {
     uLongf size = SIGNED_BYTES_MAX - MAC_BYTES;
@@ -114,7 +115,8 @@ static bool inflate_body(struct weft_buffer *out, struct span compressed)
     return true;
 }
 
-/// Decodes and checks. @return the body, in `bytes`; empty: not signed with this key.
+/// Decodes and checks.
+/// @return the body, in `bytes`; empty: not signed with this key.
 static struct span open_body(struct weft_buffer *bytes, struct span text,
                              const struct ticket_key *key)
 {

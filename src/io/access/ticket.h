@@ -36,13 +36,14 @@ struct ticket {
 /// Derives the key for tickets from the key that the nodes share.
 void ticket_key_derive(struct ticket_key *key_out, const uint8_t shared[32]);
 
-/// Writes a ticket. @param text_out TICKET_TEXT_BYTES. @return false if it is too long or memory
-/// runs out.
+/// Writes a ticket.
+/// @param text_out TICKET_TEXT_BYTES.
+/// @return false if it is too long or memory runs out.
 bool ticket_write(char *text_out, const struct ticket *ticket, const struct ticket_key *key);
 
 /// Reads a ticket that was signed with `key`. Does not check whether it has expired.
-/// @param ticket_out Borrows from `bytes` and `lists`. @return false if it is not signed or memory
-/// runs out.
+/// @param ticket_out Borrows from `bytes` and `lists`.
+/// @return false if it is not signed or memory runs out.
 bool ticket_read(struct ticket *ticket_out, struct weft_buffer *bytes, struct claims_lists *lists,
                  struct span text, const struct ticket_key *key);
 

@@ -53,7 +53,9 @@ struct admin_config {
 
 struct admin;
 
-/// Opens the port. @param error Receives one line about a failure. @return as listener_open().
+/// Opens the port.
+/// @param error Receives one line about a failure.
+/// @return as listener_open().
 WEFT_MUST_USE enum weft_status admin_open(struct admin **admin_out,
                                           const struct admin_config *config, char *error,
                                           size_t error_size);

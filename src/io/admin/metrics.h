@@ -9,7 +9,8 @@
 
 #include "io/admin/admin.h"
 
-/// Appends the whole page. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Appends the whole page.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status admin_metrics_write(struct weft_buffer *out,
                                                    const struct admin_sample *sample,
                                                    struct loop_delays delays);

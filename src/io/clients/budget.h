@@ -36,14 +36,17 @@ struct cost {
     bool others_edit; // at about this time
 };
 
-/// Returns the cost of an HTTP request that was just handled. @param began_ns When that began.
+/// Returns the cost of an HTTP request that was just handled.
+/// @param began_ns When that began.
 struct cost budget_measure_request(struct loop *loop, const struct owner *owner, uint64_t began_ns,
                                    size_t body_size);
 /// The same for a WebSocket message, which may be empty. Notes it if the owner is editing.
 struct cost budget_measure_message(struct loop *loop, const struct owner *owner, uint64_t began_ns,
                                    struct span bytes);
-/// Counts a cost. @param rest_ms_out How long the owner has to rest, from the start of this turn;
-/// 0: until the next turn. @return whether its rest begins now; it is `paused` then.
+/// Counts a cost.
+/// @param rest_ms_out How long the owner has to rest, from the start of this turn; 0: until the
+/// next turn.
+/// @return whether its rest begins now; it is `paused` then.
 bool budget_charge(struct budget *budget, struct owner *owner, struct cost cost,
                    uint64_t *rest_ms_out);
 /// Starts the timer that ends the rest of all owners, unless it is running already.

@@ -69,8 +69,9 @@ struct clients_counts {
     uint64_t partial_bytes;    // now
 };
 
-/// Binds the port. Nothing is accepted before clients_start(). @param error Receives one line about
-/// a failure. @return as listener_open().
+/// Binds the port. Nothing is accepted before clients_start().
+/// @param error Receives one line about a failure.
+/// @return as listener_open().
 WEFT_MUST_USE enum weft_status clients_open(struct clients **clients_out,
                                             const struct clients_config *config, char *error,
                                             size_t error_size);
@@ -99,8 +100,8 @@ void clients_hang_up(struct clients *clients, struct client_id client, uint16_t 
 /// Closes every `parts`-th client, from `part` on: (0, 1) closes all.
 void clients_hang_up_part(struct clients *clients, uint32_t part, uint32_t parts, uint16_t code,
                           const char *reason);
-/// Stops or resumes reading from a client. A little more of it may still arrive. @param reason A
-/// bit; reading resumes when no reason is left.
+/// Stops or resumes reading from a client. A little more of it may still arrive.
+/// @param reason A bit; reading resumes when no reason is left.
 void clients_pause(struct clients *clients, struct client_id client, uint8_t reason, bool paused);
 /// Asks a client to try again later, and closes its connection.
 void clients_send_away(int fd, uint32_t seconds);

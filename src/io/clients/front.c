@@ -30,7 +30,8 @@ static bool is_welcome(const struct clients *clients, const struct http_head *he
            http_host_allowed(origins, head) && http_origin_allowed(origins, head);
 }
 
-/// Looks at the head of a request. @param seen Bytes available when last checked; updated.
+/// Looks at the head of a request.
+/// @param seen Bytes available when last checked; updated.
 /// @param upgrade_out Only for LOOK_WEBSOCKET.
 static enum look look_at(const struct clients *clients, int fd, int *seen,
                          struct upgrade *upgrade_out)

@@ -114,7 +114,8 @@ struct clients {
 };
 
 // slots.c
-/// Gives a session a slot. @return false if there is none.
+/// Gives a session a slot.
+/// @return false if there is none.
 bool clients_slot_take(struct clients *clients, struct session *session);
 struct client_id clients_slot_id(const struct clients *clients, const struct session *session);
 /// @return NULL if the client is gone.
@@ -126,7 +127,8 @@ bool clients_socket_open(struct clients *clients);
 void clients_socket_close(struct clients *clients);
 /// Completes a handshake.
 void clients_socket_adopt(struct clients *clients, const struct upgrade *upgrade);
-/// Lets lws read from and write to a connection. @param events Of epoll.
+/// Lets lws read from and write to a connection.
+/// @param events Of epoll.
 void clients_socket_serve(struct clients *clients, struct session *session, uint32_t events);
 /// Cuts connections whose time is over.
 void clients_socket_scan(struct clients *clients, uint64_t now_ms);
@@ -134,7 +136,8 @@ void clients_socket_scan(struct clients *clients, uint64_t now_ms);
 // ready.c
 bool clients_ready_open(struct clients *clients);
 void clients_ready_close(struct clients *clients);
-/// Watches a new connection. @return false if the kernel refuses.
+/// Watches a new connection.
+/// @return false if the kernel refuses.
 bool clients_ready_watch(struct clients *clients, struct session *session);
 /// Tells the kernel what a connection waits for, if that has changed.
 void clients_ready_update(struct clients *clients, struct session *session);
@@ -151,14 +154,16 @@ void clients_gate_close(struct clients *clients);
 
 // share.c
 void clients_share_open(struct clients *clients);
-/// Counts the time since `charged_ns`. @param message The one that was just handled; may be empty.
+/// Counts the time since `charged_ns`.
+/// @param message The one that was just handled; may be empty.
 void clients_share_charge(struct clients *clients, struct session *session, struct span message);
 void clients_share_close(struct clients *clients);
 
 // front.c
 /// Adopts a new socket.
 void clients_front_accept(struct clients *clients, int fd);
-/// Closes the connection that has taken longest to send its request. @return whether there was one.
+/// Closes the connection that has taken longest to send its request.
+/// @return whether there was one.
 bool clients_front_make_room(struct clients *clients);
 void clients_front_scan(struct clients *clients, uint64_t now_ms);
 void clients_front_close(struct clients *clients);

@@ -113,7 +113,8 @@ static const char *listener_explain(int error)
     }
 }
 
-/// Opens a listening socket on a resolved address. @return -1 with errno on failure.
+/// Opens a listening socket on a resolved address.
+/// @return -1 with errno on failure.
 static int listen_on(const struct addrinfo *info, const struct listener_config *config)
 {
     int one = 1;

@@ -45,10 +45,11 @@ struct listener_config {
 
 struct listener;
 
-/// Binds and listens. Nothing is accepted before listener_start(). @param error Receives one line
-/// about a failure. @return WEFT_OK, WEFT_MALFORMED (not HOST:PORT), WEFT_CONFLICT (in use),
-/// WEFT_NOT_FOUND (not an address of this machine), WEFT_STORAGE (anything else that the system
-/// refused) or WEFT_NO_MEMORY.
+/// Binds and listens. Nothing is accepted before listener_start().
+/// @param error Receives one line about a failure.
+/// @return WEFT_OK, WEFT_MALFORMED (not HOST:PORT), WEFT_CONFLICT (in use), WEFT_NOT_FOUND (not an
+/// address of this machine), WEFT_STORAGE (anything else that the system refused) or
+/// WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status listener_open(struct listener **listener_out,
                                              const struct listener_config *config, char *error,
                                              size_t error_size);

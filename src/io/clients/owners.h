@@ -62,7 +62,8 @@ void owners_renew(struct holding *holding);
 /// Returns the oldest holding of an owner, or NULL.
 struct holding *owners_oldest(const struct owner *owner);
 /// Returns the holding to drop: the oldest one of the owner that uses most (within a factor of
-/// two). @return NULL while the total is within the limit.
+/// two).
+/// @return NULL while the total is within the limit.
 struct holding *owners_excess(const struct owners *owners);
 
 #endif

@@ -116,7 +116,8 @@ struct peer_ip peer_ip_of(const struct sockaddr_storage *address)
     return ip;
 }
 
-/// Asks the kernel who connected. @param local_out Whether it is this process.
+/// Asks the kernel who connected.
+/// @param local_out Whether it is this process.
 static struct peer_ip ask_kernel(int fd, bool *local_out)
 {
     struct sockaddr_storage peer = {.ss_family = AF_UNSPEC}; // in case the peer is already gone

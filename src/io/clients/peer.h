@@ -49,15 +49,17 @@ void peer_forget(int fd);
 
 #define PEER_HEADER_PARTIAL (-1)
 #define PEER_HEADER_BAD (-2)
-/// Reads a PROXY header. Any thread. @param ip_out The client's address, if the header names one.
+/// Reads a PROXY header. Any thread.
+/// @param ip_out The client's address, if the header names one.
 /// @return The size of the header; 0 if there is none.
 int peer_parse_header(struct peer_ip *ip_out, struct span bytes);
 /// Looks for a PROXY header at the beginning of a connection. Connections from our own TLS thread
-/// (Unix sockets) have one too. @param bytes Received, but not consumed yet. @return The size of
-/// the header; 0 if there is none, or if the sender is not trusted.
+/// (Unix sockets) have one too.
+/// @param bytes Received, but not consumed yet.
+/// @return The size of the header; 0 if there is none, or if the sender is not trusted.
 int peer_read_header(int fd, struct span bytes);
-/// Reads the X-Forwarded-For field of a request, which may be empty. @return whether the client
-/// differs from the one before.
+/// Reads the X-Forwarded-For field of a request, which may be empty.
+/// @return whether the client differs from the one before.
 bool peer_read_forwarded(int fd, struct span field);
 
 /// Returns the address of the client at the other end.

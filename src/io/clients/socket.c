@@ -121,7 +121,8 @@ static void refuse_message(struct clients *clients, struct session *session, enu
 }
 
 /// Counts the memory that a session is about to use. If all sessions together use too much, those
-/// of the owner with the most are closed. @return false if this one is among them.
+/// of the owner with the most are closed.
+/// @return false if this one is among them.
 static bool hold_partial(struct clients *clients, struct session *session, size_t capacity)
 {
     struct holding *excess;
@@ -134,7 +135,8 @@ static bool hold_partial(struct clients *clients, struct session *session, size_
     return !excess;
 }
 
-/// Keeps a part of a message. @return false if there is no room for it.
+/// Keeps a part of a message.
+/// @return false if there is no room for it.
 static bool keep_partial(struct clients *clients, struct session *session, const void *bytes,
                          size_t size)
 {
@@ -279,7 +281,8 @@ static void sent(struct clients *clients, struct session *session)
     }
 }
 
-/// Checks a client's close frame. @return the code for an error; 0: none.
+/// Checks a client's close frame.
+/// @return the code for an error; 0: none.
 static uint16_t check_close(struct span payload)
 {
     if (payload.size == 0)
@@ -295,8 +298,8 @@ static uint16_t check_close(struct span payload)
                : LWS_CLOSE_STATUS_INVALID_PAYLOAD;
 }
 
-/// Handles a client's close frame. @return what lws must do: 0: answer with the same frame, -1: end
-/// the connection.
+/// Handles a client's close frame.
+/// @return what lws must do: 0: answer with the same frame, -1: end the connection.
 static int peer_closes(struct clients *clients, struct session *session, struct span payload)
 {
     uint16_t error = check_close(payload);
@@ -495,7 +498,8 @@ void clients_socket_adopt(struct clients *clients, const struct upgrade *upgrade
         lws_set_timeout(wsi, PENDING_TIMEOUT_ESTABLISH_WITH_SERVER, LWS_TO_KILL_SYNC);
 }
 
-/// Lets lws handle one event. @return false if the connection is gone.
+/// Lets lws handle one event.
+/// @return false if the connection is gone.
 static bool service(struct clients *clients, struct session *session, short event)
 {
     struct lws_pollfd poll_fd = {

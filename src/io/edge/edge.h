@@ -29,7 +29,9 @@ struct edge_config {
 
 struct edge;
 
-/// Opens the port. @param error Receives one line about a failure. @return as clients_open().
+/// Opens the port.
+/// @param error Receives one line about a failure.
+/// @return as clients_open().
 WEFT_MUST_USE enum weft_status edge_open(struct edge **edge_out, const struct edge_config *config,
                                          char *error, size_t error_size);
 /// Handles an event of the loop; a loop_receiver. NULL is allowed.

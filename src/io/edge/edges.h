@@ -49,8 +49,9 @@ struct edges_counts {
 
 struct edges;
 
-/// Starts to listen. @param error Receives one line about a failure. @return WEFT_OK, WEFT_STORAGE
-/// (the directory allows no sockets) or WEFT_NO_MEMORY.
+/// Starts to listen.
+/// @param error Receives one line about a failure.
+/// @return WEFT_OK, WEFT_STORAGE (the directory allows no sockets) or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status edges_open(struct edges **edges_out,
                                           const struct edges_config *config, char *error,
                                           size_t error_size);

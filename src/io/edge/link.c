@@ -193,7 +193,8 @@ void edge_link_flush(struct edge_link *link)
 
 // --------------------------------------------------------------------------------------- receiving
 
-/// Keeps the descriptor that came with some bytes. @return false if there are too many.
+/// Keeps the descriptor that came with some bytes.
+/// @return false if there are too many.
 static bool keep_descriptor(struct edge_link *link, struct msghdr *message)
 {
     const struct cmsghdr *head = CMSG_FIRSTHDR(message);
@@ -212,8 +213,8 @@ static bool keep_descriptor(struct edge_link *link, struct msghdr *message)
 
 enum got { GOT_ALL, GOT_SOME, GOT_END };
 
-/// Reads what has arrived. @return GOT_SOME if there may be more, because the kernel stops at each
-/// descriptor.
+/// Reads what has arrived.
+/// @return GOT_SOME if there may be more, because the kernel stops at each descriptor.
 static enum got read_some(struct edge_link *link)
 {
     union control control;
@@ -231,7 +232,8 @@ static enum got read_some(struct edge_link *link)
     return message.msg_controllen > 0 ? GOT_SOME : GOT_ALL;
 }
 
-/// Takes the descriptor that belongs to a message. @return false if it has none.
+/// Takes the descriptor that belongs to a message.
+/// @return false if it has none.
 static bool take_descriptor(int *fd_out, struct edge_link *link, enum edge_kind kind)
 {
     *fd_out = -1;
@@ -244,8 +246,8 @@ static bool take_descriptor(int *fd_out, struct edge_link *link, enum edge_kind 
     return true;
 }
 
-/// Handles the messages that are complete, as long as there is time. @return whether there are
-/// more.
+/// Handles the messages that are complete, as long as there is time.
+/// @return whether there are more.
 static bool handle(struct edge_link *link, uint64_t end_ns)
 {
     struct edge_message message;
@@ -270,7 +272,8 @@ static bool handle(struct edge_link *link, uint64_t end_ns)
     return size > 0;
 }
 
-/// Reads and handles messages for up to EDGE_TURN_NS. @param got GOT_ALL: what was read before.
+/// Reads and handles messages for up to EDGE_TURN_NS.
+/// @param got GOT_ALL: what was read before.
 static void work(struct edge_link *link, enum got got)
 {
     uint64_t end_ns = uv_hrtime() + EDGE_TURN_NS;

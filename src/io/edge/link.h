@@ -30,8 +30,8 @@ struct edge_link_config {
     /// Reads nothing while the other side is behind. Only one side may do this, or both could wait
     /// for each other.
     bool patient;
-    /// Handles a message. @param fd Taken; -1 except for EDGE_HTTP, and if this process has no
-    /// descriptors left.
+    /// Handles a message.
+    /// @param fd Taken; -1 except for EDGE_HTTP, and if this process has no descriptors left.
     void (*message)(void *context, const struct edge_message *message, int fd);
     /// Called after messages were handled, and when some that waited were sent. May be NULL.
     void (*ready)(void *context);
@@ -46,11 +46,12 @@ struct edge_link *edge_link_open(const struct edge_link_config *config);
 void edge_link_close(struct edge_link *link);
 
 void edge_link_put(struct edge_link *link, const struct edge_message *message);
-/// Sends a frame to a client. @param kind EDGE_SEND or EDGE_ASK.
+/// Sends a frame to a client.
+/// @param kind EDGE_SEND or EDGE_ASK.
 void edge_link_send(struct edge_link *link, enum edge_kind kind, struct client_id client,
                     struct frame *frame);
-/// Passes a connection that is no WebSocket, and closes it here. @return false if too many are on
-/// their way; `fd` stays open then.
+/// Passes a connection that is no WebSocket, and closes it here.
+/// @return false if too many are on their way; `fd` stays open then.
 bool edge_link_pass(struct edge_link *link, const struct peer_ip *ip, int fd);
 void edge_link_flush(struct edge_link *link);
 /// Returns how many bytes wait to be sent.

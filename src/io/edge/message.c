@@ -65,7 +65,8 @@ enum weft_status edge_message_encode(struct weft_buffer *out, const struct edge_
     return WEFT_OK;
 }
 
-/// Cuts bytes off the beginning. @return NULL if there are fewer.
+/// Cuts bytes off the beginning.
+/// @return NULL if there are fewer.
 static const uint8_t *take(struct span *rest, size_t size)
 {
     const uint8_t *at = rest->data;

@@ -53,11 +53,13 @@ struct edge_message {
     struct span rest;
 };
 
-/// Appends a message. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Appends a message.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status edge_message_encode(struct weft_buffer *out,
                                                    const struct edge_message *message);
-/// Reads the first message. @param message_out Borrows from `bytes`. @return its size; 0: it is not
-/// complete yet; -1: this is no message.
+/// Reads the first message.
+/// @param message_out Borrows from `bytes`.
+/// @return its size; 0: it is not complete yet; -1: this is no message.
 int edge_message_decode(struct edge_message *message_out, struct span bytes);
 
 void edge_client_encode(uint8_t out[EDGE_CLIENT_BYTES], struct client_id client);

@@ -29,7 +29,8 @@ struct edge_settings {
     char texts[EDGE_SETTINGS_BYTES];
 };
 
-/// Appends settings. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Appends settings.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status edge_settings_encode(struct weft_buffer *out,
                                                     const struct http_origins *origins,
                                                     uint32_t frame_bytes_max, bool draining);

@@ -64,10 +64,11 @@ void http_api_destroy(struct http_api *api);
 /// Requires credentials from now on. Everything that `access` points to is borrowed.
 void http_api_guard(struct http_api *api, const struct http_access *access);
 
-/// Adopts a connected socket. @param trusted It came through the control socket, so its requests
-/// may do everything.
+/// Adopts a connected socket.
+/// @param trusted It came through the control socket, so its requests may do everything.
 void http_api_adopt(struct http_api *api, int fd, bool trusted);
-/// Reports that the backup has ended. @param text One line, empty on success.
+/// Reports that the backup has ended.
+/// @param text One line, empty on success.
 void http_api_backed_up(struct http_api *api, enum weft_status status, const char *text);
 /// Ends streams at once, and other connections after their next response. New requests get 503.
 void http_api_drain(struct http_api *api);

@@ -41,9 +41,10 @@ struct http_assets {
 /// The asset of a path, or NULL.
 const struct http_asset *http_asset_find(const struct http_assets *assets, struct span path);
 
-/// Answers a GET or HEAD. @param head The request's. @param sources Other addresses that a page may
-/// connect to, as written by http_origin_sources(); at most HTTP_ASSET_SOURCES_MAX including its
-/// NUL.
+/// Answers a GET or HEAD.
+/// @param head The request's.
+/// @param sources Other addresses that a page may connect to, as written by http_origin_sources();
+/// at most HTTP_ASSET_SOURCES_MAX including its NUL.
 void http_asset_serve(const struct http_asset *asset, struct http_connection *connection,
                       const struct http_head *head, const char *sources);
 

@@ -40,7 +40,8 @@ struct http_chunks {
 };
 
 /// Consumes `bytes` until it has a piece of the body, needs more input, is done, or finds an error
-/// (see `state`). @return A piece of the body within `bytes`, possibly empty.
+/// (see `state`).
+/// @return A piece of the body within `bytes`, possibly empty.
 struct span http_chunks_take(struct http_chunks *chunks, struct span *bytes);
 
 #endif

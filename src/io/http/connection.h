@@ -104,15 +104,16 @@ struct http {
 };
 
 /// Counts bytes that a connection is about to hold. If all connections together hold too much,
-/// those of the owner that holds most are closed. @return false if this one is among them; nothing
-/// was counted then.
+/// those of the owner that holds most are closed.
+/// @return false if this one is among them; nothing was counted then.
 bool http_hold(struct http_connection *connection, size_t size);
 void http_let_go(struct http_connection *connection, size_t size);
 void http_bytes_free(struct http_connection *connection, struct http_bytes *bytes);
 
 /// Lets a request, or the next piece of a download, wait for its turn.
 void http_enqueue(struct http_connection *connection);
-/// Takes a connection out of its queue. @return false if it was not queued.
+/// Takes a connection out of its queue.
+/// @return false if it was not queued.
 bool http_unqueue(struct http_connection *connection);
 
 /// Handles bytes that a connection received.
@@ -125,7 +126,8 @@ void http_written(struct http_connection *connection);
 void http_next_request(struct http_connection *connection);
 void http_read_on(struct http_connection *connection);
 void http_close(struct http_connection *connection);
-/// Sends a comment on a quiet stream. @return false if the stream is stuck or gone.
+/// Sends a comment on a quiet stream.
+/// @return false if the stream is stuck or gone.
 void http_stream_comment(struct http_connection *connection);
 /// Ends a stream. Its owner is told that the client left.
 void http_stream_cut(struct http_connection *connection);

@@ -65,7 +65,8 @@ static json_t *text_or_null(struct span text)
     return text.size == 0 ? json_null() : json_stringn((const char *)text.data, text.size);
 }
 
-/// Returns what the node says about a pass, as JSON. @param pass NULL: nobody needs one here.
+/// Returns what the node says about a pass, as JSON.
+/// @param pass NULL: nobody needs one here.
 static char *describe(const char *pass, const struct claims *claims)
 {
     char person[2 * sizeof(claims->person) + 1] = "";

@@ -18,12 +18,14 @@
 /// Returns the credential of a request for a resource; empty if it has none.
 struct span http_credential(const struct http_head *head, enum http_route_kind kind);
 
-/// Refuses a request without valid credentials. @param why One English phrase of ours.
+/// Refuses a request without valid credentials.
+/// @param why One English phrase of ours.
 void http_credential_refuse(struct http_connection *connection, enum verdict verdict,
                             const char *why);
 
 /// Answers POST /v1/pass: exchanges the credential in the body for a pass, which is also set as a
-/// cookie. @param access NULL: no credentials are needed.
+/// cookie.
+/// @param access NULL: no credentials are needed.
 void http_credential_exchange(struct http_connection *connection, struct access *access,
                               struct span body);
 /// Answers DELETE /v1/pass: removes the cookie.

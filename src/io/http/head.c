@@ -208,7 +208,8 @@ static int interpret(struct http_head *head)
 
 // ------------------------------------------------------------------------------------- whole heads
 
-/// Removes a line from the front, without its CR LF. @return false if there is no complete line.
+/// Removes a line from the front, without its CR LF.
+/// @return false if there is no complete line.
 static bool take_line(struct span *line_out, struct span *rest)
 {
     const uint8_t *end = rest->size < 2 ? NULL : memmem(rest->data, rest->size, "\r\n", 2);

@@ -84,21 +84,23 @@ struct http_head {
 #define HTTP_HEAD_PARTIAL 0 // more bytes are needed
 #define HTTP_HEAD_WHOLE 200 // `head_out` is complete
 
-/// Parses a head. @return HTTP_HEAD_PARTIAL, HTTP_HEAD_WHOLE, or the HTTP status to refuse it with:
-/// 400, 414, 431, 501 (an unknown transfer coding) or 505. After a refusal, `head_out` may be
-/// partly filled.
+/// Parses a head.
+/// @return HTTP_HEAD_PARTIAL, HTTP_HEAD_WHOLE, or the HTTP status to refuse it with: 400, 414, 431,
+/// 501 (an unknown transfer coding) or 505. After a refusal, `head_out` may be partly filled.
 int http_head_parse(struct http_head *head_out, struct span bytes);
 
 /// Returns whether a comma-separated field contains `token`. Ignores case and parameters.
 bool http_field_has(struct span field, const char *token);
 
-/// Decodes percent-encoding. @param out At least `encoded.size` bytes. @return false if a percent
-/// sign is not followed by two hex digits.
+/// Decodes percent-encoding.
+/// @param out At least `encoded.size` bytes.
+/// @return false if a percent sign is not followed by two hex digits.
 bool http_percent_decode(uint8_t *out, size_t *size_out, struct span encoded);
 
 /// Returns a text without the spaces and tabs around it.
 struct span http_trim(struct span text);
-/// Reads 1 to 18 decimal digits. @return false if `digits` is anything else.
+/// Reads 1 to 18 decimal digits.
+/// @return false if `digits` is anything else.
 bool http_parse_number(uint64_t *number_out, struct span digits);
 /// Returns the name of a method other than HTTP_OTHER. Static.
 const char *http_method_name(enum http_method method);

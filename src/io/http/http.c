@@ -113,8 +113,8 @@ bool http_hold(struct http_connection *connection, size_t size)
     return true;
 }
 
-/// Appends bytes and counts them. @return false if memory runs out, or if the connection would hold
-/// too much.
+/// Appends bytes and counts them.
+/// @return false if memory runs out, or if the connection would hold too much.
 static bool http_bytes_add(struct http_connection *connection, struct http_bytes *bytes,
                            struct span more)
 {
@@ -299,7 +299,8 @@ static bool work_off_queue(struct http *http)
     return false;
 }
 
-/// Handles bytes of the head. @return the remaining ones.
+/// Handles bytes of the head.
+/// @return the remaining ones.
 static struct span feed_head(struct http_connection *connection, struct span bytes)
 {
     struct http *http = connection->http;
@@ -387,7 +388,8 @@ static void begin(struct http_connection *connection)
     }
 }
 
-/// Handles bytes of the body. @return the remaining ones.
+/// Handles bytes of the body.
+/// @return the remaining ones.
 static struct span feed_body(struct http_connection *connection, struct span bytes)
 {
     struct http *http = connection->http;

@@ -96,7 +96,8 @@ void http_destroy(struct http *http);
 
 /// Takes a connected, non-blocking socket. If there are more than connections_max, the owner with
 /// the most connections loses the one that has been idle or incomplete for the longest time
-/// (io/clients/owners.h). @param trusted It came through the control socket.
+/// (io/clients/owners.h).
+/// @param trusted It came through the control socket.
 void http_adopt(struct http *http, int fd, bool trusted);
 bool http_is_trusted(const struct http_connection *connection);
 /// Returns the client's address.
@@ -109,7 +110,8 @@ void http_drain(struct http *http);
 /// Allows a page of another origin to read the response to this request (CORS).
 void http_share(struct http_connection *connection);
 void http_respond(struct http_connection *connection, const struct http_response *response);
-/// Adds to a streamed body. @return whether it can take more. After false, writable() follows.
+/// Adds to a streamed body.
+/// @return whether it can take more. After false, writable() follows.
 bool http_stream(struct http_connection *connection, struct span piece);
 /// Ends a streamed body. Closes the connection if less than the announced length was sent.
 void http_stream_end(struct http_connection *connection);

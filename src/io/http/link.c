@@ -18,8 +18,9 @@ static struct span text_of(const json_t *json, const char *name)
     return (struct span){(const uint8_t *)json_string_value(text), json_string_length(text)};
 }
 
-/// Reads the properties of a link. @param link_out Borrows from `json`. @param why_out Static text,
-/// on failure.
+/// Reads the properties of a link.
+/// @param link_out Borrows from `json`.
+/// @param why_out Static text, on failure.
 static bool read_link(struct access_link *link_out, const json_t *json, const char **why_out)
 {
     const char *right = json_string_value(json_object_get(json, "right"));
@@ -43,8 +44,9 @@ static bool read_link(struct access_link *link_out, const json_t *json, const ch
     return valid;
 }
 
-/// Limits a link to what its creator may give. @param own Their right; their right to everything if
-/// the link has a name. @return why this is impossible, or NULL.
+/// Limits a link to what its creator may give.
+/// @param own Their right; their right to everything if the link has a name.
+/// @return why this is impossible, or NULL.
 static const char *limit(struct access_link *link, enum right own)
 {
     if (link->name.size > 0 && own < RIGHT_MANAGE) {

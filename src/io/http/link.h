@@ -36,7 +36,8 @@ void http_link_respond_right(struct http_connection *connection, const struct ht
                              struct span credential, struct span document);
 /// Answers with the address at which people sign in.
 void http_link_respond_login(struct http_connection *connection, const struct http_access *access);
-/// Creates a link and responses with its address. @param body Its properties, as JSON.
+/// Creates a link and responses with its address.
+/// @param body Its properties, as JSON.
 void http_link_make(struct http_connection *connection, const struct http_access *access,
                     struct span credential, struct span body);
 

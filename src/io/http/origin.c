@@ -18,8 +18,8 @@ struct origin {
     struct address address;
 };
 
-/// Splits SCHEME://HOST[:PORT]. @return false if `text` has another form, like the origin `null` of
-/// a sandboxed page.
+/// Splits SCHEME://HOST[:PORT].
+/// @return false if `text` has another form, like the origin `null` of a sandboxed page.
 static bool parse_origin(struct origin *origin_out, struct span text)
 {
     static const char plain[] = "http://";
@@ -172,7 +172,8 @@ static struct span origin_of_url(const char *url)
     return (struct span){(const uint8_t *)url, !path ? strlen(url) : (size_t)(path - url)};
 }
 
-/// Appends an origin in the form for a policy, if it fits. @return how much of `out` is used now.
+/// Appends an origin in the form for a policy, if it fits.
+/// @return how much of `out` is used now.
 static size_t add_source(char *out, size_t size, size_t used, struct span text)
 {
     struct origin origin;

@@ -46,7 +46,8 @@ bool http_origin_allowed(const struct http_origins *origins, const struct http_h
 
 /// Writes the other addresses that a page of this node may connect to, for connect-src 'self' in
 /// its Content-Security-Policy: " http://HOST:PORT ws://HOST:PORT" for the login, and for as many
-/// nodes of the cluster as fit. @param size Of `out`, including its NUL.
+/// nodes of the cluster as fit.
+/// @param size Of `out`, including its NUL.
 void http_origin_sources(char *out, size_t size, const struct http_origins *origins);
 
 #endif

@@ -20,10 +20,12 @@
 // For edits that are not on disk yet; without the text, the page works too.
 #define HTTP_PAGE_WAIT_MS 200U
 
-/// Answers a GET or HEAD. @param page Any file; one with `text_at` where there is a text. @param
-/// head The request's. @param sources As for http_asset_serve(). @param text Valid UTF-8; where
-/// there is none, or no memory, the file is served as it is. @param secret The browser keeps no
-/// copy.
+/// Answers a GET or HEAD.
+/// @param page Any file; one with `text_at` where there is a text.
+/// @param head The request's.
+/// @param sources As for http_asset_serve().
+/// @param text Valid UTF-8; where there is none, or no memory, the file is served as it is.
+/// @param secret The browser keeps no copy.
 void http_page_serve(const struct http_asset *page, struct http_connection *connection,
                      const struct http_head *head, const char *sources, struct span text,
                      bool secret);

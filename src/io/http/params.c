@@ -124,8 +124,8 @@ static void read_id(struct http_params_reader *reader)
         fail(reader, 400, WIRE_BAD_REQUEST, "X-Weft-Id can only be used with PUT and PATCH");
 }
 
-/// Reads `wait=replicated:N`, which may be followed by other preferences. @return N; 0 if it is not
-/// a valid number.
+/// Reads `wait=replicated:N`, which may be followed by other preferences.
+/// @return N; 0 if it is not a valid number.
 static uint32_t level_of(struct span rest)
 {
     uint32_t level = 0;
@@ -370,7 +370,8 @@ static void read_operation(struct http_params_reader *reader, enum http_route_ki
     }
 }
 
-/// Copies a text from JSON. @return an empty span if it is missing.
+/// Copies a text from JSON.
+/// @return an empty span if it is missing.
 static struct span copy_text(struct http_params_reader *reader, const json_t *json,
                              const char *name)
 {

@@ -35,7 +35,8 @@ struct http_params_reader {
 };
 
 void http_params_read(struct http_params_reader *reader, struct span body);
-/// Reads only a document's name. @param name Percent-encoded.
+/// Reads only a document's name.
+/// @param name Percent-encoded.
 void http_params_read_document(struct http_params_reader *reader, struct span name);
 
 #endif

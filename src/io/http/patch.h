@@ -13,7 +13,8 @@
 
 #define HTTP_PATCH_BYTES_MAX (1U << 20) // jansson needs about forty times as much memory
 
-/// Appends the result. @param why_out One phrase after WEFT_MALFORMED and WEFT_LIMIT; static.
+/// Appends the result.
+/// @param why_out One phrase after WEFT_MALFORMED and WEFT_LIMIT; static.
 /// @return WEFT_OK, WEFT_MALFORMED, WEFT_LIMIT (more than HTTP_PATCH_BYTES_MAX) or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status http_patch_encode(struct weft_buffer *out, struct span json,
                                                  const char **why_out);

@@ -14,7 +14,8 @@
 /// Returns the wire code that fits an HTTP status best.
 uint32_t http_problem_code(uint16_t status);
 
-/// Responds with a problem. @param detail One English phrase of ours, since it is not escaped.
+/// Responds with a problem.
+/// @param detail One English phrase of ours, since it is not escaped.
 /// @param fields As in http_response, or NULL.
 void http_problem(struct http_connection *connection, uint16_t status, uint32_t code,
                   const char *detail, const char *fields);

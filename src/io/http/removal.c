@@ -15,7 +15,8 @@
 #define REMOVAL_MARK (UINT64_C(1) << 31)
 #define SERIAL_MASK 0x7fffffffU
 
-/// Reads and removes the next line of `body`. @return false unless it has the form `EPOCH NAME`.
+/// Reads and removes the next line of `body`.
+/// @return false unless it has the form `EPOCH NAME`.
 static bool next_copy(struct span *body, struct span *epoch_out, struct span *name_out)
 {
     const uint8_t *end = memchr(body->data, '\n', body->size);

@@ -38,7 +38,8 @@ struct http_requests {
     bool secret; // what is answered is not for everybody: no cache keeps it
 };
 
-/// Allocates the slots. @param count The number of connections.
+/// Allocates the slots.
+/// @param count The number of connections.
 WEFT_MUST_USE bool http_requests_init(struct http_requests *requests, struct loop *loop,
                                       uint32_t count);
 void http_requests_finish(struct http_requests *requests);

@@ -97,9 +97,9 @@ static void rest_written(uv_write_t *write, int status)
     }
 }
 
-/// Copies the rest of the buffers and lets libuv write it. @param body NULL, or the owner of the
-/// last buffer; its memory is taken instead of copied. @return false if the connection may not hold
-/// that much.
+/// Copies the rest of the buffers and lets libuv write it.
+/// @param body NULL, or the owner of the last buffer; its memory is taken instead of copied.
+/// @return false if the connection may not hold that much.
 static bool write_rest(struct http_connection *connection, const uv_buf_t *buffers, int count,
                        size_t skip, struct weft_buffer *body)
 {

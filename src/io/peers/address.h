@@ -19,7 +19,8 @@ struct peers_address {
     uint16_t port;
 };
 
-/// Parses an address. @return false unless it is tcp://HOST:PORT.
+/// Parses an address.
+/// @return false unless it is tcp://HOST:PORT.
 bool peers_address_parse(struct peers_address *address_out, struct span text);
 /// Returns the same host with another port.
 struct peers_address peers_address_with_port(const struct peers_address *address, uint16_t port);

@@ -74,18 +74,21 @@ void peers_base_log(struct peers_base *base, int level, const char *event, const
 /// Returns whether an address may be used: it must be valid, and a loopback address if there is no
 /// key.
 bool peers_base_admit(struct peers_base *base, struct peers_address *address_out, struct span text);
-/// Makes a socket listen for peers. @param address In: where to listen; out: with the actual port.
+/// Makes a socket listen for peers.
+/// @param address In: where to listen; out: with the actual port.
 /// @return 0 or an error of nng.
 int peers_base_listen(struct peers_base *base, nng_socket socket, struct peers_address *address);
 /// Starts a dialer that reaches `address` through the relay's gate `*gate`. If that is 0, a gate is
 /// opened; it remains for the next dialer to the same address. nng dials again after `redial_ms` or
-/// more, and then less and less often. @return false if the system refuses.
+/// more, and then less and less often.
+/// @return false if the system refuses.
 bool peers_base_dial(struct peers_base *base, nng_dialer *dialer_out, uint16_t *gate,
                      nng_socket socket, const struct peers_address *address, int redial_ms);
 /// Decrypts a message in place. If it is not authentic, refuses it and closes its pipe. Any thread.
 bool peers_base_open(struct peers_base *base, struct seal_opened *opened_out, enum seal_kind kind,
                      struct span question, nng_msg *message);
-/// Encrypts `body` as a message. @return NULL if memory runs out.
+/// Encrypts `body` as a message.
+/// @return NULL if memory runs out.
 nng_msg *peers_base_seal(struct peers_base *base, enum seal_kind kind, struct span question,
                          struct span body);
 

@@ -168,7 +168,8 @@ static void pipe_is_gone(nng_pipe nng, nng_pipe_ev event, void *context)
 }
 
 /// Closes the pipes that `chosen` selects. With `ending`, first marks them so that their dialers
-/// end too. @return how many.
+/// end too.
+/// @return how many.
 static uint32_t cut_pipes(struct peers_bus *bus, bool ending,
                           bool (*chosen)(const struct bus_pipe *pipe, uint64_t what), uint64_t what)
 {
@@ -279,7 +280,8 @@ static bool continues(struct bus_pipe *pipe, const struct seal_opened *opened)
     return true;
 }
 
-/// Opens a message and posts it. @return whether the message was taken.
+/// Opens a message and posts it.
+/// @return whether the message was taken.
 static bool take_message(struct peers_bus *bus, nng_msg *message)
 {
     struct peers_base *base = bus->base;

@@ -42,8 +42,9 @@ struct peers_bus {
     uint64_t said[PEERS_STALE_MS / PEERS_TICK_MS]; // number of our last message, at each tick
 };
 
-/// Starts to listen. @param address In: where to listen; out: with the actual port. @return 0 or an
-/// error of nng. Call peers_bus_close() in both cases.
+/// Starts to listen.
+/// @param address In: where to listen; out: with the actual port.
+/// @return 0 or an error of nng. Call peers_bus_close() in both cases.
 int peers_bus_open(struct peers_bus *bus, struct peers_base *base, struct peers_address *address);
 /// Stops everything that nng does here. The caller must still close `outbox.pace`.
 void peers_bus_close(struct peers_bus *bus);
@@ -52,7 +53,8 @@ void peers_bus_finish(struct peers_bus *bus);
 /// Replaces dialers that have not connected, and closes pipes whose peers do not answer. Called
 /// every PEERS_TICK_MS.
 void peers_bus_tick(struct peers_bus *bus);
-/// Closes the pipe of a dialer, and then the dialer itself. @return how many pipes there were.
+/// Closes the pipe of a dialer, and then the dialer itself.
+/// @return how many pipes there were.
 uint32_t peers_bus_end(struct peers_bus *bus, nng_dialer dialer);
 void peers_bus_drop(struct peers_bus *bus, struct pipe_id pipe);
 

@@ -27,7 +27,8 @@ struct mailbox {
     struct mail **end;  // where to link the next one
 };
 
-/// Initializes a mailbox. @return false if the loop refuses the handle.
+/// Initializes a mailbox.
+/// @return false if the loop refuses the handle.
 bool mailbox_init(struct mailbox *mailbox, uv_loop_t *loop);
 /// Posts a mail. Any thread. The mail must not be posted already.
 void mailbox_post(struct mailbox *mailbox, struct mail *mail);

@@ -32,9 +32,11 @@ struct peers_outbox {
 };
 
 void outbox_init(struct peers_outbox *outbox, struct peers_base *base);
-/// Starts to send on a socket. @return 0 or an error of nng.
+/// Starts to send on a socket.
+/// @return 0 or an error of nng.
 int outbox_open(struct peers_outbox *outbox, nng_socket socket);
-/// Adds a broadcast, or drops it if too much waits. @param flag OUTBOX_HEARD_FLAG or 0.
+/// Adds a broadcast, or drops it if too much waits.
+/// @param flag OUTBOX_HEARD_FLAG or 0.
 void outbox_put(struct peers_outbox *outbox, uint32_t flag, struct span message);
 bool outbox_is_empty(const struct peers_outbox *outbox);
 /// Frees what waits. The caller must still close `pace`.

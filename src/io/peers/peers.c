@@ -57,7 +57,8 @@ static enum weft_status peers_complain(enum weft_status status, char *error, siz
     return status;
 }
 
-/// Checks an address of this node. @param dialed Whether others connect to exactly this address.
+/// Checks an address of this node.
+/// @param dialed Whether others connect to exactly this address.
 static enum weft_status check_address(struct peers_address *address_out, const char *text,
                                       bool keyed, bool dialed, const char *what, char *error,
                                       size_t error_size)

@@ -87,13 +87,14 @@ struct peers_counts {
     uint32_t pipes;          // of the bus, currently
 };
 
-/// Checks whether peers_open() accepts the addresses and the key in `config`. @return WEFT_OK,
-/// WEFT_LIMIT or WEFT_MALFORMED.
+/// Checks whether peers_open() accepts the addresses and the key in `config`.
+/// @return WEFT_OK, WEFT_LIMIT or WEFT_MALFORMED.
 WEFT_MUST_USE enum weft_status peers_check(const struct peers_config *config, char *error,
                                            size_t error_size);
-/// Listens on both addresses. @param error Receives one line about a failure. @return WEFT_OK;
-/// WEFT_LIMIT (only a cluster with a key may use this address), WEFT_MALFORMED (not
-/// tcp://HOST:PORT), WEFT_CONFLICT (in use), WEFT_NOT_FOUND (not an address of this machine),
+/// Listens on both addresses.
+/// @param error Receives one line about a failure.
+/// @return WEFT_OK; WEFT_LIMIT (only a cluster with a key may use this address), WEFT_MALFORMED
+/// (not tcp://HOST:PORT), WEFT_CONFLICT (in use), WEFT_NOT_FOUND (not an address of this machine),
 /// WEFT_NO_MEMORY, WEFT_STORAGE (anything else that the system refused).
 WEFT_MUST_USE enum weft_status peers_open(struct peers **peers_out,
                                           const struct peers_config *config, char *error,

@@ -24,11 +24,13 @@ struct peers_pipes {
     } pipes[PEERS_PIPES_MAX];
 };
 
-/// Initializes the list. @param relay Borrowed. Only pipes that come through it are accepted.
+/// Initializes the list.
+/// @param relay Borrowed. Only pipes that come through it are accepted.
 void peers_pipes_init(struct peers_pipes *pipes, struct peers_relay *relay);
 /// Tracks the pipes of a socket that has no listener or dialer yet.
 void peers_pipes_watch(struct peers_pipes *pipes, nng_socket socket);
-/// Closes all pipes. @param ending Whether their dialers end too; otherwise they dial again.
+/// Closes all pipes.
+/// @param ending Whether their dialers end too; otherwise they dial again.
 /// @return how many there were.
 uint32_t peers_pipes_cut(struct peers_pipes *pipes, bool ending);
 /// Like peers_relay_progress(), for all pipes.

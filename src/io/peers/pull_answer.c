@@ -12,7 +12,8 @@ static void listen_again(struct pull_slot *slot)
     nng_ctx_recv(slot->context, slot->aio);
 }
 
-/// Opens a question. @return whether it was handed over.
+/// Opens a question.
+/// @return whether it was handed over.
 static bool take_question(struct pull_slot *slot, nng_msg *question)
 {
     struct peers_base *base = slot->answer->base;

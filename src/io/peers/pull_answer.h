@@ -46,8 +46,9 @@ struct pull_answer {
     struct pull_slot slots[PEERS_ANSWERS_MAX];
 };
 
-/// Starts to listen. @param address In: where to listen; out: with the actual port. @return 0 or an
-/// error of nng. Call pull_answer_close() in both cases.
+/// Starts to listen.
+/// @param address In: where to listen; out: with the actual port.
+/// @return 0 or an error of nng. Call pull_answer_close() in both cases.
 int pull_answer_open(struct pull_answer *answer, struct peers_base *base,
                      struct peers_address *address);
 /// Stops everything that nng does here. Empty the mailbox afterwards.

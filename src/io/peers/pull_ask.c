@@ -73,7 +73,8 @@ static bool has_pipes(struct pull_target *target)
     return some;
 }
 
-/// Finds a target that hung up long ago. @return NULL if there is none.
+/// Finds a target that hung up long ago.
+/// @return NULL if there is none.
 static struct pull_target *find_idle(struct pull_ask *ask)
 {
     for (uint32_t i = 0; i < ask->target_count; i++) {
@@ -190,7 +191,8 @@ static void deliver_reply(struct mail *mail, bool live)
     free(question);
 }
 
-/// Sends a question. @return WEFT_OK, or the reason for a failure.
+/// Sends a question.
+/// @return WEFT_OK, or the reason for a failure.
 static enum weft_status send_off(struct pull_ask *ask, struct pull_question *question,
                                  struct span address_text, struct span body)
 {

@@ -82,7 +82,8 @@ static int errno_of(int error)
     }
 }
 
-/// Creates a gate that listens. @return 0 or an error of nng.
+/// Creates a gate that listens.
+/// @return 0 or an error of nng.
 static int make_gate(struct relay_gate **gate_out, const struct sockaddr *address, socklen_t size)
 {
     int one = 1;
@@ -183,7 +184,8 @@ void peers_relay_close_gate(struct peers_relay *relay, uint16_t port)
         mailbox_post(&relay->mailbox, &gate->closing);
 }
 
-/// Finds the connection of a pipe. @return NULL if there is none. Requires the lock.
+/// Finds the connection of a pipe.
+/// @return NULL if there is none. Requires the lock.
 static struct relay_link *find_link(const struct peers_relay *relay, bool inward, uint16_t port)
 {
     struct relay_link *link = relay->links;

@@ -42,14 +42,16 @@
 
 struct peers_relay;
 
-/// Starts the relay. @return NULL if there is no memory or no thread.
+/// Starts the relay.
+/// @return NULL if there is no memory or no thread.
 struct peers_relay *peers_relay_create(void);
 /// Sends the last bytes and ends the relay. nng's sockets behind it must be closed. NULL is
 /// allowed.
 void peers_relay_destroy(struct peers_relay *relay);
 
-/// Listens for peers, and connects each to a port of nng on the loopback interface. @param address
-/// In: where to listen; out: with the actual port. @return 0 or an error of nng.
+/// Listens for peers, and connects each to a port of nng on the loopback interface.
+/// @param address In: where to listen; out: with the actual port.
+/// @return 0 or an error of nng.
 int peers_relay_listen(struct peers_relay *relay, struct peers_address *address,
                        uint16_t inner_port);
 /// Opens a gate: a port on the loopback interface whose connections lead to a peer's address.

@@ -69,7 +69,8 @@ static enum weft_status read_guarded(char *text, size_t capacity, size_t *size_o
     return result;
 }
 
-/// Reads a line. @return false if it is not a key, or if there are too many.
+/// Reads a line.
+/// @return false if it is not a key, or if there are too many.
 static bool take_line(struct seal_keys *keys, bool *only_signatures, const char *line, size_t size)
 {
     static const char mark[] = "only-signatures";
@@ -203,7 +204,8 @@ void seal_close(struct sealer *sealer, const struct seal_keys *keys, enum seal_k
     sodium_memzero(&derived, sizeof(derived));
 }
 
-/// Checks the header. @return SEAL_OPENED if the envelope has the expected kind and form.
+/// Checks the header.
+/// @return SEAL_OPENED if the envelope has the expected kind and form.
 static enum seal_verdict inspect(const struct seal_keys *keys, enum seal_kind kind,
                                  const uint8_t *envelope, size_t size)
 {

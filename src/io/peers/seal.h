@@ -84,21 +84,24 @@ struct seal_opened {
 /// Reads a cluster key file: keys of 64 hex digits, one per line. Keys after a line
 /// `only-signatures` keep links valid, but admit no nodes. Empty lines and lines with # are
 /// ignored. Fails if the file cannot be read, contains anything else, or can be read or written by
-/// others. @param error Receives one line about a failure. @return WEFT_OK, WEFT_NOT_FOUND (cannot
-/// be read), WEFT_MALFORMED or WEFT_LIMIT (permissions).
+/// others.
+/// @param error Receives one line about a failure.
+/// @return WEFT_OK, WEFT_NOT_FOUND (cannot be read), WEFT_MALFORMED or WEFT_LIMIT (permissions).
 WEFT_MUST_USE enum weft_status seal_read_keys(struct seal_keys *keys_out, const char *path,
                                               char *error, size_t error_size);
 
 /// Initializes libsodium. Call this once, before all other functions here and before starting
-/// threads. @return false if libsodium is not available.
+/// threads.
+/// @return false if libsodium is not available.
 WEFT_MUST_USE bool seal_start(void);
 /// Initializes a sealer with a new random sender.
 void seal_begin(struct sealer *sealer);
 /// Returns the size of an envelope for a body of `body_size` bytes.
 size_t seal_size(const struct seal_keys *keys, size_t body_size);
 /// Completes `envelope`, which has seal_size() bytes and already contains the body at
-/// SEAL_HEADER_BYTES. @param question For SEAL_REPLY: the envelope that it answers, at least its
-/// header; otherwise empty.
+/// SEAL_HEADER_BYTES.
+/// @param question For SEAL_REPLY: the envelope that it answers, at least its header; otherwise
+/// empty.
 void seal_close(struct sealer *sealer, const struct seal_keys *keys, enum seal_kind kind,
                 struct span question, uint8_t *envelope, size_t body_size);
 /// Opens an envelope in place. Unless the result is SEAL_OPENED, `envelope` may be overwritten and

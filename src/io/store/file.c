@@ -36,7 +36,8 @@ static const uint32_t meta_magic = 0xBEEFC0DE;
 static const uint32_t meta_version = 1;
 static const uint16_t page_flag_meta = 8;
 
-/// Reads exactly `size` bytes with pread. @return 0, an errno, or -1 at the end of the file.
+/// Reads exactly `size` bytes with pread.
+/// @return 0, an errno, or -1 at the end of the file.
 static int read_fully(int fd, void *bytes, size_t size, uint64_t offset)
 {
     uint8_t *at = bytes;
@@ -89,7 +90,8 @@ static bool page_bytes_valid(uint32_t size)
     return size >= PAGE_BYTES_MIN && size <= PAGE_BYTES_MAX && (size & (size - 1)) == 0;
 }
 
-/// Decodes a meta page. @param page META_END bytes of meta page `index`.
+/// Decodes a meta page.
+/// @param page META_END bytes of meta page `index`.
 static enum weft_status meta_decode(struct store_lmdb_root *root_out, uint32_t *page_bytes_out,
                                     const uint8_t *page, unsigned index, char *error)
 {
@@ -159,7 +161,8 @@ static enum weft_status read_failed(int code, const char *what, char *error)
     return WEFT_STORAGE;
 }
 
-/// Reads and decodes both meta pages. @param page_bytes 0: unknown, to be read from the first one.
+/// Reads and decodes both meta pages.
+/// @param page_bytes 0: unknown, to be read from the first one.
 static enum weft_status metas_read(int fd, struct store_lmdb_root roots_out[2],
                                    uint32_t *page_bytes, char *error)
 {

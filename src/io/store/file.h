@@ -57,15 +57,16 @@ struct store_lmdb_root {
 
 /// Opens DIR/data.mdb for reading and checks both meta pages.
 ///
-/// @param error STORE_LMDB_ERROR_BYTES, set on failure. @return WEFT_OK; WEFT_NOT_FOUND: there is
-/// no file, or no transaction in it; WEFT_MALFORMED; WEFT_STORAGE. On failure nothing is open.
+/// @param error STORE_LMDB_ERROR_BYTES, set on failure.
+/// @return WEFT_OK; WEFT_NOT_FOUND: there is no file, or no transaction in it; WEFT_MALFORMED;
+/// WEFT_STORAGE. On failure nothing is open.
 WEFT_MUST_USE enum weft_status store_lmdb_file_open(struct store_lmdb_file *file, const char *path,
                                                     char *error);
 void store_lmdb_file_close(struct store_lmdb_file *file);
 
 /// Reads the newest state, and the file's current size. A running writer does not overwrite the
-/// pages of a state while a reader that began earlier exists. @return WEFT_OK, WEFT_MALFORMED or
-/// WEFT_STORAGE.
+/// pages of a state while a reader that began earlier exists.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_STORAGE.
 WEFT_MUST_USE enum weft_status store_lmdb_file_root(struct store_lmdb_file *file,
                                                     struct store_lmdb_root *root_out, char *error);
 
@@ -104,15 +105,16 @@ struct store_lmdb_walk {
     char first[256];     // the first problem's text
 };
 
-/// Initializes a walk. `walk` must have file, root, damage and context set. @return WEFT_OK or
-/// WEFT_NO_MEMORY.
+/// Initializes a walk. `walk` must have file, root, damage and context set.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status store_lmdb_walk_init(struct store_lmdb_walk *walk);
 void store_lmdb_walk_finish(struct store_lmdb_walk *walk);
 
 /// Visits the records of a tree in order. Damaged parts are reported and skipped.
 ///
-/// @param name For reports. @param visit Returns whether to continue; may be NULL. @return WEFT_OK,
-/// or WEFT_STORAGE if the file could not be read.
+/// @param name For reports.
+/// @param visit Returns whether to continue; may be NULL.
+/// @return WEFT_OK, or WEFT_STORAGE if the file could not be read.
 WEFT_MUST_USE enum weft_status store_lmdb_walk_tree(
     struct store_lmdb_walk *walk, const struct store_lmdb_tree *tree, const char *name,
     bool (*visit)(void *context, const struct store_lmdb_leaf *leaf), void *context);
@@ -137,12 +139,13 @@ store_lmdb_walk_main(struct store_lmdb_walk *walk,
 /// Walks through the main tree and all tables in it. Checks only their structure.
 WEFT_MUST_USE enum weft_status store_lmdb_walk_all_tables(struct store_lmdb_walk *walk);
 
-/// Decodes the root record of a tree from a leaf of the main tree. @return WEFT_OK or
-/// WEFT_MALFORMED.
+/// Decodes the root record of a tree from a leaf of the main tree.
+/// @return WEFT_OK or WEFT_MALFORMED.
 WEFT_MUST_USE enum weft_status store_lmdb_tree_decode(struct store_lmdb_tree *tree_out,
                                                       struct span bytes);
 
-/// Reads a value from overflow pages. @param bytes Room for `leaf->size` bytes.
+/// Reads a value from overflow pages.
+/// @param bytes Room for `leaf->size` bytes.
 WEFT_MUST_USE enum weft_status store_lmdb_file_overflow(const struct store_lmdb_file *file,
                                                         const struct store_lmdb_leaf *leaf,
                                                         uint8_t *bytes);

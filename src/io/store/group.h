@@ -51,13 +51,15 @@ void store_lmdb_group_finish(struct store_lmdb_group *group);
 /// Empties the group, so that it can be used again.
 void store_lmdb_group_reset(struct store_lmdb_group *group);
 
-/// Copies an edit. With `removes`, ignores the value. @return WEFT_OK or WEFT_NO_MEMORY; the group
-/// is unchanged then.
+/// Copies an edit. With `removes`, ignores the value.
+/// @return WEFT_OK or WEFT_NO_MEMORY; the group is unchanged then.
 WEFT_MUST_USE enum weft_status store_lmdb_group_add(struct store_lmdb_group *group,
                                                     enum store_table table, bool removes,
                                                     struct span key, struct span value);
 
-/// Reads the next edit. @param cursor Start with 0. @return false at the end.
+/// Reads the next edit.
+/// @param cursor Start with 0.
+/// @return false at the end.
 bool store_lmdb_group_next(struct store_lmdb_group *group, size_t *cursor,
                            struct store_lmdb_edit *edit_out);
 

@@ -117,8 +117,10 @@ void store_lmdb_view_enter(struct store_lmdb *store);
 void store_lmdb_view_leave(struct store_lmdb *store);
 
 // env.c: LMDB's environments, which processes in other containers may use too.
-/// Opens an environment in a directory. @param flags MDB_RDONLY or 0. @param map_bytes 0: LMDB's
-/// default. @return 0, or an error of LMDB or the system; nothing is open then.
+/// Opens an environment in a directory.
+/// @param flags MDB_RDONLY or 0.
+/// @param map_bytes 0: LMDB's default.
+/// @return 0, or an error of LMDB or the system; nothing is open then.
 int store_lmdb_env_open(MDB_env **env_out, const char *path, unsigned flags, uint64_t map_bytes);
 /// Closes an environment. NULL is allowed.
 void store_lmdb_env_close(MDB_env *env);
@@ -134,11 +136,11 @@ void store_lmdb_space_refresh(struct store_lmdb *store, bool count_free);
 /// Frees slots of dead readers and finds the oldest live one.
 void store_lmdb_space_check_readers(struct store_lmdb *store);
 /// Starts or renews a read transaction. If a writer in another process has enlarged its map, this
-/// map is enlarged too; no other transaction of this process may be open then. @return 0, or an
-/// error; ENOMEM: no address space.
+/// map is enlarged too; no other transaction of this process may be open then.
+/// @return 0, or an error; ENOMEM: no address space.
 int store_lmdb_space_read(MDB_env *env, MDB_txn **txn);
-/// Doubles the map, or more if `needed` bytes require it, up to `bound`. @return whether it has
-/// grown.
+/// Doubles the map, or more if `needed` bytes require it, up to `bound`.
+/// @return whether it has grown.
 bool store_lmdb_space_grow(struct store_lmdb *store, uint64_t needed, uint64_t bound);
 /// Shrinks a map that has grown beyond `map_bytes_edits`, as far as the space is unused.
 void store_lmdb_space_shrink(struct store_lmdb *store);
@@ -149,7 +151,8 @@ void store_lmdb_space_reserve(struct store_lmdb *store);
 void store_lmdb_space_release(struct store_lmdb *store);
 /// Returns the size of the free pages inside the file, as last counted.
 uint64_t store_lmdb_space_inside(struct store_lmdb *store);
-/// Checks whether the disk has space for `bytes` more. @return 0, or an errno with the reason.
+/// Checks whether the disk has space for `bytes` more.
+/// @return 0, or an errno with the reason.
 int store_lmdb_space_probe_disk(struct store_lmdb *store, uint64_t bytes);
 /// Removes the file that a process leaves behind if it dies during this check.
 void store_lmdb_space_clear_probe(struct store_lmdb *store);
@@ -157,7 +160,8 @@ void store_lmdb_space_clear_probe(struct store_lmdb *store);
 /// bytes.
 bool store_lmdb_space_probe_map(struct store_lmdb *store, uint64_t bytes, size_t piece);
 /// Commits a transaction without changes. LMDB reuses pages only in the second transaction after
-/// the one that freed them. @return 0, or an error of LMDB or the system.
+/// the one that freed them.
+/// @return 0, or an error of LMDB or the system.
 int store_lmdb_space_turn_over(struct store_lmdb *store);
 
 // dir.c: the directory.
@@ -171,14 +175,16 @@ bool store_lmdb_dir_has_writer(const char *path);
 /// Creates the directory if necessary.
 WEFT_MUST_USE enum weft_status store_lmdb_dir_create(const char *path, char *error);
 /// Creates weft.used, once. From then on, a missing or empty data file counts as damage and not as
-/// a new store. @return 0 or an errno.
+/// a new store.
+/// @return 0 or an errno.
 int store_lmdb_dir_mark(const char *path);
 bool store_lmdb_dir_is_marked(const char *path);
-/// Syncs the directory's entries to disk. @return 0 or an errno.
+/// Syncs the directory's entries to disk.
+/// @return 0 or an errno.
 int store_lmdb_dir_sync(const char *path);
 int store_lmdb_dir_sync_parent(const char *path);
-/// Checks everything that can be checked before data.mdb is mapped. @param fresh_out Whether there
-/// is no data file yet.
+/// Checks everything that can be checked before data.mdb is mapped.
+/// @param fresh_out Whether there is no data file yet.
 WEFT_MUST_USE enum weft_status store_lmdb_dir_check(bool *fresh_out, uint64_t *map_bytes_out,
                                                     const char *path, bool read_only, char *error);
 
@@ -189,7 +195,8 @@ WEFT_MUST_USE enum weft_status store_lmdb_dir_clear(const char *path, char *erro
 #define STORE_LMDB_FORMAT_FRAME_BYTES (STORE_LMDB_CHECKSUM_BYTES + 4)
 struct span store_lmdb_format_key(void);
 void store_lmdb_format_encode(uint8_t frame[STORE_LMDB_FORMAT_FRAME_BYTES], uint32_t format);
-/// Reads the number from the record's frame. @return WEFT_OK, WEFT_MALFORMED or WEFT_UNSUPPORTED.
+/// Reads the number from the record's frame.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_UNSUPPORTED.
 WEFT_MUST_USE enum weft_status store_lmdb_format_decode(uint64_t *format_out, struct span frame,
                                                         const char *path, char *error);
 

@@ -25,8 +25,8 @@ static uint64_t round_to_page(uint64_t bytes)
     return (bytes + page - 1) / page * page;
 }
 
-/// Returns the initial size of the map. @param map_bytes_file From the file's meta page. LMDB
-/// itself never uses less than the used size.
+/// Returns the initial size of the map.
+/// @param map_bytes_file From the file's meta page. LMDB itself never uses less than the used size.
 static uint64_t map_bytes_first(const struct store_lmdb_options *options, uint64_t map_bytes_file,
                                 uint64_t map_bytes_max)
 {
@@ -169,7 +169,8 @@ static enum weft_status thread_start(struct store_lmdb *store, char *error)
     return WEFT_STORAGE;
 }
 
-/// Opens directory, environment and tables. @return as store_lmdb_open().
+/// Opens directory, environment and tables.
+/// @return as store_lmdb_open().
 static enum weft_status open_all(struct store_lmdb *store, const struct store_lmdb_options *options,
                                  char *error)
 {

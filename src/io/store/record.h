@@ -40,7 +40,8 @@ uint64_t store_lmdb_checksum(uint32_t number, struct span key, struct span value
 /// value.
 void store_lmdb_frame(uint8_t *frame, uint32_t number, struct span key, struct span value);
 
-/// Checks a value. @param value_out The part of `framed` after the checksum; unchanged on failure.
+/// Checks a value.
+/// @param value_out The part of `framed` after the checksum; unchanged on failure.
 /// @return whether the checksum matches.
 bool store_lmdb_unframe(struct span *value_out, uint32_t number, struct span key,
                         struct span framed);

@@ -19,7 +19,8 @@
 /// LMDB's own database of free pages. It is open in every environment.
 static const MDB_dbi free_dbi = 0;
 
-/// Counts the pages on the free list. @return whether that was possible.
+/// Counts the pages on the free list.
+/// @return whether that was possible.
 static bool count_free_pages(struct store_lmdb *store, uint64_t *pages_out)
 {
     int code = !store->probe ? mdb_txn_begin(store->env, NULL, MDB_RDONLY, &store->probe)
@@ -223,7 +224,8 @@ void store_lmdb_space_clear_probe(struct store_lmdb *store)
         unlink(name);
 }
 
-/// Reserves disk space, which is freed when `*fd_out` is closed. @return 0 or an errno.
+/// Reserves disk space, which is freed when `*fd_out` is closed.
+/// @return 0 or an errno.
 static int take_room(int *fd_out, const struct store_lmdb *store, uint64_t bytes)
 {
     char name[4096];

@@ -166,7 +166,8 @@ void store_lmdb_view_leave(struct store_lmdb *store)
     pthread_mutex_unlock(&store->mutex);
 }
 
-/// Opens the read view of this turn if necessary. @return whether it is open.
+/// Opens the read view of this turn if necessary.
+/// @return whether it is open.
 static bool view_open(struct store_lmdb *store)
 {
     if (store->view_open)

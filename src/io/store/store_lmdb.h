@@ -47,11 +47,11 @@ struct store_lmdb_options {
 /// damaged data file, a newer format. Blocks while a few kilobytes are read. If the file is shorter
 /// than its meta page says, all of its pages are checked.
 ///
-/// @param store_out Owned by the caller: store_lmdb_close(). @param error At least
-/// STORE_LMDB_ERROR_BYTES; on failure one line that says what and why. @return WEFT_OK,
-/// WEFT_CONFLICT (another process writes there), WEFT_UNSUPPORTED (newer format), WEFT_MALFORMED
-/// (damaged or truncated), WEFT_NOT_FOUND (read-only, and there is no store), WEFT_STORAGE (the
-/// system refused something) or WEFT_NO_MEMORY.
+/// @param store_out Owned by the caller: store_lmdb_close().
+/// @param error At least STORE_LMDB_ERROR_BYTES; on failure one line that says what and why.
+/// @return WEFT_OK, WEFT_CONFLICT (another process writes there), WEFT_UNSUPPORTED (newer format),
+/// WEFT_MALFORMED (damaged or truncated), WEFT_NOT_FOUND (read-only, and there is no store),
+/// WEFT_STORAGE (the system refused something) or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status store_lmdb_open(struct store_lmdb **store_out,
                                                const struct store_lmdb_options *options,
                                                char *error);
@@ -61,9 +61,9 @@ WEFT_MUST_USE enum weft_status store_lmdb_open(struct store_lmdb **store_out,
 bool store_lmdb_is_copy(const struct store_lmdb *store);
 
 /// Completes the committed groups and a backup in progress. Nothing may be committed afterwards.
-/// NULL is allowed. @return false if the disk has not finished after `timeout_ms`.
-/// store_lmdb_close() would go on waiting. The process may end without calling it, and loses
-/// nothing that was reported as done.
+/// NULL is allowed.
+/// @return false if the disk has not finished after `timeout_ms`. store_lmdb_close() would go on
+/// waiting. The process may end without calling it, and loses nothing that was reported as done.
 WEFT_MUST_USE bool store_lmdb_stop(struct store_lmdb *store, uint32_t timeout_ms);
 
 /// Waits like store_lmdb_stop(), however long it takes, and closes the store. Staged edits are
@@ -74,12 +74,12 @@ void store_lmdb_close(struct store_lmdb *store);
 struct store *store_lmdb_port(struct store_lmdb *store);
 
 /// Takes the oldest completion; loop thread. If it is a failure, the node is told at this moment:
-/// all groups committed before fail, and what is staged now fails with its group. @return false if
-/// there is none.
+/// all groups committed before fail, and what is staged now fails with its group.
+/// @return false if there is none.
 bool store_lmdb_next(struct store_lmdb *store, uint64_t *group_out, enum weft_status *status_out);
 
-/// Waits until store_lmdb_next() has something. For programs without a loop. @return false after
-/// `timeout_ms`.
+/// Waits until store_lmdb_next() has something. For programs without a loop.
+/// @return false after `timeout_ms`.
 bool store_lmdb_wait(struct store_lmdb *store, uint32_t timeout_ms);
 
 struct store_lmdb_stats {
@@ -106,11 +106,12 @@ void store_lmdb_stats(struct store_lmdb *store, struct store_lmdb_stats *stats_o
 /// own.
 ///
 /// Commits continue in the meantime. Only a group that needs a larger map waits for the end. One
-/// backup at a time. @param path Must not exist, or be an empty directory. Copied. @param done
-/// Called on the backup's thread with WEFT_OK or WEFT_STORAGE and one line of text (empty on
-/// success). The remains of a failed copy have been removed by then. @return WEFT_OK, WEFT_CONFLICT
-/// (a backup is in progress, or `path` is not empty) or WEFT_STORAGE; in these cases `done` is not
-/// called, and `error` says why.
+/// backup at a time.
+/// @param path Must not exist, or be an empty directory. Copied.
+/// @param done Called on the backup's thread with WEFT_OK or WEFT_STORAGE and one line of text
+/// (empty on success). The remains of a failed copy have been removed by then.
+/// @return WEFT_OK, WEFT_CONFLICT (a backup is in progress, or `path` is not empty) or
+/// WEFT_STORAGE; in these cases `done` is not called, and `error` says why.
 WEFT_MUST_USE enum weft_status
 store_lmdb_backup(struct store_lmdb *store, const char *path,
                   void (*done)(void *context, enum weft_status status, const char *text),
@@ -141,9 +142,10 @@ struct store_lmdb_verify_visitor {
 
 /// Reads every page and every record of a data directory without mapping it. So damage of any kind
 /// is reported and never causes a crash. Works while a node is running: one state is then pinned,
-/// as for a reader. @param error As for store_lmdb_open(). @return WEFT_OK (no problems),
-/// WEFT_MALFORMED (the report and the visitor have the problems), WEFT_UNSUPPORTED, WEFT_NOT_FOUND,
-/// WEFT_STORAGE or WEFT_NO_MEMORY.
+/// as for a reader.
+/// @param error As for store_lmdb_open().
+/// @return WEFT_OK (no problems), WEFT_MALFORMED (the report and the visitor have the problems),
+/// WEFT_UNSUPPORTED, WEFT_NOT_FOUND, WEFT_STORAGE or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status store_lmdb_verify(const char *path,
                                                  const struct store_lmdb_verify_visitor *visitor,
                                                  struct store_lmdb_report *report_out, char *error);

@@ -101,7 +101,8 @@ void store_lmdb_walk_finish(struct store_lmdb_walk *walk)
     walk->levels = NULL;
 }
 
-/// Marks a page of the file. @return false if it was already marked.
+/// Marks a page of the file.
+/// @return false if it was already marked.
 static bool mark(struct store_lmdb_walk *walk, uint64_t number)
 {
     uint8_t bit = (uint8_t)(1u << (number % 8));
@@ -181,7 +182,8 @@ static size_t node_extent(const struct page *page, size_t offset)
     return extent <= room ? extent : 0;
 }
 
-/// Checks a page by itself. @return NULL, or the problem.
+/// Checks a page by itself.
+/// @return NULL, or the problem.
 static const char *page_problem(struct page *page, bool leaf)
 {
     const uint8_t *bytes = page->bytes;
@@ -222,7 +224,8 @@ static int compare(const struct tree_walk *t, struct span a, struct span b)
     return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
 }
 
-/// Checks the order of a page's keys. @param low, high Limits from the parent; `data` NULL: none.
+/// Checks the order of a page's keys.
+/// @param low, high Limits from the parent; `data` NULL: none.
 static bool keys_in_order(struct tree_walk *t, const struct page *page, struct span low,
                           struct span high)
 {
@@ -415,8 +418,8 @@ struct free_walk {
     enum weft_status status;
 };
 
-/// Marks the pages in a list. @param bytes The count, followed by that many page numbers in
-/// descending order.
+/// Marks the pages in a list.
+/// @param bytes The count, followed by that many page numbers in descending order.
 static void claim_free(struct store_lmdb_walk *walk, const uint8_t *bytes, uint64_t size)
 {
     uint64_t count = size >= 8 ? endian_get_u64(bytes) : UINT64_MAX;

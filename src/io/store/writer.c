@@ -59,7 +59,8 @@ static int edit_write(struct store_lmdb *store, MDB_txn *txn, struct store_lmdb_
     return code;
 }
 
-/// Tries to write a group. @return 0 if it is on disk, otherwise an error of LMDB or the system.
+/// Tries to write a group.
+/// @return 0 if it is on disk, otherwise an error of LMDB or the system.
 static int group_write(struct store_lmdb *store, struct store_lmdb_group *group)
 {
     MDB_txn *txn;
@@ -175,7 +176,8 @@ static enum weft_status group_commit(struct store_lmdb *store, struct store_lmdb
 
 // ------------------------------------------------------------------------------------------- queue
 
-/// Takes the next group. @return NULL if `until_ms` has passed or the store stops.
+/// Takes the next group.
+/// @return NULL if `until_ms` has passed or the store stops.
 static struct store_lmdb_group *queue_take(struct store_lmdb *store, uint64_t until_ms,
                                            enum weft_status *doomed_out)
 {
@@ -295,7 +297,8 @@ static void probe_space(struct store_lmdb *store)
     }
 }
 
-/// Does everything that is due. @return when to continue.
+/// Does everything that is due.
+/// @return when to continue.
 static uint64_t housekeeping(struct store_lmdb *store)
 {
     uint64_t now = clock_monotonic_ms();

@@ -9,7 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/// Reads a number from a file. @return UINT64_MAX if there is none ("max", or no file).
+/// Reads a number from a file.
+/// @return UINT64_MAX if there is none ("max", or no file).
 static uint64_t read_number(const char *name)
 {
     uint64_t number = UINT64_MAX;

@@ -23,11 +23,12 @@ struct tls_stamp {
     ino_t inodes[2];
 };
 
-/// Loads both files. The caller frees the result with SSL_CTX_free(). @param error Receives one
-/// line about a failure. @return NULL on failure.
+/// Loads both files. The caller frees the result with SSL_CTX_free().
+/// @param error Receives one line about a failure.
+/// @return NULL on failure.
 SSL_CTX *tls_keys_load(const struct tls_files *files, char *error, size_t error_size);
-/// Writes when the certificate expires, as "2027-03-01T12:00:00Z". @return whether it is still
-/// valid.
+/// Writes when the certificate expires, as "2027-03-01T12:00:00Z".
+/// @return whether it is still valid.
 bool tls_keys_end(char text_out[21], SSL_CTX *keys);
 struct tls_stamp tls_keys_stamp(const struct tls_files *files);
 

@@ -29,7 +29,8 @@ static void drop_rest(struct tls_rest *rest)
     *rest = (struct tls_rest){NULL, 0, 0};
 }
 
-/// Keeps the bytes that were not accepted. @return false if memory runs out.
+/// Keeps the bytes that were not accepted.
+/// @return false if memory runs out.
 static bool keep_rest(struct tls_rest *rest, const uint8_t *bytes, size_t size)
 {
     if (size > 0) {

@@ -53,14 +53,15 @@ struct tls_link {
 struct tls_link_owner {
     uint8_t scratch[TLS_PIECE_BYTES];
     SSL_CTX *keys; // for new connections
-    /// Gives the node its end of a connection. @return false if it accepts no more; `fd` is closed
-    /// then.
+    /// Gives the node its end of a connection.
+    /// @return false if it accepts no more; `fd` is closed then.
     bool (*hand_over)(void *context, struct tls_link *link, int fd);
     void *context;
 };
 
 /// Does everything that can be done now. Afterwards the state is LINK_GONE if the connection has
-/// ended. @return whether there is more to do at once.
+/// ended.
+/// @return whether there is more to do at once.
 bool tls_link_work(struct tls_link *link, struct tls_link_owner *owner, uint64_t now_ms);
 /// Closes all open sockets.
 void tls_link_finish(struct tls_link *link);

@@ -39,16 +39,17 @@ struct tls_config {
 
 struct tls;
 
-/// Loads the files. @param error Receives one line about a failure. @return WEFT_OK, WEFT_NOT_FOUND
-/// (the files are unusable) or WEFT_NO_MEMORY.
+/// Loads the files.
+/// @param error Receives one line about a failure.
+/// @return WEFT_OK, WEFT_NOT_FOUND (the files are unusable) or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status tls_create(struct tls **tls_out, const struct tls_config *config,
                                           char *error, size_t error_size);
 /// Waits up to TLS_CLOSE_MS for remaining data, and frees everything. NULL is allowed.
 void tls_destroy(struct tls *tls);
 
-/// Takes a listening socket and starts to accept connections from it. @return A descriptor that is
-/// readable when tls_accept() has something; the caller closes it. -1 with errno on failure; the
-/// socket is closed then.
+/// Takes a listening socket and starts to accept connections from it.
+/// @return A descriptor that is readable when tls_accept() has something; the caller closes it. -1
+/// with errno on failure; the socket is closed then.
 int tls_listen(struct tls *tls, int fd);
 /// Accepts the plain end of a connection from such a descriptor, non-blocking. Like accept4().
 int tls_accept(int queue);

@@ -20,14 +20,15 @@ void access_list_refresh(struct node *node);
 void access_list_finish(struct node *node);
 
 /// Finds the rules for somebody: the returned one and all that follow it with the same `whom` and
-/// `who`. @return rule_count if there are none.
+/// `who`.
+/// @return rule_count if there are none.
 uint32_t access_list_find(const struct access *access, enum rule_whom whom, struct span who);
 
 /// Returns whether some documents can be read without credentials.
 bool access_list_admits_anyone(const struct access *access);
 
-/// Applies a GRANT or REVOKE to the list, as `agent`. @return WEFT_OK, even if nothing had to
-/// change; WEFT_MALFORMED; WEFT_LIMIT; WEFT_NO_MEMORY.
+/// Applies a GRANT or REVOKE to the list, as `agent`.
+/// @return WEFT_OK, even if nothing had to change; WEFT_MALFORMED; WEFT_LIMIT; WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status access_list_edit(struct node *node, struct room *room,
                                                 const struct request_params *params,
                                                 uint64_t agent);

@@ -66,7 +66,9 @@ static struct span take(const uint8_t **at)
     return item;
 }
 
-/// Writes the text of claims. @param text NULL: only measures it. @return Its size.
+/// Writes the text of claims.
+/// @param text NULL: only measures it.
+/// @return Its size.
 static size_t write(uint8_t *text, const struct claims *claims)
 {
     size_t at = put(text, 0, claims->subject);
@@ -206,9 +208,9 @@ static bool matches(struct span pattern, struct span document)
     return span_begins(document, (struct span){pattern.data, pattern.size - 1});
 }
 
-/// Visits the grants that the list gives somebody. @param link Whether the credential is a link.
-/// Anybody who manages all documents can create links in any name, so these must not give the right
-/// to operate nodes.
+/// Visits the grants that the list gives somebody.
+/// @param link Whether the credential is a link. Anybody who manages all documents can create links
+/// in any name, so these must not give the right to operate nodes.
 static void walk_list(const struct access *access, enum rule_whom whom, struct span who, bool link,
                       visitor *visit, void *context)
 {

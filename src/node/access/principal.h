@@ -26,8 +26,9 @@ struct principal {
                     // before each pattern its right
 };
 
-/// Verifies credentials. @param out Owned by the caller; NULL if none is valid. @return
-/// VERDICT_VALID if at least one is valid, otherwise why not.
+/// Verifies credentials.
+/// @param out Owned by the caller; NULL if none is valid.
+/// @return VERDICT_VALID if at least one is valid, otherwise why not.
 enum verdict principal_verify(struct node *node, struct principal **out,
                               const struct span *credentials, uint32_t count);
 /// Returns the principal for the control socket.
@@ -36,9 +37,9 @@ struct principal *principal_trusted(void);
 struct principal *principal_retain(struct principal *principal);
 void principal_release(struct node *node, struct principal *principal);
 
-/// Returns somebody's current right to a document. @param principal NULL: somebody without
-/// credentials. @param document A name, or a pattern to ask for a right to all documents that match
-/// it.
+/// Returns somebody's current right to a document.
+/// @param principal NULL: somebody without credentials.
+/// @param document A name, or a pattern to ask for a right to all documents that match it.
 enum right principal_right(const struct node *node, const struct principal *principal,
                            struct span document);
 /// When what someone could do with a document was revoked; Unix time, 0: it was not.
@@ -57,7 +58,8 @@ struct span principal_name(const struct node *node, const struct principal *prin
 /// Returns whether somebody may operate nodes.
 bool principal_operates(const struct node *node, const struct principal *principal);
 /// Finds the pattern with the first names after `after` that somebody may see, so that a list can
-/// skip all others. @return false if there is none.
+/// skip all others.
+/// @return false if there is none.
 bool principal_next(const struct node *node, const struct principal *principal, struct span after,
                     struct span *pattern_out);
 /// Returns whether all credentials expired more than PRINCIPAL_GRACE_MS ago.

@@ -11,7 +11,8 @@
 
 /// Writes an epoch in lower case, with a terminating NUL.
 void epoch_hex(char hex_out[2 * WIRE_EPOCH_SIZE + 1], const struct weft_epoch *epoch);
-/// Reads an epoch. @return false if `hex` is something else.
+/// Reads an epoch.
+/// @return false if `hex` is something else.
 bool epoch_from_hex(struct weft_epoch *epoch_out, struct span hex);
 
 #endif

@@ -26,10 +26,11 @@ struct frame {
     uint8_t bytes[];     // FRAME_HEADROOM, then the payload
 };
 
-/// Creates a frame with one reference and room for `size` bytes of payload. @return NULL if memory
-/// runs out.
+/// Creates a frame with one reference and room for `size` bytes of payload.
+/// @return NULL if memory runs out.
 struct frame *frame_create(const struct weft_allocator *allocator, uint32_t size);
-/// Adds a reference. @return The frame.
+/// Adds a reference.
+/// @return The frame.
 struct frame *frame_retain(struct frame *frame);
 /// Removes a reference, and frees the frame with the last one. NULL is allowed.
 void frame_release(struct frame *frame);

@@ -28,7 +28,8 @@ void idmap_init(struct idmap *map, const struct weft_allocator *allocator);
 void idmap_finish(struct idmap *map);
 /// Returns the value of an id, or NULL.
 void *idmap_find(const struct idmap *map, uint64_t id);
-/// Sets the value (not NULL) of an id. @return WEFT_OK or WEFT_NO_MEMORY (nothing changed).
+/// Sets the value (not NULL) of an id.
+/// @return WEFT_OK or WEFT_NO_MEMORY (nothing changed).
 WEFT_MUST_USE enum weft_status idmap_set(struct idmap *map, uint64_t id, void *value);
 /// Removes an id. Removing a missing one is no error.
 void idmap_remove(struct idmap *map, uint64_t id);

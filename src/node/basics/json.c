@@ -111,8 +111,9 @@ void json_add_epoch(struct json *json, const char *name, const struct weft_epoch
 
 // ----------------------------------------------------------------------------------------- reading
 
-/// Finds the end of a string. @param at After the opening quote. @return the position of the
-/// closing quote, or past the end of the text.
+/// Finds the end of a string.
+/// @param at After the opening quote.
+/// @return the position of the closing quote, or past the end of the text.
 static size_t end_of_string(struct span text, size_t at)
 {
     while (at < text.size && text.data[at] != '"')

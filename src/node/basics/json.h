@@ -19,7 +19,8 @@ struct json {
 };
 
 void json_raw(struct json *json, const char *text);
-/// Writes a string in quotes, escaped. @param text UTF-8.
+/// Writes a string in quotes, escaped.
+/// @param text UTF-8.
 void json_put_string(struct json *json, struct span text);
 void json_u64(struct json *json, uint64_t value);
 /// Writes bytes as lower-case hex without quotes.
@@ -38,8 +39,9 @@ void json_add_hex(struct json *json, const char *name, const void *bytes, size_t
 void json_add_epoch(struct json *json, const char *name, const struct weft_epoch *epoch);
 
 /// Copies a string member of an object, if it fits and has no escapes other than \" and \\. If
-/// several have the same name, takes the last one. @param object Untrusted. @return its size; 0:
-/// there is none.
+/// several have the same name, takes the last one.
+/// @param object Untrusted.
+/// @return its size; 0: there is none.
 size_t json_find(uint8_t *out, size_t capacity, struct span object, struct span name);
 
 #endif

@@ -44,11 +44,13 @@ struct queue {
 
 void queue_init(struct queue *queue, const struct weft_allocator *allocator);
 void queue_finish(struct queue *queue);
-/// Appends an item and a copy of its bytes. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Appends an item and a copy of its bytes.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status queue_push(struct queue *queue, const struct queue_item *item,
                                           struct span bytes);
 /// Reads the item at `*offset` and moves on to the next; start at 0. Bytes are borrowed until the
-/// queue changes. @return false at the end.
+/// queue changes.
+/// @return false at the end.
 bool queue_next(const struct queue *queue, size_t *offset, struct queue_item *item_out,
                 struct span *bytes_out);
 /// Removes the items for which keep() returns false. keep() may free them.

@@ -70,9 +70,9 @@ void fanout_resync(struct node *node, struct room *room)
 
 // ------------------------------------------------------------------------------------------ deltas
 
-/// Adds deltas to a message, from `at` on, as many as fit into a frame. @param by_out The
-/// subscription that sent all of them; 0: several. @return Where it stopped. This is `at` if not
-/// even one delta fits.
+/// Adds deltas to a message, from `at` on, as many as fit into a frame.
+/// @param by_out The subscription that sent all of them; 0: several.
+/// @return Where it stopped. This is `at` if not even one delta fits.
 static size_t gather(const struct node *node, const struct weft_buffer *deltas, size_t at,
                      struct wire_message *message, uint64_t *by_out)
 {

@@ -8,8 +8,8 @@
 
 /// Packs deltas into frames and sends them.
 void fanout_flush(struct node *node, struct room *room, struct weft_buffer *deltas);
-/// Returns the POINT of the current state, borrowed. The room must be clean. @return NULL if memory
-/// runs out.
+/// Returns the POINT of the current state, borrowed. The room must be clean.
+/// @return NULL if memory runs out.
 struct frame *fanout_point(struct node *node, struct room *room);
 /// Sends a POINT to the subscribers of rooms that have been quiet for a while.
 void fanout_tell_quiet(struct node *node);

@@ -136,7 +136,8 @@ void here_heard(struct node *node, const struct peer_message *message)
         hear_of(node, visited, home, &said);
 }
 
-/// Forgets people who have not been mentioned for a while. @param all Forgets everybody.
+/// Forgets people who have not been mentioned for a while.
+/// @param all Forgets everybody.
 static void forget(struct node *node, bool all)
 {
     struct idmap *map = &node->clients.visited;

@@ -6,16 +6,20 @@
 
 #include "node/state.h"
 
-/// Finds a person by number. @return NULL if there is none.
+/// Finds a person by number.
+/// @return NULL if there is none.
 struct person *people_find(const struct presence *presence, uint64_t who);
-/// Adds a person without a state. @return NULL if memory runs out.
+/// Adds a person without a state.
+/// @return NULL if memory runs out.
 struct person *people_add(struct node *node, struct presence *presence, uint64_t who);
 /// Frees a person.
 void people_remove(struct node *node, struct presence *presence, struct person *person);
 
 /// Sets a person's state, as sent through a connection. The connection must not be older than the
-/// current one. @param speaker The connection. @return false if memory runs out. Nothing has
-/// changed then, except that a person without a state is removed.
+/// current one.
+/// @param speaker The connection.
+/// @return false if memory runs out. Nothing has changed then, except that a person without a state
+/// is removed.
 bool people_say(struct node *node, struct room *room, struct person *person,
                 const struct speaker *speaker, struct span state);
 /// Notes that a person left. The others are told, then the person is freed.

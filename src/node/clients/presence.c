@@ -58,8 +58,9 @@ void presence_close(struct node *node, struct room *room)
         people_schedule(node, room);
 }
 
-/// Finds or adds the person that a subscription represents. @param problem_out The reason if there
-/// is none; NULL if a later connection represents the person.
+/// Finds or adds the person that a subscription represents.
+/// @param problem_out The reason if there is none; NULL if a later connection represents the
+/// person.
 static struct person *person_of(struct node *node, const struct subscription *subscription,
                                 const char **problem_out)
 {
@@ -118,8 +119,9 @@ static struct span name_guest(uint8_t out[CHOSEN_BYTES_MAX], struct span state)
 
 /// Nobody may pass for someone else: in the state of `weft-client`, whoever is signed in has the
 /// name that their credential gives them, and all others are guests. What is added counts, since it
-/// comes last. @param state Updated; in node->scratch if it was changed. @return NULL, or the
-/// reason why it is refused.
+/// comes last.
+/// @param state Updated; in node->scratch if it was changed.
+/// @return NULL, or the reason why it is refused.
 static const char *put_name(struct node *node, const struct subscription *subscription,
                             struct span *state)
 {
@@ -150,7 +152,8 @@ static const char *put_name(struct node *node, const struct subscription *subscr
                : "the state is not valid JSON";
 }
 
-/// Takes a client's state. @return NULL, or the reason why it was refused. Static.
+/// Takes a client's state.
+/// @return NULL, or the reason why it was refused. Static.
 static const char *take(struct node *node, struct subscription *subscription, struct span state)
 {
     if (!state.data)
@@ -185,8 +188,8 @@ void presence_said(struct node *node, struct client_id id, const struct wire_mes
 
 // ----------------------------------------------------------------------------------------- sending
 
-/// Adds the people who changed after `from` to a message, as many as fit. @return The last change
-/// it includes.
+/// Adds the people who changed after `from` to a message, as many as fit.
+/// @return The last change it includes.
 static uint64_t gather(const struct node *node, const struct presence *presence, uint64_t from,
                        struct wire_message *message)
 {
@@ -280,7 +283,8 @@ static void tell(struct node *node, struct room *room)
         presence_abandon(node, room);
 }
 
-/// Takes the first room with presence changes. @return NULL if there is none.
+/// Takes the first room with presence changes.
+/// @return NULL if there is none.
 static struct room *next_room(struct node *node)
 {
     struct room *room = node->clients.presence_first;

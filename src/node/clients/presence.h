@@ -42,8 +42,8 @@ void presence_attend(struct node *node, struct room *room);
 void presence_abandon(struct node *node, struct room *room);
 /// Returns whether another node is known to have clients in a room.
 bool presence_elsewhere(const struct node *node, const struct room *room);
-/// Tells peers about changes in a room. @return false if this must wait, because enough was sent
-/// for now.
+/// Tells peers about changes in a room.
+/// @return false if this must wait, because enough was sent for now.
 bool presence_say(struct node *node, struct room *room);
 /// Handles a peer's PRESENCE message.
 void presence_heard(struct node *node, const struct peer_message *message);

@@ -127,8 +127,8 @@ void presence_repeat(struct node *node)
 
 // ----------------------------------------------------------------------------------------- members
 
-/// Removes the people in a room who are connected at a member. @param unnamed Only those that its
-/// message did not mention.
+/// Removes the people in a room who are connected at a member.
+/// @param unnamed Only those that its message did not mention.
 static void lose_of(struct node *node, struct room *room, uint64_t home, bool unnamed)
 {
     for (struct link *link = room->presence.people.first, *next; link; link = next) {

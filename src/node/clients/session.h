@@ -14,7 +14,8 @@ struct session_error {
     const char *detail; // NULL: none
 };
 
-/// Adds a client. @param trusted It came through the control socket.
+/// Adds a client.
+/// @param trusted It came through the control socket.
 void session_opened(struct node *node, struct client_id client, bool trusted);
 void session_closed(struct node *node, struct client_id client);
 void session_writable(struct node *node, struct client_id client);
@@ -32,7 +33,8 @@ void session_touch(struct node *node, uint32_t slot);
 void session_resume(struct node *node, uint32_t slot);
 /// Frees the slot of a closed connection. It must have no subscriptions any more.
 void session_free(struct node *node, uint32_t slot);
-/// Finds a client. @return NULL if the connection is closed, or if another one uses the slot now.
+/// Finds a client.
+/// @return NULL if the connection is closed, or if another one uses the slot now.
 struct client *session_find(struct node *node, struct client_id client);
 /// Sends a message, or keeps it until the client is writable.
 void session_send(struct node *node, struct client_id client, const struct wire_message *message);
@@ -47,8 +49,8 @@ void session_close(struct node *node, struct client_id client, uint32_t code);
 uint32_t session_heartbeat(struct node *node);
 
 /// Closes clients that did not greet in time, are silent, or have been blocked for too long. Cost:
-/// O(number of these). @param late_ms How late the tick is. This delay does not count against
-/// clients.
+/// O(number of these).
+/// @param late_ms How late the tick is. This delay does not count against clients.
 void session_tick(struct node *node, uint64_t late_ms);
 /// Tells all clients to move to another node, because this one shuts down.
 void session_move_all(struct node *node);

@@ -51,7 +51,8 @@ static void defer(struct node *node, struct client_id id, struct span bytes)
 
 // ------------------------------------------------------------------------------------------- HELLO
 
-/// Verifies a client's credentials. @return Whether it may stay. If not, it was closed.
+/// Verifies a client's credentials.
+/// @return Whether it may stay. If not, it was closed.
 static bool sign_in(struct node *node, struct client_id id, const struct wire_message *message)
 {
     struct client *client = session_find(node, id);

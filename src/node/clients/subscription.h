@@ -11,8 +11,8 @@
 
 #include "node/state.h"
 
-/// Creates a subscription. It starts LIVE at the end of the ring; see subscription_sync(). @return
-/// NULL if memory runs out.
+/// Creates a subscription. It starts LIVE at the end of the ring; see subscription_sync().
+/// @return NULL if memory runs out.
 struct subscription *subscription_create(struct node *node, uint32_t slot, struct room *room);
 /// Removes a subscription from its client, its room and all lists, and frees it.
 void subscription_destroy(struct node *node, struct subscription *subscription);
@@ -20,8 +20,8 @@ struct subscription *subscription_find(const struct client *client, uint32_t roo
 struct client_id subscription_client(const struct node *node,
                                      const struct subscription *subscription);
 
-/// Starts to send everything that `version` lacks, followed by a POINT. @return WEFT_OK,
-/// WEFT_MALFORMED or WEFT_NO_MEMORY.
+/// Starts to send everything that `version` lacks, followed by a POINT.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status
 subscription_sync(struct node *node, struct subscription *subscription, struct span version);
 /// Makes a subscriber synchronize again, because it fell out of the ring or may have more than the

@@ -21,7 +21,8 @@ void waiting_drop(struct node *node, struct subscription *subscription);
 bool waiting_is_empty(const struct node *node);
 /// Notes that the open group is being written now.
 void waiting_closed(struct node *node);
-/// Notes that the current group is on disk. @param sequence The last of its edits in the own feed.
+/// Notes that the current group is on disk.
+/// @param sequence The last of its edits in the own feed.
 /// @param fenced Whether some of them belong to a feed that ended.
 void waiting_ack(struct node *node, uint64_t sequence, bool fenced);
 /// Notes that both groups failed.

@@ -11,12 +11,13 @@
 
 #include "node/state.h"
 
-/// Writes the next question of a FETCH_CHAINS. The room must have its document. @return WEFT_OK:
-/// `question` is filled, its version is in node->version; WEFT_NOT_FOUND: everything was compared;
-/// or an error.
+/// Writes the next question of a FETCH_CHAINS. The room must have its document.
+/// @return WEFT_OK: `question` is filled, its version is in node->version; WEFT_NOT_FOUND:
+/// everything was compared; or an error.
 WEFT_MUST_USE enum weft_status chains_ask(struct node *node, struct fetch *fetch, struct room *room,
                                           struct peer_message *question);
-/// Handles an answer. @return WEFT_OK: ask the next question; or an error.
+/// Handles an answer.
+/// @return WEFT_OK: ask the next question; or an error.
 WEFT_MUST_USE enum weft_status chains_take(struct node *node, struct fetch *fetch,
                                            struct room *room, const struct peer_message *message);
 /// Appends the list of chains to an answer, for the node that asks.

@@ -31,9 +31,9 @@ void compare_failed(struct node *node, uint64_t incarnation);
 /// Notes that one of the documents was fetched, or given up.
 void compare_fetched(struct node *node, uint64_t incarnation, bool done);
 
-/// Collects a page for another node in node->scratch. @param cursor_out Of the next page; empty at
-/// the end. @param dirty_out Whether a document has edits that are not on disk: try again after the
-/// commit.
+/// Collects a page for another node in node->scratch.
+/// @param cursor_out Of the next page; empty at the end.
+/// @param dirty_out Whether a document has edits that are not on disk: try again after the commit.
 WEFT_MUST_USE enum weft_status compare_collect(struct node *node, const struct peer_message *asked,
                                                uint32_t *count_out, struct weft_buffer *cursor_out,
                                                bool *dirty_out);
@@ -43,7 +43,8 @@ bool compare_knows(struct node *node, uint64_t incarnation, uint64_t number);
 WEFT_MUST_USE enum weft_status compare_names(struct node *node, const struct peer_message *asked,
                                              struct weft_buffer *names_out,
                                              struct weft_buffer *cursor_out);
-/// Reads one item of a page. @return The position of the next one.
+/// Reads one item of a page.
+/// @return The position of the next one.
 size_t compare_next_collected(const struct weft_buffer *page, size_t at,
                               struct peer_digest *item_out);
 

@@ -263,8 +263,8 @@ size_t compare_next_collected(const struct weft_buffer *page, size_t at,
     return at + sizeof(item_out->digest.bytes);
 }
 
-/// Adds the items of a collected page, until enough documents have been loaded. @return The number
-/// of names used.
+/// Adds the items of a collected page, until enough documents have been loaded.
+/// @return The number of names used.
 static uint32_t put_items(struct page *page, uint32_t *count_out, bool *dirty_out)
 {
     uint64_t loads = page->node->metrics.documents_loads + PULL_PAGE_LOADS;

@@ -8,8 +8,9 @@
 
 #include "node/state.h"
 
-/// Reads the epoch and digest of a document on this node. @return WEFT_OK, WEFT_NOT_FOUND (the
-/// document is unknown), WEFT_MALFORMED (it is damaged), WEFT_STORAGE or WEFT_NO_MEMORY.
+/// Reads the epoch and digest of a document on this node.
+/// @return WEFT_OK, WEFT_NOT_FOUND (the document is unknown), WEFT_MALFORMED (it is damaged),
+/// WEFT_STORAGE or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status digests_of(struct node *node, struct span name,
                                           struct peer_digest *item_out);
 bool digests_equal(const struct peer_digest *a, const struct peer_digest *b);

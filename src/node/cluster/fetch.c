@@ -305,7 +305,8 @@ static bool take_fork(struct node *node, struct fetch *fetch, struct room *room)
     return known;
 }
 
-/// Applies a reply to the room. @return Whether everything that can ever be applied was applied.
+/// Applies a reply to the room.
+/// @return Whether everything that can ever be applied was applied.
 /// @param more_out Whether there is more to ask for.
 static bool take_pieces(struct node *node, struct fetch *fetch, struct room *room,
                         const struct peer_message *message, bool *more_out)

@@ -14,15 +14,17 @@
 
 enum fetch_outcome { FETCH_ADDED, FETCH_THERE, FETCH_FULL };
 
-/// Adds a document to the list. @param incarnation The member to ask; 0: any. @param digest The one
-/// that the member has, or NULL.
+/// Adds a document to the list.
+/// @param incarnation The member to ask; 0: any.
+/// @param digest The one that the member has, or NULL.
 enum fetch_outcome fetch_add(struct node *node, enum fetch_reason reason, uint64_t incarnation,
                              struct span name, const struct weft_digest *digest);
 void fetch_behind(struct node *node, struct span name);
 void fetch_damaged(struct node *node, struct room *room);
 /// Starts the fetches that are due.
 void fetch_run(struct node *node);
-/// Handles a reply. @param fetch NULL if it was cancelled.
+/// Handles a reply.
+/// @param fetch NULL if it was cancelled.
 void fetch_reply(struct node *node, struct fetch *fetch, const struct peer_message *message);
 void fetch_failed(struct node *node, struct fetch *fetch);
 /// Removes the fetches of a comparison with that member.

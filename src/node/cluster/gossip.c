@@ -35,7 +35,8 @@ static bool send(struct node *node, struct pack_writer *writer)
 
 // ----------------------------------------------------------------------------------------- sending
 
-/// Finds the part of `entries` that fits into one message, from `at` on. @return Its end.
+/// Finds the part of `entries` that fits into one message, from `at` on.
+/// @return Its end.
 static size_t measure(const struct weft_buffer *entries, size_t at, uint32_t *count_out)
 {
     size_t bytes = 0;

@@ -79,8 +79,9 @@ static void remove_member(struct node *node, struct member *member)
 }
 
 /// Makes room for a new member by removing one that left for good, or else the one without a
-/// connection for the longest time. @param speaks Whether the new one was heard itself. If not, it
-/// replaces only members that left, because others may list many dead members.
+/// connection for the longest time.
+/// @param speaks Whether the new one was heard itself. If not, it replaces only members that left,
+/// because others may list many dead members.
 static bool make_room(struct node *node, bool speaks)
 {
     struct member *least = NULL;
@@ -148,9 +149,9 @@ static void set_state(struct node *node, struct member *member, enum member_stat
     }
 }
 
-/// Adds a member that another one told about. @return NULL if it does not count: it is this node
-/// itself, or its address belongs to a known member, in which case the newest process there will
-/// announce itself.
+/// Adds a member that another one told about.
+/// @return NULL if it does not count: it is this node itself, or its address belongs to a known
+/// member, in which case the newest process there will announce itself.
 static struct member *hear_of(struct node *node, const struct peer_member *known)
 {
     const struct feed *life = feeds_find(node, known->incarnation);

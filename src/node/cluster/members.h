@@ -10,20 +10,22 @@
 
 #include "node/state.h"
 
-/// Finds a member. @return NULL if it is unknown.
+/// Finds a member.
+/// @return NULL if it is unknown.
 struct member *members_find(const struct node *node, uint64_t incarnation);
 /// Loads the members known before the restart, and dials them and the given seeds.
 WEFT_MUST_USE enum weft_status members_start(struct node *node, const struct node_config *config);
 void members_finish(struct node *node);
 
-/// Handles a heartbeat: notes its sender and the members that the sender knows. @return The sender;
-/// NULL if it does not count as a member.
+/// Handles a heartbeat: notes its sender and the members that the sender knows.
+/// @return The sender; NULL if it does not count as a member.
 struct member *members_heartbeat(struct node *node, const struct peer_message *message);
 /// Drops silent pipes, dials members without a connection and stores the members. Called every
 /// tick.
 void members_tick(struct node *node);
-/// Marks members of that name as forgotten. @param up_out Set to true if one of them was heard just
-/// now. @return NULL, or the reason why it failed; static.
+/// Marks members of that name as forgotten.
+/// @param up_out Set to true if one of them was heard just now.
+/// @return NULL, or the reason why it failed; static.
 const char *members_forget(struct node *node, struct span name, bool *up_out);
 /// Writes a member as in heartbeats and the store.
 void members_put(struct pack_writer *writer, const struct member *member);

@@ -87,7 +87,8 @@ static bool has_no_memory(const struct node *node)
     return node->metrics.documents_bytes > node->limits.documents_bytes_max;
 }
 
-/// @return How many entries were added. @param stuck_out Whether the next one cannot be added now.
+/// @return How many entries were added.
+/// @param stuck_out Whether the next one cannot be added now.
 static uint32_t admit_entries(struct node *node, struct peer_list entries, struct peer_list feeds,
                               bool *stuck_out)
 {

@@ -11,7 +11,8 @@
 void pull_soon(struct node *node);
 /// Starts the pulls and comparisons that are due.
 void pull_schedule(struct node *node);
-/// Sends a question to a member. @return Whether a pull is in progress now.
+/// Sends a question to a member.
+/// @return Whether a pull is in progress now.
 bool pull_ask(struct node *node, enum pull_kind kind, struct member *member, struct fetch *fetch,
               struct span question);
 /// Handles NODE_PULL_REPLY.
@@ -22,8 +23,9 @@ void pull_fence(struct node *node);
 /// Handles NODE_PULL_ASKED; in pull_answer.c.
 void pull_asked(struct node *node, struct answer_id answer, struct span bytes);
 /// Finds where the journal starts to have entries that a list of feeds lacks. Call
-/// feeds_read_list() first. @param number_out UINT64_MAX: the list lacks nothing. @return false if
-/// some of them have left the journal.
+/// feeds_read_list() first.
+/// @param number_out UINT64_MAX: the list lacks nothing.
+/// @return false if some of them have left the journal.
 bool pull_range_start(struct node *node, struct peer_list asked, uint64_t *number_out);
 /// Handles a question that waited for a commit.
 void pull_deferred(struct node *node, struct answer_id answer, struct span bytes);

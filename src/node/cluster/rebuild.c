@@ -59,8 +59,8 @@ bool rebuild_take(struct node *node, struct fetch *fetch, const struct peer_mess
 
 // -------------------------------------------------------------------------- entries in the journal
 
-/// Reads an entry of the own journal again. @return WEFT_OK, WEFT_STORAGE, or another status if it
-/// is damaged or gone.
+/// Reads an entry of the own journal again.
+/// @return WEFT_OK, WEFT_STORAGE, or another status if it is damaged or gone.
 static enum weft_status read_entry(struct node *node, uint64_t number,
                                    struct record_entry *entry_out)
 {
@@ -71,8 +71,8 @@ static enum weft_status read_entry(struct node *node, uint64_t number,
     return status ? status : record_entry_decode(entry_out, value);
 }
 
-/// Reads the i-th entry of a document. @return WEFT_OK, WEFT_STORAGE, or WEFT_NOT_FOUND if it has
-/// no readable delta.
+/// Reads the i-th entry of a document.
+/// @return WEFT_OK, WEFT_STORAGE, or WEFT_NOT_FOUND if it has no readable delta.
 static enum weft_status read_delta(struct node *node, const struct document *document, uint32_t i,
                                    struct record_entry *entry_out)
 {
@@ -82,8 +82,8 @@ static enum weft_status read_delta(struct node *node, const struct document *doc
     return status || entry_out->kind != RECORD_DELTA ? WEFT_NOT_FOUND : WEFT_OK;
 }
 
-/// Finds the greatest epoch of the document that this node has heard of. @param held_out Whether
-/// the journal has entries of it.
+/// Finds the greatest epoch of the document that this node has heard of.
+/// @param held_out Whether the journal has entries of it.
 static bool find_epoch(struct node *node, const struct document *document,
                        struct weft_epoch *epoch_out, bool *held_out)
 {
@@ -126,7 +126,8 @@ static bool begin_behind(struct node *node, struct fetch *fetch, const struct we
 /// Handles a peer whose epoch is older than one that this node has heard of. Usually another peer
 /// has the newer one, or this peer soon gets it. After enough answers, the node uses what its
 /// journal has of the newer epoch. If it has nothing, and no member is missing that might, it
-/// starts the next one. @return false: not now.
+/// starts the next one.
+/// @return false: not now.
 static bool follow_epoch(struct node *node, struct fetch *fetch, const struct document *document)
 {
     struct weft_epoch here = weft_doc_epoch(fetch->doc);
@@ -163,7 +164,8 @@ static void read_cuts(struct node *node, struct fetch *fetch, struct room *room)
         room->cuts.size = 0;
 }
 
-/// Removes everything beyond a cut from the document. @return false if memory runs out.
+/// Removes everything beyond a cut from the document.
+/// @return false if memory runs out.
 static bool keep_cuts(struct fetch *fetch, struct room *room)
 {
     struct weft_rebuilt rebuilt;
@@ -178,8 +180,8 @@ static bool keep_cuts(struct fetch *fetch, struct room *room)
 }
 
 /// Applies the journal's entries of this epoch, except those of other branches. They may be in any
-/// order, so this repeats until nothing more can be applied. @param missing_out Whether some depend
-/// on something missing.
+/// order, so this repeats until nothing more can be applied.
+/// @param missing_out Whether some depend on something missing.
 static bool apply_tail(struct node *node, struct fetch *fetch, struct room *room, bool *missing_out)
 {
     const struct document *document = room->document;
@@ -208,8 +210,8 @@ static bool apply_tail(struct node *node, struct fetch *fetch, struct room *room
     return true;
 }
 
-/// Checks whether the document has everything in an entry. @return WEFT_OK if so, WEFT_NO_MEMORY,
-/// or another status if not.
+/// Checks whether the document has everything in an entry.
+/// @return WEFT_OK if so, WEFT_NO_MEMORY, or another status if not.
 static enum weft_status has_all(const struct fetch *fetch, const struct room *room,
                                 const struct record_entry *entry)
 {
@@ -249,7 +251,8 @@ static bool keep_rest(struct node *node, struct fetch *fetch, struct room *room)
     return true;
 }
 
-/// Adds entries of the own journal that the peer may lack. @return false: not now.
+/// Adds entries of the own journal that the peer may lack.
+/// @return false: not now.
 static bool replay(struct node *node, struct fetch *fetch, struct room *room)
 {
     bool missing;

@@ -7,12 +7,13 @@
 
 #include "node/state.h"
 
-/// Adds a reply to fetch->doc. @param more_out Set to false if the document is full. @return
-/// Whether everything that fits was applied.
+/// Adds a reply to fetch->doc.
+/// @param more_out Set to false if the document is full.
+/// @return Whether everything that fits was applied.
 bool rebuild_take(struct node *node, struct fetch *fetch, const struct peer_message *message,
                   bool *more_out);
-/// Repairs the room once everything has arrived. @return false if the peer had nothing: ask another
-/// one.
+/// Repairs the room once everything has arrived.
+/// @return false if the peer had nothing: ask another one.
 bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room);
 
 #endif

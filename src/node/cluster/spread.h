@@ -27,9 +27,11 @@ uint32_t spread_count(const struct node *node, uint64_t edits);
 /// Returns whether a reachable member has not confirmed them yet.
 bool spread_waits(const struct node *node, uint64_t edits);
 
-/// Adopts a member's edits of the list. @return false: not now.
+/// Adopts a member's edits of the list.
+/// @return false: not now.
 bool spread_take(struct node *node, const struct weft_epoch *epoch, struct peer_list deltas);
-/// Handles a reply. @param member NULL if it is not known any more.
+/// Handles a reply.
+/// @param member NULL if it is not known any more.
 void spread_reply(struct node *node, struct member *member, const struct peer_message *message,
                   uint64_t edits);
 void spread_failed(struct node *node, struct member *member);

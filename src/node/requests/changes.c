@@ -80,7 +80,8 @@ static bool read_place(struct changes_place *place, struct node *node, struct sp
 
 // ----------------------------------------------------------------------------------------- sending
 
-/// Adds the names in a page that the follower asked for and may see. @return How many.
+/// Adds the names in a page that the follower asked for and may see.
+/// @return How many.
 static uint32_t put_names(const struct node *node, struct json *json, const struct request *request,
                           const struct weft_buffer *names)
 {
@@ -119,7 +120,8 @@ static void send_page(struct node *node, struct request *request, const struct w
     weft_buffer_finish(&event);
 }
 
-/// Sends the next page of a round. @return Whether there are more.
+/// Sends the next page of a round.
+/// @return Whether there are more.
 static bool send_next_page(struct node *node, struct request *request)
 {
     struct changes_place *place = request->place;
@@ -147,7 +149,8 @@ static bool send_next_page(struct node *node, struct request *request)
     return done && place->cursor.size > 0;
 }
 
-/// @param pages How many may still be sent in this tick; updated. @param end_ms None after this.
+/// @param pages How many may still be sent in this tick; updated.
+/// @param end_ms None after this.
 static void send_due(struct node *node, struct request *request, uint32_t *pages, uint64_t end_ms)
 {
     struct changes_place *place = request->place;

@@ -155,7 +155,8 @@ static void finish(struct node *node, struct request *request, const char *durab
 
 /// Answers a request if enough disks have its edit, or if nobody waits any more. After its epoch
 /// has ended, no member is counted: members that compare documents count as having the edit, but
-/// lack this node's recovery copy. @return Whether it was answered.
+/// lack this node's recovery copy.
+/// @return Whether it was answered.
 static bool respond_if_due(struct node *node, struct request *request)
 {
     char durability[32];

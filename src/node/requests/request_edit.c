@@ -227,7 +227,8 @@ static void introduce(struct node *node, struct room *room, const struct request
 }
 
 /// Waits a moment for the text that If-Match names. Behind a load balancer, the requester may have
-/// received it from another node. @return false if it has waited long enough.
+/// received it from another node.
+/// @return false if it has waited long enough.
 static bool await_match(struct node *node, struct request *request)
 {
     if (request->match_ms == 0)

@@ -224,8 +224,8 @@ static int compare_places(const void *a, const void *b)
     return span_compare(left->name, right->name);
 }
 
-/// Parses the position at which the previous page ended: "MS NAME". @return false when it is
-/// invalid.
+/// Parses the position at which the previous page ended: "MS NAME".
+/// @return false when it is invalid.
 static bool read_place(struct place *place, struct span words)
 {
     size_t i = 0;

@@ -95,7 +95,8 @@ static enum weft_status gather(struct weft_doc **doc_out, struct times *times, s
     return status ? status : add_from_requester(node, *doc_out, delta);
 }
 
-/// Reads a copy. @param copy_out The caller must call put_back_finish(), even after an error.
+/// Reads a copy.
+/// @param copy_out The caller must call put_back_finish(), even after an error.
 static enum weft_status read_copy(struct put_back *copy_out, struct node *node,
                                   const struct room *room, const struct weft_epoch *epoch,
                                   struct span delta)

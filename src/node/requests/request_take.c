@@ -152,7 +152,8 @@ void request_writable(struct node *node, struct request_id id)
         download_continue(node, request);
 }
 
-/// Ends a request if its response is a stream. @return false if it is not.
+/// Ends a request if its response is a stream.
+/// @return false if it is not.
 static bool end_stream(struct node *node, struct request *request)
 {
     if (request->state == REQUEST_WATCHING)

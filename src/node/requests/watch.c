@@ -23,7 +23,8 @@ static void put_head(struct node *node, struct json *json, const struct room *ro
     json_raw(json, "\ndata: {");
 }
 
-/// Writes the whole state, except what put_end() adds. @return false if memory runs out.
+/// Writes the whole state, except what put_end() adds.
+/// @return false if memory runs out.
 static bool put_text(struct node *node, struct weft_buffer *out, struct room *room, bool with_text)
 {
     struct json json = {out, false};

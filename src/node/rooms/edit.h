@@ -12,8 +12,9 @@ enum edit_source {
     EDIT_FETCHED,   // staged outside of any feed; shown at the end of this turn
 };
 /// Stages and shows everything that was added to a document since the last call. If memory runs
-/// out, the open group fails. @param by The subscription (its serial) that sent all of it and so
-/// need not be shown it; 0: none.
+/// out, the open group fails.
+/// @param by The subscription (its serial) that sent all of it and so need not be shown it; 0:
+/// none.
 void edit_stage_new(struct node *node, struct room *room, enum edit_source source, uint64_t by);
 /// Returns whether a document may grow by this much text. If not, *code_out is the reason.
 bool edit_fits(const struct node *node, const struct room *room, size_t more_bytes,
@@ -38,9 +39,9 @@ enum edit_admission edit_admit(struct node *node, const struct peer_feed *declar
                                struct span value);
 /// Applies operations that a peer sent in answer to a version vector: one delta of them.
 /// @param held Whether the feeds that brought them will count as held here, so that anything left
-/// out must go to a recovery copy. If not, their entries arrive too. @return EDIT_ADMITTED;
-/// EDIT_STALLED: some depend on missing ones; EDIT_REFUSED; EDIT_LEFT_OUT: some can never be
-/// applied, which was logged.
+/// out must go to a recovery copy. If not, their entries arrive too.
+/// @return EDIT_ADMITTED; EDIT_STALLED: some depend on missing ones; EDIT_REFUSED; EDIT_LEFT_OUT:
+/// some can never be applied, which was logged.
 enum edit_admission edit_admit_loose(struct node *node, struct room *room, struct span delta,
                                      bool held);
 

@@ -31,7 +31,8 @@ void edit_incomplete(struct node *node, struct room *room, const char *reason)
     }
 }
 
-/// Applies the operations of an entry. @return Whether the entry counts as held.
+/// Applies the operations of an entry.
+/// @return Whether the entry counts as held.
 static enum edit_admission apply_logged(struct node *node, struct room *room,
                                         const struct record_entry *entry)
 {

@@ -42,8 +42,8 @@ void epoch_erase_copies(struct node *node, struct room *room)
         stage_room(node, room);
 }
 
-/// Copies the document to its recovery copy. @param renewed The epoch that continues with its text,
-/// or NULL.
+/// Copies the document to its recovery copy.
+/// @param renewed The epoch that continues with its text, or NULL.
 static enum weft_status save_whole(struct node *node, struct room *room,
                                    const struct weft_epoch *renewed)
 {

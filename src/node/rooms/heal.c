@@ -208,7 +208,8 @@ static bool is_within(const struct room *room, struct weft_buffer *scratch,
            weft_cuts_check_version(cuts->data, cuts->size, scratch->data, scratch->size) == WEFT_OK;
 }
 
-/// Applies cuts to the room. @param cuts All cuts of the room, including the new ones.
+/// Applies cuts to the room.
+/// @param cuts All cuts of the room, including the new ones.
 static enum weft_status enter(struct node *node, struct room *room, struct weft_buffer *cuts,
                               bool changed)
 {
@@ -283,8 +284,8 @@ enum weft_status heal_compare(struct node *node, struct room *room, struct span 
 
 /// Adds cuts for agents that refer, in a delta, to operations beyond an existing cut. Operations in
 /// this document that depend on them go to a copy in the same group, because the next start leaves
-/// out everything beyond a cut. @return WEFT_CONFLICT: there are some, and they may not be removed;
-/// otherwise as heal_learn().
+/// out everything beyond a cut.
+/// @return WEFT_CONFLICT: there are some, and they may not be removed; otherwise as heal_learn().
 static enum weft_status follow(struct node *node, struct room *room, struct span delta,
                                bool may_rebuild)
 {

@@ -8,21 +8,23 @@
 #include "node/state.h"
 
 /// Merges cuts into the room's. If the document has operations beyond them, it is rebuilt and its
-/// clients join again. The room must have its document. @return WEFT_OK; WEFT_BEHIND: not now,
-/// because some of it is not on disk; WEFT_LIMIT or WEFT_NO_MEMORY: the room is unchanged, or its
-/// group fails.
+/// clients join again. The room must have its document.
+/// @return WEFT_OK; WEFT_BEHIND: not now, because some of it is not on disk; WEFT_LIMIT or
+/// WEFT_NO_MEMORY: the room is unchanged, or its group fails.
 WEFT_MUST_USE enum weft_status heal_learn(struct node *node, struct room *room, struct span cuts);
 
 /// Checks whether a peer's delta belongs to the same branches as this document. If not, cuts both
-/// and rebuilds this document. @return WEFT_OK: continue; WEFT_CONFLICT: the delta differs, but
-/// nothing here shows why; continue, and store the delta; WEFT_BEHIND: not now; WEFT_NO_MEMORY.
+/// and rebuilds this document.
+/// @return WEFT_OK: continue; WEFT_CONFLICT: the delta differs, but nothing here shows why;
+/// continue, and store the delta; WEFT_BEHIND: not now; WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status heal_compare(struct node *node, struct room *room,
                                             struct span delta);
 
 /// Calls weft_doc_apply_within() for a delta from a peer or from a client's old replica, and notes
-/// new cuts that follow from it. @param may_rebuild Whether these may also cut operations that are
-/// already here. @return also WEFT_BEHIND: not now; WEFT_CONFLICT: they would, but may not, so
-/// nothing was applied.
+/// new cuts that follow from it.
+/// @param may_rebuild Whether these may also cut operations that are already here.
+/// @return also WEFT_BEHIND: not now; WEFT_CONFLICT: they would, but may not, so nothing was
+/// applied.
 WEFT_MUST_USE enum weft_status heal_apply(struct node *node, struct room *room,
                                           struct weft_apply_result *result_out,
                                           uint32_t *runs_cut_out, struct span delta,
@@ -32,8 +34,8 @@ WEFT_MUST_USE enum weft_status heal_apply(struct node *node, struct room *room,
 /// feed has it.
 void heal_keep_late(struct node *node, struct room *room, struct span delta);
 /// Stores edits of another branch that a client hands in. All edits of one client go to one copy.
-/// @param part They are not the client's whole replica, so the copy also gets the document. @return
-/// 0, or a WIRE_ code.
+/// @param part They are not the client's whole replica, so the copy also gets the document.
+/// @return 0, or a WIRE_ code.
 uint32_t heal_keep_orphan(struct node *node, struct room *room, struct client_id client,
                           struct span delta, bool part);
 /// Returns the copy of a branch that begins with this delta. The same delta always gives the same

@@ -40,7 +40,9 @@ struct comparison_of_ends {
     bool beside;
 };
 
-/// Compares them. @param ends_out The caller frees it. @return false if the relation is unknown.
+/// Compares them.
+/// @param ends_out The caller frees it.
+/// @return false if the relation is unknown.
 static bool compare_ends(struct node *node, const struct room *room,
                          struct comparison_of_ends *ends_out)
 {

@@ -17,8 +17,9 @@
 
 #include "node/state.h"
 
-/// Notes that an epoch began. @param former The document before it (taken), for the clients that
-/// are still in it. @param from The version whose text the epoch begins with; empty: unknown.
+/// Notes that an epoch began.
+/// @param former The document before it (taken), for the clients that are still in it.
+/// @param from The version whose text the epoch begins with; empty: unknown.
 void renewal_begin(struct node *node, struct room *room, struct weft_doc *former, struct span from);
 /// Notes that another epoch began before the room was notified of the last one.
 void renewal_replace(struct room *room, struct span from);

@@ -91,8 +91,8 @@ enum weft_status room_load(struct node *node, struct room *room)
     return room_adopt(node, room, doc);
 }
 
-/// Releases the room's document. Edits that were not shown yet will still be shown. @return the
-/// document, owned by the caller, or NULL.
+/// Releases the room's document. Edits that were not shown yet will still be shown.
+/// @return the document, owned by the caller, or NULL.
 static struct weft_doc *release_document(struct node *node, struct room *room)
 {
     struct weft_doc *doc = room->doc;

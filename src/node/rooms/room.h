@@ -7,12 +7,13 @@
 
 #include "node/state.h"
 
-/// Opens and loads the room of a document. @return WEFT_OK; WEFT_MALFORMED: the document is damaged
-/// (*room_out is set, but the room has no document); WEFT_STORAGE; WEFT_LIMIT; WEFT_NO_MEMORY.
+/// Opens and loads the room of a document.
+/// @return WEFT_OK; WEFT_MALFORMED: the document is damaged (*room_out is set, but the room has no
+/// document); WEFT_STORAGE; WEFT_LIMIT; WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status room_open(struct node *node, struct span name,
                                          struct room **room_out);
-/// Loads a room's document again if it was dropped after a failed commit or damage. @return as
-/// room_open().
+/// Loads a room's document again if it was dropped after a failed commit or damage.
+/// @return as room_open().
 WEFT_MUST_USE enum weft_status room_load(struct node *node, struct room *room);
 /// Drops the document from memory, because it has edits that are not on disk. It is loaded again
 /// when needed.
@@ -20,8 +21,8 @@ void room_unload(struct node *node, struct room *room);
 /// Frees the document that the room had before a renewal (renewal.h).
 void room_drop_former(struct room *room);
 /// Replaces the document by an empty one in the epoch of room->head. Edits of the old one that were
-/// not shown yet are still shown. @param former_out The old document, owned by the caller; NULL if
-/// there was none.
+/// not shown yet are still shown.
+/// @param former_out The old document, owned by the caller; NULL if there was none.
 WEFT_MUST_USE enum weft_status room_renew(struct node *node, struct room *room,
                                           struct weft_doc **former_out);
 /// Gives a document to a room that has none. The room takes it; on failure it is destroyed.
@@ -41,12 +42,13 @@ void room_finish_all(struct node *node);
 /// Notes that the document changed: its POINT is outdated, and the wait for quiet starts over.
 void room_changed(struct node *node, struct room *room);
 /// Takes the next room without recent changes from the list of changed ones. It returns to the list
-/// if some of its edits are not on disk. @return NULL if there is none yet.
+/// if some of its edits are not on disk.
+/// @return NULL if there is none yet.
 struct room *room_take_quiet(struct node *node);
 
 /// Notes a delta to show: with `now` at the end of the turn, or, if other deltas of the room wait
-/// for a group, together with them; otherwise when the open group is on disk. @param by as for
-/// edit_stage_new().
+/// for a group, together with them; otherwise when the open group is on disk.
+/// @param by as for edit_stage_new().
 void room_show(struct node *node, struct room *room, struct span delta, bool now, uint64_t by);
 /// Notes a delta of an epoch that ended, for clients that have not been notified of the end.
 void room_show_former(struct node *node, struct room *room, struct span delta);
@@ -58,7 +60,8 @@ struct room *room_next_turn(struct room **list);
 
 /// Marks what to do about a room once the current event has been handled.
 void room_mark(struct node *node, struct room *room, enum room_mark mark);
-/// Takes a marked room from the list. Call room_settle() afterwards. @return NULL if there is none.
+/// Takes a marked room from the list. Call room_settle() afterwards.
+/// @return NULL if there is none.
 struct room *room_take_marked(struct node *node, uint32_t *marks_out);
 /// Gives the room a new number. Clients that know the old one are no longer in the room.
 void room_renumber(struct node *node, struct room *room);
@@ -69,7 +72,8 @@ void room_replaced(struct node *node, struct room *room);
 /// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status room_read(struct room *room, struct room_reader *reader,
                                          struct span version);
-/// Does the same for the present text. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Does the same for the present text.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status room_read_text(struct room *room, struct room_reader *reader);
 /// Ends reading. The reader may be inactive.
 void room_read_end(struct room_reader *reader);

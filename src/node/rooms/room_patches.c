@@ -38,8 +38,8 @@ static bool add_fresh(struct weft_buffer *buffer, uint64_t index, uint64_t lengt
     return true;
 }
 
-/// Removes deleted text from the ranges. @return false if some of it was added after the last
-/// event.
+/// Removes deleted text from the ranges.
+/// @return false if some of it was added after the last event.
 static bool delete_old(struct weft_buffer *buffer, uint64_t index, uint64_t length)
 {
     struct fresh *fresh = (void *)buffer->data;

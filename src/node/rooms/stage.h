@@ -26,11 +26,11 @@ void stage_room(struct node *node, struct room *room);
 
 /// Notes that the open group is being written now.
 void stage_closed(struct node *node);
-/// Notes that the edits of a room in the current group are on disk. @return Whether own edits were
-/// among them.
+/// Notes that the edits of a room in the current group are on disk.
+/// @return Whether own edits were among them.
 bool stage_on_disk(struct room *room);
-/// Drops a room's document, because its edits in the groups are lost. @param first_number Of the
-/// first lost entry.
+/// Drops a room's document, because its edits in the groups are lost.
+/// @param first_number Of the first lost entry.
 void stage_take_back(struct node *node, struct room *room, uint64_t first_number);
 /// Releases the rooms of the current group.
 void stage_end(struct node *node);

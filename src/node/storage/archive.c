@@ -8,7 +8,8 @@
 
 #include "base/spans.h"
 
-/// Reads a table's record of a document, for the caller to decode. @return as store->get().
+/// Reads a table's record of a document, for the caller to decode.
+/// @return as store->get().
 static enum weft_status get(struct span *value_out, const struct archive *archive,
                             enum store_table table, struct span name)
 {
@@ -143,8 +144,8 @@ struct replay {
     bool progress; // in this round, an operation was applied
 };
 
-/// Notes when an entry arrived. Ignores malformed times, since they are only a help. @return
-/// WEFT_OK or WEFT_NO_MEMORY.
+/// Notes when an entry arrived. Ignores malformed times, since they are only a help.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 static enum weft_status note_times(struct times *times, const struct record_entry *entry)
 {
     enum weft_status status = WEFT_OK;

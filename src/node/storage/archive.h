@@ -47,18 +47,20 @@ struct archive_head {
     uint64_t replayed_bytes; // archive_load(): journal entries it applied
 };
 
-/// Reads the current epoch; the first one if nothing is recorded. @return WEFT_OK, WEFT_MALFORMED
-/// (the record is damaged) or WEFT_STORAGE.
+/// Reads the current epoch; the first one if nothing is recorded.
+/// @return WEFT_OK, WEFT_MALFORMED (the record is damaged) or WEFT_STORAGE.
 WEFT_MUST_USE enum weft_status archive_epoch(struct weft_epoch *epoch_out,
                                              const struct archive *archive, struct span name);
 
 /// Reads the cuts of a document: which operations are not part of it any more (weft/fork.h).
-/// @param cuts_out Replaced. @return as archive_epoch(), or WEFT_NO_MEMORY.
+/// @param cuts_out Replaced.
+/// @return as archive_epoch(), or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status archive_cuts(struct weft_buffer *cuts_out,
                                             const struct archive *archive, struct span name);
 
 /// Reads what is known without loading the document. If it does not exist, the result is WEFT_OK
-/// with `recorded` false. @return as archive_epoch().
+/// with `recorded` false.
+/// @return as archive_epoch().
 WEFT_MUST_USE enum weft_status archive_head(struct archive_head *head_out,
                                             const struct archive *archive, struct span name);
 
@@ -66,11 +68,13 @@ WEFT_MUST_USE enum weft_status archive_head(struct archive_head *head_out,
 struct weft_doc_options archive_options(const struct archive *archive, struct span name,
                                         const struct weft_epoch *epoch);
 
-/// Loads a document. One that does not exist is empty. @param doc_out Owned by the caller.
+/// Loads a document. One that does not exist is empty.
+/// @param doc_out Owned by the caller.
 /// @param numbers The document's journal entries in ascending order. Entries of other documents are
-/// ignored. NULL: search the whole journal. @param times_out Replaced by the times when operations
-/// arrived, as far as known; may be NULL. @return WEFT_OK, WEFT_MALFORMED (a record of this
-/// document is damaged), WEFT_STORAGE, WEFT_LIMIT or WEFT_NO_MEMORY.
+/// ignored. NULL: search the whole journal.
+/// @param times_out Replaced by the times when operations arrived, as far as known; may be NULL.
+/// @return WEFT_OK, WEFT_MALFORMED (a record of this document is damaged), WEFT_STORAGE, WEFT_LIMIT
+/// or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status archive_load(struct weft_doc **doc_out,
                                             struct archive_head *head_out,
                                             const struct archive *archive, struct span name,
@@ -78,15 +82,16 @@ WEFT_MUST_USE enum weft_status archive_load(struct weft_doc **doc_out,
                                             struct times *times_out);
 
 /// Returns the visible text of the snapshot, borrowed until release(). It is current only if
-/// nothing was journaled since (`head`). @return WEFT_OK, WEFT_NOT_FOUND, WEFT_MALFORMED or
-/// WEFT_STORAGE.
+/// nothing was journaled since (`head`).
+/// @return WEFT_OK, WEFT_NOT_FOUND, WEFT_MALFORMED or WEFT_STORAGE.
 WEFT_MUST_USE enum weft_status archive_text(struct span *text_out, const struct archive *archive,
                                             const struct archive_head *head, struct span name);
 
 /// Stages a document's snapshot, which includes journal entries up to `through`, and its change
-/// record. Updates `head` as if they were committed. @param times When operations arrived.
-/// @param wall_ms The current time, used for operations without one. @return WEFT_OK or
-/// WEFT_NO_MEMORY.
+/// record. Updates `head` as if they were committed.
+/// @param times When operations arrived.
+/// @param wall_ms The current time, used for operations without one.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status archive_save(const struct archive *archive, struct span name,
                                             struct weft_doc *doc, struct archive_head *head,
                                             const struct times *times, uint64_t through,
@@ -111,7 +116,8 @@ WEFT_MUST_USE enum weft_status archive_save_summary(const struct archive *archiv
 
 /// Visits documents whose names are > `after` (empty: all) and begin with `prefix`, in ascending
 /// order, until `visit` returns false. `head` is NULL if the record is damaged. Deleted documents
-/// are included; they have no atoms. @return WEFT_OK or WEFT_STORAGE.
+/// are included; they have no atoms.
+/// @return WEFT_OK or WEFT_STORAGE.
 WEFT_MUST_USE enum weft_status
 archive_list(const struct archive *archive, struct span after, struct span prefix,
              bool (*visit)(void *context, struct span name, const struct archive_head *head),
@@ -150,15 +156,16 @@ WEFT_MUST_USE enum weft_status archive_save_recovery(const struct archive *archi
                                                      const struct archive_copy *copy, uint64_t part,
                                                      struct span delta, uint64_t wall_ms);
 
-/// Stages a whole document as a recovery copy, in parts. @param copy NULL: the copy of its epoch.
+/// Stages a whole document as a recovery copy, in parts.
+/// @param copy NULL: the copy of its epoch.
 /// @param parts_out How many parts.
 WEFT_MUST_USE enum weft_status
 archive_save_recovery_whole(uint64_t *parts_out, const struct archive *archive, struct span name,
                             const struct archive_copy *copy, const struct weft_doc *doc,
                             uint64_t wall_ms);
 
-/// Stages the times when the operations in an epoch's copy arrived. @param renewed The epoch that
-/// continues with the copy's text; NULL: none.
+/// Stages the times when the operations in an epoch's copy arrived.
+/// @param renewed The epoch that continues with the copy's text; NULL: none.
 WEFT_MUST_USE enum weft_status
 archive_save_recovery_times(const struct archive *archive, struct span name,
                             const struct weft_epoch *epoch, const struct times *times,
@@ -168,13 +175,14 @@ bool archive_was_renewed(struct weft_epoch *renewed_out, const struct archive *a
                          struct span name, const struct weft_epoch *epoch);
 
 /// Stages the deletion of all recovery copies of a document whose epoch counters are below
-/// `before`. @return WEFT_OK; WEFT_STORAGE or WEFT_NO_MEMORY, after which some of it may be staged.
+/// `before`.
+/// @return WEFT_OK; WEFT_STORAGE or WEFT_NO_MEMORY, after which some of it may be staged.
 WEFT_MUST_USE enum weft_status archive_erase_recoveries(bool *any_out,
                                                         const struct archive *archive,
                                                         struct span name, uint64_t before);
 /// Stages the deletion of a recovery copy: up to RECOVERY_REMOVED_MAX of the parts on disk.
-/// @param more_out Whether parts remain. @return WEFT_OK, WEFT_NOT_FOUND, or another status, after
-/// which some of it may be staged.
+/// @param more_out Whether parts remain.
+/// @return WEFT_OK, WEFT_NOT_FOUND, or another status, after which some of it may be staged.
 WEFT_MUST_USE enum weft_status archive_remove_recovery(bool *more_out,
                                                        const struct archive *archive,
                                                        struct span name,
@@ -203,24 +211,26 @@ struct archive_recovery {
     uint64_t wall_ms; // of the latest part
 };
 /// Visits recovery copies of one document, or of all if `name` is empty, until `visit` returns
-/// false. @param after Continue after this copy; NULL: start with the first.
+/// false.
+/// @param after Continue after this copy; NULL: start with the first.
 WEFT_MUST_USE enum weft_status archive_recoveries(
     const struct archive *archive, struct span name, const struct archive_recovery *after,
     bool (*visit)(void *context, const struct archive_recovery *copy), void *context);
 /// Loads a recovery copy as a document of its epoch. Operations that depend on missing ones stay
-/// parked in it. Damaged parts are skipped. @param doc_out Owned by the caller. @param times
-/// Receives the times when operations arrived, as far as known. @param bytes_max Limits the copy
-/// and the memory that it needs. @return as archive_recovery_text(); WEFT_MALFORMED if all parts
-/// are damaged.
+/// parked in it. Damaged parts are skipped.
+/// @param doc_out Owned by the caller.
+/// @param times Receives the times when operations arrived, as far as known.
+/// @param bytes_max Limits the copy and the memory that it needs.
+/// @return as archive_recovery_text(); WEFT_MALFORMED if all parts are damaged.
 WEFT_MUST_USE enum weft_status
 archive_recovery_document(struct weft_doc **doc_out, struct times *times,
                           const struct archive *archive, struct span name,
                           const struct weft_epoch *epoch, uint64_t bytes_max);
 /// Appends the text of a recovery copy. After an empty line come, one line per author, edits that
 /// have no place in the text, because they depend on something missing or on another branch, and
-/// text that was deleted from a removed branch. Damaged parts are skipped. @param bytes_max Limits
-/// the copy and the memory that reading needs. @return WEFT_OK, WEFT_NOT_FOUND, WEFT_LIMIT,
-/// WEFT_STORAGE or WEFT_NO_MEMORY.
+/// text that was deleted from a removed branch. Damaged parts are skipped.
+/// @param bytes_max Limits the copy and the memory that reading needs.
+/// @return WEFT_OK, WEFT_NOT_FOUND, WEFT_LIMIT, WEFT_STORAGE or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status
 archive_recovery_text(struct weft_buffer *text_out, const struct archive *archive, struct span name,
                       const struct weft_epoch *epoch, uint64_t bytes_max);

@@ -12,8 +12,9 @@ static enum weft_status put(const struct archive *archive, enum store_table tabl
     return archive->store->put(archive->store, table, key, value);
 }
 
-/// Stages a document's record and moves its place among the recent documents. @param before The
-/// record as staged so far. @param summary NULL: the document is not listed.
+/// Stages a document's record and moves its place among the recent documents.
+/// @param before The record as staged so far.
+/// @param summary NULL: the document is not listed.
 static enum weft_status put_head(const struct archive *archive, struct span name,
                                  const struct archive_head *before, const struct archive_head *head,
                                  const struct summary *summary)

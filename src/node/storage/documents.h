@@ -6,11 +6,13 @@
 
 #include "node/state.h"
 
-/// Finds a document. @return NULL if there is none.
+/// Finds a document.
+/// @return NULL if there is none.
 struct document *documents_find(struct node *node, struct span name);
 /// Returns the hash of a document's name. It stays the same while the node runs.
 uint64_t documents_hash(const struct node *node, struct span name);
-/// Finds or creates a document. @return NULL if memory runs out.
+/// Finds or creates a document.
+/// @return NULL if memory runs out.
 struct document *documents_get(struct node *node, struct span name);
 /// Frees a document that has neither a room nor journal entries.
 void documents_settle(struct node *node, struct document *document);

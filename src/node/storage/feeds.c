@@ -356,8 +356,8 @@ void feeds_put_list(struct node *node, struct pack_writer *writer, bool synced,
 }
 
 /// Follows the chain down from a listed feed: every feed in it that is not listed itself is held up
-/// to where the next one continues it. @return 1 if this node does not know how the chain goes on,
-/// else 0.
+/// to where the next one continues it.
+/// @return 1 if this node does not know how the chain goes on, else 0.
 static uint64_t imply(struct node *node, uint64_t incarnation, uint64_t to)
 {
     for (uint32_t depth = 0; depth < FEEDS_MAX && incarnation; depth++) {

@@ -12,14 +12,17 @@
 
 #include "node/state.h"
 
-/// Finds a feed. @return NULL if it is unknown.
+/// Finds a feed.
+/// @return NULL if it is unknown.
 struct feed *feeds_find(struct node *node, uint64_t incarnation);
-/// Finds a feed, or creates it as declared. @return NULL if memory runs out, if there are
-/// FEEDS_MAX, or if the feed is retired and held as far as declared.
+/// Finds a feed, or creates it as declared.
+/// @return NULL if memory runs out, if there are FEEDS_MAX, or if the feed is retired and held as
+/// far as declared.
 struct feed *feeds_get(struct node *node, const struct peer_feed *declared);
 /// Calls feeds_get() for all feeds in a list. Those that it cannot create stay unknown.
 void feeds_declare(struct node *node, struct peer_list list);
-/// Creates a feed from its record. @return NULL if memory runs out.
+/// Creates a feed from its record.
+/// @return NULL if memory runs out.
 struct feed *feeds_load(struct node *node, uint64_t incarnation, const struct record_feed *record);
 /// Returns how far a feed is held, retired or not; 0 if it is unknown.
 uint64_t feeds_prefix(struct node *node, uint64_t incarnation);
@@ -69,8 +72,8 @@ enum feeds_named {
 /// how far it is on disk.
 void feeds_put_list(struct node *node, struct pack_writer *writer, bool synced,
                     enum feeds_named named);
-/// Sets `asked` of all feeds to what a list says, including feeds that it omits. @param unknown_out
-/// How many entries it names of feeds that are unknown here; may be NULL.
+/// Sets `asked` of all feeds to what a list says, including feeds that it omits.
+/// @param unknown_out How many entries it names of feeds that are unknown here; may be NULL.
 void feeds_read_list(struct node *node, struct peer_list list, uint64_t *unknown_out);
 
 #endif

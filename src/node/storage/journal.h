@@ -16,7 +16,8 @@
 
 void journal_init(struct node *node);
 void journal_finish(struct node *node);
-/// Reads feeds and journal at start. @return WEFT_OK, WEFT_STORAGE or WEFT_NO_MEMORY.
+/// Reads feeds and journal at start.
+/// @return WEFT_OK, WEFT_STORAGE or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status journal_load(struct node *node);
 /// Starts a new incarnation, which continues the current own feed, if any. It reaches the disk with
 /// the next group.
@@ -44,8 +45,8 @@ void journal_note_body(struct node *node, size_t added, size_t removed);
 /// Returns the size of all waiting edits in bytes.
 size_t journal_waiting_bytes(const struct node *node);
 
-/// Returns whether the store accepts writes. @param code_out The wire code of the reason if it does
-/// not; may be NULL.
+/// Returns whether the store accepts writes.
+/// @param code_out The wire code of the reason if it does not; may be NULL.
 bool journal_writable(const struct node *node, uint32_t *code_out);
 
 /// Returns the number of the last entry on disk.
@@ -54,7 +55,8 @@ uint64_t journal_synced(const struct node *node);
 /// of it while a group that prunes is being written.
 WEFT_MUST_USE enum weft_status journal_read_low(struct node *node, uint64_t *low_out);
 
-/// Adds an entry of a document to the open group. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Adds an entry of a document to the open group.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status journal_put(struct node *node, struct document *document,
                                            struct span value, uint64_t *number_out);
 /// Adds an entry of the own feed, which is broadcast once it is on disk.
@@ -90,8 +92,8 @@ void journal_close(struct node *node);
 void journal_on_disk(struct node *node);
 /// Ends the current group once everybody who waited for it was told.
 void journal_end(struct node *node);
-/// Undoes the current group, which failed, and everything staged after it. @return The number of
-/// the first lost entry.
+/// Undoes the current group, which failed, and everything staged after it.
+/// @return The number of the first lost entry.
 uint64_t journal_take_back(struct node *node);
 /// Like journal_end(), for both groups.
 void journal_end_both(struct node *node);

@@ -35,16 +35,18 @@ struct arguments {
     int raw_count;
 };
 
-/// Parses a command line. @param argv What follows the command's name; permuted. Borrowed. @return
-/// EXIT_FINE, or EXIT_USAGE after printing the reason.
+/// Parses a command line.
+/// @param argv What follows the command's name; permuted. Borrowed.
+/// @return EXIT_FINE, or EXIT_USAGE after printing the reason.
 int arguments_parse(struct arguments *arguments_out, const struct command *command, int argc,
                     char **argv);
 
 /// Returns the last value of an option; NULL if it was not given.
 const char *arguments_value(const struct arguments *arguments, const char *name);
 bool arguments_has(const struct arguments *arguments, const char *name);
-/// Reads a number with units. @param number_out Unchanged if the option was not given. @return
-/// EXIT_FINE, or EXIT_USAGE after printing the reason.
+/// Reads a number with units.
+/// @param number_out Unchanged if the option was not given.
+/// @return EXIT_FINE, or EXIT_USAGE after printing the reason.
 int arguments_number(uint64_t *number_out, const struct arguments *arguments, const char *name,
                      enum config_kind kind, uint64_t minimum, uint64_t maximum);
 /// Returns the nth word that is not an option, or NULL.

@@ -19,7 +19,8 @@ struct asked {
 };
 
 /// Fetches the document named by a command's first two words, and finds the version in it. Always
-/// call asked_finish() afterwards. @return an exit code; errors have been printed.
+/// call asked_finish() afterwards.
+/// @return an exit code; errors have been printed.
 int asked_init(struct asked *asked, const struct arguments *arguments, const char *option);
 /// The same, but a version before the document's first edit is no error; see `begun`.
 int asked_find(struct asked *asked, const struct arguments *arguments, const char *option);

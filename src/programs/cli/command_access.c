@@ -31,7 +31,8 @@ static int read_duration(uint64_t *seconds, const struct arguments *arguments)
     return code;
 }
 
-/// Checks the name of a right. @return EXIT_FINE, or EXIT_USAGE after printing the possible rights.
+/// Checks the name of a right.
+/// @return EXIT_FINE, or EXIT_USAGE after printing the possible rights.
 static int check_right(const char *name)
 {
     enum right right;
@@ -40,8 +41,9 @@ static int check_right(const char *name)
     return complain(EXIT_USAGE, "\"%.40s\" is not a right: view, read, write or manage", name);
 }
 
-/// Posts JSON to the node that the first word names. @param body Taken. @param answer_out Owned by
-/// the caller.
+/// Posts JSON to the node that the first word names.
+/// @param body Taken.
+/// @param answer_out Owned by the caller.
 static int post(json_t **answer_out, const struct arguments *arguments, const char *path,
                 const char *subject, json_t *body)
 {
@@ -138,8 +140,8 @@ const struct command access_ls_command = {
     .run = run_access_ls,
 };
 
-/// Changes the access list and prints on how many nodes the change is in force. @param body
-/// Taken.
+/// Changes the access list and prints on how many nodes the change is in force.
+/// @param body Taken.
 static int change_access(const struct arguments *arguments, const char *path, json_t *body)
 {
     json_t *answer = NULL;
@@ -206,7 +208,8 @@ const struct command access_revoke_command = {
 
 // ------------------------------------------------------------------------------------------ tokens
 
-/// Reads DOC=RIGHT words. @return an object, or NULL after printing the error.
+/// Reads DOC=RIGHT words.
+/// @return an object, or NULL after printing the error.
 static json_t *read_grants(const struct arguments *arguments)
 {
     json_t *grants = json_object();

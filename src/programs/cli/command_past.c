@@ -26,8 +26,9 @@ struct look {
     struct weft_buffer version;
 };
 
-/// Opens a document at a version. Always call look_close() afterwards. @param option Names the
-/// version. @param end Which moment a day or a minute stands for.
+/// Opens a document at a version. Always call look_close() afterwards.
+/// @param option Names the version.
+/// @param end Which moment a day or a minute stands for.
 static int look_open(struct look *look, const struct arguments *arguments, const char *option,
                      enum time_end end)
 {
@@ -66,7 +67,8 @@ static json_t *text_json(const struct look *look, const struct weft_buffer *text
                      output_text(span_of_buffer(text)));
 }
 
-/// Reads the text at a version, by default the current one. @return the same as look_open().
+/// Reads the text at a version, by default the current one.
+/// @return the same as look_open().
 static int look_at(struct look *look, struct weft_buffer *text, const struct arguments *arguments)
 {
     int code = look_open(look, arguments, "at", TIME_LAST);

@@ -116,7 +116,8 @@ static uint64_t disks_of(const struct remote *remote)
     return disks;
 }
 
-/// Prints the node's answer. @return EXIT_DIFFERENT when the text is on fewer disks than requested.
+/// Prints the node's answer.
+/// @return EXIT_DIFFERENT when the text is on fewer disks than requested.
 static int remark_state(const struct remote *remote, const char *name, uint64_t replicas)
 {
     char where[80] = "on disk";

@@ -23,8 +23,8 @@ static void add_old_copy(void *context, const struct place_recovery *recovery)
         old->status = weft_buffer_append(&old->copies, recovery, sizeof(*recovery));
 }
 
-/// Asks the node to remove several copies at once. @param removed Increased by the number of
-/// removed copies.
+/// Asks the node to remove several copies at once.
+/// @param removed Increased by the number of removed copies.
 static int remove_batch(const struct arguments *arguments, const struct place_recovery *copies,
                         size_t count, size_t *removed)
 {

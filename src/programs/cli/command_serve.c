@@ -32,8 +32,9 @@ static int set_flags(struct config *config, const struct arguments *arguments, c
     return EXIT_FINE;
 }
 
-/// Reads the configuration from the command line, the environment and a file. @param config_out
-/// Owned by the caller. @return EXIT_FINE, or another code after printing the reason.
+/// Reads the configuration from the command line, the environment and a file.
+/// @param config_out Owned by the caller.
+/// @return EXIT_FINE, or another code after printing the reason.
 static int configure(struct config **config_out, const struct arguments *arguments)
 {
     struct config *config = config_create();

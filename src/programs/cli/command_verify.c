@@ -50,8 +50,8 @@ static int fetch_digest(struct place *node, const char *name, char digest_out[HE
     return EXIT_FINE;
 }
 
-/// Asks all nodes until they agree or the time is over. @param odd_out A node that differs from the
-/// first one, or 0 when all agree.
+/// Asks all nodes until they agree or the time is over.
+/// @param odd_out A node that differs from the first one, or 0 when all agree.
 static int compare_digests(struct verification *verification, const char *name, size_t *odd_out,
                            char digests[NODES_MAX][HEX_DIGEST_BYTES])
 {
@@ -139,8 +139,8 @@ static int find_difference(struct verification *verification, const char *name, 
     return code;
 }
 
-/// Compares the texts although the digests are equal. @param odd_out A node whose text differs, or
-/// 0.
+/// Compares the texts although the digests are equal.
+/// @param odd_out A node whose text differs, or 0.
 static int compare_texts(struct verification *verification, const char *name, const char *digest,
                          size_t *odd_out)
 {

@@ -7,9 +7,9 @@
 
 #define CREDENTIAL_BYTES_MAX (16U << 10)
 
-/// Reads a credential from a file or the environment. @param path NULL: the environment; "-":
-/// standard input. @return EXIT_FINE, even if there is none, or EXIT_USAGE after printing the
-/// reason.
+/// Reads a credential from a file or the environment.
+/// @param path NULL: the environment; "-": standard input.
+/// @return EXIT_FINE, even if there is none, or EXIT_USAGE after printing the reason.
 int credential_read(const char *path);
 
 /// Returns the credential of this process; empty: none. Static.

@@ -231,7 +231,8 @@ static void add_plain(struct diff_text *diff, enum weft_diff_kind kind, struct s
         add_marked(diff, kind, piece.data, piece.size);
 }
 
-/// Adds a piece of one line. @param ends Whether its line break follows, in the same state.
+/// Adds a piece of one line.
+/// @param ends Whether its line break follows, in the same state.
 static void add_piece(struct diff_text *diff, enum weft_diff_kind kind, struct span piece,
                       bool ends)
 {

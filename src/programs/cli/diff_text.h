@@ -57,9 +57,11 @@ struct diff_text {
 };
 
 void diff_text_init(struct diff_text *diff, struct diff_style style);
-/// Prints as much as possible on stdout. @return false if memory ran out.
+/// Prints as much as possible on stdout.
+/// @return false if memory ran out.
 bool diff_text_span(struct diff_text *diff, const struct weft_diff_span *span);
-/// Prints the last line if necessary. @return false if memory ran out earlier.
+/// Prints the last line if necessary.
+/// @return false if memory ran out earlier.
 bool diff_text_finish(struct diff_text *diff);
 
 #endif

@@ -33,8 +33,8 @@ struct history {
     struct weft_buffer text;
 };
 
-/// Builds the history of a document. Always call history_finish() afterwards. @return WEFT_OK or
-/// WEFT_NO_MEMORY. Cost: O(atoms).
+/// Builds the history of a document. Always call history_finish() afterwards.
+/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(atoms).
 WEFT_MUST_USE enum weft_status history_init(struct history *history, const struct weft_doc *doc);
 void history_finish(struct history *history);
 
@@ -51,9 +51,10 @@ struct history_atom {
 };
 
 /// Finds the first difference between two histories, in causal order: an operation that differs, or
-/// if there is none, one that only one of them has. @param a_out, b_out What each has under that
-/// id; `kind` is UINT8_MAX if it has nothing. Texts borrow from the histories. @return false if the
-/// histories are equal.
+/// if there is none, one that only one of them has.
+/// @param a_out, b_out What each has under that id; `kind` is UINT8_MAX if it has nothing. Texts
+/// borrow from the histories.
+/// @return false if the histories are equal.
 bool history_difference(struct history_atom *a_out, struct history_atom *b_out,
                         const struct history *a, const struct history *b);
 

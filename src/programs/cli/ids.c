@@ -18,7 +18,8 @@ void id_format(char *text_out, struct weft_id id)
         snprintf(text_out, ID_BYTES, "%016" PRIx64 ":%" PRIu64, id.agent, id.seq);
 }
 
-/// Reads a number and moves *at past it. @return false when there is none, or it is too large.
+/// Reads a number and moves *at past it.
+/// @return false when there is none, or it is too large.
 static bool take_number(uint64_t *number_out, const char **at, int base)
 {
     const char *digits = base == 16 ? "0123456789abcdefABCDEF" : "0123456789";

@@ -13,11 +13,13 @@
 /// Writes AGENT:SEQ, or "root".
 void id_format(char *text_out, struct weft_id id);
 
-/// Reads AGENT:SEQ. @return whether `text` has this form.
+/// Reads AGENT:SEQ.
+/// @return whether `text` has this form.
 bool id_parse(struct weft_id *id_out, const char *text);
 
 /// Appends a version vector. The entries may be in any order, separated by commas or spaces. No
-/// entries mean the empty version. @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
+/// entries mean the empty version.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status version_parse(struct weft_buffer *version_out, const char *text);
 
 #endif

@@ -78,7 +78,8 @@ void print_tame_text(struct span text)
     }
 }
 
-/// Returns a value as the text of a cell, on one line. @param scratch Buffer for numbers.
+/// Returns a value as the text of a cell, on one line.
+/// @param scratch Buffer for numbers.
 static const char *cell_of(char scratch[SCRATCH_BYTES], const json_t *value)
 {
     switch (value ? json_typeof(value) : JSON_NULL) {
@@ -249,7 +250,8 @@ json_t *output_text(struct span text)
     return string;
 }
 
-/// Appends one scalar of a text as an excerpt shows it. @return its size in bytes.
+/// Appends one scalar of a text as an excerpt shows it.
+/// @return its size in bytes.
 static size_t excerpt_scalar(struct weft_buffer *out, const uint8_t *text, size_t size,
                              enum weft_status *status)
 {

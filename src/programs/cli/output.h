@@ -39,13 +39,17 @@ const char *output_colour(enum output_colour colour);
 
 void output_begin(struct output *output, const struct arguments *arguments,
                   const char *const *columns);
-/// Adds a row. @param row An object, taken. NULL: memory ran out when it was created.
+/// Adds a row.
+/// @param row An object, taken. NULL: memory ran out when it was created.
 void output_row(struct output *output, json_t *row);
-/// Writes everything that remains. @param code The command's exit code so far. @return `code` if
-/// that is an error; otherwise EXIT_FINE, or EXIT_REFUSED after printing the reason.
+/// Writes everything that remains.
+/// @param code The command's exit code so far.
+/// @return `code` if that is an error; otherwise EXIT_FINE, or EXIT_REFUSED after printing the
+/// reason.
 int output_end(struct output *output, int code);
 
-/// Prints one object: lines of `name  value`, or JSON. @param object Taken.
+/// Prints one object: lines of `name value`, or JSON.
+/// @param object Taken.
 int output_object(const struct arguments *arguments, json_t *object);
 
 /// Prints text from outside, with '?' for characters that a terminal might interpret as commands.

@@ -16,7 +16,8 @@ struct people {
     struct weft_buffer all; // struct person, sorted by agent
 };
 
-/// Reads the names. Always call people_finish() afterwards. @return WEFT_OK or WEFT_NO_MEMORY.
+/// Reads the names. Always call people_finish() afterwards.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status people_init(struct people *people, const struct weft_doc *doc);
 void people_finish(struct people *people);
 /// Returns an agent's name; NULL if none is recorded. Borrowed.

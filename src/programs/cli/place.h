@@ -67,12 +67,13 @@ int place_doc(struct place *place, const char *name, struct weft_doc **doc_out);
 
 /// Reads the document named by a command's first two words, a place and a name. The caller owns it.
 int place_fetch(struct weft_doc **doc_out, const struct arguments *arguments);
-/// Also reads when its operations arrived, as far as the place knows. @param times Initialized by
-/// the caller.
+/// Also reads when its operations arrived, as far as the place knows.
+/// @param times Initialized by the caller.
 int place_fetch_times(struct weft_doc **doc_out, struct times *times,
                       const struct arguments *arguments);
 
-/// Visits recovery copies. @param document NULL: those of all documents.
+/// Visits recovery copies.
+/// @param document NULL: those of all documents.
 int place_recoveries(struct place *place, const char *document,
                      void (*visit)(void *context, const struct place_recovery *recovery),
                      void *context);

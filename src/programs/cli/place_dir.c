@@ -108,8 +108,8 @@ static int compare_tails(const void *a, const void *b)
     return x->number < y->number ? -1 : x->number > y->number;
 }
 
-/// Collects the numbers of a document's journal entries. @return how many, or SIZE_MAX when memory
-/// runs out.
+/// Collects the numbers of a document's journal entries.
+/// @return how many, or SIZE_MAX when memory runs out.
 static size_t numbers_of(uint64_t **numbers_out, const struct listing *listing, struct span name)
 {
     uint64_t hash = hash_of(name);
@@ -135,7 +135,8 @@ static size_t numbers_of(uint64_t **numbers_out, const struct listing *listing, 
     return end - low;
 }
 
-/// Loads a document to get its current state. @return whether it exists.
+/// Loads a document to get its current state.
+/// @return whether it exists.
 static bool look_at(struct place_document *row, const struct listing *listing, struct span name,
                     const uint64_t *numbers, size_t count)
 {

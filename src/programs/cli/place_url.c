@@ -96,7 +96,8 @@ int place_url_text(struct place *place, const char *name, struct weft_buffer *te
     return code == EXIT_FINE ? append(text_out, &place->remote.body) : code;
 }
 
-/// Creates a document from the delta in the last answer. @return NULL after printing the error.
+/// Creates a document from the delta in the last answer.
+/// @return NULL after printing the error.
 static struct weft_doc *doc_of_delta(struct place *place, const char *name)
 {
     struct weft_doc_options options = {.name = (const uint8_t *)name, .name_size = strlen(name)};

@@ -56,26 +56,32 @@ struct remote_ask {
     struct span body;      // for POST and PUT
 };
 
-/// Prepares requests. @param place A node's URL, or the data directory of a running node. @return
-/// EXIT_FINE, or another code after printing the reason. Always call remote_finish() afterwards.
+/// Prepares requests.
+/// @param place A node's URL, or the data directory of a running node.
+/// @return EXIT_FINE, or another code after printing the reason. Always call remote_finish()
+/// afterwards.
 int remote_init(struct remote *remote, const char *place);
 void remote_finish(struct remote *remote);
 
-/// Sends a request and waits for the answer. @return EXIT_FINE if there was an answer, whatever its
-/// status; EXIT_UNREACHABLE, EXIT_USAGE or EXIT_REFUSED after printing the reason.
+/// Sends a request and waits for the answer.
+/// @return EXIT_FINE if there was an answer, whatever its status; EXIT_UNREACHABLE, EXIT_USAGE or
+/// EXIT_REFUSED after printing the reason.
 int remote_call(struct remote *remote, const struct remote_ask *ask);
 /// Like remote_call(), but a status other than 2xx is an error too.
 int remote_expect(struct remote *remote, const struct remote_ask *ask);
-/// Like remote_expect(), for an answer in JSON. @param json_out Owned by the caller.
+/// Like remote_expect(), for an answer in JSON.
+/// @param json_out Owned by the caller.
 int remote_json(struct remote *remote, json_t **json_out, const struct remote_ask *ask);
-/// Sends a single request to `place`. @param answer_out As for remote_json(); NULL: not needed.
+/// Sends a single request to `place`.
+/// @param answer_out As for remote_json(); NULL: not needed.
 int remote_once(const char *place, const struct remote_ask *ask, json_t **answer_out);
 /// Sends a request, and passes the body of a 200 response to `stream` as it arrives.
 /// @return EXIT_FINE once the connection has ended or failed: see `remote->status`, which is 0 if
 ///         there was no response. Another code, after printing the reason, if a retry cannot help.
 int remote_follow(struct remote *remote, const struct remote_ask *request,
                   struct remote_stream *stream);
-/// Prints why the last request was refused. @return the exit code for it.
+/// Prints why the last request was refused.
+/// @return the exit code for it.
 int remote_refusal(const struct remote *remote, const struct remote_ask *ask);
 
 #endif

@@ -7,8 +7,9 @@
 #include "programs/cli/remote.h"
 
 /// Restores the document named by a command's second word to the version in --at. Tries again if
-/// others edit at the same time. @param asked_out What was there before, and whether the document
-/// existed in that version; if not, nothing is changed. Always call asked_finish() afterwards.
+/// others edit at the same time.
+/// @param asked_out What was there before, and whether the document existed in that version; if
+/// not, nothing is changed. Always call asked_finish() afterwards.
 /// @return an exit code; errors have been printed.
 int restore_document(struct remote *remote, struct asked *asked_out,
                      const struct arguments *arguments);

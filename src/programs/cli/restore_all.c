@@ -73,7 +73,8 @@ static int restore_copy(struct restoring *all, const struct place_recovery *copy
     return remote_expect(&all->remote, &ask);
 }
 
-/// Takes back restore_copy() for a document that was deleted. @param after Found it after that.
+/// Takes back restore_copy() for a document that was deleted.
+/// @param after Found it after that.
 static int delete_again(struct restoring *all, const char *name, const struct asked *after)
 {
     struct remote_ask ask = {.method = "DELETE",
@@ -83,7 +84,8 @@ static int delete_again(struct restoring *all, const char *name, const struct as
     return remote_expect(&all->remote, &ask);
 }
 
-/// Takes back restore_copy() for a document that existed. @param before Found it before that.
+/// Takes back restore_copy() for a document that existed.
+/// @param before Found it before that.
 static int revert(struct restoring *all, const char *name, const struct asked *before,
                   const struct asked *after)
 {

@@ -11,7 +11,8 @@
 /// The columns of run_cells(), in order; ends with NULL.
 extern const char *const run_columns[];
 
-/// Returns a complete run as JSON. @return NULL if memory runs out, like run_cells().
+/// Returns a complete run as JSON.
+/// @return NULL if memory runs out, like run_cells().
 json_t *run_json(const struct history *history, const struct history_run *run);
 /// Returns a run as one line: the values of the columns.
 json_t *run_cells(const struct history *history, const struct history_run *run);

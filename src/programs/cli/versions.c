@@ -74,7 +74,8 @@ json_t *version_words(const struct weft_doc *doc, struct span vector)
 
 // ----------------------------------------------------------------------------------------- parsing
 
-/// Removes `@EPOCH` from the end of a word. @return false when that is not a valid epoch.
+/// Removes `@EPOCH` from the end of a word.
+/// @return false when that is not a valid epoch.
 static bool split_epoch(struct weft_epoch *epoch_out, char *word)
 {
     char *at = strrchr(word, '@');
@@ -205,7 +206,8 @@ static int check_epoch(const struct weft_doc *doc, const char *name, const struc
 
 // ----------------------------------------------------------------------------------------- reading
 
-/// Reads a word that spells out a version. @return the same as parse_vector().
+/// Reads a word that spells out a version.
+/// @return the same as parse_vector().
 static enum weft_status read_spelled(struct weft_buffer *out, struct weft_epoch *epoch_out,
                                      const char *text)
 {

@@ -27,21 +27,26 @@
     "VERSION is a label, a time such as 2026-11-25T10:00Z, or a version as printed by weft log "   \
     "--versions, weft dump or the HTTP API."
 
-/// Appends the version vector for a text. @param times When the operations arrived. @param option
-/// As the user knows it, for messages. @param text NULL: the current version. @param end How to
-/// interpret a day or a minute. @return EXIT_FINE, or another code after printing the reason.
+/// Appends the version vector for a text.
+/// @param times When the operations arrived.
+/// @param option As the user knows it, for messages.
+/// @param text NULL: the current version.
+/// @param end How to interpret a day or a minute.
+/// @return EXIT_FINE, or another code after printing the reason.
 int version_read(struct weft_buffer *out, const struct weft_doc *doc, const struct times *times,
                  const char *name, const char *option, const char *text, enum time_end end);
 
 /// Refuses a version that contains no edit of the document. Usually this is a time in the wrong
-/// time zone. @param text As for version_read(), which created the vector.
+/// time zone.
+/// @param text As for version_read(), which created the vector.
 int version_check_begun(const struct weft_doc *doc, const struct weft_buffer *vector,
                         const char *name, const char *option, const char *text);
 
 /// Returns whether a text looks like a version and not like a label, whatever the document.
 bool version_is_spelled(const char *text);
 
-/// Appends AGENT:NEXT,AGENT:NEXT@EPOCH. @param vector Valid.
+/// Appends AGENT:NEXT,AGENT:NEXT@EPOCH.
+/// @param vector Valid.
 WEFT_MUST_USE enum weft_status version_format(struct weft_buffer *out,
                                               const struct weft_epoch *epoch, struct span vector);
 /// Appends '@' and 48 hex digits, or nothing for the first epoch.

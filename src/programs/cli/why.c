@@ -53,7 +53,8 @@ static struct why_element element_of(const struct history *history, const struct
     return element;
 }
 
-/// Finds an element by its id. @return whether it exists.
+/// Finds an element by its id.
+/// @return whether it exists.
 static bool find_element(struct why_element *element_out, const struct history *history,
                          struct weft_id id)
 {
@@ -108,7 +109,8 @@ static enum weft_status find_siblings(struct why *why)
 
 // ----------------------------------------------------------------------------------------- deletes
 
-/// Finds the atom of a run that names `target`. @return whether there is one.
+/// Finds the atom of a run that names `target`.
+/// @return whether there is one.
 static bool atom_on(struct why_atom *atom_out, const struct history_run *run, struct weft_id target)
 {
     if (run->target.agent != target.agent)

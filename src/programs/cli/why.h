@@ -42,8 +42,8 @@ struct why {
     uint64_t index; // visible characters before it
 };
 
-/// Collects the information. Always call why_finish() afterwards. @return WEFT_OK, WEFT_NOT_FOUND
-/// (no such element) or WEFT_NO_MEMORY. Cost: O(runs + spans).
+/// Collects the information. Always call why_finish() afterwards.
+/// @return WEFT_OK, WEFT_NOT_FOUND (no such element) or WEFT_NO_MEMORY. Cost: O(runs + spans).
 WEFT_MUST_USE enum weft_status why_init(struct why *why, const struct history *history,
                                         const struct weft_doc *doc, struct weft_id id);
 void why_finish(struct why *why);

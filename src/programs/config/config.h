@@ -60,23 +60,26 @@ struct config_option {
 
 /// Returns the table, in the order in which it is printed.
 const struct config_option *config_table(size_t *count_out);
-/// Finds an option by its name in any of the three forms (flags without dashes). @return NULL if it
-/// is unknown.
+/// Finds an option by its name in any of the three forms (flags without dashes).
+/// @return NULL if it is unknown.
 const struct config_option *config_find(const char *name);
 
 struct config;
 
-/// Creates an empty configuration, which the caller owns: config_destroy(). @return NULL if memory
-/// runs out.
+/// Creates an empty configuration, which the caller owns: config_destroy().
+/// @return NULL if memory runs out.
 struct config *config_create(void);
 /// Frees a configuration and everything that config_options() returned. NULL is allowed.
 void config_destroy(struct config *config);
 
-/// Sets an option at one place; adds to a list. @param where The place, for people ("weft.conf:3");
-/// copied. @param error CONFIG_ERROR_BYTES. @return false with one line in `error`.
+/// Sets an option at one place; adds to a list.
+/// @param where The place, for people ("weft.conf:3"); copied.
+/// @param error CONFIG_ERROR_BYTES.
+/// @return false with one line in `error`.
 bool config_set(struct config *config, const struct config_option *option,
                 enum config_source source, const char *value, const char *where, char *error);
-/// Reads all variables that begin with WEFT_. @param environment Like environ; borrowed.
+/// Reads all variables that begin with WEFT_.
+/// @param environment Like environ; borrowed.
 bool config_read_environment(struct config *config, char *const *environment, char *error);
 /// Reads `key = value` lines; # and ; begin comments.
 bool config_read_file(struct config *config, const char *path, char *error);

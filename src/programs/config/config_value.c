@@ -37,7 +37,8 @@ static const struct unit *units_of(enum config_kind kind)
     return kind == CONFIG_TIME ? times : counts;
 }
 
-/// Parses digits and a unit. @return NULL, or the error.
+/// Parses digits and a unit.
+/// @return NULL, or the error.
 static const char *parse_units(uint64_t *number_out, enum config_kind kind, const char *text)
 {
     if (!isdigit((unsigned char)text[0]))

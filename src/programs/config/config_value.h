@@ -12,10 +12,12 @@
 
 #define CONFIG_NUMBER_BYTES 32
 
-/// Reads a number, a switch or a choice. @return false with the reason in `error`.
+/// Reads a number, a switch or a choice.
+/// @return false with the reason in `error`.
 bool config_value_parse(uint64_t *number_out, const struct config_option *option, const char *text,
                         char *error);
-/// Writes a value as in a file. @param text_out CONFIG_NUMBER_BYTES.
+/// Writes a value as in a file.
+/// @param text_out CONFIG_NUMBER_BYTES.
 void config_value_format(char *text_out, const struct config_option *option, uint64_t number);
 
 #endif

@@ -76,13 +76,14 @@ struct serve_options {
 };
 
 /// Checks whether a node may start with these options. Opens only the key's file. serve_run()
-/// begins with this check. @param error SERVE_ERROR_BYTES; receives one line. @return SERVE_DONE,
-/// SERVE_USAGE or SERVE_REFUSED.
+/// begins with this check.
+/// @param error SERVE_ERROR_BYTES; receives one line.
+/// @return SERVE_DONE, SERVE_USAGE or SERVE_REFUSED.
 int serve_check(const struct serve_options *options, char *error);
 
 /// Runs a node, or an edge, until it is told to stop. When a node is ready, prints on stdout where
-/// it is and what to do next. If it cannot start, prints the reason on stderr. @return An enum
-/// serve_exit.
+/// it is and what to do next. If it cannot start, prints the reason on stderr.
+/// @return An enum serve_exit.
 int serve_run(const struct serve_options *options);
 
 #endif

@@ -76,8 +76,9 @@ uint32_t serve_count_connections(const struct serve_options *options);
 
 // serve_edge.c: edges, and the node's side of them.
 
-/// Runs an edge until it is told to stop. @param error SERVE_ERROR_BYTES; receives one line if it
-/// cannot run. @return An enum serve_exit.
+/// Runs an edge until it is told to stop.
+/// @param error SERVE_ERROR_BYTES; receives one line if it cannot run.
+/// @return An enum serve_exit.
 int serve_run_edge(const struct serve_options *options, struct log *log, char *error);
 /// Lets edges connect to this node. The node also works without them.
 void serve_open_edges(struct serve *serve);
@@ -88,12 +89,15 @@ void serve_open_edges(struct serve *serve);
 bool serve_is_local(const struct serve_options *options);
 /// Returns the exit code for a port that could not be opened.
 int serve_exit_of(enum weft_status status);
-/// Reads the trusted proxies. @param ranges_out SERVE_PROXIES_MAX. @param error SERVE_ERROR_BYTES.
+/// Reads the trusted proxies.
+/// @param ranges_out SERVE_PROXIES_MAX.
+/// @param error SERVE_ERROR_BYTES.
 /// @return as serve_check().
 int serve_read_proxies(struct peer_range *ranges_out, const struct serve_options *options,
                        char *error);
-/// Reads the cluster's keys, if there are any. @param error SERVE_ERROR_BYTES. @return as
-/// serve_check().
+/// Reads the cluster's keys, if there are any.
+/// @param error SERVE_ERROR_BYTES.
+/// @return as serve_check().
 int serve_read_keys(struct seal_keys *keys_out, const struct serve_options *options, char *error);
 
 // serve_access.c: access control.
@@ -105,9 +109,11 @@ bool serve_is_exposed(const struct serve_options *options);
 bool serve_is_guarded(const struct serve_options *options);
 /// Returns which web pages may use this node.
 struct http_origins serve_origins(struct serve *serve);
-/// Checks the options for access control. @return the problem; NULL: none.
+/// Checks the options for access control.
+/// @return the problem; NULL: none.
 const char *serve_check_access(const struct serve_options *options);
-/// Opens serve->access if people need a credential. @param error SERVE_ERROR_BYTES.
+/// Opens serve->access if people need a credential.
+/// @param error SERVE_ERROR_BYTES.
 enum weft_status serve_open_access(struct serve *serve, char *error);
 /// Reads the cluster's keys again. If that fails, the old ones stay in use.
 void serve_reload_keys(struct serve *serve);

@@ -27,7 +27,8 @@ struct core_answer *answer(void)
     return &core_answer;
 }
 
-/// Allocates when `old` is NULL, frees when `size` is 0. @return 0 when there is no memory.
+/// Allocates when `old` is NULL, frees when `size` is 0.
+/// @return 0 when there is no memory.
 void *CORE_EXPORT(resize)(void *old, size_t size);
 void *resize(void *old, size_t size)
 {

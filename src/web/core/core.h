@@ -45,9 +45,11 @@ extern struct core_answer core_answer;
 
 /// An empty buffer whose bytes are part `index` once core_give() is called.
 struct weft_buffer *core_part(unsigned index);
-/// Puts the parts into the answer, if the call succeeded. @return status.
+/// Puts the parts into the answer, if the call succeeded.
+/// @return status.
 enum weft_status core_give(enum weft_status status);
-/// Puts a new object's handle into the answer, if the call succeeded. @return status.
+/// Puts a new object's handle into the answer, if the call succeeded.
+/// @return status.
 enum weft_status core_give_handle(enum weft_status status, const void *handle);
 /// Appends to a part: little-endian, unaligned.
 enum weft_status core_put_u32(struct weft_buffer *out, uint64_t value);

@@ -87,7 +87,8 @@ enum weft_status doc_text(const struct weft_doc *doc)
     return core_give(weft_doc_text(core_part(0), doc));
 }
 
-/// Answer: the cursor's agent and seq, as numbers. @param side enum weft_side.
+/// Answer: the cursor's agent and seq, as numbers.
+/// @param side enum weft_side.
 enum weft_status CORE_EXPORT(doc_cursor_at)(const struct weft_doc *doc, uint32_t index,
                                             uint32_t side);
 enum weft_status doc_cursor_at(const struct weft_doc *doc, uint32_t index, uint32_t side)
@@ -113,7 +114,8 @@ enum weft_status doc_cursor_index(const struct weft_doc *doc, uint64_t agent, ui
 // ------------------------------------------------------------------------------------- replication
 
 /// Answer: patches, if asked for, and these numbers: atoms applied; runs duplicate, parked, missing
-/// and invalid; reason, agent and seq of the first invalid atom. @param mode APPLY_* flags.
+/// and invalid; reason, agent and seq of the first invalid atom.
+/// @param mode APPLY_* flags.
 enum weft_status CORE_EXPORT(doc_apply)(struct weft_doc *doc, uint32_t mode, const uint8_t *delta,
                                         size_t size);
 enum weft_status doc_apply(struct weft_doc *doc, uint32_t mode, const uint8_t *delta, size_t size)

@@ -2,8 +2,8 @@
 // The exports of undo: weft/undo.h.
 #include "web/core/core.h"
 
-/// @param pause_ms 0 means the default. @param steps From undo_steps(), of any module. Answer: the
-/// handle.
+/// @param pause_ms 0 means the default.
+/// @param steps From undo_steps(), of any module. Answer: the handle.
 enum weft_status CORE_EXPORT(undo_create)(const struct weft_doc *doc, uint64_t agent,
                                           uint32_t pause_ms, const struct weft_undo_step *steps,
                                           size_t size, size_t done);

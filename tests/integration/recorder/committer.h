@@ -10,7 +10,8 @@
 #define COMMITTER_KEPT 40
 #define COMMITTER_VALUE_BYTES_MAX 20000
 
-/// The value of a record; every seventh is a long one. @return its size.
+/// The value of a record; every seventh is a long one.
+/// @return its size.
 static inline size_t committer_value(uint8_t value[COMMITTER_VALUE_BYTES_MAX], uint64_t number)
 {
     size_t size = number % 7 == 0 ? COMMITTER_VALUE_BYTES_MAX - number % 1000 : 60 + number % 100;

@@ -186,7 +186,8 @@ static void image_copy(struct file *file, int fd)
     syscall(SYS_close, from);
 }
 
-/// Opens the image of a file, and the directories that it needs. @return whether it was there.
+/// Opens the image of a file, and the directories that it needs.
+/// @return whether it was there.
 static bool image_open(struct file *file, const char *below)
 {
     char name[2 * PATH_MAX];
@@ -358,7 +359,8 @@ static bool sync_fails(void)
 
 // --------------------------------------------------------------------------------------- the calls
 
-/// A write to a recorded file. @param offset -1: where the descriptor stands.
+/// A write to a recorded file.
+/// @param offset -1: where the descriptor stands.
 static ssize_t recorded_write(int fd, struct file *file, const struct iovec *vector, int count,
                               off_t offset)
 {

@@ -19,7 +19,8 @@ static struct weft_run run_of(uint64_t agent, uint64_t seq, const char *text)
                              .text_size = strlen(text)};
 }
 
-/// Takes and frees all that is ready. @return how many.
+/// Takes and frees all that is ready.
+/// @return how many.
 static uint32_t drain(struct parking *parking)
 {
     uint32_t count = 0;

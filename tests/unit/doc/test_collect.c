@@ -42,7 +42,8 @@ static void insert(struct weft_doc *doc, uint64_t index, const char *text)
                  WEFT_OK);
 }
 
-/// All that `to` lacks; @return what became of it.
+/// All that `to` lacks;
+/// @return what became of it.
 static struct weft_apply_result pull(struct weft_doc *to, const struct weft_doc *from,
                                      enum weft_apply_mode mode)
 {
@@ -73,7 +74,8 @@ static void check_same(struct weft_doc *a, struct weft_doc *b)
     weft_buffer_finish(&texts[1]);
 }
 
-/// Sixty words, of which Alice deletes the second half. @param before The version with all.
+/// Sixty words, of which Alice deletes the second half.
+/// @param before The version with all.
 static struct weft_doc *make_halved(struct weft_buffer *before)
 {
     struct weft_doc *doc = make(ALICE);

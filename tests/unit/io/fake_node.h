@@ -42,27 +42,34 @@ void fake_node_stop(struct fake_node *fake);
 
 // ------------------------------------------------------------------------------- a blocking client
 
-/// Connects to 127.0.0.1. @return A socket with a receive time-out of 10 s.
+/// Connects to 127.0.0.1.
+/// @return A socket with a receive time-out of 10 s.
 int fake_connect(uint16_t port);
 /// The same from 127.0.0.`host`: as somebody else. 9 is a proxy that the node trusts.
 int fake_connect_from(uint16_t port, uint8_t host);
 void fake_send(int fd, const void *bytes, uint64_t size);
 void fake_send_text(int fd, const char *text);
-/// Reads until `until` was seen, the end, or `capacity` - 1 bytes. NUL-terminated. @return bytes.
+/// Reads until `until` was seen, the end, or `capacity` - 1 bytes. NUL-terminated.
+/// @return bytes.
 uint64_t fake_read_until(int fd, char *out, uint64_t capacity, const char *until);
-/// Reads to the end of the connection. @return bytes; the connection ended when `*ended_out`.
+/// Reads to the end of the connection.
+/// @return bytes; the connection ended when `*ended_out`.
 uint64_t fake_read_all(int fd, char *out, uint64_t capacity, bool *ended_out);
 /// Whether the peer ends the connection within its time.
 bool fake_ends(int fd);
 
-/// Opens a WebSocket. @return A socket.
+/// Opens a WebSocket.
+/// @return A socket.
 int fake_websocket(uint16_t port);
 int fake_websocket_from(uint16_t port, uint8_t host);
-/// Sends one frame, masked. @param first The first byte: FIN, RSV, opcode.
+/// Sends one frame, masked.
+/// @param first The first byte: FIN, RSV, opcode.
 void fake_websocket_send(int fd, uint8_t first, const void *bytes, uint64_t size);
-/// Reads one frame. @return The first byte, or -1 when the connection ended.
+/// Reads one frame.
+/// @return The first byte, or -1 when the connection ended.
 int fake_websocket_read(int fd, char *out, uint64_t capacity, uint64_t *size_out);
-/// Waits for the close frame, passing over others. @return Its code; 0 when it ended without one.
+/// Waits for the close frame, passing over others.
+/// @return Its code; 0 when it ended without one.
 int fake_websocket_close_code(int fd);
 
 #endif

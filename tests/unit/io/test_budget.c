@@ -18,7 +18,8 @@ static uint64_t now_ns = SECOND;
 static struct owner *const heavy = &owners.owners[0];
 static struct owner *const light = &owners.owners[1];
 
-/// Sends the same message as often as the budget allows. @return How often in that time.
+/// Sends the same message as often as the budget allows.
+/// @return How often in that time.
 static uint64_t repeat(struct owner *owner, struct cost cost, uint64_t time_ns)
 {
     uint64_t count = 0;

@@ -111,7 +111,8 @@ static void a_request_head_may_arrive_in_pieces(void)
     close(fd);
 }
 
-/// An upgrade with other fields than it should have. @return The status of the answer.
+/// An upgrade with other fields than it should have.
+/// @return The status of the answer.
 static int try_upgrade(const char *line, const char *fields)
 {
     char request[2048];

@@ -155,7 +155,8 @@ Test(http_head, decodes_percents_and_finds_parameters)
     cr_assert(!http_field_has(span_of("text/plainer, x"), "text/plain"));
 }
 
-/// Decodes a chunked body that arrives in pieces of `step` bytes. @return its end state.
+/// Decodes a chunked body that arrives in pieces of `step` bytes.
+/// @return its end state.
 static enum http_chunks_state decode(const char *text, size_t step, char *out)
 {
     struct http_chunks chunks = {.state = HTTP_CHUNKS_SIZE};

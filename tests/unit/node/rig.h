@@ -89,8 +89,9 @@ struct rig {
     bool copied;           // its disk was used elsewhere before, and here by nobody
 };
 
-/// Starts a node called `name` on an empty disk and lets its first commit pass. @param limits NULL:
-/// the defaults. @param seed The name of a rig that it is to join, or NULL.
+/// Starts a node called `name` on an empty disk and lets its first commit pass.
+/// @param limits NULL: the defaults.
+/// @param seed The name of a rig that it is to join, or NULL.
 struct rig *rig_start(const char *name, const struct node_limits *limits, const char *seed);
 /// The same, with access control.
 struct rig *rig_start_guarded(const char *name, const char *seed);
@@ -119,14 +120,15 @@ struct peer_message rig_page(struct rig *rig, struct peer_message question);
 // Clients.
 void rig_open(struct rig *rig, uint32_t slot);
 void rig_send(struct rig *rig, uint32_t slot, const struct wire_message *message);
-/// Opens and says HELLO with credentials (tests/support/guard.h). @return What the node answered;
-/// NULL: nothing.
+/// Opens and says HELLO with credentials (tests/support/guard.h).
+/// @return What the node answered; NULL: nothing.
 const struct wire_message *rig_sign_in(struct rig *rig, uint32_t slot, const char *credential);
 /// Opens and says HELLO.
 void rig_greet(struct rig *rig, uint32_t slot, uint32_t replicas);
 /// Its socket takes frames again.
 void rig_unblock(struct rig *rig, uint32_t slot);
-/// Joins, holding nothing, and takes all up to the POINT. @return The room's number.
+/// Joins, holding nothing, and takes all up to the POINT.
+/// @return The room's number.
 uint32_t rig_join(struct rig *rig, uint32_t slot, const char *name);
 /// The next frame that the client got, whatever it is; fails when there is none.
 const struct wire_message *rig_take(struct rig *rig, uint32_t slot);
@@ -136,7 +138,8 @@ const struct wire_message *rig_find(struct rig *rig, uint32_t slot, enum wire_ty
 // Requests.
 /// Asks, settles, and leaves the answer in rig->response.
 void rig_submit(struct rig *rig, const struct request_params *params);
-/// The same for a document and a body. @return The status.
+/// The same for a document and a body.
+/// @return The status.
 uint16_t rig_request(struct rig *rig, enum node_verb verb, const char *name, const char *body);
 void rig_put(struct rig *rig, const char *name, const char *text);
 /// Whether the document's text, as a request reads it, is this one.

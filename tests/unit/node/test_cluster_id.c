@@ -8,7 +8,8 @@
 
 TestSuite(cluster_id, .fini = rig_finish_all);
 
-/// Says HELLO as a new client. @return What it is told now; no ids: it has to wait.
+/// Says HELLO as a new client.
+/// @return What it is told now; no ids: it has to wait.
 static struct cluster_ids ask(struct rig *rig)
 {
     rig_step(rig,

@@ -252,7 +252,8 @@ static void hear_last(struct rig *to, const struct rig *from)
                                       .bytes = {last->data, last->size}});
 }
 
-/// A number of a row of STATUS, or -1. @param row Text that the row begins with.
+/// A number of a row of STATUS, or -1.
+/// @param row Text that the row begins with.
 static long long status_of(struct rig *rig, const char *row, const char *number)
 {
     char name[64];

@@ -61,7 +61,8 @@ Test(past, restoring_a_version_is_an_edit_that_can_be_undone)
     cr_assert(rig_shows(rig, document, ""));
 }
 
-/// The text of the document as it was. @return the status.
+/// The text of the document as it was.
+/// @return the status.
 static uint16_t request_past_text(struct rig *rig, const char *at)
 {
     rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PAST,

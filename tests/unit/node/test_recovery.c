@@ -18,7 +18,8 @@ static uint16_t delete (struct rig *rig)
     return rig_request(rig, NODE_ASK_DELETE, document, "");
 }
 
-/// Of all copies the first one. @return false: there is none.
+/// Of all copies the first one.
+/// @return false: there is none.
 static bool first_copy(struct rig *rig, char epoch_out[49])
 {
     static const char field[] = "\"epoch\":\"";
@@ -39,7 +40,8 @@ static uint16_t take_away(struct rig *rig, const char *epoch)
     return rig->response.status;
 }
 
-/// Hands in edits of the document's first epoch, which ended. @return Whether they are kept.
+/// Hands in edits of the document's first epoch, which ended.
+/// @return Whether they are kept.
 static bool hand_in(struct rig *rig, const char *name, struct span delta)
 {
     rig_send(

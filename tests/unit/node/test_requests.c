@@ -20,7 +20,8 @@ struct change {
     const char *text;
 };
 
-/// PATCH with changes. @param id Its author, seq and what it was made on, or all zero.
+/// PATCH with changes.
+/// @param id Its author, seq and what it was made on, or all zero.
 static uint16_t patch_as(struct rig *rig, const struct request_params *id,
                          const struct change *changes, uint32_t count)
 {

@@ -10,7 +10,8 @@
 
 TestSuite(rooms, .fini = rig_finish_all);
 
-/// Applies what the slot gets from now on. @return Whether a RESYNC came first.
+/// Applies what the slot gets from now on.
+/// @return Whether a RESYNC came first.
 static bool read_all(struct rig *rig, uint32_t slot, struct weft_doc *doc)
 {
     bool resync = false;

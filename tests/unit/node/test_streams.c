@@ -141,7 +141,8 @@ static struct request_id begin_download(struct rig *rig, const char *credential)
     return (struct request_id){rig->next_request};
 }
 
-/// Reads the rest. @return the size of the whole answer, which must consist of the first text.
+/// Reads the rest.
+/// @return the size of the whole answer, which must consist of the first text.
 static size_t finish_download(struct rig *rig, struct request_id id)
 {
     size_t size = 0;

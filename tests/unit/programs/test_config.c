@@ -28,7 +28,8 @@ static bool set(struct config *config, enum config_source source, const char *na
     return config_set(config, option, source, value, "here", error);
 }
 
-/// Reads a file with this text. @return whether it was taken.
+/// Reads a file with this text.
+/// @return whether it was taken.
 static bool read_text(struct config *config, const char *text)
 {
     char path[] = "/tmp/weft-config-XXXXXX";
