@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// A doubly linked list whose links are fields of its items, so it never allocates.
+// A doubly linked list whose nodes are fields of its items, so it never allocates.
 //
-//   struct room { ...; struct link idle; };
+//   struct room { ...; struct list_node idle; };
 //   list_append(&rooms->idle, &room->idle);
 //   struct room *oldest = LIST_ITEM(rooms->idle.first, struct room, idle);
 //
-// A list that is all zero is empty, and a link that is all zero is in no list. A list may be moved,
+// A list that is all zero is empty, and a node that is all zero is in no list. A list may be moved,
 // its items may not. Each call takes constant time.
 #ifndef WEFT_BASE_LIST_H
 #define WEFT_BASE_LIST_H
@@ -14,71 +14,71 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct link {
-    struct link *next; // NULL: this is the last one
-    struct link *previous;
+struct list_node {
+    struct list_node *next; // NULL: this is the last one
+    struct list_node *previous;
 };
 
 struct list {
-    struct link *first;
-    struct link *last;
+    struct list_node *first;
+    struct list_node *last;
 };
 
-static inline void *list_item(struct link *link, size_t offset)
+static inline void *list_item(struct list_node *node, size_t offset)
 {
-    return !link ? NULL : (char *)link - offset;
+    return !node ? NULL : (char *)node - offset;
 }
 
-/// Returns the item of `type` whose field `member` is `link`; NULL if `link` is NULL.
-#define LIST_ITEM(link, type, member) ((type *)list_item(link, offsetof(type, member)))
+/// Returns the item of `type` whose field `member` is `node`; NULL if `node` is NULL.
+#define LIST_ITEM(node, type, member) ((type *)list_item(node, offsetof(type, member)))
 
 static inline bool list_is_empty(const struct list *list)
 {
     return !list->first;
 }
 
-/// Returns whether a link is in the list. It must not be in any other list.
-static inline bool list_has(const struct list *list, const struct link *link)
+/// Returns whether a node is in the list. It must not be in any other list.
+static inline bool list_has(const struct list *list, const struct list_node *node)
 {
-    return link->previous || list->first == link;
+    return node->previous || list->first == node;
 }
 
-/// Adds a link that is in no list at the end.
-static inline void list_append(struct list *list, struct link *link)
+/// Adds a node that is in no list at the end.
+static inline void list_append(struct list *list, struct list_node *node)
 {
-    assert(!list_has(list, link));
-    *link = (struct link){.previous = list->last};
-    *(!list->last ? &list->first : &list->last->next) = link;
-    list->last = link;
+    assert(!list_has(list, node));
+    *node = (struct list_node){.previous = list->last};
+    *(!list->last ? &list->first : &list->last->next) = node;
+    list->last = node;
 }
 
-/// Adds a link that is in no list at the front.
-static inline void list_prepend(struct list *list, struct link *link)
+/// Adds a node that is in no list at the front.
+static inline void list_prepend(struct list *list, struct list_node *node)
 {
-    assert(!list_has(list, link));
-    *link = (struct link){.next = list->first};
-    *(!list->first ? &list->last : &list->first->previous) = link;
-    list->first = link;
+    assert(!list_has(list, node));
+    *node = (struct list_node){.next = list->first};
+    *(!list->first ? &list->last : &list->first->previous) = node;
+    list->first = node;
 }
 
-/// Removes a link from the list. Does nothing if it is in no list.
-static inline void list_remove(struct list *list, struct link *link)
+/// Removes a node from the list. Does nothing if it is in no list.
+static inline void list_remove(struct list *list, struct list_node *node)
 {
-    if (!list_has(list, link))
+    if (!list_has(list, node))
         return;
-    *(!link->previous ? &list->first : &link->previous->next) = link->next;
-    *(!link->next ? &list->last : &link->next->previous) = link->previous;
-    *link = (struct link){NULL, NULL};
+    *(!node->previous ? &list->first : &node->previous->next) = node->next;
+    *(!node->next ? &list->last : &node->next->previous) = node->previous;
+    *node = (struct list_node){NULL, NULL};
 }
 
-/// Removes the first link.
-/// @return that link; NULL if the list is empty.
-static inline struct link *list_pop(struct list *list)
+/// Removes the first node.
+/// @return that node; NULL if the list is empty.
+static inline struct list_node *list_pop(struct list *list)
 {
-    struct link *link = list->first;
-    if (link)
-        list_remove(list, link);
-    return link;
+    struct list_node *node = list->first;
+    if (node)
+        list_remove(list, node);
+    return node;
 }
 
 #endif

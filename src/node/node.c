@@ -125,7 +125,7 @@ static void init(struct node *node, const struct node_config *config)
     node->clock = config->clock;
     node->entropy = config->entropy;
     node->store = config->store;
-    node->links = config->links;
+    node->transport = config->transport;
     node->log = config->log;
     node->log_context = config->log_context;
     node->guard = config->guard;

@@ -3,7 +3,7 @@
 //
 //   events                node_step()                          ports
 //   client frame   -->    session -> room -> doc -> journal    store.put/commit
-//   request        -->                                         links.send/respond/broadcast/pull
+//   request        -->                                         transport.send/respond/broadcast/pull
 //   peer message   -->    gossip -> room -> doc -> journal
 //   committed      -->    fan-out, acks, deferred reads
 //   turn           -->    closes the group of edits that this turn of the loop brought
@@ -62,7 +62,7 @@ struct node_config {
     struct clock *clock; // the node borrows the ports; they must outlive it
     struct entropy *entropy;
     struct store *store;
-    struct links *links;
+    struct transport *transport;
     struct guard *guard;        // NULL: everybody may do everything
     bool insecure;              // no guard on purpose; the node shuts down if a member has one
     struct span name;           // empty: use the stored name, or choose one and store it

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The ports through which a node reaches the outside world: clock, entropy, store, links and guard.
+// The ports through which a node reaches the outside world: clock, entropy, store, transport and
+// guard.
 //
 // Each port is a table of functions whose first argument is the port itself. Each has a real
 // implementation in io/ and a simulated one in tests/sim; tests/contract runs the same tests on
@@ -168,38 +169,40 @@ struct node_response {
     uint64_t held_bytes; // memory that the node needs for such a stream until it ends
 };
 
-struct links {
+struct transport {
     // Clients. Sending never blocks.
     /// Sends a frame and takes its own reference to it.
     /// @return false if the client can take no more for now. The node then sends it nothing until
     /// NODE_CLIENT_WRITABLE.
-    bool (*send)(struct links *self, struct client_id client, struct frame *frame);
+    bool (*send)(struct transport *self, struct client_id client, struct frame *frame);
     /// Sends everything queued, then closes the connection with a code and reason of
     /// docs/reference/wire-protocol.md. NODE_CLIENT_CLOSED still follows.
-    void (*close)(struct links *self, struct client_id client, uint16_t code, const char *reason);
+    void (*close)(struct transport *self, struct client_id client, uint16_t code,
+                  const char *reason);
 
     // Requests.
-    void (*respond)(struct links *self, struct request_id request,
+    void (*respond)(struct transport *self, struct request_id request,
                     const struct node_response *response);
     /// Adds to a streamed body.
     /// @return as send().
-    bool (*stream)(struct links *self, struct request_id request, struct span piece);
-    void (*stream_end)(struct links *self, struct request_id request);
+    bool (*stream)(struct transport *self, struct request_id request, struct span piece);
+    void (*stream_end)(struct transport *self, struct request_id request);
 
     // Peers. The bus is only a hint: messages may be lost, but never arrive incomplete.
     /// Sends a message to every connected peer. Copies (and encrypts) the bytes.
-    void (*broadcast)(struct links *self, struct span message);
+    void (*broadcast)(struct transport *self, struct span message);
     /// Connects to a gossip address and reconnects until hang_up(). NODE_PEER_UP reports each
     /// connection. Dialing the same address twice has no further effect.
-    void (*dial)(struct links *self, struct span address);
-    void (*hang_up)(struct links *self, struct span address);
+    void (*dial)(struct transport *self, struct span address);
+    void (*hang_up)(struct transport *self, struct span address);
     /// Closes a pipe, whichever side opened it. Dialed addresses are dialed again until hang_up().
-    void (*drop)(struct links *self, struct pipe_id pipe);
+    void (*drop)(struct transport *self, struct pipe_id pipe);
     /// Sends a question to the pull port at `address`. NODE_PULL_REPLY with `ticket` always
     /// follows, with an error if nothing has arrived for a while. A slow answer is no error.
-    void (*pull)(struct links *self, uint64_t ticket, struct span address, struct span question);
+    void (*pull)(struct transport *self, uint64_t ticket, struct span address,
+                 struct span question);
     /// Answers a NODE_PULL_ASKED. Every question needs an answer, even if it is empty.
-    void (*answer)(struct links *self, struct answer_id answer, struct span reply);
+    void (*answer)(struct transport *self, struct answer_id answer, struct span reply);
 };
 
 // ------------------------------------------------------------------------------------------- guard

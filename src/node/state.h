@@ -38,7 +38,7 @@ struct node {
     struct clock *clock;
     struct entropy *entropy;
     struct store *store;
-    struct links *links;
+    struct transport *transport;
     void (*log)(void *context, int level, const char *event, const char *details);
     void *log_context;
     struct guard *guard; // NULL: everybody may do everything

@@ -26,7 +26,7 @@
 #include "node/cluster/fetch.h"
 #include "node/cluster/gossip.h"
 #include "node/cluster/members.h"
-#include "node/cluster/members_link.h"
+#include "node/cluster/members_dial.h"
 #include "node/cluster/pull.h"
 #include "node/cluster/replicas.h"
 #include "node/cluster/spread.h"

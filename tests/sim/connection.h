@@ -4,8 +4,8 @@
 //      client --- up ---> node         a break cuts each stream somewhere in what is in flight;
 //      client <-- down -- node         each side hears of it in its own time, or after a while
 //
-// The node's side follows links.send(): when the window is full it says so, and failing to listen
-// to that is a broken contract. May include: node/.
+// The node's side follows transport.send(): when the window is full it says so, and failing to
+// listen to that is a broken contract. May include: node/.
 #ifndef WEFT_SIM_CONNECTION_H
 #define WEFT_SIM_CONNECTION_H
 

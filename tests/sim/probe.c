@@ -20,7 +20,7 @@
 #define ROUND_MS 50
 
 struct probe {
-    struct links links;
+    struct transport transport;
     struct clock clock;
     struct sim_entropy entropy;
     struct sim_store *store;
@@ -34,7 +34,7 @@ struct probe {
 
 // ------------------------------------------------------------------------------- its empty world
 
-static bool void_send(struct links *self, struct client_id client, struct frame *frame)
+static bool void_send(struct transport *self, struct client_id client, struct frame *frame)
 {
     (void)self;
     (void)client;
@@ -42,7 +42,7 @@ static bool void_send(struct links *self, struct client_id client, struct frame 
     return true;
 }
 
-static void void_close(struct links *self, struct client_id client, uint16_t code,
+static void void_close(struct transport *self, struct client_id client, uint16_t code,
                        const char *reason)
 {
     (void)self;
@@ -51,7 +51,7 @@ static void void_close(struct links *self, struct client_id client, uint16_t cod
     (void)reason;
 }
 
-static void take_response(struct links *self, struct request_id request,
+static void take_response(struct transport *self, struct request_id request,
                           const struct node_response *response)
 {
     struct probe *probe = (struct probe *)self;
@@ -62,7 +62,7 @@ static void take_response(struct links *self, struct request_id request,
         abort(); // memory of the simulator itself
 }
 
-static void void_span(struct links *self, struct span bytes)
+static void void_span(struct transport *self, struct span bytes)
 {
     (void)self;
     (void)bytes;
@@ -92,12 +92,12 @@ static void round_of_events(struct probe *probe)
 static bool probe_open(struct probe *probe, struct sim_node *node)
 {
     *probe = (struct probe){
-        .links = {.send = void_send,
-                  .close = void_close,
-                  .respond = take_response,
-                  .broadcast = void_span,
-                  .dial = void_span,
-                  .hang_up = void_span},
+        .transport = {.send = void_send,
+                      .close = void_close,
+                      .respond = take_response,
+                      .broadcast = void_span,
+                      .dial = void_span,
+                      .hang_up = void_span},
         .clock = {.now_ms = clock_ms, .wall_ms = clock_ms},
         .world = &node->cluster->world,
         .now_ms = 1000,
@@ -109,7 +109,7 @@ static bool probe_open(struct probe *probe, struct sim_node *node)
                                  .clock = &probe->clock,
                                  .entropy = &probe->entropy.port,
                                  .store = sim_store_port(probe->store),
-                                 .links = &probe->links,
+                                 .transport = &probe->transport,
                                  .limits = node->cluster->plan.limits};
     enum weft_status status = node_create(&probe->node, &config);
     if (status != WEFT_OK) {

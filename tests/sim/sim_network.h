@@ -61,7 +61,7 @@ bool sim_network_reaches(const struct sim_network *network, uint32_t from, uint3
 /// A delay between nodes.
 uint64_t sim_network_delay(struct sim_network *network);
 
-// The parts of the links port; `node` is who calls.
+// The parts of the transport port; `node` is who calls.
 void sim_bus_broadcast(struct sim_node *node, struct span message);
 void sim_bus_dial(struct sim_node *node, struct span address);
 void sim_bus_hang_up(struct sim_node *node, struct span address);

@@ -23,39 +23,39 @@
 
 // ------------------------------------------------------------------------------------------ ports
 
-static struct sim_node *node_of(struct links *self)
+static struct sim_node *node_of(struct transport *self)
 {
     return ((struct sim_links *)self)->node;
 }
 
-static bool links_send(struct links *self, struct client_id client, struct frame *frame)
+static bool links_send(struct transport *self, struct client_id client, struct frame *frame)
 {
     return connection_node_send(node_of(self), client, frame);
 }
 
-static void links_close(struct links *self, struct client_id client, uint16_t code,
+static void links_close(struct transport *self, struct client_id client, uint16_t code,
                         const char *reason)
 {
     connection_node_close(node_of(self), client, code, reason);
 }
 
-static void links_respond(struct links *self, struct request_id request,
+static void links_respond(struct transport *self, struct request_id request,
                           const struct node_response *response)
 {
     sim_request_respond(node_of(self), request, response);
 }
 
-static bool links_stream(struct links *self, struct request_id request, struct span piece)
+static bool links_stream(struct transport *self, struct request_id request, struct span piece)
 {
     return sim_request_stream(node_of(self), request, piece);
 }
 
-static void links_stream_end(struct links *self, struct request_id request)
+static void links_stream_end(struct transport *self, struct request_id request)
 {
     sim_request_stream_end(node_of(self), request);
 }
 
-static void links_broadcast(struct links *self, struct span message)
+static void links_broadcast(struct transport *self, struct span message)
 {
     sim_bus_broadcast(node_of(self), message);
 }
@@ -69,35 +69,35 @@ static void tell_link(const struct sim_node *node, const char *what, struct span
                (int)address.size, (const char *)address.data);
 }
 
-static void links_dial(struct links *self, struct span address)
+static void links_dial(struct transport *self, struct span address)
 {
     tell_link(node_of(self), "dials", address);
     sim_bus_dial(node_of(self), address);
 }
 
-static void links_hang_up(struct links *self, struct span address)
+static void links_hang_up(struct transport *self, struct span address)
 {
     tell_link(node_of(self), "hangs up", address);
     sim_bus_hang_up(node_of(self), address);
 }
 
-static void links_drop(struct links *self, struct pipe_id pipe)
+static void links_drop(struct transport *self, struct pipe_id pipe)
 {
     sim_bus_drop(node_of(self), pipe);
 }
 
-static void links_pull(struct links *self, uint64_t ticket, struct span address,
+static void links_pull(struct transport *self, uint64_t ticket, struct span address,
                        struct span question)
 {
     sim_pull_ask(node_of(self), ticket, address, question);
 }
 
-static void links_answer(struct links *self, struct answer_id answer, struct span reply)
+static void links_answer(struct transport *self, struct answer_id answer, struct span reply)
 {
     sim_pull_answer(node_of(self), answer, reply);
 }
 
-static const struct links links_port = {
+static const struct transport links_port = {
     .send = links_send,
     .close = links_close,
     .respond = links_respond,
@@ -143,7 +143,7 @@ struct sim_node *sim_node_create(struct cluster *cluster, uint32_t slot)
     snprintf(node->name, sizeof(node->name), "n%u", slot);
     snprintf(node->gossip, sizeof(node->gossip), "tcp://n%u:9339", slot);
     snprintf(node->pull, sizeof(node->pull), "tcp://n%u:9341", slot);
-    node->links = (struct sim_links){links_port, node};
+    node->transport = (struct sim_links){links_port, node};
     sim_clock_init(&node->clock, &cluster->world, cluster->plan.skewed_clocks);
     node->disk = sim_disk_create(node);
     return node;
@@ -199,7 +199,7 @@ static enum weft_status create(struct sim_node *node)
         .clock = &node->clock.port,
         .entropy = &node->entropy.port,
         .store = sim_disk_port(node->disk),
-        .links = &node->links.port,
+        .transport = &node->transport.port,
         .guard = cluster->plan.guarded ? &test_guard : NULL,
         .name = node->forget_name ? (struct span){0} : span_of(node->name),
         .gossip_address = span_of(node->gossip),

@@ -30,7 +30,7 @@ struct sim_disk;
 struct sim_node;
 
 struct sim_links {
-    struct links port;
+    struct transport port;
     struct sim_node *node;
 };
 
@@ -44,7 +44,7 @@ struct sim_node {
     uint32_t seed_count;
     struct sim_clock clock;
     struct sim_entropy entropy;
-    struct sim_links links;
+    struct sim_links transport;
     struct sim_disk *disk;   // the directory
     struct sim_disk *backup; // an older copy of it; NULL while there is none
     uint64_t backup_us;

@@ -4,7 +4,7 @@
 //   listener --> front: reads the head without consuming it
 //                  |  GET with Upgrade: websocket, subprotocol weft.v1, allowed origin
 //                  |--> gate: a queue --> libwebsockets (adopted socket) --> NODE_CLIENT_* events,
-//                  |                                                        links.send/close
+//                  |                                                        transport.send/close
 //                  `--> http_api                       --> NODE_REQUEST events
 //
 // libwebsockets completes the handshake and decodes incoming WebSocket frames. It is told when a
@@ -92,7 +92,7 @@ const struct address *clients_address(const struct clients *clients);
 struct peer_ip clients_peer(const struct clients *clients, struct client_id client);
 struct clients_counts clients_count(const struct clients *clients);
 
-// The clients' part of struct links, see node/ports.h.
+// The clients' part of struct transport, see node/ports.h.
 bool clients_send(struct clients *clients, struct client_id client, struct frame *frame);
 void clients_hang_up(struct clients *clients, struct client_id client, uint16_t code,
                      const char *reason);

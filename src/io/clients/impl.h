@@ -19,7 +19,7 @@
 #define WEBSOCKET_KEY_DIGITS 24 // base64 of 16 bytes
 
 /// A WebSocket connection. lws owns it as per-session data and zeroes it at first.
-struct session {
+struct ws_conn {
     struct lws *wsi;
     uint8_t *partial; // the beginning of an incomplete message
     uint32_t partial_size;
@@ -28,19 +28,19 @@ struct session {
     struct holding place;   // in clients->places
     uint32_t slot;          // CLIENTS_NO_SLOT: unknown to the node
     bool open;              // between ESTABLISHED and CLOSED
-    bool ending;      // a close frame was sent or received, so nothing more is sent either way
-    bool shut;        // our side of the connection is closed
-    bool blocked;     // the node was told that it can take no more
-    uint8_t paused;   // why, see clients_pause()
-    bool held;        // not read from for now: in clients->ready.held
-    uint8_t events;   // of epoll, that the kernel watches for
-    uint64_t end_ms;  // when to cut a connection that is ending
-    struct link link; // in clients->ending if `ending`, in clients->ready.held if `held`
+    bool ending;           // a close frame was sent or received, so nothing more is sent either way
+    bool shut;             // our side of the connection is closed
+    bool blocked;          // the node was told that it can take no more
+    uint8_t paused;        // why, see clients_pause()
+    bool held;             // not read from for now: in clients->ready.held
+    uint8_t events;        // of epoll, that the kernel watches for
+    uint64_t end_ms;       // when to cut a connection that is ending
+    struct list_node link; // in clients->ending if `ending`, in clients->ready.held if `held`
 };
 
 /// The connection behind a client_id.
 struct client_slot {
-    struct session *session; // NULL: free
+    struct ws_conn *conn; // NULL: free
     uint32_t generation;
     uint32_t next_free;
 };
@@ -49,7 +49,7 @@ struct client_slot {
 struct visitor {
     uv_poll_t poll;
     struct clients *clients;
-    struct link link; // in clients->visitors
+    struct list_node link; // in clients->visitors
     int fd;
     int seen; // bytes available when last checked
     uint64_t end_ms;
@@ -81,7 +81,7 @@ struct ready {
     int set;                // of epoll
     int bell;               // in the set; rings to have held connections served
     uv_poll_t poll;         // of the set
-    struct session *served; // the one that lws handles now; NULL: none, or it is gone
+    struct ws_conn *served; // the one that lws handles now; NULL: none, or it is gone
     struct list held;       // that are paused or whose addresses are; they may have said more
     uint32_t held_count;
     uint8_t gathered[2048]; // frames for `served`, sent together when its messages are handled
@@ -96,7 +96,7 @@ struct clients {
     struct client_slot *slots;
     uint32_t slot_count;
     uint32_t first_free;
-    struct list ending;   // sessions, by end_ms
+    struct list ending;   // connections, by end_ms
     struct list visitors; // by arrival
     struct gate gate;
     struct ready ready;
@@ -114,12 +114,12 @@ struct clients {
 };
 
 // slots.c
-/// Gives a session a slot.
+/// Gives a connection a slot.
 /// @return false if there is none.
-bool clients_slot_take(struct clients *clients, struct session *session);
-struct client_id clients_slot_id(const struct clients *clients, const struct session *session);
+bool clients_slot_take(struct clients *clients, struct ws_conn *conn);
+struct client_id clients_slot_id(const struct clients *clients, const struct ws_conn *conn);
 /// @return NULL if the client is gone.
-struct session *clients_slot_find(const struct clients *clients, struct client_id id);
+struct ws_conn *clients_slot_find(const struct clients *clients, struct client_id id);
 
 // socket.c
 bool clients_socket_open(struct clients *clients);
@@ -129,7 +129,7 @@ void clients_socket_close(struct clients *clients);
 void clients_socket_adopt(struct clients *clients, const struct upgrade *upgrade);
 /// Lets lws read from and write to a connection.
 /// @param events Of epoll.
-void clients_socket_serve(struct clients *clients, struct session *session, uint32_t events);
+void clients_socket_serve(struct clients *clients, struct ws_conn *conn, uint32_t events);
 /// Cuts connections whose time is over.
 void clients_socket_scan(struct clients *clients, uint64_t now_ms);
 
@@ -138,11 +138,11 @@ bool clients_ready_open(struct clients *clients);
 void clients_ready_close(struct clients *clients);
 /// Watches a new connection.
 /// @return false if the kernel refuses.
-bool clients_ready_watch(struct clients *clients, struct session *session);
+bool clients_ready_watch(struct clients *clients, struct ws_conn *conn);
 /// Tells the kernel what a connection waits for, if that has changed.
-void clients_ready_update(struct clients *clients, struct session *session);
+void clients_ready_update(struct clients *clients, struct ws_conn *conn);
 /// Reads from a connection only after clients_ready_resume(). `held` false: reads again.
-void clients_ready_hold(struct clients *clients, struct session *session, bool held);
+void clients_ready_hold(struct clients *clients, struct ws_conn *conn, bool held);
 /// Has the held connections served in the next turn, except those of addresses that are paused.
 void clients_ready_resume(struct clients *clients);
 
@@ -156,7 +156,7 @@ void clients_gate_close(struct clients *clients);
 void clients_share_open(struct clients *clients);
 /// Counts the time since `charged_ns`.
 /// @param message The one that was just handled; may be empty.
-void clients_share_charge(struct clients *clients, struct session *session, struct span message);
+void clients_share_charge(struct clients *clients, struct ws_conn *conn, struct span message);
 void clients_share_close(struct clients *clients);
 
 // front.c

@@ -27,12 +27,12 @@
 /// What one connection uses of the limit; a field of the connection. All zero at first.
 struct holding {
     struct owner *owner;
-    struct link link; // in owner->holdings, while the amount is not 0
+    struct list_node link; // in owner->holdings, while the amount is not 0
     uint64_t amount;
 };
 
 struct owner {
-    struct link row;      // in owners.rows, while the amount is not 0
+    struct list_node row; // in owners.rows, while the amount is not 0
     struct list holdings; // oldest first
     uint64_t amount;
     uint32_t number;   // from 1; the same for an address in all limits of this process

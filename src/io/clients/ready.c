@@ -13,41 +13,41 @@
 
 #define READY_MAX 256 // connections that the kernel names at a time
 
-bool clients_ready_watch(struct clients *clients, struct session *session)
+bool clients_ready_watch(struct clients *clients, struct ws_conn *conn)
 {
-    struct epoll_event event = {.events = EPOLLIN, .data.ptr = session};
-    if (epoll_ctl(clients->ready.set, EPOLL_CTL_ADD, lws_get_socket_fd(session->wsi), &event) != 0)
+    struct epoll_event event = {.events = EPOLLIN, .data.ptr = conn};
+    if (epoll_ctl(clients->ready.set, EPOLL_CTL_ADD, lws_get_socket_fd(conn->wsi), &event) != 0)
         return false;
-    session->events = EPOLLIN;
+    conn->events = EPOLLIN;
     return true;
 }
 
-void clients_ready_update(struct clients *clients, struct session *session)
+void clients_ready_update(struct clients *clients, struct ws_conn *conn)
 {
-    uint32_t events = (session->held ? 0 : (uint32_t)EPOLLIN) |
-                      (lws_partial_buffered(session->wsi) ? (uint32_t)EPOLLOUT : 0);
-    struct epoll_event event = {.events = events, .data.ptr = session};
-    if (events == session->events)
+    uint32_t events = (conn->held ? 0 : (uint32_t)EPOLLIN) |
+                      (lws_partial_buffered(conn->wsi) ? (uint32_t)EPOLLOUT : 0);
+    struct epoll_event event = {.events = events, .data.ptr = conn};
+    if (events == conn->events)
         return;
-    session->events = (uint8_t)events;
-    (void)epoll_ctl(clients->ready.set, EPOLL_CTL_MOD, lws_get_socket_fd(session->wsi), &event);
+    conn->events = (uint8_t)events;
+    (void)epoll_ctl(clients->ready.set, EPOLL_CTL_MOD, lws_get_socket_fd(conn->wsi), &event);
 }
 
 // ----------------------------------------------------------------------------------------- pausing
 
-void clients_ready_hold(struct clients *clients, struct session *session, bool held)
+void clients_ready_hold(struct clients *clients, struct ws_conn *conn, bool held)
 {
-    if (session->held == held)
+    if (conn->held == held)
         return;
-    session->held = held;
+    conn->held = held;
     if (held) {
-        list_append(&clients->ready.held, &session->link);
+        list_append(&clients->ready.held, &conn->link);
         clients->ready.held_count++;
     } else {
-        list_remove(&clients->ready.held, &session->link);
+        list_remove(&clients->ready.held, &conn->link);
         clients->ready.held_count--;
     }
-    lws_rx_flow_control(session->wsi, !held); // lws may have read more messages than it has handled
+    lws_rx_flow_control(conn->wsi, !held); // lws may have read more messages than it has handled
 }
 
 void clients_ready_resume(struct clients *clients)
@@ -61,10 +61,10 @@ static void serve_held(struct clients *clients)
 {
     struct list *held = &clients->ready.held;
     for (uint32_t left = clients->ready.held_count; left > 0 && !list_is_empty(held); left--) {
-        struct session *session = LIST_ITEM(list_pop(held), struct session, link);
-        list_append(held, &session->link); // to the end, because serving it may end any others
-        if (!session->paused && !session->place.owner->paused)
-            clients_socket_serve(clients, session, EPOLLIN);
+        struct ws_conn *conn = LIST_ITEM(list_pop(held), struct ws_conn, link);
+        list_append(held, &conn->link); // to the end, because serving it may end any others
+        if (!conn->paused && !conn->place.owner->paused)
+            clients_socket_serve(clients, conn, EPOLLIN);
     }
 }
 
@@ -82,9 +82,9 @@ static void become_ready(uv_poll_t *poll, int status, int events)
     do {
         count = epoll_wait(clients->ready.set, ready, READY_MAX, 0);
         for (int i = 0; i < count; i++) {
-            struct session *session = ready[i].data.ptr; // only serving it can free it
-            if (session)
-                clients_socket_serve(clients, session, ready[i].events);
+            struct ws_conn *conn = ready[i].data.ptr; // only serving it can free it
+            if (conn)
+                clients_socket_serve(clients, conn, ready[i].events);
             else
                 resumed = true;
         }

@@ -18,9 +18,9 @@ void clients_share_open(struct clients *clients)
     clients->handles++;
 }
 
-void clients_share_charge(struct clients *clients, struct session *session, struct span message)
+void clients_share_charge(struct clients *clients, struct ws_conn *conn, struct span message)
 {
-    struct owner *owner = session->place.owner;
+    struct owner *owner = conn->place.owner;
     struct cost cost =
         budget_measure_message(clients->config.loop, owner, clients->charged_ns, message);
     uint64_t rest_ms; // timers count from the start of this turn

@@ -23,27 +23,27 @@ static bool grow_slots(struct clients *clients)
     return true;
 }
 
-bool clients_slot_take(struct clients *clients, struct session *session)
+bool clients_slot_take(struct clients *clients, struct ws_conn *conn)
 {
     if (clients->first_free == clients->slot_count && !grow_slots(clients))
         return false;
     struct client_slot *slot = &clients->slots[clients->first_free];
-    session->slot = clients->first_free;
+    conn->slot = clients->first_free;
     clients->first_free = slot->next_free;
-    slot->session = session;
+    slot->conn = conn;
     slot->generation++;
     return true;
 }
 
-struct client_id clients_slot_id(const struct clients *clients, const struct session *session)
+struct client_id clients_slot_id(const struct clients *clients, const struct ws_conn *conn)
 {
-    return (struct client_id){session->slot, clients->slots[session->slot].generation};
+    return (struct client_id){conn->slot, clients->slots[conn->slot].generation};
 }
 
-struct session *clients_slot_find(const struct clients *clients, struct client_id id)
+struct ws_conn *clients_slot_find(const struct clients *clients, struct client_id id)
 {
     if (id.slot >= clients->slot_count)
         return NULL;
     const struct client_slot *slot = &clients->slots[id.slot];
-    return slot->generation == id.generation ? slot->session : NULL;
+    return slot->generation == id.generation ? slot->conn : NULL;
 }

@@ -27,109 +27,109 @@
 #define OPCODE_BINARY 0x82
 #define OPCODE_CLOSE 0x88
 
-static void tell(struct clients *clients, const struct session *session, enum node_event_kind kind,
+static void tell(struct clients *clients, const struct ws_conn *conn, enum node_event_kind kind,
                  struct span bytes)
 {
-    loop_step(clients->config.loop,
-              &(struct node_event){
-                  .kind = kind, .client = clients_slot_id(clients, session), .bytes = bytes});
+    loop_step(clients->config.loop, &(struct node_event){.kind = kind,
+                                                         .client = clients_slot_id(clients, conn),
+                                                         .bytes = bytes});
 }
 
 // ------------------------------------------------------------------------------------------ ending
 
-static void cut(struct session *session)
+static void cut(struct ws_conn *conn)
 {
-    shutdown(lws_get_socket_fd(session->wsi), SHUT_RDWR); // for lws, the peer has ended
+    shutdown(lws_get_socket_fd(conn->wsi), SHUT_RDWR); // for lws, the peer has ended
 }
 
-static void drop_partial(struct clients *clients, struct session *session)
+static void drop_partial(struct clients *clients, struct ws_conn *conn)
 {
-    owners_set(&clients->partials, &session->holding, 0);
-    free(session->partial);
-    session->partial = NULL;
-    session->partial_size = 0;
-    session->partial_capacity = 0;
+    owners_set(&clients->partials, &conn->holding, 0);
+    free(conn->partial);
+    conn->partial = NULL;
+    conn->partial_size = 0;
+    conn->partial_capacity = 0;
 }
 
-/// Adds a session to the queue of those that are cut when their time is over.
-static void begin_ending(struct clients *clients, struct session *session)
+/// Adds a connection to the queue of those that are cut when their time is over.
+static void begin_ending(struct clients *clients, struct ws_conn *conn)
 {
-    clients_ready_hold(clients, session, false); // its end must be read
-    session->ending = true;
-    session->end_ms = loop_now_ms(clients->config.loop) + CLIENTS_LINGER_MS;
-    list_append(&clients->ending, &session->link);
-    drop_partial(clients, session);
+    clients_ready_hold(clients, conn, false); // its end must be read
+    conn->ending = true;
+    conn->end_ms = loop_now_ms(clients->config.loop) + CLIENTS_LINGER_MS;
+    list_append(&clients->ending, &conn->link);
+    drop_partial(clients, conn);
 }
 
-/// Passes bytes to lws, or ends the session.
-static bool put(struct clients *clients, struct session *session, uint8_t *bytes, size_t size)
+/// Passes bytes to lws, or ends the connection.
+static bool put(struct clients *clients, struct ws_conn *conn, uint8_t *bytes, size_t size)
 {
-    if (size == 0 || lws_write(session->wsi, bytes, size, LWS_WRITE_RAW) >= 0)
+    if (size == 0 || lws_write(conn->wsi, bytes, size, LWS_WRITE_RAW) >= 0)
         return true;
-    if (!session->ending)
-        begin_ending(clients, session);
-    cut(session);
+    if (!conn->ending)
+        begin_ending(clients, conn);
+    cut(conn);
     return false;
 }
 
 /// Sends the frames that were gathered for the client that is being served.
-static bool put_gathered(struct clients *clients, struct session *session)
+static bool put_gathered(struct clients *clients, struct ws_conn *conn)
 {
-    size_t size = session == clients->ready.served ? clients->ready.gathered_size : 0;
+    size_t size = conn == clients->ready.served ? clients->ready.gathered_size : 0;
     clients->ready.gathered_size -= (uint32_t)size;
-    return put(clients, session, clients->ready.gathered, size);
+    return put(clients, conn, clients->ready.gathered, size);
 }
 
 /// Sends a close frame after everything else, and closes our side.
-static void hang_up(struct clients *clients, struct session *session, uint16_t code,
+static void hang_up(struct clients *clients, struct ws_conn *conn, uint16_t code,
                     const char *reason)
 {
     uint8_t frame[4 + CLOSE_REASON_BYTES_MAX];
     size_t size = strlen(reason);
-    if (session->ending || !put_gathered(clients, session))
+    if (conn->ending || !put_gathered(clients, conn))
         return;
-    begin_ending(clients, session);
+    begin_ending(clients, conn);
     size = size > CLOSE_REASON_BYTES_MAX ? CLOSE_REASON_BYTES_MAX : size;
     frame[0] = OPCODE_CLOSE;
     frame[1] = (uint8_t)(size + 2);
     frame[2] = (uint8_t)(code >> 8);
     frame[3] = (uint8_t)code;
     memcpy(frame + 4, reason, size);
-    if (put(clients, session, frame, size + 4) && !lws_partial_buffered(session->wsi)) {
-        session->shut = true;
-        shutdown(lws_get_socket_fd(session->wsi), SHUT_WR);
+    if (put(clients, conn, frame, size + 4) && !lws_partial_buffered(conn->wsi)) {
+        conn->shut = true;
+        shutdown(lws_get_socket_fd(conn->wsi), SHUT_WR);
     }
-    clients_ready_update(clients, session);
+    clients_ready_update(clients, conn);
 }
 
 void clients_socket_scan(struct clients *clients, uint64_t now_ms)
 {
-    for (struct link *link = clients->ending.first; link; link = link->next) {
-        struct session *session = LIST_ITEM(link, struct session, link);
-        if (now_ms < session->end_ms)
+    for (struct list_node *link = clients->ending.first; link; link = link->next) {
+        struct ws_conn *conn = LIST_ITEM(link, struct ws_conn, link);
+        if (now_ms < conn->end_ms)
             break;
-        cut(session); // lws removes it from the queue by closing it
+        cut(conn); // lws removes it from the queue by closing it
     }
 }
 
 // --------------------------------------------------------------------------------------- receiving
 
-static void refuse_message(struct clients *clients, struct session *session, enum wire_code code)
+static void refuse_message(struct clients *clients, struct ws_conn *conn, enum wire_code code)
 {
     clients->counts.refused_messages++;
-    hang_up(clients, session, (uint16_t)code, wire_code_reason(code));
+    hang_up(clients, conn, (uint16_t)code, wire_code_reason(code));
 }
 
-/// Counts the memory that a session is about to use. If all sessions together use too much, those
-/// of the owner with the most are closed.
+/// Counts the memory that a connection is about to use. If all connections together use too much,
+/// those of the owner with the most are closed.
 /// @return false if this one is among them.
-static bool hold_partial(struct clients *clients, struct session *session, size_t capacity)
+static bool hold_partial(struct clients *clients, struct ws_conn *conn, size_t capacity)
 {
     struct holding *excess;
-    owners_set(&clients->partials, &session->holding, capacity);
-    while ((excess = owners_excess(&clients->partials)) && excess != &session->holding) {
+    owners_set(&clients->partials, &conn->holding, capacity);
+    while ((excess = owners_excess(&clients->partials)) && excess != &conn->holding) {
         refuse_message(clients,
-                       (struct session *)((char *)excess - offsetof(struct session, holding)),
+                       (struct ws_conn *)((char *)excess - offsetof(struct ws_conn, holding)),
                        WIRE_TOO_MANY);
     }
     return !excess;
@@ -137,147 +137,146 @@ static bool hold_partial(struct clients *clients, struct session *session, size_
 
 /// Keeps a part of a message.
 /// @return false if there is no room for it.
-static bool keep_partial(struct clients *clients, struct session *session, const void *bytes,
+static bool keep_partial(struct clients *clients, struct ws_conn *conn, const void *bytes,
                          size_t size)
 {
-    size_t needed = session->partial_size + size;
-    if (needed > session->partial_capacity) {
-        size_t capacity =
-            session->partial_capacity == 0 ? PARTIAL_FIRST : session->partial_capacity;
+    size_t needed = conn->partial_size + size;
+    if (needed > conn->partial_capacity) {
+        size_t capacity = conn->partial_capacity == 0 ? PARTIAL_FIRST : conn->partial_capacity;
         while (capacity < needed)
             capacity *= 2;
         uint8_t *partial =
-            hold_partial(clients, session, capacity) ? realloc(session->partial, capacity) : NULL;
+            hold_partial(clients, conn, capacity) ? realloc(conn->partial, capacity) : NULL;
         if (!partial)
             return false;
-        session->partial = partial;
-        session->partial_capacity = (uint32_t)capacity;
+        conn->partial = partial;
+        conn->partial_capacity = (uint32_t)capacity;
     }
-    memcpy(session->partial + session->partial_size, bytes, size);
-    session->partial_size = (uint32_t)needed;
+    memcpy(conn->partial + conn->partial_size, bytes, size);
+    conn->partial_size = (uint32_t)needed;
     return true;
 }
 
 /// Returns whether nothing is read from a client for now.
-static bool must_wait(const struct session *session)
+static bool must_wait(const struct ws_conn *conn)
 {
-    return session->paused || session->place.owner->paused;
+    return conn->paused || conn->place.owner->paused;
 }
 
-static void take_message(struct clients *clients, struct session *session, struct span message)
+static void take_message(struct clients *clients, struct ws_conn *conn, struct span message)
 {
-    tell(clients, session, NODE_CLIENT_FRAME, message);
-    if (session->ending)
+    tell(clients, conn, NODE_CLIENT_FRAME, message);
+    if (conn->ending)
         return;
-    clients_share_charge(clients, session, message);
-    clients_ready_hold(clients, session, must_wait(session));
+    clients_share_charge(clients, conn, message);
+    clients_ready_hold(clients, conn, must_wait(conn));
 }
 
-static void receive(struct clients *clients, struct session *session, const uint8_t *bytes,
+static void receive(struct clients *clients, struct ws_conn *conn, const uint8_t *bytes,
                     size_t size)
 {
-    struct lws *wsi = session->wsi;
-    uint64_t due = (uint64_t)session->partial_size + size + lws_remaining_packet_payload(wsi);
-    if (session->ending || session->slot == CLIENTS_NO_SLOT)
+    struct lws *wsi = conn->wsi;
+    uint64_t due = (uint64_t)conn->partial_size + size + lws_remaining_packet_payload(wsi);
+    if (conn->ending || conn->slot == CLIENTS_NO_SLOT)
         return;
     if (!lws_frame_is_binary(wsi)) {
-        refuse_message(clients, session, WIRE_BAD_REQUEST);
+        refuse_message(clients, conn, WIRE_BAD_REQUEST);
     } else if (due > clients->config.frame_bytes_max) {
-        refuse_message(clients, session, WIRE_TOO_LARGE);
-    } else if (session->partial_size == 0 && lws_is_final_fragment(wsi)) {
-        owners_renew(&session->place);
-        take_message(clients, session, (struct span){bytes, size});
-    } else if (!keep_partial(clients, session, bytes, size)) {
-        refuse_message(clients, session, WIRE_TOO_MANY);
+        refuse_message(clients, conn, WIRE_TOO_LARGE);
+    } else if (conn->partial_size == 0 && lws_is_final_fragment(wsi)) {
+        owners_renew(&conn->place);
+        take_message(clients, conn, (struct span){bytes, size});
+    } else if (!keep_partial(clients, conn, bytes, size)) {
+        refuse_message(clients, conn, WIRE_TOO_MANY);
     } else if (lws_is_final_fragment(wsi)) {
-        uint8_t *partial = session->partial;
-        struct span message = {partial, session->partial_size};
-        owners_set(&clients->partials, &session->holding, 0);
-        session->partial = NULL;
-        session->partial_size = 0;
-        session->partial_capacity = 0;
-        take_message(clients, session, message);
+        uint8_t *partial = conn->partial;
+        struct span message = {partial, conn->partial_size};
+        owners_set(&clients->partials, &conn->holding, 0);
+        conn->partial = NULL;
+        conn->partial_size = 0;
+        conn->partial_capacity = 0;
+        take_message(clients, conn, message);
         free(partial);
     }
 }
 
 // --------------------------------------------------------------------------------------- callbacks
 
-/// Frees the session's slot, and tells the node that the client is gone.
-static void leave(struct clients *clients, struct session *session)
+/// Frees the connection's slot, and tells the node that the client is gone.
+static void leave(struct clients *clients, struct ws_conn *conn)
 {
-    if (session->slot == CLIENTS_NO_SLOT)
+    if (conn->slot == CLIENTS_NO_SLOT)
         return;
-    struct client_slot *slot = &clients->slots[session->slot];
-    owners_set(&clients->places, &session->place, 0);
-    slot->session = NULL;
+    struct client_slot *slot = &clients->slots[conn->slot];
+    owners_set(&clients->places, &conn->place, 0);
+    slot->conn = NULL;
     clients->counts.clients--;
     if (!clients->closed)
-        tell(clients, session, NODE_CLIENT_CLOSED, (struct span){NULL, 0});
+        tell(clients, conn, NODE_CLIENT_CLOSED, (struct span){NULL, 0});
     slot->next_free = clients->first_free;
-    clients->first_free = session->slot;
-    session->slot = CLIENTS_NO_SLOT;
+    clients->first_free = conn->slot;
+    conn->slot = CLIENTS_NO_SLOT;
 }
 
 /// Takes a place among the clients. If there is none, the owner with the most clients loses the one
 /// that has been silent for the longest time. Its slot is free at once, though its connection may
 /// linger.
-static void take_place(struct clients *clients, struct session *session)
+static void take_place(struct clients *clients, struct ws_conn *conn)
 {
     struct holding *excess;
-    owners_set(&clients->places, &session->place, 1);
+    owners_set(&clients->places, &conn->place, 1);
     while ((excess = owners_excess(&clients->places))) {
-        struct session *other =
-            (struct session *)((char *)excess - offsetof(struct session, place));
+        struct ws_conn *other =
+            (struct ws_conn *)((char *)excess - offsetof(struct ws_conn, place));
         hang_up(clients, other, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
         owners_set(&clients->places, excess, 0);
         leave(clients, other);
     }
 }
 
-static void established(struct clients *clients, struct session *session, struct lws *wsi)
+static void established(struct clients *clients, struct ws_conn *conn, struct lws *wsi)
 {
-    session->wsi = wsi;
-    session->open = true;
-    session->slot = CLIENTS_NO_SLOT;
+    conn->wsi = wsi;
+    conn->open = true;
+    conn->slot = CLIENTS_NO_SLOT;
     struct peer_ip peer = peer_of(lws_get_socket_fd(wsi));
-    session->holding.owner = owners_at(&clients->partials, &peer);
-    session->place.owner = owners_at(&clients->places, &peer);
-    take_place(clients, session);
-    if (!clients_ready_watch(clients, session)) {
-        begin_ending(clients, session);
-        cut(session);
+    conn->holding.owner = owners_at(&clients->partials, &peer);
+    conn->place.owner = owners_at(&clients->places, &peer);
+    take_place(clients, conn);
+    if (!clients_ready_watch(clients, conn)) {
+        begin_ending(clients, conn);
+        cut(conn);
     }
-    if (session->ending || !clients_slot_take(clients, session)) {
-        owners_set(&clients->places, &session->place, 0);
-        hang_up(clients, session, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
+    if (conn->ending || !clients_slot_take(clients, conn)) {
+        owners_set(&clients->places, &conn->place, 0);
+        hang_up(clients, conn, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
         return;
     }
     clients->counts.clients++;
-    tell(clients, session, NODE_CLIENT_OPENED, (struct span){NULL, 0});
+    tell(clients, conn, NODE_CLIENT_OPENED, (struct span){NULL, 0});
 }
 
-static void closed(struct clients *clients, struct session *session)
+static void closed(struct clients *clients, struct ws_conn *conn)
 {
-    if (!session->open)
+    if (!conn->open)
         return; // the handshake failed late
-    session->open = false;
-    if (session->ending)
-        list_remove(&clients->ending, &session->link);
-    clients_ready_hold(clients, session, false);
-    drop_partial(clients, session);
-    leave(clients, session);
+    conn->open = false;
+    if (conn->ending)
+        list_remove(&clients->ending, &conn->link);
+    clients_ready_hold(clients, conn, false);
+    drop_partial(clients, conn);
+    leave(clients, conn);
 }
 
 /// Handles that lws has sent everything it had kept.
-static void sent(struct clients *clients, struct session *session)
+static void sent(struct clients *clients, struct ws_conn *conn)
 {
-    if (session->ending && !session->shut) {
-        session->shut = true;
-        shutdown(lws_get_socket_fd(session->wsi), SHUT_WR);
-    } else if (!session->ending && session->blocked) {
-        session->blocked = false;
-        tell(clients, session, NODE_CLIENT_WRITABLE, (struct span){NULL, 0});
+    if (conn->ending && !conn->shut) {
+        conn->shut = true;
+        shutdown(lws_get_socket_fd(conn->wsi), SHUT_WR);
+    } else if (!conn->ending && conn->blocked) {
+        conn->blocked = false;
+        tell(clients, conn, NODE_CLIENT_WRITABLE, (struct span){NULL, 0});
     }
 }
 
@@ -300,16 +299,16 @@ static uint16_t check_close(struct span payload)
 
 /// Handles a client's close frame.
 /// @return what lws must do: 0: answer with the same frame, -1: end the connection.
-static int peer_closes(struct clients *clients, struct session *session, struct span payload)
+static int peer_closes(struct clients *clients, struct ws_conn *conn, struct span payload)
 {
     uint16_t error = check_close(payload);
-    if (session->ending)
+    if (conn->ending)
         return -1; // it answers ours
     if (error != 0) {
-        hang_up(clients, session, error, "not a valid close frame");
+        hang_up(clients, conn, error, "not a valid close frame");
         return -1;
     }
-    begin_ending(clients, session);
+    begin_ending(clients, conn);
     return 0;
 }
 
@@ -317,27 +316,27 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
                     size_t size)
 {
     struct clients *clients = lws_context_user(lws_get_context(wsi));
-    struct session *session = user;
+    struct ws_conn *conn = user;
     switch (reason) {
     case LWS_CALLBACK_WSI_CREATE:
         clients->wsis++;
         return 0;
     case LWS_CALLBACK_WSI_DESTROY:
         clients->wsis--;
-        if (session == clients->ready.served)
+        if (conn == clients->ready.served)
             clients->ready.served = NULL;
         return 0;
     case LWS_CALLBACK_ESTABLISHED:
-        established(clients, session, wsi);
+        established(clients, conn, wsi);
         return 0;
     case LWS_CALLBACK_RECEIVE:
-        receive(clients, session, in, size);
+        receive(clients, conn, in, size);
         return 0;
     case LWS_CALLBACK_WS_PEER_INITIATED_CLOSE:
-        return peer_closes(clients, session, (struct span){in, size});
+        return peer_closes(clients, conn, (struct span){in, size});
     case LWS_CALLBACK_CLOSED:
-        if (session)
-            closed(clients, session);
+        if (conn)
+            closed(clients, conn);
         return 0;
     case LWS_CALLBACK_HTTP: // the front only lets upgrades through
     case LWS_CALLBACK_RAW_ADOPT:
@@ -348,7 +347,7 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
     }
 }
 
-// ---------------------------------------------------------------------------------- the links port
+// ---------------------------------------------------------------------------------- the transport port
 
 static void write_header(struct frame *frame)
 {
@@ -371,48 +370,48 @@ static void write_header(struct frame *frame)
 
 bool clients_send(struct clients *clients, struct client_id client, struct frame *frame)
 {
-    struct session *session = clients_slot_find(clients, client);
-    if (!session || session->ending)
+    struct ws_conn *conn = clients_slot_find(clients, client);
+    if (!conn || conn->ending)
         return false; // NODE_CLIENT_CLOSED follows
     if (frame->header_size == 0)
         write_header(frame);
     uint8_t *start = frame_payload(frame) - frame->header_size;
     size_t size = (size_t)frame->size + frame->header_size;
     struct ready *ready = &clients->ready;
-    if (session == ready->served && ready->gathered_size + size <= sizeof(ready->gathered)) {
+    if (conn == ready->served && ready->gathered_size + size <= sizeof(ready->gathered)) {
         memcpy(ready->gathered + ready->gathered_size, start, size); // there may be more answers
         ready->gathered_size += (uint32_t)size;
         return true;
     }
-    if (!put_gathered(clients, session) || !put(clients, session, start, size))
+    if (!put_gathered(clients, conn) || !put(clients, conn, start, size))
         return false;
-    if (!lws_partial_buffered(session->wsi))
+    if (!lws_partial_buffered(conn->wsi))
         return true;
-    session->blocked = true;
+    conn->blocked = true;
     clients->counts.blocked++;
-    clients_ready_update(clients, session);
+    clients_ready_update(clients, conn);
     return false;
 }
 
 struct peer_ip clients_peer(const struct clients *clients, struct client_id client)
 {
-    const struct session *session = clients_slot_find(clients, client);
-    return session ? peer_of(lws_get_socket_fd(session->wsi)) : (struct peer_ip){{0}};
+    const struct ws_conn *conn = clients_slot_find(clients, client);
+    return conn ? peer_of(lws_get_socket_fd(conn->wsi)) : (struct peer_ip){{0}};
 }
 
 void clients_pause(struct clients *clients, struct client_id client, uint8_t reason, bool paused)
 {
-    struct session *session = clients_slot_find(clients, client);
-    if (!session || session->ending)
+    struct ws_conn *conn = clients_slot_find(clients, client);
+    if (!conn || conn->ending)
         return;
-    bool before = session->paused != 0;
-    session->paused = (uint8_t)(paused ? session->paused | reason : session->paused & ~reason);
-    paused = session->paused != 0;
+    bool before = conn->paused != 0;
+    conn->paused = (uint8_t)(paused ? conn->paused | reason : conn->paused & ~reason);
+    paused = conn->paused != 0;
     if (paused == before)
         return;
     if (paused) {
-        clients_ready_hold(clients, session, true);
-        clients_ready_update(clients, session);
+        clients_ready_hold(clients, conn, true);
+        clients_ready_update(clients, conn);
     } else {
         clients_ready_resume(clients);
     }
@@ -421,17 +420,17 @@ void clients_pause(struct clients *clients, struct client_id client, uint8_t rea
 void clients_hang_up(struct clients *clients, struct client_id client, uint16_t code,
                      const char *reason)
 {
-    struct session *session = clients_slot_find(clients, client);
-    if (session)
-        hang_up(clients, session, code, reason);
+    struct ws_conn *conn = clients_slot_find(clients, client);
+    if (conn)
+        hang_up(clients, conn, code, reason);
 }
 
 void clients_hang_up_part(struct clients *clients, uint32_t part, uint32_t parts, uint16_t code,
                           const char *reason)
 {
     for (uint32_t i = part; i < clients->slot_count; i += parts)
-        if (clients->slots[i].session)
-            hang_up(clients, clients->slots[i].session, code, reason);
+        if (clients->slots[i].conn)
+            hang_up(clients, clients->slots[i].conn, code, reason);
 }
 
 // -------------------------------------------------------------------------------------------- life
@@ -439,7 +438,7 @@ void clients_hang_up_part(struct clients *clients, uint32_t part, uint32_t parts
 static const struct lws_protocols protocols[] = {
     {.name = WIRE_SUBPROTOCOL,
      .callback = on_event,
-     .per_session_data_size = sizeof(struct session),
+     .per_session_data_size = sizeof(struct ws_conn),
      .rx_buffer_size = RECEIVE_BYTES,
      .tx_packet_size = SEND_BYTES},
     {.name = NULL},
@@ -493,51 +492,51 @@ void clients_socket_adopt(struct clients *clients, const struct upgrade *upgrade
                  WEBSOCKET_KEY_DIGITS, upgrade->key);
     struct lws *wsi =
         lws_adopt_socket_vhost_readbuf(clients->vhost, upgrade->fd, head, (size_t)size);
-    const struct session *session = wsi ? lws_wsi_user(wsi) : NULL;
-    if (wsi && (!session || session->events == 0)) // nobody watches it
+    const struct ws_conn *conn = wsi ? lws_wsi_user(wsi) : NULL;
+    if (wsi && (!conn || conn->events == 0)) // nobody watches it
         lws_set_timeout(wsi, PENDING_TIMEOUT_ESTABLISH_WITH_SERVER, LWS_TO_KILL_SYNC);
 }
 
 /// Lets lws handle one event.
 /// @return false if the connection is gone.
-static bool service(struct clients *clients, struct session *session, short event)
+static bool service(struct clients *clients, struct ws_conn *conn, short event)
 {
     struct lws_pollfd poll_fd = {
-        .fd = lws_get_socket_fd(session->wsi), .events = event, .revents = event};
-    clients->ready.served = session;
+        .fd = lws_get_socket_fd(conn->wsi), .events = event, .revents = event};
+    clients->ready.served = conn;
     int ended = lws_service_fd(clients->context, &poll_fd);
     if (!clients->ready.served) {
         clients->ready.gathered_size = 0;
         return false;
     }
-    (void)put_gathered(clients, session);
+    (void)put_gathered(clients, conn);
     clients->ready.served = NULL;
-    if (ended && !session->ending)
-        begin_ending(clients, session); // lws waits for the client's close frame
+    if (ended && !conn->ending)
+        begin_ending(clients, conn); // lws waits for the client's close frame
     return true;
 }
 
-void clients_socket_serve(struct clients *clients, struct session *session, uint32_t events)
+void clients_socket_serve(struct clients *clients, struct ws_conn *conn, uint32_t events)
 {
-    bool reads = session->held || events & ~(uint32_t)EPOLLOUT;
-    bool waits = must_wait(session) && !session->ending && !(events & EPOLLHUP);
-    clients_ready_hold(clients, session, waits && reads);
+    bool reads = conn->held || events & ~(uint32_t)EPOLLOUT;
+    bool waits = must_wait(conn) && !conn->ending && !(events & EPOLLHUP);
+    clients_ready_hold(clients, conn, waits && reads);
     uint32_t before = 0;
     clients->charged_ns = uv_hrtime();
-    for (uint32_t i = 0; i == 0 || (session->partial_size > before && i < RECEIVES_MAX); i++) {
-        before = session->partial_size;
-        if (reads && !session->held && !service(clients, session, LWS_POLLIN))
+    for (uint32_t i = 0; i == 0 || (conn->partial_size > before && i < RECEIVES_MAX); i++) {
+        before = conn->partial_size;
+        if (reads && !conn->held && !service(clients, conn, LWS_POLLIN))
             return;
         // Sends answers to pings and close frames, and what the kernel did not take before.
-        if ((events & EPOLLOUT || !lws_partial_buffered(session->wsi)) &&
-            !service(clients, session, LWS_POLLOUT))
+        if ((events & EPOLLOUT || !lws_partial_buffered(conn->wsi)) &&
+            !service(clients, conn, LWS_POLLOUT))
             return;
-        if (!reads || session->held)
+        if (!reads || conn->held)
             break;
     }
-    if (!lws_partial_buffered(session->wsi))
-        sent(clients, session);
-    if (!session->ending) // for pings, parts of messages, and what was sent
-        clients_share_charge(clients, session, (struct span){NULL, 0});
-    clients_ready_update(clients, session);
+    if (!lws_partial_buffered(conn->wsi))
+        sent(clients, conn);
+    if (!conn->ending) // for pings, parts of messages, and what was sent
+        clients_share_charge(clients, conn, (struct span){NULL, 0});
+    clients_ready_update(clients, conn);
 }

@@ -8,19 +8,19 @@
 #include <unistd.h>
 
 #include "codec/wire.h"
-#include "io/edge/link.h"
+#include "io/edge/conn.h"
 #include "io/edge/settings.h"
 #include "io/local.h"
 #include "io/log.h"
 
 #define RETRY_SECONDS 1 // for clients that connect while there is no node
 
-enum pause { PAUSE_LINK = 1, PAUSE_NODE = 2 }; // for clients_pause()
+enum pause { PAUSE_CONN = 1, PAUSE_NODE = 2 }; // for clients_pause()
 
 struct edge {
     struct edge_config config;
     struct clients *clients;
-    struct edge_link *link; // NULL: no node
+    struct edge_conn *conn; // NULL: no node
     uint32_t drain_ticks;   // since edge_drain()
     bool waits;             // for a node, and this was logged
     bool draining;
@@ -40,12 +40,12 @@ static void edge_log(const struct edge *edge, int level, const char *event)
 /// Sends what waits for the node, and reads again from those who had to wait for that.
 static void flush(struct edge *edge)
 {
-    edge_link_flush(edge->link);
-    if (edge_link_waiting(edge->link) >= EDGE_BUSY_BYTES)
+    edge_conn_flush(edge->conn);
+    if (edge_conn_waiting(edge->conn) >= EDGE_BUSY_BYTES)
         return;
     const struct span paused = span_of_buffer(&edge->paused);
     for (uint32_t i = 0; i < paused.size / EDGE_CLIENT_BYTES; i++)
-        clients_pause(edge->clients, edge_client_at(paused, i), PAUSE_LINK, false);
+        clients_pause(edge->clients, edge_client_at(paused, i), PAUSE_CONN, false);
     edge->paused.size = 0;
 }
 
@@ -65,7 +65,7 @@ static void send_all(struct edge *edge, const struct edge_message *message)
             memcpy(frame_payload(frame), message->rest.data, message->rest.size);
         sent = clients_send(edge->clients, client, frame);
         if (!sent || message->kind == EDGE_ASK) {
-            edge_link_put(edge->link,
+            edge_conn_put(edge->conn,
                           &(struct edge_message){.kind = sent ? EDGE_WRITABLE : EDGE_BLOCKED,
                                                  .client = client});
         }
@@ -120,8 +120,8 @@ static void ready(void *context)
 static void node_ended(void *context)
 {
     struct edge *edge = context;
-    edge_link_close(edge->link);
-    edge->link = NULL;
+    edge_conn_close(edge->conn);
+    edge->conn = NULL;
     edge->settled = false;
     edge_log(edge, NODE_LOG_WARNING, "node_lost");
     edge->paused.size = 0; // they are closed now
@@ -143,13 +143,13 @@ static void connect_node(struct edge *edge)
     edge->waits = fd < 0;
     if (fd < 0)
         return;
-    edge->link = edge_link_open(&(struct edge_link_config){.loop = edge->config.clients.loop,
+    edge->conn = edge_conn_open(&(struct edge_conn_config){.loop = edge->config.clients.loop,
                                                            .fd = fd,
                                                            .message = node_said,
                                                            .ready = ready,
                                                            .ended = node_ended,
                                                            .context = edge});
-    if (edge->link)
+    if (edge->conn)
         edge_log(edge, NODE_LOG_NOTICE, "node_found");
 }
 
@@ -158,15 +158,15 @@ static void pass(void *context, int fd)
 {
     struct edge *edge = context;
     struct peer_ip hop = peer_hop(fd);
-    if (!edge->settled || !edge_link_pass(edge->link, &hop, fd))
+    if (!edge->settled || !edge_conn_pass(edge->conn, &hop, fd))
         clients_send_away(fd, RETRY_SECONDS);
     else
-        edge_link_flush(edge->link);
+        edge_conn_flush(edge->conn);
 }
 
 static void ticked(struct edge *edge)
 {
-    if (!edge->link)
+    if (!edge->conn)
         connect_node(edge);
     if (edge->draining) {
         clients_hang_up_part(edge->clients, edge->drain_ticks++ % EDGE_DRAIN_TICKS,
@@ -179,9 +179,9 @@ static void wait_for_node(struct edge *edge, struct client_id client)
 {
     uint8_t bytes[EDGE_CLIENT_BYTES];
     edge_client_encode(bytes, client);
-    if (edge_link_waiting(edge->link) >= EDGE_BUSY_BYTES &&
+    if (edge_conn_waiting(edge->conn) >= EDGE_BUSY_BYTES &&
         weft_buffer_append(&edge->paused, bytes, sizeof(bytes)) == WEFT_OK)
-        clients_pause(edge->clients, client, PAUSE_LINK, true);
+        clients_pause(edge->clients, client, PAUSE_CONN, true);
 }
 
 void edge_step(void *context, const struct node_event *event)
@@ -195,14 +195,14 @@ void edge_step(void *context, const struct node_event *event)
         return;
     } else if (event->kind == NODE_TICK) {
         ticked(edge);
-    } else if (edge->link && event->kind == NODE_TURN) {
+    } else if (edge->conn && event->kind == NODE_TURN) {
         flush(edge);
-    } else if (edge->link) {
+    } else if (edge->conn) {
         struct edge_message message = {
             .kind = kinds[event->kind], .client = event->client, .rest = event->bytes};
         if (event->kind == NODE_CLIENT_OPENED)
             message.ip = clients_peer(edge->clients, event->client);
-        edge_link_put(edge->link, &message);
+        edge_conn_put(edge->conn, &message);
         if (event->kind == NODE_CLIENT_FRAME)
             wait_for_node(edge, event->client);
     } else if (event->kind == NODE_CLIENT_OPENED) {
@@ -253,7 +253,7 @@ void edge_close(struct edge *edge)
     if (!edge)
         return;
     clients_close(edge->clients);
-    edge_link_close(edge->link);
+    edge_conn_close(edge->conn);
     weft_buffer_finish(&edge->paused);
     free(edge);
 }

@@ -74,7 +74,7 @@ void edges_end(struct client_behind *client, uint16_t code, const char *reason)
     if (client->ending)
         return;
     client->ending = true;
-    edge_link_put(client->edge->link, &(struct edge_message){.kind = EDGE_CLOSE,
+    edge_conn_put(client->edge->conn, &(struct edge_message){.kind = EDGE_CLOSE,
                                                              .client = client->id,
                                                              .number = code,
                                                              .rest = span_of_text(reason)});
@@ -177,7 +177,7 @@ static void lose(struct edge *edge, const char *event)
     list_remove(&edges->connected, &edge->connected);
     edges->counts.edges--;
     log_edge(edges, NODE_LOG_NOTICE, event);
-    edge_link_close(edge->link);
+    edge_conn_close(edge->conn);
     free(edge->clients);
     free(edge);
 }
@@ -224,24 +224,24 @@ static void accepted(void *context, int fd)
         close(fd);
         return;
     }
-    struct edge_link_config config = {.loop = edges->config.loop,
+    struct edge_conn_config config = {.loop = edges->config.loop,
                                       .fd = fd,
                                       .patient = true,
                                       .message = edge_said,
                                       .ended = edge_ended,
                                       .context = edge};
     edge->edges = edges;
-    edge->link = edge_link_open(&config);
-    if (!edge->link) {
+    edge->conn = edge_conn_open(&config);
+    if (!edge->conn) {
         free(edge);
         return;
     }
     list_prepend(&edges->connected, &edge->connected);
     edges->counts.edges++;
     log_edge(edges, NODE_LOG_NOTICE, "edge_connected");
-    edge_link_put(edge->link, &(struct edge_message){.kind = EDGE_SETTINGS,
+    edge_conn_put(edge->conn, &(struct edge_message){.kind = EDGE_SETTINGS,
                                                      .rest = span_of_buffer(&edges->settings)});
-    edge_link_flush(edge->link);
+    edge_conn_flush(edge->conn);
 }
 
 /// Tells all edges the settings if these have changed.
@@ -258,11 +258,11 @@ static void settle(struct edges *edges)
     }
     weft_buffer_finish(&edges->settings);
     edges->settings = settings;
-    for (struct link *each = edges->connected.first; each; each = each->next) {
+    for (struct list_node *each = edges->connected.first; each; each = each->next) {
         struct edge *edge = LIST_ITEM(each, struct edge, connected);
-        edge_link_put(edge->link, &(struct edge_message){.kind = EDGE_SETTINGS,
+        edge_conn_put(edge->conn, &(struct edge_message){.kind = EDGE_SETTINGS,
                                                          .rest = span_of_buffer(&edges->settings)});
-        edge_link_flush(edge->link);
+        edge_conn_flush(edge->conn);
     }
 }
 
@@ -328,7 +328,7 @@ void edges_close(struct edges *edges)
                 edges_drop_waiting(edge->clients[i]);
             free(edge->clients[i]);
         }
-        edge_link_close(edge->link);
+        edge_conn_close(edge->conn);
         free(edge->clients);
         free(edge);
     }
@@ -351,11 +351,11 @@ void edges_flush(struct edges *edges)
 {
     if (!edges)
         return;
-    for (struct link *each = edges->connected.first; each; each = each->next)
-        edge_link_flush(LIST_ITEM(each, struct edge, connected)->link);
+    for (struct list_node *each = edges->connected.first; each; each = each->next)
+        edge_conn_flush(LIST_ITEM(each, struct edge, connected)->conn);
 }
 
-// ---------------------------------------------------------------------------------- the links port
+// ---------------------------------------------------------------------------------- the connections port
 
 bool edges_have(const struct edges *edges, struct client_id client)
 {
@@ -378,10 +378,10 @@ bool edges_send(struct edges *edges, struct client_id client, struct frame *fram
     struct client_behind *found = find(edges, client);
     if (!found || found->ending)
         return false; // NODE_CLIENT_CLOSED follows
-    struct edge_link *link = found->edge->link;
+    struct edge_conn *conn = found->edge->conn;
     found->asked =
-        found->blocked || frame->size >= ASK_BYTES || edge_link_waiting(link) >= EDGE_BUSY_BYTES;
-    edge_link_send(link, found->asked ? EDGE_ASK : EDGE_SEND, found->id, frame);
+        found->blocked || frame->size >= ASK_BYTES || edge_conn_waiting(conn) >= EDGE_BUSY_BYTES;
+    edge_conn_send(conn, found->asked ? EDGE_ASK : EDGE_SEND, found->id, frame);
     return !found->asked;
 }
 

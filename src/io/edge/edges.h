@@ -2,7 +2,7 @@
 // The node's side of its edges: processes that hold connections for it (io/edge/edge.h).
 //
 //   client --- edge ---- OPENED, FRAME, WRITABLE, CLOSED ----> edges --> NODE_CLIENT_* events
-//                   <--- SETTINGS, SEND, CLOSE --------------- edges <-- links.send/close
+//                   <--- SETTINGS, SEND, CLOSE --------------- edges <-- transport.send/close
 //   browser --- edge --- HTTP: the connection itself --------> http_api
 //
 // To the node, a client behind an edge is like any other. While an edge does not take what the node
@@ -69,7 +69,7 @@ bool edges_have(const struct edges *edges, struct client_id client);
 struct peer_ip edges_peer(const struct edges *edges, struct client_id client);
 struct edges_counts edges_count(const struct edges *edges);
 
-// The clients' part of struct links, see node/ports.h.
+// The clients' part of struct transport, see node/ports.h.
 bool edges_send(struct edges *edges, struct client_id client, struct frame *frame);
 void edges_hang_up(struct edges *edges, struct client_id client, uint16_t code, const char *reason);
 

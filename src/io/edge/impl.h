@@ -11,8 +11,8 @@
 
 #include "base/list.h"
 #include "io/clients/budget.h"
+#include "io/edge/conn.h"
 #include "io/edge/edges.h"
-#include "io/edge/link.h"
 
 /// A message that waits for its turn.
 struct waiting {
@@ -44,8 +44,8 @@ struct client_behind {
 /// A connected edge.
 struct edge {
     struct edges *edges;
-    struct link connected; // in edges->connected
-    struct edge_link *link;
+    struct list_node connected; // in edges->connected
+    struct edge_conn *conn;
     struct client_behind **clients; // by the edge's slots
     uint32_t slot_count;
 };

@@ -24,8 +24,8 @@ static void handle(struct client_behind *client, struct span bytes)
 
 static void pause_client(const struct client_behind *client, bool paused)
 {
-    edge_link_put(
-        client->edge->link,
+    edge_conn_put(
+        client->edge->conn,
         &(struct edge_message){.kind = EDGE_PAUSE, .client = client->id, .number = paused});
 }
 

@@ -78,7 +78,7 @@ struct http_counts http_api_count(const struct http_api *api);
 /// came through the control socket.
 struct peer_ip http_api_peer(struct http_api *api, struct request_id request);
 
-// The requests' part of struct links, see node/ports.h.
+// The requests' part of struct transport, see node/ports.h.
 void http_api_respond(struct http_api *api, struct request_id request,
                       const struct node_response *response);
 bool http_api_stream(struct http_api *api, struct request_id request, struct span piece);

@@ -42,9 +42,9 @@ struct http_bytes {
 struct http_connection {
     uv_tcp_t tcp;
     struct http *http;
-    struct link all;    // in http->connections
-    struct link resume; // in http->resuming
-    struct link queue;  // in its owner's queue: to be passed on, or to get its next piece
+    struct list_node all;    // in http->connections
+    struct list_node resume; // in http->resuming
+    struct list_node queue;  // in its owner's queue: to be passed on, or to get its next piece
     enum http_state state;
     bool feeding;     // http_feed() is running and will continue by itself
     bool stopped;     // reading is stopped
@@ -77,7 +77,7 @@ struct http_connection {
 /// The requests of one owner that wait to be served, oldest first.
 struct http_queue {
     struct list connections;
-    struct link waiting; // in http->waiting
+    struct list_node waiting; // in http->waiting
 };
 
 struct http {

@@ -19,7 +19,7 @@ static void go_on(uv_idle_t *idle);
 #define CONNECTION_OF(pointer, member)                                                             \
     ((struct http_connection *)((char *)(pointer)-offsetof(struct http_connection, member)))
 
-static struct http_connection *connection_at(struct link *all)
+static struct http_connection *connection_at(struct list_node *all)
 {
     return LIST_ITEM(all, struct http_connection, all);
 }
@@ -64,7 +64,7 @@ bool http_unqueue(struct http_connection *connection)
 static struct http_connection *next_in_queue(const struct http *http)
 {
     struct http_connection *next = NULL;
-    for (struct link *link = http->waiting.first; link; link = link->next) {
+    for (struct list_node *link = http->waiting.first; link; link = link->next) {
         struct http_queue *queue = LIST_ITEM(link, struct http_queue, waiting);
         struct http_connection *oldest =
             LIST_ITEM(queue->connections.first, struct http_connection, queue);
@@ -449,8 +449,8 @@ void http_feed(struct http_connection *connection, struct span bytes)
 static void resume(struct http *http)
 {
     // Connections that are added meanwhile wait for the next turn.
-    const struct link *last = http->resuming.last;
-    for (struct link *link = NULL; link != last;) {
+    const struct list_node *last = http->resuming.last;
+    for (struct list_node *link = NULL; link != last;) {
         link = list_pop(&http->resuming);
         struct http_connection *connection = LIST_ITEM(link, struct http_connection, resume);
         struct http_bytes ahead = connection->ahead;
@@ -542,7 +542,7 @@ static void close_overdue(uv_timer_t *timer)
 {
     struct http *http = timer->data;
     uint64_t now_ms = loop_now_ms(http->config.loop);
-    for (struct link *link = http->connections.first; link; link = link->next)
+    for (struct list_node *link = http->connections.first; link; link = link->next)
         scan_one(connection_at(link), now_ms);
     budget_forget(&http->budget, &http->places);
 }
@@ -592,7 +592,7 @@ void http_adopt(struct http *http, int fd, bool trusted)
 void http_drain(struct http *http)
 {
     http->draining = true;
-    for (struct link *link = http->connections.first; link; link = link->next) {
+    for (struct list_node *link = http->connections.first; link; link = link->next) {
         struct http_connection *c = connection_at(link);
         c->keep_alive = false;
         if (c->state == HTTP_READING && c->in.size == 0)
@@ -634,7 +634,7 @@ void http_destroy(struct http *http)
         return;
     http->destroyed = true;
     http->handles = 3;
-    for (struct link *link = http->connections.first; link; link = link->next) {
+    for (struct list_node *link = http->connections.first; link; link = link->next) {
         http->handles++;
         http_close(connection_at(link));
     }

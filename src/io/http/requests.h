@@ -60,7 +60,7 @@ void http_requests_submit_with(struct http_requests *requests, struct http_conne
 void http_requests_left(struct http_requests *requests, struct http_connection *connection);
 void http_requests_writable(struct http_requests *requests, struct http_connection *connection);
 
-// The requests' part of struct links.
+// The requests' part of struct transport.
 void http_requests_respond(struct http_requests *requests, struct request_id id,
                            const struct node_response *response);
 bool http_requests_stream(struct http_requests *requests, struct request_id id, struct span piece);

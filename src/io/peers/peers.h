@@ -113,7 +113,7 @@ struct peers_counts peers_count(const struct peers *peers);
 /// Returns whether no bus message waits to be sent. A node that drains waits for this.
 bool peers_flushed(const struct peers *peers);
 
-// The peers' part of struct links, see node/ports.h.
+// The peers' part of struct transport, see node/ports.h.
 void peers_broadcast(struct peers *peers, struct span message);
 void peers_dial(struct peers *peers, struct span address);
 void peers_hang_up(struct peers *peers, struct span address);

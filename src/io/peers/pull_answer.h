@@ -56,7 +56,7 @@ void pull_answer_close(struct pull_answer *answer);
 /// Sends empty answers to questions that the node did not answer in time. Called every
 /// PEERS_TICK_MS.
 void pull_answer_tick(struct pull_answer *answer);
-/// See links.answer in node/ports.h.
+/// See transport.answer in node/ports.h.
 void pull_answer_send(struct pull_answer *answer, struct answer_id id, struct span reply);
 
 #endif

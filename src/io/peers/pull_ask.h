@@ -39,7 +39,7 @@ void pull_ask_close(struct pull_ask *ask);
 void pull_ask_finish(struct pull_ask *ask);
 /// Handles timeouts and closes idle sockets. Called every PEERS_TICK_MS.
 void pull_ask_tick(struct pull_ask *ask);
-/// See links.pull in node/ports.h.
+/// See transport.pull in node/ports.h.
 void pull_ask_send(struct pull_ask *ask, uint64_t ticket, struct span address,
                    struct span question);
 

@@ -15,8 +15,8 @@
 #include <uv.h>
 
 #include "io/peers/base.h"
+#include "io/peers/relay_conn.h"
 #include "io/peers/relay_connect.h"
-#include "io/peers/relay_link.h"
 
 #define BACKLOG 1024
 /// Acknowledged bytes that count as progress. The kernel also acknowledges small questions for a
@@ -186,12 +186,12 @@ void peers_relay_close_gate(struct peers_relay *relay, uint16_t port)
 
 /// Finds the connection of a pipe.
 /// @return NULL if there is none. Requires the lock.
-static struct relay_link *find_link(const struct peers_relay *relay, bool inward, uint16_t port)
+static struct relay_conn *find_conn(const struct peers_relay *relay, bool inward, uint16_t port)
 {
-    struct relay_link *link = relay->links;
-    while (link && (port == 0 || link->inner_port != port || link->inward != inward))
-        link = link->next;
-    return link;
+    struct relay_conn *conn = relay->conns;
+    while (conn && (port == 0 || conn->inner_port != port || conn->inward != inward))
+        conn = conn->next;
+    return conn;
 }
 
 static bool came_in(nng_pipe pipe)
@@ -210,7 +210,7 @@ bool peers_relay_brought(struct peers_relay *relay, nng_pipe pipe)
 {
     uint16_t port = port_at(pipe, NNG_OPT_REMADDR);
     pthread_mutex_lock(&relay->lock);
-    bool brought = !came_in(pipe) || find_link(relay, true, port);
+    bool brought = !came_in(pipe) || find_conn(relay, true, port);
     pthread_mutex_unlock(&relay->lock);
     return brought;
 }
@@ -220,15 +220,15 @@ static void deliver_cut(struct mail *mail, bool live)
     struct relay_cut *cut = (struct relay_cut *)mail;
     (void)live;
     pthread_mutex_lock(&cut->relay->lock);
-    struct relay_link *link = find_link(cut->relay, cut->inward, cut->inner_port);
+    struct relay_conn *conn = find_conn(cut->relay, cut->inward, cut->inner_port);
     pthread_mutex_unlock(&cut->relay->lock);
     free(cut);
-    if (!link || link->over)
+    if (!conn || conn->over)
         return; // already gone or ending
-    link->deaf = true;
-    if (link->outer.open)
-        uv_read_stop((uv_stream_t *)&link->outer.tcp);
-    relay_link_hush(link);
+    conn->deaf = true;
+    if (conn->outer.open)
+        uv_read_stop((uv_stream_t *)&conn->outer.tcp);
+    relay_conn_hush(conn);
 }
 
 /// Returns the port of the inner end of a pipe's connection.
@@ -244,8 +244,8 @@ uint64_t peers_relay_progress(struct peers_relay *relay, nng_pipe pipe)
     uv_os_fd_t fd;
     uint16_t port = inner_port_of(pipe);
     pthread_mutex_lock(&relay->lock);
-    const struct relay_link *link = find_link(relay, came_in(pipe), port);
-    if (link && link->outer.open && uv_fileno((const uv_handle_t *)&link->outer.tcp, &fd) == 0)
+    const struct relay_conn *conn = find_conn(relay, came_in(pipe), port);
+    if (conn && conn->outer.open && uv_fileno((const uv_handle_t *)&conn->outer.tcp, &fd) == 0)
         (void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
     pthread_mutex_unlock(&relay->lock);
     return info.received_bytes + info.acked_bytes / PROGRESS_STEP_BYTES;
@@ -268,12 +268,12 @@ void peers_relay_show(struct peers_relay *relay, nng_pipe pipe, char *text, size
     uint16_t port = port_at(pipe, NNG_OPT_REMADDR);
     bool inward = came_in(pipe);
     pthread_mutex_lock(&relay->lock);
-    const struct relay_link *link = inward ? find_link(relay, true, port) : NULL;
+    const struct relay_conn *conn = inward ? find_conn(relay, true, port) : NULL;
     const struct relay_gate *gate = relay->gates;
     while (gate && (inward || gate->inward || gate->port != port))
         gate = gate->next;
-    if (link)
-        snprintf(text, size, "%s", link->remote);
+    if (conn)
+        snprintf(text, size, "%s", conn->remote);
     else if (gate)
         snprintf(text, size, "%s:%s", gate->host, gate->service);
     else
@@ -286,9 +286,9 @@ void peers_relay_show(struct peers_relay *relay, nng_pipe pipe, char *text, size
 static void run_out_of_patience(uv_timer_t *timer)
 {
     struct peers_relay *relay = timer->data;
-    for (struct relay_link *link = relay->links; link; link = link->next) {
-        relay_end_close(&link->inner);
-        relay_end_close(&link->outer);
+    for (struct relay_conn *conn = relay->conns; conn; conn = conn->next) {
+        relay_end_close(&conn->inner);
+        relay_end_close(&conn->outer);
     }
 }
 
@@ -303,7 +303,7 @@ static void deliver_ending(struct mail *mail, bool live)
         relay->gates = gate->next;
         uv_close((uv_handle_t *)&gate->listener, gate_is_closed);
     }
-    if (relay->link_count == 0)
+    if (relay->conn_count == 0)
         relay_finish_loop(relay);
     else
         uv_timer_start(&relay->patience, run_out_of_patience, PEERS_CLOSE_SECONDS * 1000, 0);

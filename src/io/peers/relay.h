@@ -34,7 +34,7 @@
 
 /// Connections at the same time, in both directions and including strangers'. Further ones are
 /// closed at once. Each needs three of the 1,024 descriptors that clients do not get.
-#define PEERS_RELAY_LINKS_MAX 320
+#define PEERS_RELAY_CONNS_MAX 320
 /// How many bytes one end may be behind the other before its source has to wait.
 #define PEERS_RELAY_AHEAD_BYTES (64U << 10)
 /// A peer that has acknowledged nothing for this long is gone.

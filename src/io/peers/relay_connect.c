@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "io/peers/relay.h"
-#include "io/peers/relay_link.h"
+#include "io/peers/relay_conn.h"
 
 uint16_t relay_port_of(const struct sockaddr_storage *address)
 {
@@ -16,24 +16,24 @@ uint16_t relay_port_of(const struct sockaddr_storage *address)
 }
 
 /// Notes the addresses of a connection, whichever side opened it.
-static void note_addresses(struct relay_link *link)
+static void note_addresses(struct relay_conn *conn)
 {
     struct sockaddr_storage inner, remote;
     int inner_size = sizeof(inner), remote_size = sizeof(remote);
     char host[INET6_ADDRSTRLEN] = "?";
-    int failed = link->inward
-                     ? uv_tcp_getsockname(&link->inner.tcp, (struct sockaddr *)&inner, &inner_size)
-                     : uv_tcp_getpeername(&link->inner.tcp, (struct sockaddr *)&inner, &inner_size);
-    bool known = link->inward && uv_tcp_getpeername(&link->outer.tcp, (struct sockaddr *)&remote,
+    int failed = conn->inward
+                     ? uv_tcp_getsockname(&conn->inner.tcp, (struct sockaddr *)&inner, &inner_size)
+                     : uv_tcp_getpeername(&conn->inner.tcp, (struct sockaddr *)&inner, &inner_size);
+    bool known = conn->inward && uv_tcp_getpeername(&conn->outer.tcp, (struct sockaddr *)&remote,
                                                     &remote_size) == 0;
-    pthread_mutex_lock(&link->relay->lock);
-    link->inner_port = failed == 0 ? relay_port_of(&inner) : 0;
+    pthread_mutex_lock(&conn->relay->lock);
+    conn->inner_port = failed == 0 ? relay_port_of(&inner) : 0;
     if (known) {
         uv_ip_name((struct sockaddr *)&remote, host, sizeof(host));
-        snprintf(link->remote, sizeof(link->remote),
+        snprintf(conn->remote, sizeof(conn->remote),
                  remote.ss_family == AF_INET6 ? "[%s]:%u" : "%s:%u", host, relay_port_of(&remote));
     }
-    pthread_mutex_unlock(&link->relay->lock);
+    pthread_mutex_unlock(&conn->relay->lock);
 }
 
 static void watch_for_silence(struct relay_end *outer)
@@ -48,54 +48,54 @@ static void watch_for_silence(struct relay_end *outer)
 /// Called when nng is connected. The peer's data can be read now.
 static void inner_is_connected(uv_connect_t *request, int status)
 {
-    struct relay_link *link = request->data;
-    if (!link->inner.open)
+    struct relay_conn *conn = request->data;
+    if (!conn->inner.open)
         return;
     if (status != 0) {
-        relay_end_lose(&link->inner);
+        relay_end_lose(&conn->inner);
         return;
     }
-    uv_tcp_nodelay(&link->inner.tcp, 1);
-    note_addresses(link);
-    relay_end_read(&link->inner);
-    relay_end_read(&link->outer);
+    uv_tcp_nodelay(&conn->inner.tcp, 1);
+    note_addresses(conn);
+    relay_end_read(&conn->inner);
+    relay_end_read(&conn->outer);
 }
 
 /// Gives up an address. A name may have addresses at which nobody listens. nng dials again, and
 /// then gets the next one.
-static void give_up_address(struct relay_link *link)
+static void give_up_address(struct relay_conn *conn)
 {
-    pthread_mutex_lock(&link->relay->lock);
-    for (struct relay_gate *gate = link->relay->gates; gate; gate = gate->next)
-        if (gate->port == link->gate_port && gate->turn == link->turn)
+    pthread_mutex_lock(&conn->relay->lock);
+    for (struct relay_gate *gate = conn->relay->gates; gate; gate = gate->next)
+        if (gate->port == conn->gate_port && gate->turn == conn->turn)
             gate->turn++;
-    pthread_mutex_unlock(&link->relay->lock);
-    relay_end_lose(&link->outer);
+    pthread_mutex_unlock(&conn->relay->lock);
+    relay_end_lose(&conn->outer);
 }
 
 /// Called when the peer is connected.
 static void outer_is_connected(uv_connect_t *request, int status)
 {
-    struct relay_link *link = request->data;
-    if (!link->outer.open)
+    struct relay_conn *conn = request->data;
+    if (!conn->outer.open)
         return;
     if (status != 0) {
-        give_up_address(link);
+        give_up_address(conn);
         return;
     }
-    relay_end_read(&link->outer);
+    relay_end_read(&conn->outer);
 }
 
 /// Connects to the peer. Data that nng sends in the meantime waits, but its end is noticed at once.
-static void connect_outer(struct relay_link *link, const struct sockaddr *address)
+static void connect_outer(struct relay_conn *conn, const struct sockaddr *address)
 {
-    relay_end_open(&link->outer, link);
-    if (uv_tcp_connect(&link->connect, &link->outer.tcp, address, outer_is_connected) != 0) {
-        give_up_address(link);
+    relay_end_open(&conn->outer, conn);
+    if (uv_tcp_connect(&conn->connect, &conn->outer.tcp, address, outer_is_connected) != 0) {
+        give_up_address(conn);
         return;
     }
-    watch_for_silence(&link->outer);
-    relay_end_read(&link->inner);
+    watch_for_silence(&conn->outer);
+    relay_end_read(&conn->inner);
 }
 
 /// Returns the address whose turn it is.
@@ -111,83 +111,83 @@ static const struct sockaddr *pick_address(const struct addrinfo *found, unsigne
 
 static void is_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *found)
 {
-    struct relay_link *link = request->data;
-    link->outer.link = link;
+    struct relay_conn *conn = request->data;
+    conn->outer.conn = conn;
     if (status != 0)
-        relay_end_lose(&link->outer); // it was never opened
-    else if (link->inner.open)
-        connect_outer(link, pick_address(found, link->turn));
+        relay_end_lose(&conn->outer); // it was never opened
+    else if (conn->inner.open)
+        connect_outer(conn, pick_address(found, conn->turn));
     uv_freeaddrinfo(found);
-    relay_link_release(link);
+    relay_conn_release(conn);
 }
 
-static void resolve(struct relay_link *link, const struct relay_gate *gate)
+static void resolve(struct relay_conn *conn, const struct relay_gate *gate)
 {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
                              .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV};
-    uv_loop_t *loop = &link->relay->loop;
-    link->holds++;
-    link->gate_port = gate->port;
-    link->turn = gate->turn;
-    link->resolve.data = link;
-    int failed = uv_getaddrinfo(loop, &link->resolve, NULL, gate->host, gate->service, &hints);
+    uv_loop_t *loop = &conn->relay->loop;
+    conn->holds++;
+    conn->gate_port = gate->port;
+    conn->turn = gate->turn;
+    conn->resolve.data = conn;
+    int failed = uv_getaddrinfo(loop, &conn->resolve, NULL, gate->host, gate->service, &hints);
     if (failed == 0) {
-        is_resolved(&link->resolve, 0, link->resolve.addrinfo);
+        is_resolved(&conn->resolve, 0, conn->resolve.addrinfo);
         return;
     }
     hints.ai_flags = AI_ADDRCONFIG | AI_NUMERICSERV;
-    failed = uv_getaddrinfo(loop, &link->resolve, is_resolved, gate->host, gate->service, &hints);
+    failed = uv_getaddrinfo(loop, &conn->resolve, is_resolved, gate->host, gate->service, &hints);
     if (failed != 0)
-        is_resolved(&link->resolve, failed, NULL);
+        is_resolved(&conn->resolve, failed, NULL);
 }
 
-static void connect_inner(struct relay_link *link, const struct relay_gate *gate)
+static void connect_inner(struct relay_conn *conn, const struct relay_gate *gate)
 {
     struct sockaddr_in address;
     uv_ip4_addr(gate->host, atoi(gate->service), &address);
-    relay_end_open(&link->inner, link);
-    watch_for_silence(&link->outer);
-    if (uv_tcp_connect(&link->connect, &link->inner.tcp, (struct sockaddr *)&address,
+    relay_end_open(&conn->inner, conn);
+    watch_for_silence(&conn->outer);
+    if (uv_tcp_connect(&conn->connect, &conn->inner.tcp, (struct sockaddr *)&address,
                        inner_is_connected) != 0)
-        relay_end_lose(&link->inner);
+        relay_end_lose(&conn->inner);
 }
 
-static struct relay_link *make_link(struct peers_relay *relay, bool inward)
+static struct relay_conn *make_conn(struct peers_relay *relay, bool inward)
 {
-    struct relay_link *link = calloc(1, sizeof(*link));
-    if (!link)
+    struct relay_conn *conn = calloc(1, sizeof(*conn));
+    if (!conn)
         return NULL;
-    link->relay = relay;
-    link->inward = inward;
-    link->inner.link = link->outer.link = link;
-    link->connect.data = link;
+    conn->relay = relay;
+    conn->inward = inward;
+    conn->inner.conn = conn->outer.conn = conn;
+    conn->connect.data = conn;
     pthread_mutex_lock(&relay->lock);
-    link->next = relay->links;
-    link->self = &relay->links;
-    if (link->next)
-        link->next->self = &link->next;
-    relay->links = link;
+    conn->next = relay->conns;
+    conn->self = &relay->conns;
+    if (conn->next)
+        conn->next->self = &conn->next;
+    relay->conns = conn;
     pthread_mutex_unlock(&relay->lock);
-    relay->link_count++;
-    return link;
+    relay->conn_count++;
+    return conn;
 }
 
 void relay_take(uv_stream_t *listener, int status)
 {
     struct relay_gate *gate = listener->data;
-    struct relay_link *link = status == 0 ? make_link(gate->relay, gate->inward) : NULL;
-    if (!link)
+    struct relay_conn *conn = status == 0 ? make_conn(gate->relay, gate->inward) : NULL;
+    if (!conn)
         return;
-    struct relay_end *near = gate->inward ? &link->outer : &link->inner;
-    relay_end_open(near, link);
+    struct relay_end *near = gate->inward ? &conn->outer : &conn->inner;
+    relay_end_open(near, conn);
     if (uv_accept(listener, (uv_stream_t *)&near->tcp) != 0 ||
-        gate->relay->link_count > PEERS_RELAY_LINKS_MAX) {
+        gate->relay->conn_count > PEERS_RELAY_CONNS_MAX) {
         relay_end_close(near);
     } else if (gate->inward) {
-        connect_inner(link, gate);
+        connect_inner(conn, gate);
     } else {
         uv_tcp_nodelay(&near->tcp, 1);
-        note_addresses(link);
-        resolve(link, gate);
+        note_addresses(conn);
+        resolve(conn, gate);
     }
 }

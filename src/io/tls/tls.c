@@ -16,7 +16,7 @@
 
 #include "io/log.h"
 #include "io/system/clock.h"
-#include "io/tls/link.h"
+#include "io/tls/conn.h"
 #include "node/node.h"
 
 #define EVENTS 256
@@ -25,10 +25,10 @@
 
 struct tls {
     struct tls_config config;
-    struct tls_link_owner owner; // with the current keys
+    struct tls_conn_owner owner; // with the current keys
     struct owners waiting;       // connections that have not been handed over yet
-    struct list all;             // links, newest first
-    struct tls_link *again;      // have more to do, or are gone
+    struct list all;             // connections, newest first
+    struct tls_conn *again;      // have more to do, or are gone
     uint32_t count;
     int epoll;
     int wake;
@@ -91,77 +91,77 @@ static bool watch(struct tls *tls, int fd, void *what)
     return epoll_ctl(tls->epoll, EPOLL_CTL_ADD, fd, &event) == 0;
 }
 
-static bool hand_over(void *context, struct tls_link *link, int fd)
+static bool hand_over(void *context, struct tls_conn *conn, int fd)
 {
     struct tls *tls = context;
-    owners_set(&tls->waiting, &link->place, 0);
-    link->end_ms = 0;
-    bool ok = watch(tls, link->inner, link) && write(tls->queue[1], &fd, sizeof(fd)) == sizeof(fd);
+    owners_set(&tls->waiting, &conn->place, 0);
+    conn->end_ms = 0;
+    bool ok = watch(tls, conn->inner, conn) && write(tls->queue[1], &fd, sizeof(fd)) == sizeof(fd);
     if (!ok)
         close(fd);
     return ok;
 }
 
-static void work(struct tls *tls, struct tls_link *link)
+static void work(struct tls *tls, struct tls_conn *conn)
 {
-    bool more = link->state != LINK_GONE && tls_link_work(link, &tls->owner, clock_monotonic_ms());
-    if ((more || link->state == LINK_GONE) && !link->again) {
-        link->again = true;
-        link->again_next = tls->again;
-        tls->again = link;
+    bool more = conn->state != CONN_GONE && tls_conn_work(conn, &tls->owner, clock_monotonic_ms());
+    if ((more || conn->state == CONN_GONE) && !conn->again) {
+        conn->again = true;
+        conn->again_next = tls->again;
+        tls->again = conn;
     }
 }
 
-static void work_on(struct tls *tls, struct tls_link *link, uint32_t events)
+static void work_on(struct tls *tls, struct tls_conn *conn, uint32_t events)
 {
     // The node has closed, but there may be data left for a peer that does not read.
-    if ((events & EPOLLHUP) != 0 && link->state == LINK_OPEN && link->end_ms == 0)
-        link->end_ms = clock_monotonic_ms() + TLS_STALL_MS;
-    work(tls, link);
+    if ((events & EPOLLHUP) != 0 && conn->state == CONN_OPEN && conn->end_ms == 0)
+        conn->end_ms = clock_monotonic_ms() + TLS_STALL_MS;
+    work(tls, conn);
 }
 
-static void cut(struct tls *tls, struct tls_link *link)
+static void cut(struct tls *tls, struct tls_conn *conn)
 {
-    link->state = LINK_GONE;
-    work(tls, link);
+    conn->state = CONN_GONE;
+    work(tls, conn);
 }
 
-static void forget(struct tls *tls, struct tls_link *link)
+static void forget(struct tls *tls, struct tls_conn *conn)
 {
-    list_remove(&tls->all, &link->all);
-    owners_set(&tls->waiting, &link->place, 0);
-    tls_link_finish(link);
-    free(link);
+    list_remove(&tls->all, &conn->all);
+    owners_set(&tls->waiting, &conn->place, 0);
+    tls_conn_finish(conn);
+    free(conn);
     tls->count--;
 }
 
-/// Continues with links that had more to do, and frees those that are gone. No remaining event can
-/// refer to these.
+/// Continues with connections that had more to do, and frees those that are gone. No remaining
+/// event can refer to these.
 static void work_again(struct tls *tls)
 {
-    struct tls_link *link = tls->again;
+    struct tls_conn *conn = tls->again;
     tls->again = NULL;
-    while (link) {
-        struct tls_link *next = link->again_next;
-        link->again = false;
-        if (link->state == LINK_GONE)
-            forget(tls, link);
+    while (conn) {
+        struct tls_conn *next = conn->again_next;
+        conn->again = false;
+        if (conn->state == CONN_GONE)
+            forget(tls, conn);
         else
-            work(tls, link);
-        link = next;
+            work(tls, conn);
+        conn = next;
     }
 }
 
 /// Takes a place among the waiting connections. If there is none, the owner with the most of them
 /// loses the oldest one.
-static void begin_wait(struct tls *tls, struct tls_link *link)
+static void begin_wait(struct tls *tls, struct tls_conn *conn)
 {
     struct holding *excess;
-    link->place.owner = owners_at(&tls->waiting, &link->ip);
-    owners_set(&tls->waiting, &link->place, 1);
+    conn->place.owner = owners_at(&tls->waiting, &conn->ip);
+    owners_set(&tls->waiting, &conn->place, 1);
     while ((excess = owners_excess(&tls->waiting))) {
-        struct tls_link *other =
-            (struct tls_link *)((char *)excess - offsetof(struct tls_link, place));
+        struct tls_conn *other =
+            (struct tls_conn *)((char *)excess - offsetof(struct tls_conn, place));
         owners_set(&tls->waiting, excess, 0);
         cut(tls, other);
     }
@@ -169,19 +169,19 @@ static void begin_wait(struct tls *tls, struct tls_link *link)
 
 static void take(struct tls *tls, int fd, const struct sockaddr_storage *peer)
 {
-    struct tls_link *link = calloc(1, sizeof(*link));
-    if (!link || !watch(tls, fd, link)) {
-        free(link);
+    struct tls_conn *conn = calloc(1, sizeof(*conn));
+    if (!conn || !watch(tls, fd, conn)) {
+        free(conn);
         close(fd);
         return;
     }
-    link->outer = fd;
-    link->inner = -1;
-    link->ip = peer_ip_of(peer);
-    link->end_ms = clock_monotonic_ms() + TLS_WAIT_MS;
-    list_prepend(&tls->all, &link->all);
+    conn->outer = fd;
+    conn->inner = -1;
+    conn->ip = peer_ip_of(peer);
+    conn->end_ms = clock_monotonic_ms() + TLS_WAIT_MS;
+    list_prepend(&tls->all, &conn->all);
     tls->count++;
-    begin_wait(tls, link);
+    begin_wait(tls, conn);
 }
 
 static void accept_some(struct tls *tls)
@@ -208,10 +208,10 @@ static void accept_some(struct tls *tls)
 
 static void cut_late(struct tls *tls, uint64_t now_ms)
 {
-    for (struct link *each = tls->all.first; each; each = each->next) {
-        struct tls_link *link = LIST_ITEM(each, struct tls_link, all);
-        if (link->end_ms != 0 && now_ms >= link->end_ms)
-            cut(tls, link);
+    for (struct list_node *each = tls->all.first; each; each = each->next) {
+        struct tls_conn *conn = LIST_ITEM(each, struct tls_conn, all);
+        if (conn->end_ms != 0 && now_ms >= conn->end_ms)
+            cut(tls, conn);
     }
 }
 
@@ -341,7 +341,7 @@ void tls_destroy(struct tls *tls)
         (void)!write(tls->wake, &one, sizeof(one));
         pthread_join(tls->thread, NULL);
         while (!list_is_empty(&tls->all))
-            forget(tls, LIST_ITEM(tls->all.first, struct tls_link, all));
+            forget(tls, LIST_ITEM(tls->all.first, struct tls_conn, all));
         close(tls->epoll);
         close(tls->wake);
         close(tls->queue[1]);

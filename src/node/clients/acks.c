@@ -60,7 +60,7 @@ void acks_send(struct node *node, struct subscription *subscription)
 
 void acks_flush(struct node *node)
 {
-    for (struct link *link; (link = list_pop(&node->clients.acks));) {
+    for (struct list_node *link; (link = list_pop(&node->clients.acks));) {
         struct subscription *subscription = LIST_ITEM(link, struct subscription, acks);
         const struct client *client = &node->clients.table[subscription->slot];
         if (!client->blocked && client->state == CLIENT_READY)
@@ -72,7 +72,7 @@ void acks_tell_received(struct node *node)
 {
     struct list received = node->clients.received;
     node->clients.received = (struct list){0};
-    for (struct link *link; (link = list_pop(&received));) {
+    for (struct list_node *link; (link = list_pop(&received));) {
         struct subscription *subscription = LIST_ITEM(link, struct subscription, received);
         const struct client *client = &node->clients.table[subscription->slot];
         if (subscription->accepted <= subscription->told_durable || client->state != CLIENT_READY)
@@ -181,7 +181,7 @@ void acks_durable(struct node *node, struct subscription *subscription, uint64_t
 
 void acks_check(struct node *node)
 {
-    for (struct link *link = node->clients.awaiting.first, *next; link; link = next) {
+    for (struct list_node *link = node->clients.awaiting.first, *next; link; link = next) {
         next = link->next;
         check(node, LIST_ITEM(link, struct subscription, awaiting));
     }
@@ -189,7 +189,7 @@ void acks_check(struct node *node)
 
 void acks_refeed(struct node *node, uint64_t sequence, uint64_t barrier)
 {
-    for (struct link *link = node->clients.awaiting.first; link; link = link->next) {
+    for (struct list_node *link = node->clients.awaiting.first; link; link = link->next) {
         struct subscription *subscription = LIST_ITEM(link, struct subscription, awaiting);
         for (uint32_t i = 0; i < subscription->wait_count; i++) {
             subscription->waits[i].sequence = sequence;

@@ -27,7 +27,7 @@ struct speaker {
 
 /// A person in a document, connected here or at another node.
 struct person {
-    struct link link; // in presence.people
+    struct list_node link; // in presence.people
     uint64_t who;
     struct speaker speaker;
     bool gone;                // freed once the others have been told
@@ -38,7 +38,7 @@ struct person {
 };
 
 /// Returns the person with this link; NULL if `link` is NULL.
-static inline struct person *person_at(struct link *link)
+static inline struct person *person_at(struct list_node *link)
 {
     return LIST_ITEM(link, struct person, link);
 }
@@ -149,10 +149,10 @@ struct subscription {
     uint64_t waiting_ms; // since when the oldest edit has been waiting to be durable; 0: none
     struct replica_wait *waits; // CLIENT_WAITS_MAX of them, or NULL
     // In the lists of `struct clients` with the same names.
-    struct link pumping;
-    struct link acks;
-    struct link received;
-    struct link awaiting;
+    struct list_node pumping;
+    struct list_node acks;
+    struct list_node received;
+    struct list_node awaiting;
 };
 
 // --------------------------------------------------------------------------------------- the floor

@@ -61,7 +61,7 @@ void here_put(struct node *node, struct json *json, struct span name)
     const struct visited *visited = NULL;
     uint32_t count = 0;
     if (room && room->subscription_count > 0) {
-        for (struct link *link = room->presence.people.first; link && count < HERE_PEOPLE_MAX;
+        for (struct list_node *link = room->presence.people.first; link && count < HERE_PEOPLE_MAX;
              link = link->next) {
             const struct person *person = person_at(link);
             struct visitor visitor;

@@ -23,7 +23,7 @@ _Static_assert(PRESENCE_BYTES_MAX == PEER_STATE_BYTES_MAX, "what clients may say
 
 /// Finds the next person to tell peers about, starting at `link`: anybody connected here, or
 /// only those who changed.
-static const struct person *next_said(const struct presence *presence, struct link *link)
+static const struct person *next_said(const struct presence *presence, struct list_node *link)
 {
     bool all = presence->due & PEER_PRESENCE_ALL;
     const struct person *person = person_at(link);
@@ -53,7 +53,7 @@ static void broadcast(struct node *node, const struct room *room)
         peer_put_person(&writer, &(struct peer_person){each->who, each->speaker.connection, state});
     }
     if (pack_writer_end(&writer) == WEFT_OK) {
-        node->links->broadcast(node->links, span_of_buffer(&node->message));
+        node->transport->broadcast(node->transport, span_of_buffer(&node->message));
         node->clients.presence_said_bytes += node->message.size;
         node->metrics.gossip_presence_sent++;
     }
@@ -100,7 +100,7 @@ void presence_abandon(struct node *node, struct room *room)
 /// Frees people who have not been mentioned for long. The message that they left was lost.
 static void expire(struct node *node, struct room *room)
 {
-    for (struct link *link = room->presence.people.first, *next; link; link = next) {
+    for (struct list_node *link = room->presence.people.first, *next; link; link = next) {
         struct person *person = person_at(link);
         next = link->next;
         if (person->speaker.home != 0 && node->now_ms - person->heard_ms >= PRESENCE_KEPT_MS)
@@ -131,7 +131,7 @@ void presence_repeat(struct node *node)
 /// @param unnamed Only those that its message did not mention.
 static void lose_of(struct node *node, struct room *room, uint64_t home, bool unnamed)
 {
-    for (struct link *link = room->presence.people.first, *next; link; link = next) {
+    for (struct list_node *link = room->presence.people.first, *next; link; link = next) {
         struct person *person = person_at(link);
         next = link->next; // people who left move to the end, where the loop meets them again
         if (person->speaker.home == home && !(unnamed && person->named))
@@ -141,7 +141,7 @@ static void lose_of(struct node *node, struct room *room, uint64_t home, bool un
 
 void presence_part(struct node *node, uint64_t incarnation)
 {
-    for (struct link *link = node->clients.attended.first; link; link = link->next)
+    for (struct list_node *link = node->clients.attended.first; link; link = link->next)
         lose_of(node, LIST_ITEM(link, struct room, attended), incarnation, false);
 }
 
@@ -192,7 +192,7 @@ void presence_heard(struct node *node, const struct peer_message *message)
         room->presence.due |= PEER_PRESENCE_ALL;
         people_schedule(node, room);
     }
-    for (struct link *link = room->presence.people.first; link; link = link->next)
+    for (struct list_node *link = room->presence.people.first; link; link = link->next)
         person_at(link)->named = false;
     while (peer_next_person(&said, &people))
         hear_of(node, room, message->self.incarnation, &said);

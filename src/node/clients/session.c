@@ -128,7 +128,7 @@ void session_opened(struct node *node, struct client_id id, bool trusted)
     node->metrics.client_connects++;
     if (id.slot >= node->limits.clients_max || !grow_table(node, id.slot)) {
         node->metrics.limit_hits++;
-        node->links->close(node->links, id, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
+        node->transport->close(node->transport, id, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
         return;
     }
     struct client *client = &node->clients.table[id.slot];
@@ -205,7 +205,7 @@ void session_close(struct node *node, struct client_id id, uint32_t code)
     node_log(node, code == WIRE_DRAINING ? NODE_LOG_DEBUG : NODE_LOG_INFO, "client_closed",
              "client=%u.%u code=%u reason=%s", id.slot, id.generation, code,
              wire_code_reason(code));
-    node->links->close(node->links, id, (uint16_t)code, wire_code_reason(code));
+    node->transport->close(node->transport, id, (uint16_t)code, wire_code_reason(code));
 }
 
 // ----------------------------------------------------------------------------------------- sending
@@ -216,7 +216,7 @@ void session_push(struct node *node, uint32_t slot, struct frame *frame)
     struct client_id id = {slot, client->generation};
     assert(!client->blocked);
     node->metrics.frames_sent++;
-    if (!node->links->send(node->links, id, frame))
+    if (!node->transport->send(node->transport, id, frame))
         block(node, slot);
 }
 

@@ -89,7 +89,7 @@ struct pull {
     struct fetch *fetch;  // PULL_FETCH
     uint64_t edits;       // PULL_ACCESS: how many edits of the list it will confirm
 };
-#define PULLS_MAX 48U // the links carry 64
+#define PULLS_MAX 48U // the transport carries 64
 
 enum fetch_reason { FETCH_COMPARE, FETCH_DIGEST, FETCH_BEHIND, FETCH_DAMAGED, FETCH_CHAINS };
 

@@ -11,7 +11,7 @@
 #include "node/cluster/compare.h"
 #include "node/cluster/digests.h"
 #include "node/cluster/members.h"
-#include "node/cluster/members_link.h"
+#include "node/cluster/members_dial.h"
 #include "node/cluster/pull.h"
 #include "node/cluster/replicas.h"
 #include "node/rooms/edit.h"
@@ -29,7 +29,7 @@ static bool send(struct node *node, struct pack_writer *writer)
 {
     if (pack_writer_end(writer))
         return false;
-    node->links->broadcast(node->links, span_of_buffer(&node->message));
+    node->transport->broadcast(node->transport, span_of_buffer(&node->message));
     return true;
 }
 

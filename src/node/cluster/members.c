@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "node/basics/basics.h"
-#include "node/cluster/members_link.h"
+#include "node/cluster/members_dial.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
 
@@ -170,7 +170,7 @@ static struct member *hear_of(struct node *node, const struct peer_member *known
         copy_cut(member->gossip_address, known->gossip_address);
         copy_cut(member->client_address, known->client_address);
         members_note_dialing(node, member);
-        members_link_pipes(node, member);
+        members_assign_pipes(node, member);
         node->cluster.members_dirty = true;
     }
     return member;
@@ -259,7 +259,7 @@ struct member *members_heartbeat(struct node *node, const struct peer_message *m
     update(node, member, message);
     note_lives(node, member, message->self.continues);
     if (fresh)
-        members_link_pipes(node, member);
+        members_assign_pipes(node, member);
     if (!member->met) {
         member->met = true;
         node_log(node, NODE_LOG_NOTICE, "member_joined", "peer=%s address=%s incarnation=%016llx",
@@ -414,7 +414,7 @@ void members_tick(struct node *node)
     uint64_t anyway = DIAL_ANYWAY_BEATS * (uint64_t)node->heartbeat_ms;
     if (!node->gossip_address[0])
         return;
-    members_link_tick(node);
+    members_dial_tick(node);
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         struct member *member = node->cluster.members[i];
         note_silence(node, member);
@@ -433,5 +433,5 @@ void members_finish(struct node *node)
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
         node_free(node, node->cluster.members[i], sizeof(*node->cluster.members[i]));
     node->cluster.member_count = 0;
-    members_link_finish(node);
+    members_dial_finish(node);
 }

@@ -8,7 +8,7 @@ node_sources += files(
   'fetch.c',
   'gossip.c',
   'members.c',
-  'members_link.c',
+  'members_dial.c',
   'pull.c',
   'pull_answer.c',
   'rebuild.c',

@@ -30,8 +30,8 @@ bool pull_ask(struct node *node, enum pull_kind kind, struct member *member, str
             *pull = (struct pull){++node->cluster.next_ticket, kind, member->incarnation, fetch,
                                   node->access.edits};
             node->metrics.pulls_asked++;
-            node->links->pull(node->links, pull->ticket, span_of_text(member->pull_address),
-                              question);
+            node->transport->pull(node->transport, pull->ticket, span_of_text(member->pull_address),
+                                  question);
             return true;
         }
     }

@@ -22,7 +22,7 @@ static void answer(struct node *node, struct answer_id id, struct pack_writer *w
     node->metrics.pulls_answered++;
     if (pack_writer_end(writer))
         node->message.size = 0; // an empty reply is malformed, so the other node asks again
-    node->links->answer(node->links, id, span_of_buffer(&node->message));
+    node->transport->answer(node->transport, id, span_of_buffer(&node->message));
 }
 
 // ------------------------------------------------------------------------------------------- range
@@ -114,7 +114,7 @@ static void defer(struct node *node, struct answer_id id, struct span bytes)
     struct queue_item item = {.kind = QUEUE_QUESTION, .answer = id, .arrived_ms = node->now_ms};
     if (journal_defer(node, &item, bytes)) {
         node->metrics.limit_hits++;
-        node->links->answer(node->links, id, (struct span){0}); // the other node asks again
+        node->transport->answer(node->transport, id, (struct span){0}); // the other node asks again
     }
 }
 
@@ -286,7 +286,7 @@ void pull_deferred(struct node *node, struct answer_id id, struct span bytes)
     if (peer_decode(&message, bytes) || message.type < PEER_PULL_RANGE ||
         message.type > PEER_PULL_ACCESS) {
         node->metrics.gossip_malformed++;
-        node->links->answer(node->links, id, (struct span){0});
+        node->transport->answer(node->transport, id, (struct span){0});
         return;
     }
     switch (message.type) {

@@ -116,7 +116,8 @@ static void send_page(struct node *node, struct request *request, const struct w
     }
     json_raw(&json, "\n");
     if (!json.failed && (count > 0 || (last && !place->sent)))
-        request->blocked = !node->links->stream(node->links, request->id, span_of_buffer(&event));
+        request->blocked =
+            !node->transport->stream(node->transport, request->id, span_of_buffer(&event));
     weft_buffer_finish(&event);
 }
 
@@ -171,10 +172,10 @@ static void send_due(struct node *node, struct request *request, uint32_t *pages
 void changes_tick(struct node *node)
 {
     struct list *followers = &node->requests.followers;
-    const struct link *last = followers->last;
+    const struct list_node *last = followers->last;
     uint32_t pages = CHANGES_PAGES;
     uint64_t end_ms = node->clock->now_ms(node->clock) + CHANGES_TICK_MS;
-    for (struct link *link = NULL; link != last && pages > 0;) {
+    for (struct list_node *link = NULL; link != last && pages > 0;) {
         link = list_pop(followers);
         list_append(followers, link); // the next tick begins with those who got nothing
         struct request *request = LIST_ITEM(link, struct request, stream);
@@ -211,7 +212,7 @@ void changes_begin(struct node *node, struct request_id id, const struct request
                                      .content_type = "text/event-stream",
                                      .stream = true,
                                      .body = span_of_text(hello)};
-    node->links->respond(node->links, id, &response);
+    node->transport->respond(node->transport, id, &response);
 }
 
 void changes_end(struct node *node, struct request *request)

@@ -35,7 +35,7 @@ void download_begin(struct node *node, struct request_id id, const struct reques
                                      .stream = true,
                                      .length = weft_doc_length(room->doc, WEFT_UTF8),
                                      .held_bytes = weft_doc_stats(room->doc).spans * SPAN_BYTES};
-    node->links->respond(node->links, id, &response);
+    node->transport->respond(node->transport, id, &response);
     download_continue(node, request);
 }
 
@@ -50,11 +50,12 @@ void download_continue(struct node *node, struct request *request)
         more = request->reader.text &&
                !weft_text_reader_next(&piece, request->reader.text, DOWNLOAD_PIECE_BYTES) &&
                piece.size > 0;
-        writable = more && node->links->stream(node->links, request->id, span_of_buffer(&piece));
+        writable =
+            more && node->transport->stream(node->transport, request->id, span_of_buffer(&piece));
     }
     weft_buffer_finish(&piece);
     if (!more) {
-        node->links->stream_end(node->links, request->id);
+        node->transport->stream_end(node->transport, request->id);
         download_end(node, request);
     }
 }

@@ -182,7 +182,7 @@ void request_review(struct node *node)
         if (request &&
             (request->state == REQUEST_WATCHING || request->state == REQUEST_DOWNLOADING) &&
             principal_right(node, request->params.who, request->params.document) < RIGHT_VIEW) {
-            node->links->stream_end(node->links, request->id);
+            node->transport->stream_end(node->transport, request->id);
             end_stream(node, request); // another request may take its place in the list
         } else {
             i++;

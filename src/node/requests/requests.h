@@ -44,7 +44,7 @@ struct request {
     uint64_t match_ms; // how long it waits for the text that If-Match names; 0: not yet
     struct request *await_next;
     // REQUEST_WATCHING, REQUEST_FOLLOWING
-    struct link stream; // in room->watchers or requests.followers
+    struct list_node stream; // in room->watchers or requests.followers
     bool blocked;
     struct changes_place *place; // REQUEST_FOLLOWING: what has been sent
     bool behind;                 // missed something while blocked, so it gets the whole text

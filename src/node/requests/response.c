@@ -23,7 +23,7 @@ static void respond(struct node *node, struct request_id id, struct node_respons
         response.etag = span_of_text(head->etag);
         response.epoch = span_of_text(head->epoch);
     }
-    node->links->respond(node->links, id, &response);
+    node->transport->respond(node->transport, id, &response);
 }
 
 void request_respond(struct node *node, struct request_id id, uint16_t status,

@@ -79,7 +79,8 @@ static void send(struct node *node, struct request *request, struct weft_buffer 
     size_t size = event->size;
     request->behind = !put_end(event, request);
     if (!request->behind)
-        request->blocked = !node->links->stream(node->links, request->id, span_of_buffer(event));
+        request->blocked =
+            !node->transport->stream(node->transport, request->id, span_of_buffer(event));
     event->size = size;
 }
 
@@ -113,7 +114,7 @@ void watch_flush(struct node *node, struct room *room)
     weft_buffer_init(&change, &node->allocator);
     weft_buffer_init(&text, &node->allocator);
     bool lost = room->patches_lost || !put_change(node, &change, room);
-    for (struct link *link = room->watchers.first; link; link = link->next) {
+    for (struct list_node *link = room->watchers.first; link; link = link->next) {
         struct request *request = LIST_ITEM(link, struct request, stream);
         request->behind |= lost || request->blocked;
         if (request->blocked)
@@ -171,7 +172,7 @@ void watch_begin(struct node *node, struct request_id id, const struct request_p
     list_prepend(&room->watchers, &request->stream);
     node->metrics.watchers++;
     room_collect_patches(room);
-    node->links->respond(node->links, id, &response);
+    node->transport->respond(node->transport, id, &response);
     weft_buffer_finish(&text);
 }
 

@@ -41,7 +41,7 @@ void catalog_update(struct node *node, struct room *room)
 
 void catalog_close(struct node *node)
 {
-    for (struct link *link = node->rooms.quiet.first; link; link = link->next)
+    for (struct list_node *link = node->rooms.quiet.first; link; link = link->next)
         catalog_update(node, LIST_ITEM(link, struct room, quiet));
 }
 

@@ -302,7 +302,7 @@ void room_evict(struct node *node)
     uint64_t most = node->limits.documents_bytes_max;
     if (node->metrics.documents_bytes > most)
         most -= most / 4; // so that the next eviction is not due soon
-    for (struct link *link = node->rooms.idle.first, *next; link; link = next) {
+    for (struct list_node *link = node->rooms.idle.first, *next; link; link = next) {
         struct room *room = LIST_ITEM(link, struct room, idle);
         next = link->next;
         bool over = node->metrics.documents_bytes > most;

@@ -135,10 +135,10 @@ struct room {
     uint32_t marks;             // enum room_mark
     struct room *turn_next;     // has something to show in this turn
     struct room *presence_next; // has presence changes to send
-    struct link attended;       // has subscribers; sorted by when peers last got the whole list
-    struct link quiet;          // waits for a second without changes
+    struct list_node attended;  // has subscribers; sorted by when peers last got the whole list
+    struct list_node quiet;     // waits for a second without changes
     // Has no users and may be evicted: first empty rooms, then those unused for the longest time.
-    struct link idle;
+    struct list_node idle;
 };
 
 static inline bool room_clean(const struct room *room)

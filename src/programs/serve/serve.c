@@ -276,7 +276,7 @@ static int open_node(struct serve *serve)
                                  .clock = clock_system(),
                                  .entropy = entropy_system(),
                                  .store = store_lmdb_port(serve->store),
-                                 .links = &serve->links,
+                                 .transport = &serve->transport,
                                  .guard = !serve->access ? NULL : access_guard(serve->access),
                                  .insecure = options->insecure,
                                  .name = span_of_text(options->node_name ? options->node_name : ""),

@@ -40,7 +40,7 @@ struct serve_backup {
 };
 
 struct serve {
-    struct links links; // must come first, because the port is cast to struct serve
+    struct transport transport; // must come first, because the port is cast to struct serve
     const struct serve_options *options;
     struct log *log;
     struct audit *audit; // NULL: none

@@ -7,19 +7,19 @@
 
 // ---------------------------------------------------------------------------------- links, clients
 
-static struct serve *serve_of(struct links *links)
+static struct serve *serve_of(struct transport *transport)
 {
-    return (struct serve *)links;
+    return (struct serve *)transport;
 }
 
-static bool send_frame(struct links *self, struct client_id client, struct frame *frame)
+static bool send_frame(struct transport *self, struct client_id client, struct frame *frame)
 {
     struct serve *serve = serve_of(self);
     return edges_have(serve->edges, client) ? edges_send(serve->edges, client, frame)
                                             : clients_send(serve->clients, client, frame);
 }
 
-static void close_client(struct links *self, struct client_id client, uint16_t code,
+static void close_client(struct transport *self, struct client_id client, uint16_t code,
                          const char *reason)
 {
     struct serve *serve = serve_of(self);
@@ -31,57 +31,57 @@ static void close_client(struct links *self, struct client_id client, uint16_t c
 
 // --------------------------------------------------------------------------------- links, requests
 
-static void respond(struct links *self, struct request_id request,
+static void respond(struct transport *self, struct request_id request,
                     const struct node_response *response)
 {
     http_api_respond(serve_of(self)->http, request, response);
 }
 
-static bool stream(struct links *self, struct request_id request, struct span piece)
+static bool stream(struct transport *self, struct request_id request, struct span piece)
 {
     return http_api_stream(serve_of(self)->http, request, piece);
 }
 
-static void stream_end(struct links *self, struct request_id request)
+static void stream_end(struct transport *self, struct request_id request)
 {
     http_api_stream_end(serve_of(self)->http, request);
 }
 
 // ------------------------------------------------------------------------------------ links, peers
 
-static void broadcast(struct links *self, struct span message)
+static void broadcast(struct transport *self, struct span message)
 {
     peers_broadcast(serve_of(self)->peers, message);
 }
 
-static void dial(struct links *self, struct span address)
+static void dial(struct transport *self, struct span address)
 {
     peers_dial(serve_of(self)->peers, address);
 }
 
-static void hang_up(struct links *self, struct span address)
+static void hang_up(struct transport *self, struct span address)
 {
     peers_hang_up(serve_of(self)->peers, address);
 }
 
-static void drop(struct links *self, struct pipe_id pipe)
+static void drop(struct transport *self, struct pipe_id pipe)
 {
     peers_drop(serve_of(self)->peers, pipe);
 }
 
-static void pull(struct links *self, uint64_t ticket, struct span address, struct span question)
+static void pull(struct transport *self, uint64_t ticket, struct span address, struct span question)
 {
     peers_pull(serve_of(self)->peers, ticket, address, question);
 }
 
-static void answer(struct links *self, struct answer_id answer_id, struct span reply)
+static void answer(struct transport *self, struct answer_id answer_id, struct span reply)
 {
     peers_answer(serve_of(self)->peers, answer_id, reply);
 }
 
 void serve_connect(struct serve *serve)
 {
-    serve->links = (struct links){
+    serve->transport = (struct transport){
         .send = send_frame,
         .close = close_client,
         .respond = respond,

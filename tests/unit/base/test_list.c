@@ -10,13 +10,13 @@
 
 struct item {
     int number;
-    struct link link;
+    struct list_node link;
 };
 
 static void expect(const struct list *list, const int *numbers, int count)
 {
-    struct link *forward = list->first;
-    struct link *backward = list->last;
+    struct list_node *forward = list->first;
+    struct list_node *backward = list->last;
     for (int i = 0; i < count; i++, forward = forward->next, backward = backward->previous) {
         cr_assert_eq(LIST_ITEM(forward, struct item, link)->number, numbers[i]);
         cr_assert_eq(LIST_ITEM(backward, struct item, link)->number, numbers[count - 1 - i]);

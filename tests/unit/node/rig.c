@@ -53,9 +53,9 @@ static uint64_t now_ms(struct clock *self)
     return RIG_OF(self, clock)->now_ms;
 }
 
-static bool send_frame(struct links *self, struct client_id client, struct frame *frame)
+static bool send_frame(struct transport *self, struct client_id client, struct frame *frame)
 {
-    struct rig *rig = RIG_OF(self, links);
+    struct rig *rig = RIG_OF(self, transport);
     cr_assert_not(rig->blocked[client.slot], "sent though it takes nothing");
     cr_assert_eq(rig->closed[client.slot], 0, "sent though it is closed");
     keep(&rig->frames, frame_payload(frame), frame->size, client.slot);
@@ -63,18 +63,18 @@ static bool send_frame(struct links *self, struct client_id client, struct frame
     return !rig->full[client.slot];
 }
 
-static void close_client(struct links *self, struct client_id client, uint16_t code,
+static void close_client(struct transport *self, struct client_id client, uint16_t code,
                          const char *reason)
 {
-    struct rig *rig = RIG_OF(self, links);
+    struct rig *rig = RIG_OF(self, transport);
     cr_assert_str_eq(reason, wire_code_reason(code));
     rig->closed[client.slot] = code;
 }
 
-static void respond(struct links *self, struct request_id request,
+static void respond(struct transport *self, struct request_id request,
                     const struct node_response *response)
 {
-    struct rig *rig = RIG_OF(self, links);
+    struct rig *rig = RIG_OF(self, transport);
     cr_assert_leq(request.value, rig->next_request);
     rig->response.count++;
     rig->response.status = response->status;
@@ -88,20 +88,20 @@ static void respond(struct links *self, struct request_id request,
     copy_text(rig->response.epoch, sizeof(rig->response.epoch), response->epoch);
 }
 
-static bool stream(struct links *self, struct request_id request, struct span piece)
+static bool stream(struct transport *self, struct request_id request, struct span piece)
 {
-    keep(&RIG_OF(self, links)->streamed, piece.data, piece.size, request.value);
-    return !RIG_OF(self, links)->streams_full;
+    keep(&RIG_OF(self, transport)->streamed, piece.data, piece.size, request.value);
+    return !RIG_OF(self, transport)->streams_full;
 }
 
-static void stream_end(struct links *self, struct request_id request)
+static void stream_end(struct transport *self, struct request_id request)
 {
-    RIG_OF(self, links)->ended = request.value;
+    RIG_OF(self, transport)->ended = request.value;
 }
 
-static void broadcast(struct links *self, struct span message)
+static void broadcast(struct transport *self, struct span message)
 {
-    keep(&RIG_OF(self, links)->bus, message.data, message.size, 0);
+    keep(&RIG_OF(self, transport)->bus, message.data, message.size, 0);
 }
 
 static struct rig *at_address(struct span address)
@@ -122,51 +122,51 @@ static struct pipe_id pipe_of(const struct rig *from, const struct rig *to)
     return (struct pipe_id){1 + from->index * RIGS_MAX + to->index};
 }
 
-static void dial(struct links *self, struct span address)
+static void dial(struct transport *self, struct span address)
 {
-    struct rig *rig = RIG_OF(self, links);
+    struct rig *rig = RIG_OF(self, transport);
     struct rig *other = at_address(address);
     if (other && other != rig && !rig->parted[other->index])
         rig->linked[other->index] = other->linked[rig->index] = true; // told in rig_mesh()
 }
 
-static void hang_up(struct links *self, struct span address)
+static void hang_up(struct transport *self, struct span address)
 {
-    struct rig *rig = RIG_OF(self, links);
+    struct rig *rig = RIG_OF(self, transport);
     struct rig *other = at_address(address);
     if (other)
         rig->linked[other->index] = other->linked[rig->index] = false;
 }
 
-static void drop(struct links *self, struct pipe_id pipe)
+static void drop(struct transport *self, struct pipe_id pipe)
 {
     (void)self;
     (void)pipe;
 }
 
-static void pull(struct links *self, uint64_t ticket, struct span address, struct span question)
+static void pull(struct transport *self, uint64_t ticket, struct span address, struct span question)
 {
-    struct rig *rig = RIG_OF(self, links);
+    struct rig *rig = RIG_OF(self, transport);
     struct rig_bytes *item = keep(&rig->pulls, question.data, question.size, ticket);
     copy_text(item->address, sizeof(item->address), address);
 }
 
-static void answer(struct links *self, struct answer_id id, struct span reply)
+static void answer(struct transport *self, struct answer_id id, struct span reply)
 {
-    keep(&RIG_OF(self, links)->answers, reply.data, reply.size, id.value);
+    keep(&RIG_OF(self, transport)->answers, reply.data, reply.size, id.value);
 }
 
-static const struct links links_in_memory = {.send = send_frame,
-                                             .close = close_client,
-                                             .respond = respond,
-                                             .stream = stream,
-                                             .stream_end = stream_end,
-                                             .broadcast = broadcast,
-                                             .dial = dial,
-                                             .hang_up = hang_up,
-                                             .drop = drop,
-                                             .pull = pull,
-                                             .answer = answer};
+static const struct transport links_in_memory = {.send = send_frame,
+                                                 .close = close_client,
+                                                 .respond = respond,
+                                                 .stream = stream,
+                                                 .stream_end = stream_end,
+                                                 .broadcast = broadcast,
+                                                 .dial = dial,
+                                                 .hang_up = hang_up,
+                                                 .drop = drop,
+                                                 .pull = pull,
+                                                 .answer = answer};
 
 // -------------------------------------------------------------------------------------------- life
 
@@ -186,7 +186,7 @@ static void create(struct rig *rig, const struct node_limits *limits)
         .clock = &rig->clock,
         .entropy = &rig->entropy.port,
         .store = sim_store_port(rig->store),
-        .links = &rig->links,
+        .transport = &rig->transport,
         .name = rig_text(rig->name),
         .gossip_address = rig_text(rig->gossip),
         .pull_address = rig_text(rig->pull),
@@ -216,7 +216,7 @@ static struct rig *start(const char *name, const struct node_limits *limits, con
     rig->index = rig_count;
     rigs[rig_count++] = rig;
     rig->clock = (struct clock){now_ms, now_ms};
-    rig->links = links_in_memory;
+    rig->transport = links_in_memory;
     rig->now_ms = 1000000;
     rig->memory = test_allocator_make();
     sim_entropy_init(&rig->entropy, 4711 + rig->index);

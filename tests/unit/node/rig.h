@@ -43,7 +43,7 @@ struct rig_list {
 
 struct rig {
     struct clock clock; // first: the ports lead back here
-    struct links links;
+    struct transport transport;
     struct sim_entropy entropy;
     struct test_allocator memory;
     struct sim_store *store;

@@ -438,8 +438,8 @@ Test(access, who_manages_one_document_cannot_fill_the_list)
         params.grantee = (struct span){memset(name, letter, sizeof name), sizeof name};
         cr_expect_eq(submit_as(rig, "eve manage:eve", params), letter < 'c' ? 200 : 413);
     }
-    struct request_params links = {.verb = NODE_ASK_REVOKE, .prefix = rig_text("notes")};
-    cr_expect_eq(submit_as(rig, MANAGER, links), 200);
+    struct request_params transport = {.verb = NODE_ASK_REVOKE, .prefix = rig_text("notes")};
+    cr_expect_eq(submit_as(rig, MANAGER, transport), 200);
     params.right = RIGHT_NONE;
     cr_expect_eq(submit_as(rig, "eve manage:eve", params), 200, "she can still take rights back");
 }

@@ -3,8 +3,8 @@
 //
 // Seeds are addresses that are always dialed: those to join, and those of the members known before
 // the restart. May include: node/state.h.
-#ifndef WEFT_NODE_MEMBERS_LINK_H
-#define WEFT_NODE_MEMBERS_LINK_H
+#ifndef WEFT_NODE_MEMBERS_DIAL_H
+#define WEFT_NODE_MEMBERS_DIAL_H
 
 #include "node/state.h"
 
@@ -20,10 +20,10 @@ void members_pipe_down(struct node *node, struct pipe_id pipe);
 /// Notes that a message from `incarnation` came through a pipe.
 void members_pipe_heard(struct node *node, struct pipe_id pipe, uint64_t incarnation);
 /// Assigns pipes to a member that was heard through them before it was known.
-void members_link_pipes(struct node *node, const struct member *member);
+void members_assign_pipes(struct node *node, const struct member *member);
 
 /// Drops silent pipes, and dials seeds that are not connected. Called every tick.
-void members_link_tick(struct node *node);
-void members_link_finish(struct node *node);
+void members_dial_tick(struct node *node);
+void members_dial_finish(struct node *node);
 
 #endif

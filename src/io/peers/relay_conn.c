@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Implements io/peers/relay_link.h.
-#include "io/peers/relay_link.h"
+// Implements io/peers/relay_conn.h.
+#include "io/peers/relay_conn.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +25,7 @@ struct relay_parcel {
 
 static struct relay_end *other_end(struct relay_end *end)
 {
-    return end == &end->link->inner ? &end->link->outer : &end->link->inner;
+    return end == &end->conn->inner ? &end->conn->outer : &end->conn->inner;
 }
 
 void relay_finish_loop(struct peers_relay *relay)
@@ -34,49 +34,49 @@ void relay_finish_loop(struct peers_relay *relay)
     uv_close((uv_handle_t *)&relay->mailbox.async, NULL);
 }
 
-void relay_link_release(struct relay_link *link)
+void relay_conn_release(struct relay_conn *conn)
 {
-    struct peers_relay *relay = link->relay;
-    if (--link->holds > 0)
+    struct peers_relay *relay = conn->relay;
+    if (--conn->holds > 0)
         return;
     pthread_mutex_lock(&relay->lock);
-    *link->self = link->next;
-    if (link->next)
-        link->next->self = link->self;
+    *conn->self = conn->next;
+    if (conn->next)
+        conn->next->self = conn->self;
     pthread_mutex_unlock(&relay->lock);
-    free(link);
-    if (--relay->link_count == 0 && relay->ends)
+    free(conn);
+    if (--relay->conn_count == 0 && relay->ends)
         relay_finish_loop(relay);
 }
 
 static void end_is_closed(uv_handle_t *handle)
 {
-    relay_link_release(((struct relay_end *)handle->data)->link);
+    relay_conn_release(((struct relay_end *)handle->data)->conn);
 }
 
 void relay_end_close(struct relay_end *end)
 {
     if (end->open) {
-        pthread_mutex_lock(&end->link->relay->lock); // other threads may look at the connection
+        pthread_mutex_lock(&end->conn->relay->lock); // other threads may look at the connection
         end->open = false;
-        pthread_mutex_unlock(&end->link->relay->lock);
+        pthread_mutex_unlock(&end->conn->relay->lock);
         uv_close((uv_handle_t *)&end->tcp, end_is_closed);
     }
 }
 
-void relay_end_open(struct relay_end *end, struct relay_link *link)
+void relay_end_open(struct relay_end *end, struct relay_conn *conn)
 {
-    end->link = link;
-    uv_tcp_init(&link->relay->loop, &end->tcp);
+    end->conn = conn;
+    uv_tcp_init(&conn->relay->loop, &end->tcp);
     end->tcp.data = end;
     end->open = true;
-    link->holds++;
+    conn->holds++;
 }
 
 static void is_shut(uv_shutdown_t *request, int status)
 {
     struct relay_end *end = request->data;
-    if (status != 0 || end == &end->link->outer)
+    if (status != 0 || end == &end->conn->outer)
         relay_end_close(end);
 }
 
@@ -113,56 +113,56 @@ static void follow_frames(struct relay_frames *frames, const char *bytes, size_t
 
 /// Returns whether nng may see the end now. Its last message must be complete, and it must not be
 /// sending large ones, because the next one could be half written by now.
-static bool may_end(const struct relay_link *link)
+static bool may_end(const struct relay_conn *conn)
 {
     int unread = 0;
     uv_os_fd_t fd;
-    if (uv_fileno((const uv_handle_t *)&link->inner.tcp, &fd) == 0)
+    if (uv_fileno((const uv_handle_t *)&conn->inner.tcp, &fd) == 0)
         (void)ioctl(fd, FIONREAD, &unread);
-    bool whole = link->said.header_size == 0 && link->said.body_left == 0 && unread == 0;
+    bool whole = conn->said.header_size == 0 && conn->said.body_left == 0 && unread == 0;
     bool row =
-        link->said.large_ms > 0 && uv_now(&link->relay->loop) - link->said.large_ms < LARGE_ROW_MS;
-    return (whole && !row) || link->hush_ticks > HUSH_TICKS_MAX;
+        conn->said.large_ms > 0 && uv_now(&conn->relay->loop) - conn->said.large_ms < LARGE_ROW_MS;
+    return (whole && !row) || conn->hush_ticks > HUSH_TICKS_MAX;
 }
 
 static void hush_is_closed(uv_handle_t *handle)
 {
-    relay_link_release(handle->data);
+    relay_conn_release(handle->data);
 }
 
 static void tick_hush(uv_timer_t *timer)
 {
-    struct relay_link *link = timer->data;
-    link->hush_ticks++;
-    if (link->outer.open && uv_stream_get_write_queue_size((uv_stream_t *)&link->outer.tcp) > 0) {
+    struct relay_conn *conn = timer->data;
+    conn->hush_ticks++;
+    if (conn->outer.open && uv_stream_get_write_queue_size((uv_stream_t *)&conn->outer.tcp) > 0) {
         // The peer accepts nothing, so nng cannot complete its message.
-        relay_end_lose(&link->outer);
-    } else if (!link->inner.open || may_end(link)) {
-        shut_end(&link->inner);
+        relay_end_lose(&conn->outer);
+    } else if (!conn->inner.open || may_end(conn)) {
+        shut_end(&conn->inner);
         uv_close((uv_handle_t *)timer, hush_is_closed);
     }
 }
 
-void relay_link_hush(struct relay_link *link)
+void relay_conn_hush(struct relay_conn *conn)
 {
-    if (link->hushing || !link->inner.open)
+    if (conn->hushing || !conn->inner.open)
         return;
-    link->hushing = true;
-    link->holds++;
-    uv_timer_init(&link->relay->loop, &link->hush);
-    link->hush.data = link;
-    uv_timer_start(&link->hush, tick_hush, HUSH_TICK_MS, HUSH_TICK_MS);
+    conn->hushing = true;
+    conn->holds++;
+    uv_timer_init(&conn->relay->loop, &conn->hush);
+    conn->hush.data = conn;
+    uv_timer_start(&conn->hush, tick_hush, HUSH_TICK_MS, HUSH_TICK_MS);
 }
 
 void relay_end_lose(struct relay_end *end)
 {
-    struct relay_link *link = end->link;
-    link->over = true;
+    struct relay_conn *conn = end->conn;
+    conn->over = true;
     relay_end_close(end);
-    if (end == &link->outer)
-        relay_link_hush(link);
+    if (end == &conn->outer)
+        relay_conn_hush(conn);
     else
-        shut_end(&link->outer);
+        shut_end(&conn->outer);
     relay_end_read(other_end(end)); // and discard the data
 }
 
@@ -187,7 +187,7 @@ static void write_later(struct relay_end *from, const char *bytes, size_t size)
     uv_stream_t *stream = (uv_stream_t *)&to->tcp;
     struct relay_parcel *parcel = malloc(sizeof(*parcel) + size);
     if (!parcel) {
-        relay_end_lose(&from->link->outer);
+        relay_end_lose(&from->conn->outer);
         return;
     }
     parcel->from = from;
@@ -208,12 +208,12 @@ static void came(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
         relay_end_lose(from);
         return;
     }
-    if (from == &from->link->inner) {
-        struct relay_frames *said = &from->link->said;
+    if (from == &from->conn->inner) {
+        struct relay_frames *said = &from->conn->said;
         follow_frames(said, buffer->base, (size_t)size);
-        said->large_ms = said->large ? uv_now(&from->link->relay->loop) : said->large_ms;
+        said->large_ms = said->large ? uv_now(&from->conn->relay->loop) : said->large_ms;
     }
-    if (size == 0 || from->link->over)
+    if (size == 0 || from->conn->over)
         return;
     uv_buf_t bytes = uv_buf_init(buffer->base, (unsigned)size);
     int written = uv_try_write((uv_stream_t *)&to->tcp, &bytes, 1);
@@ -229,12 +229,12 @@ static void give_scratch(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer
 {
     struct relay_end *end = handle->data;
     (void)suggested;
-    *buffer = uv_buf_init(end->link->relay->scratch, RELAY_SCRATCH_BYTES);
+    *buffer = uv_buf_init(end->conn->relay->scratch, RELAY_SCRATCH_BYTES);
 }
 
 void relay_end_read(struct relay_end *end)
 {
-    bool unheard = end == &end->link->outer && end->link->deaf && !end->link->over;
+    bool unheard = end == &end->conn->outer && end->conn->deaf && !end->conn->over;
     if (end->open && !unheard)
         uv_read_start((uv_stream_t *)&end->tcp, give_scratch, came);
 }

@@ -3,8 +3,8 @@
 // them, and a safe end (io/peers/relay.h).
 //
 // Threads: the relay's, except for fields protected by its lock.
-#ifndef WEFT_IO_PEERS_RELAY_LINK_H
-#define WEFT_IO_PEERS_RELAY_LINK_H
+#ifndef WEFT_IO_PEERS_RELAY_CONN_H
+#define WEFT_IO_PEERS_RELAY_CONN_H
 
 #include <pthread.h>
 #include <stdbool.h>
@@ -21,7 +21,7 @@
 #define RELAY_SERVICE_BYTES 8
 #define RELAY_HOST_BYTES 256 // a name and its NUL
 
-struct relay_link;
+struct relay_conn;
 
 /// A listening port, and where its connections lead.
 struct relay_gate {
@@ -37,7 +37,7 @@ struct relay_gate {
 };
 
 struct relay_end {
-    struct relay_link *link;
+    struct relay_conn *conn;
     bool open;   // `tcp` is open and not closing; set to false under the relay's lock
     bool ending; // `shutdown` is in progress
     uv_tcp_t tcp;
@@ -55,9 +55,9 @@ struct relay_frames {
 };
 
 /// A connection between nng and a peer. Relay's thread; freed when the loop has nothing left of it.
-struct relay_link {
+struct relay_conn {
     struct peers_relay *relay;
-    struct relay_link *next, **self; // protected by the relay's lock, as the next three
+    struct relay_conn *next, **self; // protected by the relay's lock, as the next three
     bool inward;                     // the peer connected to us
     // Port of the inner end: ours if the peer connected to us, otherwise nng's. 0: not yet.
     uint16_t inner_port;
@@ -85,12 +85,12 @@ struct peers_relay {
     uv_timer_t patience;
     pthread_mutex_t lock;
     struct relay_gate *gates; // protected by the lock, as the next two
-    struct relay_link *links;
-    uint32_t link_count;
+    struct relay_conn *conns;
+    uint32_t conn_count;
     char scratch[RELAY_SCRATCH_BYTES];
 };
 
-void relay_end_open(struct relay_end *end, struct relay_link *link);
+void relay_end_open(struct relay_end *end, struct relay_conn *conn);
 void relay_end_close(struct relay_end *end);
 /// Starts or continues to read.
 void relay_end_read(struct relay_end *end);
@@ -99,9 +99,9 @@ void relay_end_read(struct relay_end *end);
 void relay_end_lose(struct relay_end *end);
 
 /// Ends what nng reads, as soon as that is safe.
-void relay_link_hush(struct relay_link *link);
+void relay_conn_hush(struct relay_conn *conn);
 /// Removes a hold. The last one frees the connection.
-void relay_link_release(struct relay_link *link);
+void relay_conn_release(struct relay_conn *conn);
 
 /// Closes the handles that keep the relay's loop running without connections.
 void relay_finish_loop(struct peers_relay *relay);

@@ -5,11 +5,11 @@
 //     | PROXY header,  | SSL_accept    | the head of    | both sides ended,
 //     | or plain HTTP  |               | a request      | or TLS_LINGER_MS after the node did
 //
-// Sockets are edge-triggered. Each call of tls_link_work() continues until both directions are
+// Sockets are edge-triggered. Each call of tls_conn_work() continues until both directions are
 // blocked, or returns that there is more to do. May include: io/tls/, io/clients/owners.h, OpenSSL,
 // POSIX.
-#ifndef WEFT_IO_TLS_LINK_H
-#define WEFT_IO_TLS_LINK_H
+#ifndef WEFT_IO_TLS_CONN_H
+#define WEFT_IO_TLS_CONN_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -21,7 +21,7 @@
 #include "io/clients/owners.h"
 #include "io/tls/tls.h"
 
-enum tls_link_state { LINK_HELLO, LINK_HANDSHAKE, LINK_HEAD, LINK_OPEN, LINK_GONE };
+enum tls_conn_state { CONN_HELLO, CONN_HANDSHAKE, CONN_HEAD, CONN_OPEN, CONN_GONE };
 
 /// Bytes that the receiver could not take at once.
 struct tls_rest {
@@ -30,11 +30,11 @@ struct tls_rest {
     size_t size; // from `at` on
 };
 
-struct tls_link {
-    struct link all;             // in the list of all links of a thread
-    struct tls_link *again_next; // in the list of links that have more to do
+struct tls_conn {
+    struct list_node all;        // in the list of all connections of a thread
+    struct tls_conn *again_next; // in the list of connections that have more to do
     bool again;
-    enum tls_link_state state;
+    enum tls_conn_state state;
     int outer; // the peer's socket
     int inner; // our end of the socket pair; -1 before it is handed over
     SSL *ssl;
@@ -49,21 +49,21 @@ struct tls_link {
     uint64_t end_ms;      // when to cut the connection; 0: never
 };
 
-/// Shared by the links of a thread.
-struct tls_link_owner {
+/// Shared by the connections of a thread.
+struct tls_conn_owner {
     uint8_t scratch[TLS_PIECE_BYTES];
     SSL_CTX *keys; // for new connections
     /// Gives the node its end of a connection.
     /// @return false if it accepts no more; `fd` is closed then.
-    bool (*hand_over)(void *context, struct tls_link *link, int fd);
+    bool (*hand_over)(void *context, struct tls_conn *conn, int fd);
     void *context;
 };
 
-/// Does everything that can be done now. Afterwards the state is LINK_GONE if the connection has
+/// Does everything that can be done now. Afterwards the state is CONN_GONE if the connection has
 /// ended.
 /// @return whether there is more to do at once.
-bool tls_link_work(struct tls_link *link, struct tls_link_owner *owner, uint64_t now_ms);
+bool tls_conn_work(struct tls_conn *conn, struct tls_conn_owner *owner, uint64_t now_ms);
 /// Closes all open sockets.
-void tls_link_finish(struct tls_link *link);
+void tls_conn_finish(struct tls_conn *conn);
 
 #endif

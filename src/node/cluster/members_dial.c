@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Implements node/cluster/members_link.h.
-#include "node/cluster/members_link.h"
+// Implements node/cluster/members_dial.h.
+#include "node/cluster/members_dial.h"
 
 #include <string.h>
 
@@ -34,7 +34,7 @@ static void dial(struct node *node, const char *address)
     if (seed)
         seed->dialing = true;
     if (address[0] && strcmp(address, node->gossip_address) != 0)
-        node->links->dial(node->links, span_of_text(address));
+        node->transport->dial(node->transport, span_of_text(address));
 }
 
 void members_hang_up(struct node *node, struct member *member)
@@ -45,7 +45,7 @@ void members_hang_up(struct node *node, struct member *member)
     member->dialed = false;
     if (seed)
         seed->dialing = false;
-    node->links->hang_up(node->links, span_of_text(member->gossip_address));
+    node->transport->hang_up(node->transport, span_of_text(member->gossip_address));
 }
 
 void members_dial(struct node *node, struct member *member)
@@ -133,7 +133,7 @@ void members_pipe_up(struct node *node, struct pipe_id id)
 {
     if (node->cluster.pipe_count == MEMBERS_MAX) {
         node->metrics.limit_hits++;
-        node->links->drop(node->links, id);
+        node->transport->drop(node->transport, id);
         return;
     }
     node->cluster.pipes[node->cluster.pipe_count++] =
@@ -163,7 +163,7 @@ void members_pipe_down(struct node *node, struct pipe_id id)
     }
 }
 
-static void link_pipe(struct node *node, struct pipe *pipe)
+static void assign_pipe(struct node *node, struct pipe *pipe)
 {
     struct member *member = members_find(node, pipe->incarnation);
     if (member && member->pipe_count++ == 0) {
@@ -185,15 +185,15 @@ void members_pipe_heard(struct node *node, struct pipe_id id, uint64_t incarnati
     if (pipe->incarnation != incarnation) {
         unlink_pipe(node, pipe);
         pipe->incarnation = incarnation;
-        link_pipe(node, pipe);
+        assign_pipe(node, pipe);
     }
 }
 
-void members_link_pipes(struct node *node, const struct member *member)
+void members_assign_pipes(struct node *node, const struct member *member)
 {
     for (uint32_t i = 0; i < node->cluster.pipe_count; i++)
         if (node->cluster.pipes[i].incarnation == member->incarnation)
-            link_pipe(node, &node->cluster.pipes[i]);
+            assign_pipe(node, &node->cluster.pipes[i]);
 }
 
 static void drop_silent(struct node *node)
@@ -203,14 +203,14 @@ static void drop_silent(struct node *node)
         struct pipe *pipe = &node->cluster.pipes[i];
         if (node->now_ms - pipe->heard_ms > patience) {
             pipe->heard_ms = node->now_ms; // PEER_DOWN follows
-            node->links->drop(node->links, pipe->id);
+            node->transport->drop(node->transport, pipe->id);
         }
     }
 }
 
 // -------------------------------------------------------------------------------------------- time
 
-void members_link_tick(struct node *node)
+void members_dial_tick(struct node *node)
 {
     drop_silent(node);
     if (node->now_ms - node->cluster.seeds_ms >= REDIAL_SEEDS_MS)
@@ -218,7 +218,7 @@ void members_link_tick(struct node *node)
     note_alone(node);
 }
 
-void members_link_finish(struct node *node)
+void members_dial_finish(struct node *node)
 {
     for (uint32_t i = 0; i < node->cluster.seed_count; i++)
         node_free(node, node->cluster.seeds[i].address, strlen(node->cluster.seeds[i].address) + 1);
