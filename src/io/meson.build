@@ -17,7 +17,7 @@ io_sources = files(
   'clients/leave.c',
   'clients/listener.c',
   'clients/owners.c',
-  'clients/peer.c',
+  'clients/client_ip.c',
   'clients/ready.c',
   'clients/share.c',
   'clients/slots.c',

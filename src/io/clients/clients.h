@@ -15,7 +15,8 @@
 //
 // A connection takes 128 bytes here, plus what lws and the kernel need. There is no timer per
 // connection: connections that must end soon wait in one queue, since all have the same time-out.
-// May include: node/, io/address.h, io/clients/peer.h, io/http/api.h, io/http/origin.h, io/loop.h.
+// May include: node/, io/address.h, io/clients/client_ip.h, io/http/api.h, io/http/origin.h,
+// io/loop.h.
 #ifndef WEFT_IO_CLIENTS_CLIENTS_H
 #define WEFT_IO_CLIENTS_CLIENTS_H
 
@@ -26,7 +27,7 @@
 #include <weft/status.h>
 
 #include "io/address.h"
-#include "io/clients/peer.h"
+#include "io/clients/client_ip.h"
 #include "io/http/api.h"
 #include "io/http/origin.h"
 #include "io/loop.h"
@@ -89,7 +90,7 @@ void clients_close(struct clients *clients);
 
 const struct address *clients_address(const struct clients *clients);
 /// Returns a client's address; all zero if it is no longer known.
-struct peer_ip clients_peer(const struct clients *clients, struct client_id client);
+struct client_ip clients_peer(const struct clients *clients, struct client_id client);
 struct clients_counts clients_count(const struct clients *clients);
 
 // The clients' part of struct transport, see node/ports.h.

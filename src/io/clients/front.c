@@ -44,22 +44,22 @@ static enum look look_at(const struct clients *clients, int fd, int *seen,
     if (size == 0)
         return LOOK_GONE;
     struct span rest = {bytes, (size_t)size};
-    int proxied = peer_read_header(fd, rest);
+    int proxied = client_ip_read_header(fd, rest);
     if (proxied > 0 && recv(fd, bytes, (size_t)proxied, MSG_DONTWAIT) == proxied) {
         rest = (struct span){bytes + proxied, (size_t)(size - proxied)};
         size -= proxied;
         *seen = -1;
     }
-    int verdict = proxied == PEER_HEADER_BAD       ? 400
-                  : proxied == PEER_HEADER_PARTIAL ? HTTP_HEAD_PARTIAL
-                                                   : http_head_parse(&head, rest);
+    int verdict = proxied == PROXY_HEADER_BAD       ? 400
+                  : proxied == PROXY_HEADER_PARTIAL ? HTTP_HEAD_PARTIAL
+                                                    : http_head_parse(&head, rest);
     if (verdict == HTTP_HEAD_PARTIAL) {
         bool more = size > *seen;
         *seen = (int)size;
         return more ? LOOK_WAIT : LOOK_GONE; // readable without new bytes: the connection ended
     }
     if (verdict == HTTP_HEAD_WHOLE)
-        peer_read_forwarded(fd, head.fields[HTTP_FORWARDED_FOR]);
+        client_ip_read_forwarded(fd, head.fields[HTTP_FORWARDED_FOR]);
     if (verdict != HTTP_HEAD_WHOLE || !is_welcome(clients, &head))
         return LOOK_HTTP;
     *upgrade_out = (struct upgrade){.fd = fd, .head_size = (uint32_t)head.size};

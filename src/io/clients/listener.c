@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "io/clients/peer.h"
+#include "io/clients/client_ip.h"
 #include "io/local.h"
 #include "io/log.h"
 
@@ -69,7 +69,7 @@ static void become_readable(uv_poll_t *poll, int status, int events)
                      ? tls_accept(listener->fd)
                      : accept4(listener->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd >= 0) {
-            peer_forget(fd);
+            client_ip_forget(fd);
             listener->config.accepted(listener->config.context, fd);
         } else if (is_exhausted(errno)) {
             pause_accepting(listener, strerror(errno));

@@ -25,7 +25,7 @@ void owners_init(struct owners *owners, uint64_t limit)
         owners->owners[i].number = i + 1;
 }
 
-struct owner *owners_at(struct owners *owners, const struct peer_ip *peer)
+struct owner *owners_at(struct owners *owners, const struct client_ip *peer)
 {
     static const uint8_t half[8] = {0};
     // The half of an IPv6 address that a provider assigns. An IPv4 address is in the other half.
@@ -37,7 +37,7 @@ struct owner *owners_at(struct owners *owners, const struct peer_ip *peer)
 
 void owners_find(struct owners *owners, struct holding *holding, int fd)
 {
-    struct peer_ip peer = peer_of(fd);
+    struct client_ip peer = client_ip_of(fd);
     holding->owner = owners_at(owners, &peer);
 }
 

@@ -11,7 +11,7 @@
 // Until the limit is reached, each owner may use any amount, so an office behind one address
 // notices nothing. Each call takes constant time. Addresses are assigned to OWNERS_MAX owners by a
 // keyed hash, so no memory is allocated. Two addresses with the same owner are counted together.
-// May include: io/clients/peer.h, libsodium.
+// May include: io/clients/client_ip.h, libsodium.
 #ifndef WEFT_IO_CLIENTS_OWNERS_H
 #define WEFT_IO_CLIENTS_OWNERS_H
 
@@ -19,7 +19,7 @@
 #include <stdint.h>
 
 #include "base/list.h"
-#include "io/clients/peer.h"
+#include "io/clients/client_ip.h"
 
 #define OWNERS_MAX 1024U
 #define OWNERS_ROWS 64U
@@ -52,7 +52,7 @@ struct owners {
 
 void owners_init(struct owners *owners, uint64_t limit);
 /// Returns the owner of an address.
-struct owner *owners_at(struct owners *owners, const struct peer_ip *peer);
+struct owner *owners_at(struct owners *owners, const struct client_ip *peer);
 /// Sets the owner of a connection. Call it once, before the connection uses anything.
 void owners_find(struct owners *owners, struct holding *holding, int fd);
 /// Sets the amount that a connection uses. 0 removes it.

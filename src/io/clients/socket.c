@@ -239,7 +239,7 @@ static void established(struct clients *clients, struct ws_conn *conn, struct lw
     conn->wsi = wsi;
     conn->open = true;
     conn->slot = CLIENTS_NO_SLOT;
-    struct peer_ip peer = peer_of(lws_get_socket_fd(wsi));
+    struct client_ip peer = client_ip_of(lws_get_socket_fd(wsi));
     conn->holding.owner = owners_at(&clients->partials, &peer);
     conn->place.owner = owners_at(&clients->places, &peer);
     take_place(clients, conn);
@@ -393,10 +393,10 @@ bool clients_send(struct clients *clients, struct client_id client, struct frame
     return false;
 }
 
-struct peer_ip clients_peer(const struct clients *clients, struct client_id client)
+struct client_ip clients_peer(const struct clients *clients, struct client_id client)
 {
     const struct ws_conn *conn = clients_slot_find(clients, client);
-    return conn ? peer_of(lws_get_socket_fd(conn->wsi)) : (struct peer_ip){{0}};
+    return conn ? client_ip_of(lws_get_socket_fd(conn->wsi)) : (struct client_ip){{0}};
 }
 
 void clients_pause(struct clients *clients, struct client_id client, uint8_t reason, bool paused)

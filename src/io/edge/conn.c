@@ -116,7 +116,7 @@ void edge_conn_send(struct edge_conn *conn, enum edge_kind kind, struct client_i
         fail(conn);
 }
 
-bool edge_conn_pass(struct edge_conn *conn, const struct peer_ip *ip, int fd)
+bool edge_conn_pass(struct edge_conn *conn, const struct client_ip *ip, int fd)
 {
     end_list(conn);
     if (conn->passed_count == EDGE_DESCRIPTORS_MAX)

@@ -52,7 +52,7 @@ void edge_conn_send(struct edge_conn *conn, enum edge_kind kind, struct client_i
                     struct frame *frame);
 /// Passes a connection that is no WebSocket, and closes it here.
 /// @return false if too many are on their way; `fd` stays open then.
-bool edge_conn_pass(struct edge_conn *conn, const struct peer_ip *ip, int fd);
+bool edge_conn_pass(struct edge_conn *conn, const struct client_ip *ip, int fd);
 void edge_conn_flush(struct edge_conn *conn);
 /// Returns how many bytes wait to be sent.
 size_t edge_conn_waiting(const struct edge_conn *conn);

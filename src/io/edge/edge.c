@@ -157,7 +157,7 @@ static void connect_node(struct edge *edge)
 static void pass(void *context, int fd)
 {
     struct edge *edge = context;
-    struct peer_ip hop = peer_hop(fd);
+    struct client_ip hop = client_ip_hop(fd);
     if (!edge->settled || !edge_conn_pass(edge->conn, &hop, fd))
         clients_send_away(fd, RETRY_SECONDS);
     else

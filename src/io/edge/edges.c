@@ -195,7 +195,7 @@ static void edge_said(void *context, const struct edge_message *message, int fd)
     bool known = client && client->id.generation == message->client.generation;
     if (message->kind == EDGE_HTTP) {
         if (fd >= 0) {
-            peer_set(fd, &message->ip);
+            client_ip_set(fd, &message->ip);
             http_api_adopt(edge->edges->config.http, fd, false);
         }
     } else if (message->kind == EDGE_OPENED) {
@@ -362,10 +362,10 @@ bool edges_have(const struct edges *edges, struct client_id client)
     return edges && client.slot >= edges->config.first_slot;
 }
 
-struct peer_ip edges_peer(const struct edges *edges, struct client_id client)
+struct client_ip edges_peer(const struct edges *edges, struct client_id client)
 {
     const struct client_behind *found = find(edges, client);
-    return found ? found->ip : (struct peer_ip){{0}};
+    return found ? found->ip : (struct client_ip){{0}};
 }
 
 struct edges_counts edges_count(const struct edges *edges)

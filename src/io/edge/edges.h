@@ -22,7 +22,7 @@
 
 #include <weft/status.h>
 
-#include "io/clients/peer.h"
+#include "io/clients/client_ip.h"
 #include "io/http/api.h"
 #include "io/http/origin.h"
 #include "io/loop.h"
@@ -66,7 +66,7 @@ void edges_flush(struct edges *edges);
 /// Returns whether a client is behind an edge. `edges` may be NULL.
 bool edges_have(const struct edges *edges, struct client_id client);
 /// Like clients_peer().
-struct peer_ip edges_peer(const struct edges *edges, struct client_id client);
+struct client_ip edges_peer(const struct edges *edges, struct client_id client);
 struct edges_counts edges_count(const struct edges *edges);
 
 // The clients' part of struct transport, see node/ports.h.

@@ -26,7 +26,7 @@ struct client_behind {
     struct edge *edge;
     struct client_id id;   // as the edge knows it
     struct client_id here; // as the node knows it
-    struct peer_ip ip;
+    struct client_ip ip;
     struct holding place;
     struct holding kept;     // bytes of `waiting`
     struct waiting *waiting; // oldest first; only if its address has to wait

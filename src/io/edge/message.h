@@ -7,7 +7,7 @@
 // SEND and ASK is a list of `number` clients, 8 bytes each, and the message that all of them get.
 // After a change of the messages, increase the number in EDGE_SOCKET. Then edges and nodes that do
 // not understand each other do not find each other.
-// May include: base/, weft/, io/clients/peer.h, node/ports.h.
+// May include: base/, weft/, io/clients/client_ip.h, node/ports.h.
 #ifndef WEFT_IO_EDGE_MESSAGE_H
 #define WEFT_IO_EDGE_MESSAGE_H
 
@@ -18,7 +18,7 @@
 #include <weft/status.h>
 
 #include "base/bytes.h"
-#include "io/clients/peer.h"
+#include "io/clients/client_ip.h"
 #include "node/ports.h"
 
 #define EDGE_SOCKET "edge-1"   // in the data directory
@@ -47,7 +47,7 @@ enum edge_kind {
 struct edge_message {
     enum edge_kind kind;
     struct client_id client; // as the edge knows it
-    struct peer_ip ip;
+    struct client_ip ip;
     uint32_t number;
     struct span clients;
     struct span rest;

@@ -350,12 +350,12 @@ void http_api_stream_end(struct http_api *api, struct request_id request)
     http_requests_stream_end(&api->requests, request);
 }
 
-struct peer_ip http_api_peer(struct http_api *api, struct request_id request)
+struct client_ip http_api_peer(struct http_api *api, struct request_id request)
 {
     const struct http_connection *connection = http_removal_owns(request)
                                                    ? api->removal.connection
                                                    : http_requests_find(&api->requests, request);
-    return connection ? http_peer(connection) : (struct peer_ip){{0}};
+    return connection ? http_peer(connection) : (struct client_ip){{0}};
 }
 
 // -------------------------------------------------------------------------------------------- life

@@ -76,7 +76,7 @@ struct http_counts http_api_count(const struct http_api *api);
 
 /// Returns the address of the client that waits for a request; all zero if nobody does, or if it
 /// came through the control socket.
-struct peer_ip http_api_peer(struct http_api *api, struct request_id request);
+struct client_ip http_api_peer(struct http_api *api, struct request_id request);
 
 // The requests' part of struct transport, see node/ports.h.
 void http_api_respond(struct http_api *api, struct request_id request,

@@ -343,7 +343,7 @@ static void change_owner(struct http_connection *connection)
     struct http *http = connection->http;
     uv_os_fd_t fd = -1;
     (void)uv_fileno((const uv_handle_t *)&connection->tcp, &fd);
-    if (!peer_read_forwarded(fd, connection->head.fields[HTTP_FORWARDED_FOR]))
+    if (!client_ip_read_forwarded(fd, connection->head.fields[HTTP_FORWARDED_FOR]))
         return;
     owners_set(&http->places, &connection->place, 0);
     owners_set(&http->holdings, &connection->holding, 0);
@@ -653,11 +653,11 @@ bool http_is_trusted(const struct http_connection *connection)
     return connection->trusted;
 }
 
-struct peer_ip http_peer(const struct http_connection *connection)
+struct client_ip http_peer(const struct http_connection *connection)
 {
     uv_os_fd_t fd = -1;
     (void)uv_fileno((const uv_handle_t *)&connection->tcp, &fd);
-    return peer_of(fd);
+    return client_ip_of(fd);
 }
 
 const struct http_head *http_request_head(const struct http_connection *connection)

@@ -14,7 +14,7 @@
 //
 // Used only by the loop's thread. The owner may respond inside the callbacks and inside the node's
 // port calls. No function of this module calls a callback. May include: io/loop.h,
-// io/clients/peer.h, io/http/head.h, libuv.
+// io/clients/client_ip.h, io/http/head.h, libuv.
 #ifndef WEFT_IO_HTTP_HTTP_H
 #define WEFT_IO_HTTP_HTTP_H
 
@@ -26,7 +26,7 @@
 #include <weft/status.h>
 
 #include "base/bytes.h"
-#include "io/clients/peer.h"
+#include "io/clients/client_ip.h"
 #include "io/http/head.h"
 #include "io/loop.h"
 
@@ -101,7 +101,7 @@ void http_destroy(struct http *http);
 void http_adopt(struct http *http, int fd, bool trusted);
 bool http_is_trusted(const struct http_connection *connection);
 /// Returns the client's address.
-struct peer_ip http_peer(const struct http_connection *connection);
+struct client_ip http_peer(const struct http_connection *connection);
 
 /// Closes connections that wait for a request, ends streams, and closes all others after their
 /// answer.

@@ -27,7 +27,7 @@ struct http_access {
     /// Like node_links_revoked_ms().
     uint64_t (*links_revoked_ms)(void *context, struct span pattern);
     /// Reports a new link, for the audit log.
-    void (*link_made)(void *context, struct peer_ip from, const struct access_link *link);
+    void (*link_made)(void *context, struct client_ip from, const struct access_link *link);
     void *context;
 };
 

@@ -93,11 +93,11 @@ static enum step begin(struct tls_conn *conn, struct tls_conn_owner *owner)
     ssize_t size = recv(conn->outer, owner->scratch, TLS_PIECE_BYTES, MSG_PEEK | MSG_DONTWAIT);
     if (size <= 0)
         return size < 0 && errno == EAGAIN ? STEP_BLOCKED : STEP_FAILED;
-    if (peer_is_trusted(&conn->ip)) {
+    if (client_ip_is_trusted(&conn->ip)) {
         struct span bytes = {owner->scratch, (size_t)size};
-        int header = peer_parse_header(&conn->ip, bytes);
+        int header = client_ip_parse_header(&conn->ip, bytes);
         if (header < 0)
-            return header == PEER_HEADER_PARTIAL ? STEP_BLOCKED : STEP_FAILED;
+            return header == PROXY_HEADER_PARTIAL ? STEP_BLOCKED : STEP_FAILED;
         if (header > 0) {
             (void)recv(conn->outer, owner->scratch, (size_t)header, MSG_DONTWAIT);
             return begin(conn, owner);

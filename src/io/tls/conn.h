@@ -38,7 +38,7 @@ struct tls_conn {
     int outer; // the peer's socket
     int inner; // our end of the socket pair; -1 before it is handed over
     SSL *ssl;
-    struct peer_ip ip;
+    struct client_ip ip;
     struct holding place; // among those that wait to be handed over
     struct tls_rest up;   // to the node; before OPEN, the bytes to hand over
     struct tls_rest down; // to the peer

@@ -177,7 +177,7 @@ static void take(struct tls *tls, int fd, const struct sockaddr_storage *peer)
     }
     conn->outer = fd;
     conn->inner = -1;
-    conn->ip = peer_ip_of(peer);
+    conn->ip = client_ip_from_sockaddr(peer);
     conn->end_ms = clock_monotonic_ms() + TLS_WAIT_MS;
     list_prepend(&tls->all, &conn->all);
     tls->count++;

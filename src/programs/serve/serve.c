@@ -443,7 +443,7 @@ int serve_run(const struct serve_options *options)
     code = code ? code : serve_read_proxies(serve.proxies, options, error);
     if (code != SERVE_DONE)
         return refuse(code, error, "");
-    peer_trust(serve.proxies, options->trust_proxy_count);
+    client_ip_trust(serve.proxies, options->trust_proxy_count);
     if (!seal_start() ||
         log_open(&serve.log, STDERR_FILENO, options->log_format, options->log_level) != WEFT_OK)
         return refuse(SERVE_REFUSED, "the system provides no random numbers, thread or memory", "");

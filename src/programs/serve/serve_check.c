@@ -107,11 +107,11 @@ static int check_lists(char *error, const struct serve_options *options)
     return SERVE_DONE;
 }
 
-int serve_read_proxies(struct peer_range *ranges_out, const struct serve_options *options,
+int serve_read_proxies(struct ip_range *ranges_out, const struct serve_options *options,
                        char *error)
 {
     for (size_t i = 0; i < options->trust_proxy_count; i++) {
-        if (!peer_range_parse(&ranges_out[i], options->trust_proxies[i])) {
+        if (!ip_range_parse(&ranges_out[i], options->trust_proxies[i])) {
             return object(error, SERVE_USAGE,
                           "--trust-proxy must look like 10.0.0.2, 10.0.0.0/8 or fd00::/8, not %s",
                           options->trust_proxies[i]);
@@ -182,7 +182,7 @@ static int check_peers(char *error, const struct serve_options *options)
 
 int serve_check(const struct serve_options *options, char *error)
 {
-    struct peer_range ranges[SERVE_PROXIES_MAX];
+    struct ip_range ranges[SERVE_PROXIES_MAX];
     int code = check_port(error, "--listen", options->listen);
     code = code ? code : serve_read_proxies(ranges, options, error);
     code = code ? code : check_tls(error, &options->tls);

@@ -13,9 +13,9 @@
 #include "io/access/access.h"
 #include "io/admin/admin.h"
 #include "io/audit.h"
+#include "io/clients/client_ip.h"
 #include "io/clients/clients.h"
 #include "io/clients/listener.h"
-#include "io/clients/peer.h"
 #include "io/edge/edges.h"
 #include "io/http/api.h"
 #include "io/log.h"
@@ -62,7 +62,7 @@ struct serve {
     uv_async_t backup_wake;
     uv_signal_t signals[SERVE_SIGNALS];
     struct serve_backup backup;
-    struct peer_range proxies[SERVE_PROXIES_MAX]; // that are trusted
+    struct ip_range proxies[SERVE_PROXIES_MAX]; // that are trusted
     bool announced;
     bool draining;
     bool failed; // it shuts down because its disk failed
@@ -93,7 +93,7 @@ int serve_exit_of(enum weft_status status);
 /// @param ranges_out SERVE_PROXIES_MAX.
 /// @param error SERVE_ERROR_BYTES.
 /// @return as serve_check().
-int serve_read_proxies(struct peer_range *ranges_out, const struct serve_options *options,
+int serve_read_proxies(struct ip_range *ranges_out, const struct serve_options *options,
                        char *error);
 /// Reads the cluster's keys, if there are any.
 /// @param error SERVE_ERROR_BYTES.
@@ -136,7 +136,7 @@ void serve_peer_log(void *context, int level, const char *event, const char *det
 /// For node_config.audit.
 void serve_audit(void *context, const struct audit_event *event);
 /// For http_access.link_made.
-void serve_audit_link(void *context, struct peer_ip from, const struct access_link *link);
+void serve_audit_link(void *context, struct client_ip from, const struct access_link *link);
 /// For admin_config.sample.
 void serve_sample(void *context, struct admin_sample *sample_out);
 /// For http_api_config.ready and .backup.

@@ -135,12 +135,12 @@ void serve_store_woken(uv_async_t *async)
 
 // ------------------------------------------------------------------------------------------- audit
 
-static void write_audit(struct serve *serve, struct peer_ip ip, const struct audit_event *event)
+static void write_audit(struct serve *serve, struct client_ip ip, const struct audit_event *event)
 {
-    static const struct peer_ip unknown;
-    char from[PEER_TEXT_BYTES] = "";
+    static const struct client_ip unknown;
+    char from[CLIENT_IP_TEXT_BYTES] = "";
     if (memcmp(&ip, &unknown, sizeof(ip)) != 0)
-        peer_format(from, &ip);
+        client_ip_format(from, &ip);
     const char *name = serve->node ? node_name(serve->node) : "";
     bool written = audit_write(serve->audit, name, from, event);
     if (!written && !serve->audit_fails)
@@ -151,14 +151,14 @@ static void write_audit(struct serve *serve, struct peer_ip ip, const struct aud
 void serve_audit(void *context, const struct audit_event *event)
 {
     struct serve *serve = context;
-    struct peer_ip ip = event->request.value != 0 ? http_api_peer(serve->http, event->request)
-                        : edges_have(serve->edges, event->client)
-                            ? edges_peer(serve->edges, event->client)
-                            : clients_peer(serve->clients, event->client);
+    struct client_ip ip = event->request.value != 0 ? http_api_peer(serve->http, event->request)
+                          : edges_have(serve->edges, event->client)
+                              ? edges_peer(serve->edges, event->client)
+                              : clients_peer(serve->clients, event->client);
     write_audit(serve, ip, event);
 }
 
-void serve_audit_link(void *context, struct peer_ip from, const struct access_link *link)
+void serve_audit_link(void *context, struct client_ip from, const struct access_link *link)
 {
     struct serve *serve = context;
     struct audit_event event = {.event = "link_made",

@@ -18,8 +18,8 @@
 
 #include "codec/pack.h"
 #include "io/admin/admin.h"
+#include "io/clients/client_ip.h"
 #include "io/clients/clients.h"
-#include "io/clients/peer.h"
 #include "io/http/api.h"
 #include "io/loop.h"
 #include "node/basics/frame.h"
@@ -422,11 +422,11 @@ static const char *page_url(void *context, uint32_t index)
 struct fake_node *fake_node_start(void)
 {
     char error[512];
-    static struct peer_range proxy;
+    static struct ip_range proxy;
     struct fake_node *fake = calloc(1, sizeof(*fake));
-    if (!peer_range_parse(&proxy, "127.0.0.9"))
+    if (!ip_range_parse(&proxy, "127.0.0.9"))
         fail("no proxy");
-    peer_trust(&proxy, 1);
+    client_ip_trust(&proxy, 1);
     if (!loop_init(&fake->loop, step, fake))
         fail("no loop");
     struct http_api_config api = {.loop = &fake->loop,

@@ -11,8 +11,8 @@ static struct owners owners;
 
 static struct owner *owner_of(const char *text)
 {
-    struct peer_range peer;
-    cr_assert(peer_range_parse(&peer, text));
+    struct ip_range peer;
+    cr_assert(ip_range_parse(&peer, text));
     return owners_at(&owners, &peer.ip);
 }
 

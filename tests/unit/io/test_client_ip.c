@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// io/clients/peer.h: finding the real client address behind proxies.
-#include "io/clients/peer.h"
+// io/clients/client_ip.h: finding the real client address behind proxies.
+#include "io/clients/client_ip.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -25,9 +25,9 @@ static int open_socket(void)
 
 static void expect(int fd, const char *text)
 {
-    char found[PEER_TEXT_BYTES];
-    struct peer_ip ip = peer_of(fd);
-    peer_format(found, &ip);
+    char found[CLIENT_IP_TEXT_BYTES];
+    struct client_ip ip = client_ip_of(fd);
+    client_ip_format(found, &ip);
     cr_assert_str_eq(found, text);
 }
 
@@ -45,23 +45,23 @@ Test(peer, ranges_contain_their_addresses)
     static const char *const wrong[] = {"",           "proxy",       "10.0.0.0/33", "10.0.0.0/",
                                         "10.0.0.0/x", "10.0.0.0/+8", "10.0.0.0/8 ", "::/129"};
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct peer_range range;
+        struct ip_range range;
         char header[128];
-        cr_assert(peer_range_parse(&range, cases[i].range), "%s", cases[i].range);
-        peer_trust(&range, 1);
+        cr_assert(ip_range_parse(&range, cases[i].range), "%s", cases[i].range);
+        client_ip_trust(&range, 1);
         for (int inside = 0; inside < 2; inside++) {
             int fd = open_socket();
             const char *hop = inside ? cases[i].inside : cases[i].outside;
             snprintf(header, sizeof(header), "PROXY TCP4 %s 10.0.0.1 1 2\r\n", hop);
-            cr_assert_eq(peer_read_header(fd, span_of_text(header)), (int)strlen(header));
-            cr_assert_eq(peer_read_forwarded(fd, span_of_text("198.51.100.1")), inside, "%s in %s",
-                         hop, cases[i].range);
+            cr_assert_eq(client_ip_read_header(fd, span_of_text(header)), (int)strlen(header));
+            cr_assert_eq(client_ip_read_forwarded(fd, span_of_text("198.51.100.1")), inside,
+                         "%s in %s", hop, cases[i].range);
             expect(fd, inside ? "198.51.100.1" : hop);
         }
     }
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
-        struct peer_range range;
-        cr_assert_not(peer_range_parse(&range, wrong[i]), "%s", wrong[i]);
+        struct ip_range range;
+        cr_assert_not(ip_range_parse(&range, wrong[i]), "%s", wrong[i]);
     }
 }
 
@@ -85,18 +85,19 @@ Test(peer, headers_are_read_whole_or_not_at_all)
         int fd = open_socket();
         struct span bytes = cases[i].bytes;
         if (cases[i].client == NULL) {
-            cr_assert_eq(peer_read_header(fd, bytes), PEER_HEADER_BAD, "case %zu", i);
+            cr_assert_eq(client_ip_read_header(fd, bytes), PROXY_HEADER_BAD, "case %zu", i);
             continue;
         }
         for (size_t size = 1; size < bytes.size; size++) {
-            cr_assert_eq(peer_read_header(fd, (struct span){bytes.data, size}), PEER_HEADER_PARTIAL,
-                         "%zu bytes of case %zu", size, i);
+            cr_assert_eq(client_ip_read_header(fd, (struct span){bytes.data, size}),
+                         PROXY_HEADER_PARTIAL, "%zu bytes of case %zu", size, i);
         }
-        cr_assert_eq(peer_read_header(fd, bytes), (int)bytes.size, "case %zu", i);
+        cr_assert_eq(client_ip_read_header(fd, bytes), (int)bytes.size, "case %zu", i);
         expect(fd, cases[i].client);
     }
-    cr_assert_eq(peer_read_header(open_socket(), span_of_text("PROXY /v1/docs HTTP/1.1\r\n")), 0);
-    cr_assert_eq(peer_read_header(open_socket(), span_of_text("GET / HTTP/1.1\r\n")), 0);
+    cr_assert_eq(client_ip_read_header(open_socket(), span_of_text("PROXY /v1/docs HTTP/1.1\r\n")),
+                 0);
+    cr_assert_eq(client_ip_read_header(open_socket(), span_of_text("GET / HTTP/1.1\r\n")), 0);
 }
 
 Test(peer, only_trusted_proxies_are_believed)
@@ -112,15 +113,16 @@ Test(peer, only_trusted_proxies_are_believed)
         {"unknown, 10.0.0.3", "10.0.0.3"},
         {"", "10.0.0.2"},
     };
-    struct peer_range range;
+    struct ip_range range;
     int fd = open_socket();
-    cr_assert(peer_range_parse(&range, "10.0.0.0/8"));
-    peer_trust(&range, 1);
-    cr_assert_gt(peer_read_header(fd, span_of_text("PROXY TCP4 10.0.0.2 10.0.0.1 1 2\r\n")), 0);
+    cr_assert(ip_range_parse(&range, "10.0.0.0/8"));
+    client_ip_trust(&range, 1);
+    cr_assert_gt(client_ip_read_header(fd, span_of_text("PROXY TCP4 10.0.0.2 10.0.0.1 1 2\r\n")),
+                 0);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        peer_read_forwarded(fd, span_of_text(cases[i].field));
+        client_ip_read_forwarded(fd, span_of_text(cases[i].field));
         expect(fd, cases[i].client); // one connection may carry many clients
     }
-    peer_forget(fd);
+    client_ip_forget(fd);
     expect(fd, "::");
 }
