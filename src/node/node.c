@@ -13,8 +13,8 @@
 #include "node/access/writers.h"
 #include "node/basics/basics.h"
 #include "node/basics/queue.h"
+#include "node/clients/client.h"
 #include "node/clients/presence.h"
-#include "node/clients/session.h"
 #include "node/clients/waiting.h"
 #include "node/cluster/cluster_id.h"
 #include "node/cluster/compare.h"
@@ -143,7 +143,7 @@ static void init(struct node *node, const struct node_config *config)
     room_init_all(node);
     gossip_init(node);
     compare_init(node);
-    session_init_all(node);
+    client_init_all(node);
     request_init_all(node);
     authors_forget(node);
 }
@@ -197,7 +197,7 @@ void node_destroy(struct node *node)
     if (!node)
         return;
     struct weft_allocator allocator = node->allocator;
-    session_finish_all(node);
+    client_finish_all(node);
     request_finish_all(node);
     fetch_finish_all(node);
     stage_end_both(node);
@@ -237,7 +237,7 @@ void node_drain(struct node *node)
     node->now_ms = node->clock->now_ms(node->clock);
     node->draining = true;
     node->drained_ms = node->now_ms;
-    session_move_all(node);
+    client_move_all(node);
     catalog_close(node);
     gossip_beat(node, true);
 }

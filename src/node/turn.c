@@ -14,12 +14,12 @@
 #include "node/basics/basics.h"
 #include "node/basics/queue.h"
 #include "node/clients/acks.h"
+#include "node/clients/client.h"
 #include "node/clients/client_edit.h"
 #include "node/clients/fanout.h"
 #include "node/clients/here.h"
 #include "node/clients/presence.h"
 #include "node/clients/rights.h"
-#include "node/clients/session.h"
 #include "node/clients/subscription.h"
 #include "node/cluster/cluster_id.h"
 #include "node/cluster/compare.h"
@@ -171,7 +171,7 @@ static void work_off(struct node *node, bool gathered)
         else if (item.room)
             client_edit_gathered(node, &item, bytes);
         else
-            session_deferred(node, item.client, bytes);
+            client_deferred(node, item.client, bytes);
         act_on_marks(node);
     }
     journal_end_queue(node);
@@ -195,7 +195,7 @@ static void committed(struct node *node, const struct node_event *event)
 static void move_people(struct node *node)
 {
     bool moving = !node->draining && !disk_is_well(node) && members_take_edits(node);
-    session_move(node, moving);
+    client_move(node, moving);
     if (moving && node->store->health(node->store) == STORE_BROKEN) {
         node_log(node, NODE_LOG_ERROR, "storage_failed",
                  "clients move to other nodes, and this one shuts down");
@@ -205,7 +205,7 @@ static void move_people(struct node *node)
 
 static void tick(struct node *node, uint64_t late_ms)
 {
-    session_tick(node, late_ms);
+    client_tick(node, late_ms);
     if (node->guard) {
         access_list_refresh(node);
         rights_review(node);
@@ -240,16 +240,16 @@ void node_step(struct node *node, const struct node_event *event)
     node->now_ms = node->clock->now_ms(node->clock);
     switch (event->kind) {
     case NODE_CLIENT_OPENED:
-        session_opened(node, event->client, event->trusted);
+        client_opened(node, event->client, event->trusted);
         break;
     case NODE_CLIENT_FRAME:
-        session_frame(node, event->client, event->bytes);
+        client_frame(node, event->client, event->bytes);
         break;
     case NODE_CLIENT_WRITABLE:
-        session_writable(node, event->client);
+        client_writable(node, event->client);
         break;
     case NODE_CLIENT_CLOSED:
-        session_closed(node, event->client);
+        client_closed(node, event->client);
         break;
     case NODE_REQUEST:
         request_received(node, event->request, event->params);

@@ -6,7 +6,7 @@
 
 #include "node/basics/basics.h"
 #include "node/basics/frame.h"
-#include "node/clients/session.h"
+#include "node/clients/client.h"
 #include "node/cluster/replicas.h"
 #include "node/rooms/room.h"
 
@@ -35,7 +35,7 @@ static void send_ack(struct node *node, struct subscription *subscription, uint3
     message.number = number;
     struct frame *frame = frame_of(node, &message);
     if (frame) {
-        session_push(node, subscription->slot, frame);
+        client_push(node, subscription->slot, frame);
         frame_release(frame);
     }
 }

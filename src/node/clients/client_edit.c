@@ -13,8 +13,8 @@
 #include "node/basics/basics.h"
 #include "node/basics/queue.h"
 #include "node/clients/acks.h"
+#include "node/clients/client.h"
 #include "node/clients/rights.h"
-#include "node/clients/session.h"
 #include "node/clients/subscription.h"
 #include "node/clients/waiting.h"
 #include "node/rooms/edit.h"
@@ -40,7 +40,7 @@ static void refuse(struct node *node, struct client_id client, uint32_t room, ui
                    struct refusal refusal)
 {
     node->metrics.rejected[refusal.reason]++;
-    session_refuse(node, client, room, number, refusal.code, refusal.detail);
+    client_refuse(node, client, room, number, refusal.code, refusal.detail);
 }
 
 /// Returns what to tell a client about a delta that was not applied completely.
@@ -185,7 +185,7 @@ static void keep_apart(struct node *node, const struct queue_item *item, struct 
 static void apply_item(struct node *node, const struct queue_item *item, struct span delta)
 {
     struct room *room = item->room;
-    struct client *client = session_find(node, item->client);
+    struct client *client = client_find(node, item->client);
     struct subscription *subscription =
         client ? subscription_find(client, item->room_number) : NULL;
     struct weft_apply_result result;
@@ -224,7 +224,7 @@ static void apply_item(struct node *node, const struct queue_item *item, struct 
 
 void client_edit_gathered(struct node *node, const struct queue_item *item, struct span delta)
 {
-    struct client *client = session_find(node, item->client);
+    struct client *client = client_find(node, item->client);
     bool undecided = item->room->epoch_notice; // until the next epoch is on disk or has failed
     if (undecided && journal_gather(node, item, delta) == WEFT_OK)
         return;
@@ -257,7 +257,7 @@ static void gather(struct node *node, struct client *client, struct subscription
 
 void client_edit_arrived(struct node *node, struct client_id id, const struct wire_message *message)
 {
-    struct client *client = session_find(node, id);
+    struct client *client = client_find(node, id);
     struct subscription *subscription = subscription_find(client, message->room);
     uint32_t code;
     node->metrics.deltas_received++;
@@ -271,7 +271,7 @@ void client_edit_arrived(struct node *node, struct client_id id, const struct wi
         return;
     }
     if (message->number <= subscription->numbered) {
-        session_close(node, id, WIRE_BAD_REQUEST);
+        client_close(node, id, WIRE_BAD_REQUEST);
         return;
     }
     struct queue_item item = {
@@ -344,7 +344,7 @@ void client_edit_orphans(struct node *node, struct client_id client,
         waiting_add_orphan(node, client, message->ref);
         return;
     }
-    session_error(node, client,
-                  &(struct session_error){
-                      .room = WIRE_NONE, .ref = message->ref, .number = WIRE_NONE, .code = code});
+    client_error(node, client,
+                 &(struct client_error){
+                     .room = WIRE_NONE, .ref = message->ref, .number = WIRE_NONE, .code = code});
 }

@@ -6,8 +6,8 @@
 #include "base/endian.h"
 #include "node/basics/basics.h"
 #include "node/basics/frame.h"
+#include "node/clients/client.h"
 #include "node/clients/fanout.h"
-#include "node/clients/session.h"
 #include "node/clients/subscription.h"
 #include "node/rooms/catalog.h"
 #include "node/rooms/epoch.h"
@@ -178,7 +178,7 @@ static void expel(struct node *node, struct room *room, struct wire_message *mes
         message->room = subscription->room_number;
         struct client_id client = subscription_client(node, subscription);
         subscription_destroy(node, subscription);
-        session_send(node, client, message);
+        client_send(node, client, message);
     }
     while (room->ring_first < room->ring_end)
         drop_first(room);

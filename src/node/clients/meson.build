@@ -8,8 +8,8 @@ node_sources += files(
   'presence.c',
   'presence_peers.c',
   'rights.c',
-  'session.c',
-  'session_frame.c',
+  'client.c',
+  'client_frame.c',
   'subscription.c',
   'waiting.c',
 )

@@ -13,9 +13,9 @@
 #include "node/basics/basics.h"
 #include "node/basics/frame.h"
 #include "node/basics/json.h"
+#include "node/clients/client.h"
 #include "node/clients/here.h"
 #include "node/clients/people.h"
-#include "node/clients/session.h"
 #include "node/clients/subscription.h"
 #include "node/rooms/room.h"
 
@@ -173,7 +173,7 @@ static const char *take(struct node *node, struct subscription *subscription, st
 
 void presence_said(struct node *node, struct client_id id, const struct wire_message *message)
 {
-    struct subscription *subscription = subscription_find(session_find(node, id), message->room);
+    struct subscription *subscription = subscription_find(client_find(node, id), message->room);
     if (!subscription)
         return; // it left, or an EPOCH is on its way
     if (!message->has_state) {
@@ -182,7 +182,7 @@ void presence_said(struct node *node, struct client_id id, const struct wire_mes
     }
     const char *problem = take(node, subscription, message->state);
     if (problem && !subscription->presence_refused)
-        session_refuse(node, id, message->room, WIRE_NONE, WIRE_PRESENCE_REFUSED, problem);
+        client_refuse(node, id, message->room, WIRE_NONE, WIRE_PRESENCE_REFUSED, problem);
     subscription->presence_refused = problem != NULL;
 }
 
@@ -251,7 +251,7 @@ void presence_flush(struct node *node, struct subscription *subscription)
         }
         subscription->presence_told = made->to;
         node->clients.presence_sent += made->frame->size + PRESENCE_SEND_BYTES;
-        session_push(node, subscription->slot, made->frame);
+        client_push(node, subscription->slot, made->frame);
     }
 }
 

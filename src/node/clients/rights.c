@@ -6,7 +6,7 @@
 
 #include "node/access/audit.h"
 #include "node/access/principal.h"
-#include "node/clients/session.h"
+#include "node/clients/client.h"
 #include "node/clients/subscription.h"
 #include "node/storage/documents.h"
 
@@ -16,7 +16,7 @@
 bool rights_allow(struct node *node, struct client_id id, struct span document, enum right least,
                   enum right *right_out)
 {
-    const struct client *client = session_find(node, id);
+    const struct client *client = client_find(node, id);
     *right_out = principal_right(node, client->principal, document);
     struct audit_event event = {.event = *right_out >= least ? "opened" : "refused",
                                 .document = document,
@@ -32,7 +32,7 @@ bool rights_allow(struct node *node, struct client_id id, struct span document, 
 /// Tells a client its new right to a room. Without the right to read, its subscription ends.
 static void update(struct node *node, struct client_id id, struct subscription *subscription)
 {
-    const struct client *client = session_find(node, id);
+    const struct client *client = client_find(node, id);
     enum right right =
         principal_right(node, client->principal, document_name(subscription->room->document));
     struct wire_message message = {.type = WIRE_RIGHTS,
@@ -43,12 +43,12 @@ static void update(struct node *node, struct client_id id, struct subscription *
     subscription->right = (uint8_t)right;
     if (right < RIGHT_READ)
         subscription_destroy(node, subscription);
-    session_send(node, id, &message);
+    client_send(node, id, &message);
 }
 
 static void update_all(struct node *node, struct client_id id)
 {
-    struct client *client = session_find(node, id);
+    struct client *client = client_find(node, id);
     struct subscription *next;
     for (struct subscription *each = client->subscriptions; each; each = next) {
         next = each->client_next;
@@ -58,13 +58,13 @@ static void update_all(struct node *node, struct client_id id)
 
 void rights_tell_expired(struct node *node, struct client_id id)
 {
-    session_refuse(node, id, WIRE_NONE, WIRE_NONE, WIRE_UNAUTHORIZED, "expired");
+    client_refuse(node, id, WIRE_NONE, WIRE_NONE, WIRE_UNAUTHORIZED, "expired");
 }
 
 /// Handles expired credentials: first the client loses its rooms, and later its connection.
 static void expire(struct node *node, struct client_id id)
 {
-    struct client *client = session_find(node, id);
+    struct client *client = client_find(node, id);
     uint64_t last_ms = 0;
     for (const struct principal *each = client->principal; each; each = each->next)
         last_ms = each->expires_ms > last_ms ? each->expires_ms : last_ms;
@@ -74,7 +74,7 @@ static void expire(struct node *node, struct client_id id)
             subscription_destroy(node, client->subscriptions);
         rights_tell_expired(node, id);
     } else if (node->now_ms - last_ms >= PRINCIPAL_GRACE_MS + CLIENT_EXPIRED_MS) {
-        session_close(node, id, WIRE_UNAUTHORIZED);
+        client_close(node, id, WIRE_UNAUTHORIZED);
     }
 }
 
@@ -88,7 +88,7 @@ static void review(struct node *node, uint32_t slot, bool due)
         expire(node, id);
     else if (due && node->guard && !node->access.readable &&
              !(client->principal && client->principal->all))
-        session_close(node, id, WIRE_AUTH_UNAVAILABLE); // their rights have not ended
+        client_close(node, id, WIRE_AUTH_UNAVAILABLE); // their rights have not ended
     else if (due || (client->principal && client->principal->next))
         update_all(node, id); // one of several credentials may have expired
 }
@@ -115,21 +115,21 @@ void rights_review(struct node *node)
 
 void rights_renew(struct node *node, struct client_id id, const struct wire_message *message)
 {
-    struct client *client = session_find(node, id);
+    struct client *client = client_find(node, id);
     struct principal *principal;
     if (!node->guard || (client->principal && client->principal->all))
         return;
     enum verdict verdict =
         principal_verify(node, &principal, message->credentials, message->credential_count);
     if (verdict == VERDICT_LATER) {
-        session_refuse(node, id, WIRE_NONE, WIRE_NONE, WIRE_AUTH_UNAVAILABLE, NULL);
+        client_refuse(node, id, WIRE_NONE, WIRE_NONE, WIRE_AUTH_UNAVAILABLE, NULL);
         return;
     }
     if (verdict != VERDICT_VALID ||
         (client->principal &&
          memcmp(client->principal->person, principal->person, PERSON_BYTES) != 0)) {
         principal_release(node, principal);
-        session_close(node, id, WIRE_UNAUTHORIZED);
+        client_close(node, id, WIRE_UNAUTHORIZED);
         return;
     }
     principal_release(node, client->principal);

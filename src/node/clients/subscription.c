@@ -8,9 +8,9 @@
 #include "node/basics/basics.h"
 #include "node/basics/frame.h"
 #include "node/clients/acks.h"
+#include "node/clients/client.h"
 #include "node/clients/fanout.h"
 #include "node/clients/presence.h"
-#include "node/clients/session.h"
 #include "node/clients/waiting.h"
 #include "node/rooms/room.h"
 
@@ -151,7 +151,7 @@ static void pump(struct node *node, struct subscription *subscription)
             subscription_lose(node, subscription);
             return;
         }
-        session_push(node, subscription->slot, frame);
+        client_push(node, subscription->slot, frame);
         frame_release(frame);
     }
 }
@@ -170,7 +170,7 @@ static void send_resync(struct node *node, struct subscription *subscription)
 {
     struct wire_message message = {.type = WIRE_RESYNC, .room = subscription->room_number};
     subscription->mode = SUBSCRIPTION_LOST;
-    session_send(node, subscription_client(node, subscription), &message);
+    client_send(node, subscription_client(node, subscription), &message);
 }
 
 /// Returns whether its cursor is in the ring.
@@ -188,7 +188,7 @@ void subscription_follow(struct node *node, struct subscription *subscription)
            client->state == CLIENT_READY) {
         struct frame *frame = room->ring[subscription->cursor++ % room->ring_capacity];
         if (frame->by != subscription->serial)
-            session_push(node, subscription->slot, frame);
+            client_push(node, subscription->slot, frame);
     }
 }
 
@@ -226,7 +226,7 @@ void subscription_flush(struct node *node, struct subscription *subscription)
         struct frame *point = fanout_point(node, room);
         if (point) {
             subscription->mode = SUBSCRIPTION_LIVE;
-            session_push(node, subscription->slot, point);
+            client_push(node, subscription->slot, point);
         }
     }
 }

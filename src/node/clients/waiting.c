@@ -4,7 +4,7 @@
 
 #include "node/basics/basics.h"
 #include "node/clients/acks.h"
-#include "node/clients/session.h"
+#include "node/clients/client.h"
 #include "node/clients/subscription.h"
 #include "node/storage/journal.h"
 
@@ -85,13 +85,13 @@ static void clear(struct waiting *waiting)
 static void tell_orphan(struct node *node, const struct waiting_orphan *orphan)
 {
     if (orphan->ref == WIRE_NONE) {
-        session_refuse(node, orphan->client, orphan->room, orphan->number, WIRE_AGENT_CONFLICT,
-                       NULL);
+        client_refuse(node, orphan->client, orphan->room, orphan->number, WIRE_AGENT_CONFLICT,
+                      NULL);
         return;
     }
     struct wire_message ack = {
         .type = WIRE_ACK, .room = WIRE_NONE, .level = 1, .number = orphan->ref};
-    session_send(node, orphan->client, &ack);
+    client_send(node, orphan->client, &ack);
 }
 
 void waiting_ack(struct node *node, uint64_t sequence, bool fenced)
@@ -117,25 +117,25 @@ static void refuse_lost(struct node *node, const struct subscription *subscripti
     struct client_id client = subscription_client(node, subscription);
     uint32_t lost = subscription->applied - subscription->durable;
     if (lost > LOST_NAMED_MAX) {
-        session_close(node, client, WIRE_INTERNAL);
+        client_close(node, client, WIRE_INTERNAL);
         return;
     }
     for (uint32_t i = 1; i <= lost; i++) {
-        session_refuse(node, client, subscription->room_number, subscription->durable + i, code,
-                       NULL);
+        client_refuse(node, client, subscription->room_number, subscription->durable + i, code,
+                      NULL);
     }
 }
 
 static void refuse_orphan(struct node *node, const struct waiting_orphan *orphan, uint32_t code)
 {
-    struct client *client = session_find(node, orphan->client);
+    struct client *client = client_find(node, orphan->client);
     struct subscription *subscription =
         client && orphan->ref == WIRE_NONE ? subscription_find(client, orphan->room) : NULL;
     if (subscription)
         subscription->aside_name = (struct weft_epoch){0}; // the copy was not written
-    session_error(
+    client_error(
         node, orphan->client,
-        &(struct session_error){
+        &(struct client_error){
             .room = orphan->room, .ref = orphan->ref, .number = orphan->number, .code = code});
 }
 

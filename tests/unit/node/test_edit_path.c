@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/clients/client.h"
 #include "node/clients/client_edit.h"
 #include "node/clients/fanout.h"
-#include "node/clients/session.h"
 #include "node/clients/waiting.h"
 #include "node/cluster/gossip.h"
 #include "node/rooms/edit.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Implements the table of clients, sending, closing and time-outs. session_frame.c handles messages
+// Implements the table of clients, sending, closing and time-outs. client_frame.c handles messages
 // of clients.
-#include "node/clients/session.h"
+#include "node/clients/client.h"
 
 #include <assert.h>
 #include <string.h>
@@ -87,7 +87,7 @@ static struct client_list *list_of(struct node *node, const struct client *clien
 
 // ------------------------------------------------------------------------------------------- table
 
-void session_init_all(struct node *node)
+void client_init_all(struct node *node)
 {
     struct client_list none = {NO_SLOT, NO_SLOT};
     node->clients.greeting = node->clients.ready = node->clients.blocked = none;
@@ -115,7 +115,7 @@ static bool grow_table(struct node *node, uint32_t slot)
     return true;
 }
 
-struct client *session_find(struct node *node, struct client_id id)
+struct client *client_find(struct node *node, struct client_id id)
 {
     if (id.slot >= node->clients.capacity)
         return NULL;
@@ -123,7 +123,7 @@ struct client *session_find(struct node *node, struct client_id id)
     return client->state != CLIENT_FREE && client->generation == id.generation ? client : NULL;
 }
 
-void session_opened(struct node *node, struct client_id id, bool trusted)
+void client_opened(struct node *node, struct client_id id, bool trusted)
 {
     node->metrics.client_connects++;
     if (id.slot >= node->limits.clients_max || !grow_table(node, id.slot)) {
@@ -139,17 +139,17 @@ void session_opened(struct node *node, struct client_id id, bool trusted)
     clients_append(node, &node->clients.greeting, id.slot);
     node->metrics.clients++;
     if (node->draining)
-        session_close(node, id, WIRE_DRAINING);
+        client_close(node, id, WIRE_DRAINING);
 }
 
-void session_ready(struct node *node, uint32_t slot)
+void client_ready(struct node *node, uint32_t slot)
 {
     clients_remove(node, &node->clients.greeting, slot);
     node->clients.table[slot].state = CLIENT_READY;
     clients_append(node, &node->clients.ready, slot);
 }
 
-void session_touch(struct node *node, uint32_t slot)
+void client_touch(struct node *node, uint32_t slot)
 {
     struct client *client = &node->clients.table[slot];
     client->seen_ms = patient_ms(node);
@@ -177,7 +177,7 @@ static void drop_backlog(struct node *node, struct client *client)
         frame_release(take_backlog(node, client));
 }
 
-void session_free(struct node *node, uint32_t slot)
+void client_free(struct node *node, uint32_t slot)
 {
     struct client *client = &node->clients.table[slot];
     drop_backlog(node, client);
@@ -190,9 +190,9 @@ void session_free(struct node *node, uint32_t slot)
     node->metrics.clients--;
 }
 
-void session_close(struct node *node, struct client_id id, uint32_t code)
+void client_close(struct node *node, struct client_id id, uint32_t code)
 {
-    struct client *client = session_find(node, id);
+    struct client *client = client_find(node, id);
     if (!client || client->state == CLIENT_CLOSING)
         return;
     clients_remove(node, list_of(node, client), id.slot);
@@ -210,7 +210,7 @@ void session_close(struct node *node, struct client_id id, uint32_t code)
 
 // ----------------------------------------------------------------------------------------- sending
 
-void session_push(struct node *node, uint32_t slot, struct frame *frame)
+void client_push(struct node *node, uint32_t slot, struct frame *frame)
 {
     struct client *client = &node->clients.table[slot];
     struct client_id id = {slot, client->generation};
@@ -225,12 +225,12 @@ static void keep(struct node *node, struct client_id id, struct client *client, 
 {
     if (client->backlog_bytes + frame->size > CLIENT_BACKLOG_BYTES) {
         node->metrics.limit_hits++;
-        session_close(node, id, WIRE_SLOW_CONSUMER);
+        client_close(node, id, WIRE_SLOW_CONSUMER);
         return;
     }
     struct backlog *last = node_alloc(node, sizeof(*last));
     if (!last) {
-        session_close(node, id, WIRE_INTERNAL);
+        client_close(node, id, WIRE_INTERNAL);
         return;
     }
     last->frame = frame_retain(frame);
@@ -242,32 +242,32 @@ static void keep(struct node *node, struct client_id id, struct client *client, 
     client->backlog_last = last;
 }
 
-/// Like session_send(). The caller keeps its reference to the frame.
+/// Like client_send(). The caller keeps its reference to the frame.
 static void send_frame(struct node *node, struct client_id id, struct frame *frame)
 {
-    struct client *client = session_find(node, id);
+    struct client *client = client_find(node, id);
     if (!client || client->state == CLIENT_CLOSING)
         return;
     if (client->blocked || client->backlog)
         keep(node, id, client, frame);
     else
-        session_push(node, id.slot, frame);
+        client_push(node, id.slot, frame);
 }
 
-void session_send(struct node *node, struct client_id id, const struct wire_message *message)
+void client_send(struct node *node, struct client_id id, const struct wire_message *message)
 {
-    if (!session_find(node, id))
+    if (!client_find(node, id))
         return;
     struct frame *frame = frame_of(node, message);
     if (!frame) {
-        session_close(node, id, WIRE_INTERNAL);
+        client_close(node, id, WIRE_INTERNAL);
         return;
     }
     send_frame(node, id, frame);
     frame_release(frame);
 }
 
-void session_error(struct node *node, struct client_id id, const struct session_error *error)
+void client_error(struct node *node, struct client_id id, const struct client_error *error)
 {
     struct wire_message message;
     memset(&message, 0, offsetof(struct wire_message, deltas));
@@ -279,22 +279,22 @@ void session_error(struct node *node, struct client_id id, const struct session_
     message.reason = span_of_text(wire_code_reason(error->code));
     message.detail = span_of_text(error->detail ? error->detail : "");
     node->metrics.client_errors++;
-    session_send(node, id, &message);
+    client_send(node, id, &message);
 }
 
-void session_refuse(struct node *node, struct client_id id, uint32_t room, uint32_t number,
-                    uint32_t code, const char *detail)
+void client_refuse(struct node *node, struct client_id id, uint32_t room, uint32_t number,
+                   uint32_t code, const char *detail)
 {
-    session_error(node, id, &(struct session_error){room, WIRE_NONE, number, code, detail});
+    client_error(node, id, &(struct client_error){room, WIRE_NONE, number, code, detail});
 }
 
-void session_resume(struct node *node, uint32_t slot)
+void client_resume(struct node *node, uint32_t slot)
 {
     struct client *client = &node->clients.table[slot];
     unblock(node, slot);
     while (client->backlog && !client->blocked) {
         struct frame *frame = take_backlog(node, client);
-        session_push(node, slot, frame);
+        client_push(node, slot, frame);
         frame_release(frame);
     }
 }
@@ -308,11 +308,11 @@ static void close_due(struct node *node, const struct client_list *list, uint64_
         const struct client *client = &node->clients.table[list->first];
         if (timeout_ms > 0 && patient_ms(node) < client->seen_ms + timeout_ms)
             return;
-        session_close(node, (struct client_id){list->first, client->generation}, code);
+        client_close(node, (struct client_id){list->first, client->generation}, code);
     }
 }
 
-uint32_t session_heartbeat(struct node *node)
+uint32_t client_heartbeat(struct node *node)
 {
     uint64_t ms = node->metrics.clients / CLIENT_HEARTBEATS_PER_MS;
     if (ms < CLIENT_HEARTBEAT_MS)
@@ -324,7 +324,7 @@ uint32_t session_heartbeat(struct node *node)
     return (uint32_t)ms;
 }
 
-void session_tick(struct node *node, uint64_t late_ms)
+void client_tick(struct node *node, uint64_t late_ms)
 {
     node->clients.late_ms += late_ms;
     if (node->draining && node->now_ms - node->drained_ms >= DRAIN_CLOSE_MS)
@@ -337,7 +337,7 @@ void session_tick(struct node *node, uint64_t late_ms)
         if (patient_ms(node) < client->blocked_ms + CLIENT_BLOCKED_MS)
             return;
         unblock(node, slot); // it is closing and accepts nothing more
-        session_close(node, (struct client_id){slot, client->generation}, WIRE_SLOW_CONSUMER);
+        client_close(node, (struct client_id){slot, client->generation}, WIRE_SLOW_CONSUMER);
     }
 }
 
@@ -359,7 +359,7 @@ static void tell_move(struct node *node, bool all)
     frame_release(frame);
 }
 
-void session_move(struct node *node, bool moving)
+void client_move(struct node *node, bool moving)
 {
     if (moving && (!node->clients.moving || node->now_ms - node->clients.moved_ms >= 1000)) {
         node->clients.moved_ms = node->now_ms;
@@ -368,12 +368,12 @@ void session_move(struct node *node, bool moving)
     node->clients.moving = moving;
 }
 
-void session_move_all(struct node *node)
+void client_move_all(struct node *node)
 {
     tell_move(node, true);
     while (node->clients.greeting.first != NO_SLOT) {
         uint32_t slot = node->clients.greeting.first;
-        session_close(node, (struct client_id){slot, node->clients.table[slot].generation},
-                      WIRE_DRAINING);
+        client_close(node, (struct client_id){slot, node->clients.table[slot].generation},
+                     WIRE_DRAINING);
     }
 }

@@ -12,11 +12,11 @@
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/queue.h"
+#include "node/clients/client.h"
 #include "node/clients/client_edit.h"
 #include "node/clients/fanout.h"
 #include "node/clients/presence.h"
 #include "node/clients/rights.h"
-#include "node/clients/session.h"
 #include "node/clients/subscription.h"
 #include "node/cluster/fetch.h"
 #include "node/cluster/spread.h"
@@ -28,22 +28,22 @@
 static void refuse_join(struct node *node, struct client_id id, uint32_t ref, uint32_t code,
                         const char *detail)
 {
-    session_error(
+    client_error(
         node, id,
-        &(struct session_error){
+        &(struct client_error){
             .room = WIRE_NONE, .ref = ref, .number = WIRE_NONE, .code = code, .detail = detail});
 }
 
 /// Keeps a message until the current group is on disk.
 static void defer(struct node *node, struct client_id id, struct span bytes)
 {
-    struct client *client = session_find(node, id);
+    struct client *client = client_find(node, id);
     struct queue_item item = {
         .kind = QUEUE_CLIENT, .client = id, .room_number = WIRE_NONE, .arrived_ms = node->now_ms};
     if (client->gather_bytes + bytes.size > node->limits.client_gather_bytes_max ||
         journal_defer(node, &item, bytes)) {
         node->metrics.limit_hits++;
-        session_close(node, id, WIRE_TOO_MANY);
+        client_close(node, id, WIRE_TOO_MANY);
         return;
     }
     client->gather_bytes += (uint32_t)bytes.size;
@@ -55,7 +55,7 @@ static void defer(struct node *node, struct client_id id, struct span bytes)
 /// @return Whether it may stay. If not, it was closed.
 static bool sign_in(struct node *node, struct client_id id, const struct wire_message *message)
 {
-    struct client *client = session_find(node, id);
+    struct client *client = client_find(node, id);
     struct audit_event event = {.event = "signed_in", .client = id, .result = "done"};
     if (!node->guard || client->principal)
         return true; // from the control socket
@@ -74,24 +74,24 @@ static bool sign_in(struct node *node, struct client_id id, const struct wire_me
     audit_tell_once(node, NULL, event, AUDIT_REFUSED_MS);
     if (verdict == VERDICT_EXPIRED)
         rights_tell_expired(node, id);
-    session_close(node, id, verdict == VERDICT_LATER ? WIRE_AUTH_UNAVAILABLE : WIRE_UNAUTHORIZED);
+    client_close(node, id, verdict == VERDICT_LATER ? WIRE_AUTH_UNAVAILABLE : WIRE_UNAUTHORIZED);
     return false;
 }
 
 static void hello(struct node *node, struct client_id id, const struct wire_message *message)
 {
-    struct client *client = session_find(node, id);
+    struct client *client = client_find(node, id);
     if (client->state != CLIENT_GREETING) {
-        session_close(node, id, WIRE_BAD_REQUEST);
+        client_close(node, id, WIRE_BAD_REQUEST);
         return;
     }
     if (message->version != WIRE_VERSION) {
-        session_close(node, id, WIRE_UPGRADE_REQUIRED);
+        client_close(node, id, WIRE_UPGRADE_REQUIRED);
         return;
     }
     if (!sign_in(node, id, message))
         return;
-    session_ready(node, id.slot);
+    client_ready(node, id.slot);
     client->who = presence_number(node, message->secret);
     client->connection = message->connection;
     if (node->clients.moving && message->connection > 1) // was told before, but found no other node
@@ -104,7 +104,7 @@ static void hello(struct node *node, struct client_id id, const struct wire_mess
         .version = WIRE_VERSION,
         .name = span_of_text(node->name),
         .incarnation = node->storage.incarnation,
-        .heartbeat_ms = session_heartbeat(node),
+        .heartbeat_ms = client_heartbeat(node),
         .limits = {.frame_bytes = node->limits.frame_bytes_max,
                    .document_bytes = node->limits.document_bytes_max,
                    .document_atoms = node->limits.document_atoms_max,
@@ -118,7 +118,7 @@ static void hello(struct node *node, struct client_id id, const struct wire_mess
         answer.person = (struct span){client->principal->person, PERSON_BYTES};
         answer.person_name = principal_claims(client->principal).name;
     }
-    session_send(node, id, &answer);
+    client_send(node, id, &answer);
 }
 
 // -------------------------------------------------------------------------------------------- JOIN
@@ -153,19 +153,19 @@ static void welcome_back(struct node *node, struct client_id id,
 {
     uint8_t token[TOKEN_BYTES];
     room_token(node, subscription->room, digest, token);
-    session_send(node, id,
-                 &(struct wire_message){.type = WIRE_JOINED,
-                                        .ref = ref,
-                                        .room = subscription->room_number,
-                                        .epoch = subscription->room->head.epoch,
-                                        .token = {token, sizeof(token)},
-                                        .presence = session_find(node, id)->who,
-                                        .right = node->guard ? subscription->right : 0});
-    session_send(node, id,
-                 &(struct wire_message){.type = WIRE_POINT,
-                                        .room = subscription->room_number,
-                                        .digest = *digest,
-                                        .token = {token, sizeof(token)}});
+    client_send(node, id,
+                &(struct wire_message){.type = WIRE_JOINED,
+                                       .ref = ref,
+                                       .room = subscription->room_number,
+                                       .epoch = subscription->room->head.epoch,
+                                       .token = {token, sizeof(token)},
+                                       .presence = client_find(node, id)->who,
+                                       .right = node->guard ? subscription->right : 0});
+    client_send(node, id,
+                &(struct wire_message){.type = WIRE_POINT,
+                                       .room = subscription->room_number,
+                                       .digest = *digest,
+                                       .token = {token, sizeof(token)}});
 }
 
 static void send_joined(struct node *node, struct client_id id,
@@ -176,18 +176,18 @@ static void send_joined(struct node *node, struct client_id id,
                                   .ref = ref,
                                   .room = subscription->room_number,
                                   .epoch = room->head.epoch,
-                                  .presence = session_find(node, id)->who,
+                                  .presence = client_find(node, id)->who,
                                   .right = node->guard ? subscription->right : 0};
     node->version.size = 0;
     if (weft_doc_version(&node->version, room->doc)) {
-        session_close(node, id, WIRE_INTERNAL);
+        client_close(node, id, WIRE_INTERNAL);
         return;
     }
     // Leave out a version that does not fit into a frame. The client then sends more than
     // necessary.
     if (node->version.size + 128 <= node->limits.frame_bytes_max)
         joined.vector = span_of_buffer(&node->version);
-    session_send(node, id, &joined);
+    client_send(node, id, &joined);
 }
 
 /// Returns whether a client with this token has exactly what the room has now.
@@ -202,7 +202,7 @@ static bool token_is_current(struct weft_digest *digest_out, const struct room *
 static void enter(struct node *node, struct client_id id, struct room *room,
                   const struct wire_message *message, enum right right)
 {
-    struct client *client = session_find(node, id);
+    struct client *client = client_find(node, id);
     struct subscription *subscription = subscription_find(client, room->number);
     if (!subscription && client->rooms >= node->limits.rooms_per_client_max) {
         node->metrics.limit_hits++;
@@ -289,7 +289,7 @@ static void join(struct node *node, struct client_id id, const struct wire_messa
 
 static void leave(struct node *node, struct client_id id, const struct wire_message *message)
 {
-    struct client *client = session_find(node, id);
+    struct client *client = client_find(node, id);
     struct subscription *subscription = subscription_find(client, message->room);
     if (subscription)
         subscription_destroy(node, subscription);
@@ -297,7 +297,7 @@ static void leave(struct node *node, struct client_id id, const struct wire_mess
 
 static void sync_room(struct node *node, struct client_id id, const struct wire_message *message)
 {
-    struct client *client = session_find(node, id);
+    struct client *client = client_find(node, id);
     struct subscription *subscription = subscription_find(client, message->room);
     if (!subscription)
         return; // it left, or an EPOCH is on its way
@@ -307,16 +307,16 @@ static void sync_room(struct node *node, struct client_id id, const struct wire_
                             ? WIRE_BAD_REQUEST
                         : subscription->room->health == ROOM_DAMAGED ? WIRE_QUARANTINED
                                                                      : WIRE_INTERNAL;
-        session_refuse(node, id, message->room, WIRE_NONE, code, NULL);
+        client_refuse(node, id, message->room, WIRE_NONE, code, NULL);
     }
 }
 
 static void pong(struct node *node, struct client_id id, const struct wire_message *message)
 {
     struct wire_message answer = {.type = WIRE_PONG, .n = message->n};
-    const struct client *client = session_find(node, id);
+    const struct client *client = client_find(node, id);
     if (!client->blocked)
-        session_send(node, id, &answer); // a client that reads nothing needs no answer
+        client_send(node, id, &answer); // a client that reads nothing needs no answer
 }
 
 // ------------------------------------------------------------------------------------------ frames
@@ -353,14 +353,14 @@ static void dispatch(struct node *node, struct client_id id, const struct wire_m
         rights_renew(node, id, message);
         break;
     default:
-        session_close(node, id, WIRE_BAD_REQUEST); // only nodes send this
+        client_close(node, id, WIRE_BAD_REQUEST); // only nodes send this
         break;
     }
 }
 
 static void take_frame(struct node *node, struct client_id id, struct span bytes)
 {
-    const struct client *client = session_find(node, id);
+    const struct client *client = client_find(node, id);
     struct wire_message message;
     if (!client || client->state == CLIENT_CLOSING)
         return;
@@ -371,11 +371,11 @@ static void take_frame(struct node *node, struct client_id id, struct span bytes
         return;
     }
     if (wire_decode(&message, bytes)) {
-        session_close(node, id, WIRE_BAD_REQUEST);
+        client_close(node, id, WIRE_BAD_REQUEST);
         return;
     }
     if (client->state == CLIENT_GREETING && message.type != WIRE_HELLO) {
-        session_close(node, id, WIRE_BAD_REQUEST);
+        client_close(node, id, WIRE_BAD_REQUEST);
         return;
     }
     if (client->expired && message.type != WIRE_AUTH && message.type != WIRE_PING)
@@ -383,16 +383,16 @@ static void take_frame(struct node *node, struct client_id id, struct span bytes
     dispatch(node, id, &message, bytes);
 }
 
-void session_frame(struct node *node, struct client_id id, struct span bytes)
+void client_frame(struct node *node, struct client_id id, struct span bytes)
 {
-    const struct client *client = session_find(node, id);
+    const struct client *client = client_find(node, id);
     if (!client || client->state == CLIENT_CLOSING)
         return;
     node->metrics.frames_received++;
-    session_touch(node, id.slot);
+    client_touch(node, id.slot);
     bool is_greeting = node->guard && client->state == CLIENT_GREETING;
     if (bytes.size > (is_greeting ? CLIENT_GREETING_BYTES : node->limits.frame_bytes_max))
-        session_close(node, id, WIRE_TOO_LARGE);
+        client_close(node, id, WIRE_TOO_LARGE);
     // Sends nothing before the incarnation is on disk, and keeps the order of messages.
     else if (!node->opened || (client->state == CLIENT_GREETING && client->gather_bytes > 0))
         defer(node, id, bytes);
@@ -400,9 +400,9 @@ void session_frame(struct node *node, struct client_id id, struct span bytes)
         take_frame(node, id, bytes);
 }
 
-void session_deferred(struct node *node, struct client_id id, struct span bytes)
+void client_deferred(struct node *node, struct client_id id, struct span bytes)
 {
-    struct client *client = session_find(node, id);
+    struct client *client = client_find(node, id);
     if (client) {
         client->gather_bytes -= (uint32_t)bytes.size;
         take_frame(node, id, bytes);
@@ -411,22 +411,22 @@ void session_deferred(struct node *node, struct client_id id, struct span bytes)
 
 // ---------------------------------------------------------------------------------- the connection
 
-void session_closed(struct node *node, struct client_id id)
+void client_closed(struct node *node, struct client_id id)
 {
-    const struct client *client = session_find(node, id);
+    const struct client *client = client_find(node, id);
     if (client) {
         while (client->subscriptions)
             subscription_destroy(node, client->subscriptions);
-        session_free(node, id.slot);
+        client_free(node, id.slot);
     }
 }
 
-void session_writable(struct node *node, struct client_id id)
+void client_writable(struct node *node, struct client_id id)
 {
-    const struct client *client = session_find(node, id);
+    const struct client *client = client_find(node, id);
     if (!client || client->state == CLIENT_CLOSING)
         return;
-    session_resume(node, id.slot);
+    client_resume(node, id.slot);
     struct subscription *subscription = client->subscriptions;
     while (subscription && !client->blocked) {
         subscription_flush(node, subscription);
@@ -434,10 +434,10 @@ void session_writable(struct node *node, struct client_id id)
     }
 }
 
-void session_finish_all(struct node *node)
+void client_finish_all(struct node *node)
 {
     for (uint32_t slot = 0; slot < node->clients.capacity; slot++)
-        session_closed(node, (struct client_id){slot, node->clients.table[slot].generation});
+        client_closed(node, (struct client_id){slot, node->clients.table[slot].generation});
     node_free(node, node->clients.table, node->clients.capacity * sizeof(*node->clients.table));
     node->clients.table = NULL;
     node->clients.capacity = 0;
