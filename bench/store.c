@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
-// What a durable group costs: latency and throughput of commits of 1 to 1,000 journal entries.
+// What a durable batch costs: latency and throughput of commits of 1 to 1,000 journal entries.
 //
 //   bench_store [DIR] [-o table|json]      DIR: on the disk to measure; default a directory in /tmp
 //
-// One row per group size and mode: `alone` commits a group when the one before it is told, as a
-// quiet node does; `pipelined` keeps STORE_GROUPS_MAX under way, as a busy one does.
+// One row per batch size and mode: `alone` commits a batch when the one before it is told, as a
+// quiet node does; `pipelined` keeps STORE_BATCHES_MAX under way, as a busy one does.
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,8 +18,8 @@ enum { EDIT_BYTES = 60, GROUPS_MAX = 2000 };
 
 struct row {
     const char *mode;
-    unsigned edits; // per group
-    unsigned groups;
+    unsigned edits; // per batch
+    unsigned batches;
     uint64_t p50_ns; // from commit() to told
     uint64_t p99_ns;
     double edits_per_second;
@@ -68,22 +68,22 @@ static struct row measure(struct store_lmdb *store, unsigned edits, unsigned und
     static uint64_t took[GROUPS_MAX];
     static uint64_t number;
     struct store *port = store_lmdb_port(store);
-    unsigned groups = edits >= 1000 ? GROUPS_MAX / 4 : GROUPS_MAX;
+    unsigned batches = edits >= 1000 ? GROUPS_MAX / 4 : GROUPS_MAX;
     unsigned told = 0;
     uint64_t staging_ns = 0;
     uint64_t used = port->space(port).used_bytes;
     uint64_t start = now_ns();
-    for (unsigned i = 0; i < groups; i++) {
+    for (unsigned i = 0; i < batches; i++) {
         uint64_t before = now_ns();
         stage(port, &number, edits);
         began[i] = now_ns();
         staging_ns += began[i] - before;
         port->commit(port);
-        while (i + 1 - told >= under_way || (i + 1 == groups && told < groups)) {
-            uint64_t group;
+        while (i + 1 - told >= under_way || (i + 1 == batches && told < batches)) {
+            uint64_t batch;
             enum weft_status status;
             store_lmdb_wait(store, 60000);
-            if (!store_lmdb_next(store, &group, &status) || status != WEFT_OK)
+            if (!store_lmdb_next(store, &batch, &status) || status != WEFT_OK)
                 fail("a group failed");
             took[told] = now_ns() - began[told];
             told++;
@@ -92,14 +92,14 @@ static struct row measure(struct store_lmdb *store, unsigned edits, unsigned und
     double seconds = (double)(now_ns() - start) / 1e9;
     struct store_lmdb_stats stats;
     store_lmdb_stats(store, &stats);
-    qsort(took, groups, sizeof(took[0]), compare_u64);
-    double total = (double)edits * groups;
+    qsort(took, batches, sizeof(took[0]), compare_u64);
+    double total = (double)edits * batches;
     return (struct row){
         .mode = under_way == 1 ? "alone" : "pipelined",
         .edits = edits,
-        .groups = groups,
-        .p50_ns = took[groups / 2],
-        .p99_ns = took[groups - 1 - groups / 100],
+        .batches = batches,
+        .p50_ns = took[batches / 2],
+        .p99_ns = took[batches - 1 - batches / 100],
         .edits_per_second = total / seconds,
         .stage_ns = (double)staging_ns / total,
         .file_bytes_per_edit = ((double)stats.used_bytes - (double)used) / total,
@@ -112,7 +112,7 @@ static void print(const struct row *row, bool json)
         printf("{\"bench\":\"store\",\"mode\":\"%s\",\"edits\":%u,\"groups\":%u,\"p50_ns\":%" PRIu64
                ",\"p99_ns\":%" PRIu64 ",\"edits_per_second\":%.0f,\"stage_ns\":%.1f,"
                "\"file_bytes_per_edit\":%.1f}\n",
-               row->mode, row->edits, row->groups, row->p50_ns, row->p99_ns, row->edits_per_second,
+               row->mode, row->edits, row->batches, row->p50_ns, row->p99_ns, row->edits_per_second,
                row->stage_ns, row->file_bytes_per_edit);
     else
         printf("%-10s %6u %8.2f %8.2f %12.0f %9.0f %10.0f\n", row->mode, row->edits,
@@ -138,7 +138,7 @@ int main(int argc, char **argv)
         printf("%-10s %6s %8s %8s %12s %9s %10s\n", "mode", "edits", "p50 ms", "p99 ms", "edits/s",
                "stage ns", "bytes/edit");
     static const unsigned sizes[] = {1, 10, 100, 1000};
-    for (unsigned under_way = 1; under_way <= STORE_GROUPS_MAX; under_way++) {
+    for (unsigned under_way = 1; under_way <= STORE_BATCHES_MAX; under_way++) {
         for (unsigned i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
             struct row row = measure(store, sizes[i], under_way);
             print(&row, json);

@@ -66,7 +66,7 @@ io_sources = files(
   'store/env.c',
   'store/file.c',
   'store/format.c',
-  'store/group.c',
+  'store/batch.c',
   'store/open.c',
   'store/record.c',
   'store/space.c',

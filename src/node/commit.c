@@ -22,7 +22,7 @@
 
 bool commit_is_idle(const struct node *node)
 {
-    return node->rooms.open.count == 0 && node->requests.pending.count == 0 &&
+    return node->rooms.pending.count == 0 && node->requests.pending.count == 0 &&
            waiting_is_empty(node);
 }
 
@@ -37,12 +37,12 @@ static bool may_wait(const struct node *node)
 
 void commit_begin(struct node *node)
 {
-    if (!node->storage.away && !(journal_is_empty(node) && commit_is_idle(node)) &&
+    if (!node->storage.inflight && !(journal_is_empty(node) && commit_is_idle(node)) &&
         !may_wait(node)) {
         journal_close(node);
         stage_closed(node);
         waiting_closed(node);
-        request_group_closed(node);
+        request_batch_closed(node);
     }
 }
 
@@ -68,21 +68,21 @@ static void show_room(struct node *node, struct room *room)
 
 static void succeed(struct node *node)
 {
-    struct group *group = node->storage.away;
-    uint64_t sequence = group->fenced ? 0 : group->own_sequence;
+    struct batch *batch = node->storage.inflight;
+    uint64_t sequence = batch->fenced ? 0 : batch->own_sequence;
     journal_on_disk(node);
     bool urgent = node->draining;
-    for (uint32_t i = 0; i < node->rooms.away.count; i++) {
-        urgent |= presence_elsewhere(node, node->rooms.away.items[i]);
-        show_room(node, node->rooms.away.items[i]);
+    for (uint32_t i = 0; i < node->rooms.inflight.count; i++) {
+        urgent |= presence_elsewhere(node, node->rooms.inflight.items[i]);
+        show_room(node, node->rooms.inflight.items[i]);
     }
-    waiting_ack(node, sequence, group->fenced);
+    waiting_ack(node, sequence, batch->fenced);
     acks_flush(node); // now, because merging and the edits that waited may take long
-    request_group_committed(node, sequence, group->fenced);
-    gossip_fresh(node, &group->fresh, urgent,
+    request_batch_committed(node, sequence, batch->fenced);
+    gossip_fresh(node, &batch->fresh, urgent,
                  !list_is_empty(&node->clients.awaiting) || node->requests.awaiting);
-    for (uint32_t i = 0; i < node->rooms.away.count; i++)
-        merge_room(node, node->rooms.away.items[i], false);
+    for (uint32_t i = 0; i < node->rooms.inflight.count; i++)
+        merge_room(node, node->rooms.inflight.items[i], false);
     stage_end(node);
     journal_end(node);
 }
@@ -108,7 +108,7 @@ static void take_back_rooms(struct node *node, const struct staged_rooms *staged
     }
 }
 
-/// Logs why the group failed.
+/// Logs why the batch failed.
 /// @return The error code for people who edited.
 static uint32_t tell_failure(struct node *node, enum weft_status status)
 {
@@ -121,31 +121,31 @@ static uint32_t tell_failure(struct node *node, enum weft_status status)
         code = WIRE_STORAGE_FULL;
     node->metrics.commits_failed++;
     node_log(node, NODE_LOG_ERROR, "commit_failed", "entries=%u reason=\"%s\" code=%u",
-             node->storage.away->entries + node->storage.open->entries, reason, code);
+             node->storage.inflight->entries + node->storage.pending->entries, reason, code);
     return code;
 }
 
-/// Handles the failure of the current group. Everything staged after it is lost too.
+/// Handles the failure of the current batch. Everything staged after it is lost too.
 static void fail(struct node *node, enum weft_status status)
 {
     uint32_t code = tell_failure(node, status);
     // Their lost edits must not be replaced by different ones with the same numbers.
     authors_forget(node);
     uint64_t first = journal_take_back(node);
-    take_back_rooms(node, &node->rooms.away, first);
-    take_back_rooms(node, &node->rooms.open, first);
+    take_back_rooms(node, &node->rooms.inflight, first);
+    take_back_rooms(node, &node->rooms.pending, first);
     waiting_refuse(node, code);
-    request_group_failed(node, code);
+    request_batch_failed(node, code);
     stage_end_both(node);
     journal_end_both(node);
 }
 
 void commit_done(struct node *node, uint64_t number, enum weft_status status)
 {
-    const struct group *group = node->storage.away;
-    if (!group || group->number != number)
-        node_log(node, NODE_LOG_ERROR, "commit_unknown", "group=%llu", (unsigned long long)number);
-    else if (status == WEFT_OK && !group->failed)
+    const struct batch *batch = node->storage.inflight;
+    if (!batch || batch->number != number)
+        node_log(node, NODE_LOG_ERROR, "commit_unknown", "batch=%llu", (unsigned long long)number);
+    else if (status == WEFT_OK && !batch->failed)
         succeed(node);
     else
         fail(node, status ? status : WEFT_NO_MEMORY);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Groups of edits: closed at the end of a turn. When the store reports success, they are shown,
+// Batches of edits: closed at the end of a turn. When the store reports success, they are shown,
 // acked and broadcast; otherwise they are undone. Each floor does its own part; this file sets the
 // order. Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_COMMIT_H
@@ -7,12 +7,12 @@
 
 #include "node/state.h"
 
-/// Returns whether nothing waits for the open group.
+/// Returns whether nothing waits for the pending batch.
 bool commit_is_idle(const struct node *node);
-/// Closes the open group and starts to write it to disk, unless it is empty or another one is in
+/// Closes the pending batch and starts to write it to disk, unless it is empty or another one is in
 /// progress.
 void commit_begin(struct node *node);
-/// Handles the store's answer: the group is on disk, or failed.
+/// Handles the store's answer: the batch is on disk, or failed.
 void commit_done(struct node *node, uint64_t number, enum weft_status status);
 
 #endif

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// All limits of a node, with units and reasons. An operator can change the first group, the
+// All limits of a node, with units and reasons. An operator can change the first batch, the
 // defaults of struct node_limits; the others are fixed. Includes nothing.
 #ifndef WEFT_NODE_LIMITS_H
 #define WEFT_NODE_LIMITS_H
@@ -75,9 +75,9 @@
 // merging writes.
 #define ROOM_MERGE_BYTES (64U << 10)
 #define ROOM_MERGE_SHARE 2U
-// Once a group has this much of snapshots, other documents are merged with their next edit, or when
+// Once a batch has this much of snapshots, other documents are merged with their next edit, or when
 // the journal is pruned.
-#define GROUP_MERGE_BYTES (256U << 10)
+#define BATCH_CHECKPOINT_BYTES (256U << 10)
 // A document that leaves memory is merged if its unmerged journal is larger.
 #define ROOM_EVICT_MERGE_BYTES (4U << 10)
 #define ROOM_SHARE_BYTES_MIN (1U << 20) // memory that every document may use
@@ -88,10 +88,10 @@
 #define DEFERRED_BYTES_MAX (16U << 20) // reads of all clients that wait for a commit
 #define GATHER_BYTES_MAX (64U << 20)   // edits of all clients that wait for a commit
 #define RECOVERY_RECORD_BYTES 256U     // roughly what a part needs in addition to its delta
-// Beyond max_recovery_bytes, documents are divided into this many groups by hash. Each group may
+// Beyond max_recovery_bytes, documents are divided into this many batches by hash. Each batch may
 // still add an equal share of max_recovery_bytes.
 #define RECOVERY_SHARES 1024U
-#define RECOVERY_REMOVED_MAX 4096U         // parts of a copy deleted with one group
+#define RECOVERY_REMOVED_MAX 4096U         // parts of a copy deleted with one batch
 #define RECOVERY_READ_BYTES (256ULL << 20) // largest copy that HTTP reads, and the memory for it
 #define TIMES_PER_ENTRY 2048U              // steps in one journal entry: 40 KB at most
 // Whole documents are stored in parts of this size, each in a row of pages.

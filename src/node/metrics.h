@@ -51,7 +51,7 @@ struct node_metrics {
     uint64_t deferred_bytes;
     uint64_t journal_bytes;
     uint64_t journal_entries;
-    uint64_t commit_age_ms;   // age of the group that is being written; 0: none
+    uint64_t commit_age_ms;   // age of the batch that is being written; 0: none
     uint64_t presence_people; // people shown in this node's rooms
     // counters
     uint64_t client_connects;

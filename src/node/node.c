@@ -246,7 +246,7 @@ bool node_drained(const struct node *node)
 {
     if (node->store->health(node->store) == STORE_BROKEN)
         return node->draining; // nothing more can reach the disk
-    return node->draining && !node->storage.away && node->storage.gather.count == 0 &&
+    return node->draining && !node->storage.inflight && node->storage.gather.count == 0 &&
            node->storage.deferred.count == 0 && commit_is_idle(node) && journal_is_empty(node) &&
            node->cluster.fresh.size == 0;
 }

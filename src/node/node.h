@@ -6,7 +6,7 @@
 //   request        -->                                         transport.send/respond/broadcast/pull
 //   peer message   -->    gossip -> room -> doc -> journal
 //   committed      -->    fan-out, acks, deferred reads
-//   turn           -->    closes the group of edits that this turn of the loop brought
+//   turn           -->    closes the batch of edits that this turn of the loop brought
 //   tick           -->    heartbeats, timeouts, merging, eviction
 //
 // docs/internals/architecture.md follows an edit through the node. May include: base/, codec/,
@@ -107,7 +107,7 @@ enum node_event_kind {
     NODE_PEER_DOWN,        // pipe
     NODE_PULL_ASKED,       // answer, bytes
     NODE_PULL_REPLY,       // ticket, status, bytes
-    NODE_COMMITTED,        // group, status
+    NODE_COMMITTED,        // batch, status
     NODE_TURN,             // every event that was ready has been handled
     NODE_TICK,             // about every 100 ms; late_ms
 };
@@ -184,7 +184,7 @@ struct node_event {
     struct span bytes; // borrowed for the step
     const struct request_params *params;
     uint64_t ticket;
-    uint64_t group;
+    uint64_t batch;
     uint64_t late_ms; // NODE_TICK: how late the tick is
     enum weft_status status;
     bool trusted; // from the control socket: may do everything

@@ -58,7 +58,7 @@ enum store_table {
 /// Whether a store accepts writes.
 enum store_health {
     STORE_WRITABLE,
-    STORE_FULL,   // the disk or the map is full; only groups that free space are accepted
+    STORE_FULL,   // the disk or the map is full; only batches that free space are accepted
     STORE_BROKEN, // EIO or a failed sync: this process never writes to the store again
 };
 
@@ -73,28 +73,28 @@ struct store_space {
 
 /// A durable, transactional store.
 ///
-/// Writes are staged in an open group. commit() closes the group and passes it to the store's own
+/// Writes are staged in a pending batch. commit() closes the batch and passes it to the store's own
 /// thread. That thread writes all of it or nothing, syncs the disk, and reports the result as a
-/// NODE_COMMITTED event with the group's number. Groups are committed in order. If one fails, all
-/// groups submitted after it fail too, each with its own event, and staging starts over. At most
-/// STORE_GROUPS_MAX groups are in progress. Reads see what was committed when the view was taken,
+/// NODE_COMMITTED event with the batch's number. Batches are committed in order. If one fails, all
+/// batches submitted after it fail too, each with its own event, and staging starts over. At most
+/// STORE_BATCHES_MAX batches are in progress. Reads see what was committed when the view was taken,
 /// never what is staged.
 struct store {
     /// Stages a write. The bytes are copied.
-    /// @return WEFT_OK, or WEFT_NO_MEMORY: the whole open group is then lost, and commit() will
+    /// @return WEFT_OK, or WEFT_NO_MEMORY: the whole pending batch is then lost, and commit() will
     /// report that.
     enum weft_status (*put)(struct store *self, enum store_table table, struct span key,
                             struct span value);
     /// Stages a removal. Removing a missing key is no error.
     enum weft_status (*remove)(struct store *self, enum store_table table, struct span key);
-    /// Gives up the open group: commit() will report it as WEFT_NO_MEMORY.
+    /// Gives up the pending batch: commit() will report it as WEFT_NO_MEMORY.
     void (*doom)(struct store *self);
-    /// Marks the open group as one that frees space. It may use the space that the store reserves
-    /// for this; while the store is full, only such groups are written.
+    /// Marks the pending batch as one that frees space. It may use the space that the store
+    /// reserves for this; while the store is full, only such batches are written.
     void (*frees)(struct store *self);
-    /// Returns the number of bytes staged in the open group.
+    /// Returns the number of bytes staged in the pending batch.
     size_t (*staged)(struct store *self);
-    /// Closes the open group and starts to write it to disk.
+    /// Closes the pending batch and starts to write it to disk.
     /// @return its number, counting from 1.
     uint64_t (*commit)(struct store *self);
 
@@ -125,7 +125,7 @@ struct store {
     struct store_space (*space)(struct store *self);
 };
 
-#define STORE_GROUPS_MAX 2
+#define STORE_BATCHES_MAX 2
 
 // ------------------------------------------------------------------------------------------- links
 

@@ -181,12 +181,12 @@ static void committed(struct node *node, const struct node_event *event)
 {
     replicas_end_turn(node);
     cluster_id_committed(node, event->status);
-    commit_done(node, event->group, event->status);
+    commit_done(node, event->batch, event->status);
     act_on_marks(node);
     node->opened = true;
     cluster_id_check(node);
     work_off(node, false);
-    if (!node->storage.away)
+    if (!node->storage.inflight)
         work_off(node, true);
 }
 

@@ -22,10 +22,10 @@ struct store_lmdb *open_bounded(const char *path, uint64_t map_bytes_max)
 
 enum weft_status settle(struct store_lmdb *store)
 {
-    uint64_t group;
+    uint64_t batch;
     enum weft_status status;
     cr_assert(store_lmdb_wait(store, 20000));
-    cr_assert(store_lmdb_next(store, &group, &status));
+    cr_assert(store_lmdb_next(store, &batch, &status));
     return status;
 }
 

@@ -10,9 +10,9 @@ extern char store_error[STORE_LMDB_ERROR_BYTES]; // of the last call that failed
 
 /// Opens a store whose map begins small.
 struct store_lmdb *open_bounded(const char *path, uint64_t map_bytes_max);
-/// Waits for the next outcome of a group.
+/// Waits for the next outcome of a batch.
 enum weft_status settle(struct store_lmdb *store);
-/// Commits the open group and waits for its outcome.
+/// Commits the pending batch and waits for its outcome.
 enum weft_status commit(struct store_lmdb *store);
 void wait_until_writable(struct store_lmdb *store);
 

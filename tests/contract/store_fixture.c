@@ -36,8 +36,8 @@ bool store_has(struct store *store, enum store_table table, const char *key, con
 
 void store_fixture_commit(struct store_fixture *self)
 {
-    uint64_t group = self->store->commit(self->store);
-    cr_assert_eq(self->settle(self, group), WEFT_OK);
+    uint64_t batch = self->store->commit(self->store);
+    cr_assert_eq(self->settle(self, batch), WEFT_OK);
 }
 
 // ------------------------------------------------------------------------------------- directories
@@ -73,15 +73,15 @@ static void lmdb_open(struct store_fixture *self)
     self->store = store_lmdb_port(self->lmdb);
 }
 
-static enum weft_status lmdb_settle(struct store_fixture *self, uint64_t group)
+static enum weft_status lmdb_settle(struct store_fixture *self, uint64_t batch)
 {
     uint64_t found;
     enum weft_status status;
     cr_assert(store_lmdb_wait(self->lmdb, 20000), "group %llu did not complete",
-              (unsigned long long)group);
+              (unsigned long long)batch);
     cr_assert(store_lmdb_next(self->lmdb, &found, &status));
-    cr_assert_eq(found, group, "group %llu completed before group %llu", (unsigned long long)found,
-                 (unsigned long long)group);
+    cr_assert_eq(found, batch, "group %llu completed before group %llu", (unsigned long long)found,
+                 (unsigned long long)batch);
     return status;
 }
 
@@ -139,7 +139,7 @@ static void lmdb_close(struct store_fixture *self)
 
 // --------------------------------------------------------------------------------------- simulated
 
-static enum weft_status sim_settle(struct store_fixture *self, uint64_t group)
+static enum weft_status sim_settle(struct store_fixture *self, uint64_t batch)
 {
     uint64_t found;
     enum weft_status status;
@@ -147,7 +147,7 @@ static enum weft_status sim_settle(struct store_fixture *self, uint64_t group)
         cr_assert(sim_store_sync(self->sim));
         cr_assert(sim_store_next(self->sim, &found, &status));
     }
-    cr_assert_eq(found, group);
+    cr_assert_eq(found, batch);
     return status;
 }
 

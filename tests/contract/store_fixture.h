@@ -15,11 +15,11 @@
 struct store_fixture {
     const char *name;
     struct store *store; // the port; changes with reopen()
-    /// The next outcome of a group, waited for. Fails the test if none comes.
-    enum weft_status (*settle)(struct store_fixture *self, uint64_t group);
+    /// The next outcome of a batch, waited for. Fails the test if none comes.
+    enum weft_status (*settle)(struct store_fixture *self, uint64_t batch);
     /// Waits until `count` outcomes are there, without taking them.
     void (*finish)(struct store_fixture *self, unsigned count);
-    /// Makes the open group one that finds no space; `recover` gives space again and waits until
+    /// Makes the pending batch one that finds no space; `recover` gives space again and waits until
     /// the store is writable.
     void (*doom)(struct store_fixture *self);
     void (*recover)(struct store_fixture *self);
@@ -44,7 +44,7 @@ struct span text_span(const char *text);
 void store_put(struct store *store, enum store_table table, const char *key, const char *value);
 /// Does a view see this value (NULL: no record)?
 bool store_has(struct store *store, enum store_table table, const char *key, const char *value);
-/// Commits the open group and expects success.
+/// Commits the pending batch and expects success.
 void store_fixture_commit(struct store_fixture *self);
 
 /// A fresh directory below $TMPDIR or /tmp.

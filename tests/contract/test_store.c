@@ -186,19 +186,19 @@ Test(store, completes_groups_in_order_two_at_a_time)
         struct store *s = f.store;
         char text[32];
         for (unsigned i = 0; i < 20; i++) {
-            uint64_t groups[STORE_GROUPS_MAX];
-            for (unsigned j = 0; j < STORE_GROUPS_MAX; j++) {
+            uint64_t batches[STORE_BATCHES_MAX];
+            for (unsigned j = 0; j < STORE_BATCHES_MAX; j++) {
                 snprintf(text, sizeof(text), "%u.%u", i, j);
                 store_put(s, STORE_META, "which", text);
-                groups[j] = s->commit(s);
-                cr_assert_eq(groups[j], (uint64_t)i * STORE_GROUPS_MAX + j + 1, "%s", f.name);
+                batches[j] = s->commit(s);
+                cr_assert_eq(batches[j], (uint64_t)i * STORE_BATCHES_MAX + j + 1, "%s", f.name);
             }
-            for (unsigned j = 0; j < STORE_GROUPS_MAX; j++)
-                cr_assert_eq(f.settle(&f, groups[j]), WEFT_OK);
+            for (unsigned j = 0; j < STORE_BATCHES_MAX; j++)
+                cr_assert_eq(f.settle(&f, batches[j]), WEFT_OK);
             cr_assert(store_has(s, STORE_META, "which", text), "%s", f.name);
             s->release(s);
         }
-        // A group of nothing is one all the same.
+        // A batch of nothing is one all the same.
         store_fixture_commit(&f);
     }
 }
@@ -225,7 +225,7 @@ Test(store, a_failed_group_writes_nothing_and_fails_later_groups)
         f.recover(&f);
         cr_expect_eq(s->health(s), STORE_WRITABLE, "%s", f.name);
 
-        // What was staged when the failure was told fails with its group.
+        // What was staged when the failure was told fails with its batch.
         store_put(s, STORE_META, "d", "staged with it");
         uint64_t staged = s->commit(s);
         cr_expect_eq(f.settle(&f, staged), WEFT_LIMIT, "%s", f.name);
@@ -441,9 +441,9 @@ Test(store, a_simulated_crash_forgets_what_was_not_synced)
     struct sim_store *copy;
     cr_assert_eq(sim_store_clone(&copy, sim, &options), WEFT_OK);
     sim_store_crash(sim);
-    uint64_t group;
+    uint64_t batch;
     enum weft_status status;
-    cr_expect_not(sim_store_next(sim, &group, &status));
+    cr_expect_not(sim_store_next(sim, &batch, &status));
     cr_expect_eq(sim_store_pending(sim), 0);
     store_put(s, STORE_META, "d", "new life");
     cr_expect_eq(s->commit(s), 1);
@@ -470,12 +470,12 @@ Test(store, a_broken_simulated_store_stays_broken_until_it_is_reopened)
     struct store *s = sim_store_port(sim);
     sim_store_fail_next(sim, WEFT_STORAGE);
     for (unsigned i = 0; i < 3; i++) {
-        uint64_t group;
+        uint64_t batch;
         enum weft_status status;
         store_put(s, STORE_META, "a", "1");
         s->commit(s);
         cr_assert(sim_store_sync(sim));
-        cr_assert(sim_store_next(sim, &group, &status));
+        cr_assert(sim_store_next(sim, &batch, &status));
         cr_expect_eq(status, WEFT_STORAGE);
         cr_expect_eq(s->health(s), STORE_BROKEN);
     }

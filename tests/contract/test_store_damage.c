@@ -431,7 +431,7 @@ Test(store_damage, a_truncated_file_is_refused_before_it_is_mapped)
 
 Test(store_damage, a_file_that_lacks_only_its_unused_tail_is_valid)
 {
-    // A group that takes pages at the end of the file and gives them back never writes them.
+    // A batch that takes pages at the end of the file and gives them back never writes them.
     char path[64];
     char name[96];
     temporary_directory(path);

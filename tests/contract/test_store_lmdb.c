@@ -16,20 +16,20 @@
 
 Test(store_lmdb, the_map_grows_during_commits_and_reads)
 {
-    enum { groups = 300, value_bytes = 100 * 1000 };
+    enum { batches = 300, value_bytes = 100 * 1000 };
     char path[64];
     temporary_directory(path);
     struct store_lmdb *store = open_bounded(path, 256 << 20);
     struct store *port = store_lmdb_port(store);
     uint64_t told = 0;
-    for (uint64_t n = 1; n <= groups; n++) {
+    for (uint64_t n = 1; n <= batches; n++) {
         stage_numbered(port, n, value_bytes);
         port->commit(port);
         // The loop reads while the store thread may be waiting to grow.
         cr_assert(told == 0 || has_numbered(port, told, value_bytes), "record %llu",
                   (unsigned long long)told);
         port->release(port);
-        while (n - told >= STORE_GROUPS_MAX || (n == groups && told < n)) {
+        while (n - told >= STORE_BATCHES_MAX || (n == batches && told < n)) {
             cr_assert_eq(settle(store), WEFT_OK);
             told++;
         }
@@ -37,10 +37,10 @@ Test(store_lmdb, the_map_grows_during_commits_and_reads)
     struct store_lmdb_stats stats;
     store_lmdb_stats(store, &stats);
     cr_expect_geq(stats.map_growths, 6);
-    cr_expect_eq(stats.groups_committed, groups);
+    cr_expect_eq(stats.batches_committed, batches);
     cr_expect_geq(stats.map_bytes, stats.file_bytes);
-    cr_expect_geq(stats.file_bytes, (uint64_t)groups * value_bytes);
-    for (uint64_t n = 1; n <= groups; n++)
+    cr_expect_geq(stats.file_bytes, (uint64_t)batches * value_bytes);
+    for (uint64_t n = 1; n <= batches; n++)
         cr_assert(has_numbered(port, n, value_bytes));
     port->release(port);
     store_lmdb_close(store);
@@ -131,7 +131,7 @@ static uint64_t fill_up(struct store_lmdb *store)
     return count;
 }
 
-/// In groups that make room, until there is enough.
+/// In batches that make room, until there is enough.
 static void make_room(struct store_lmdb *store, uint64_t count)
 {
     struct store *port = store_lmdb_port(store);

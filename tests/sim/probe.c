@@ -75,14 +75,14 @@ static uint64_t clock_ms(struct clock *self)
 
 static void round_of_events(struct probe *probe)
 {
-    uint64_t group;
+    uint64_t batch;
     enum weft_status status;
     probe->now_ms += ROUND_MS;
     while (sim_store_sync(probe->store))
         continue;
-    while (sim_store_next(probe->store, &group, &status))
+    while (sim_store_next(probe->store, &batch, &status))
         node_step(probe->node,
-                  &(struct node_event){.kind = NODE_COMMITTED, .group = group, .status = status});
+                  &(struct node_event){.kind = NODE_COMMITTED, .batch = batch, .status = status});
     node_step(probe->node, &(struct node_event){.kind = NODE_TICK});
     node_step(probe->node, &(struct node_event){.kind = NODE_TURN});
 }

@@ -38,18 +38,18 @@ static void tell(void *context, uint64_t serial, uint64_t b, void *owned)
 {
     struct sim_node *node = context;
     struct sim_disk *disk = find_disk(node, serial);
-    uint64_t group;
+    uint64_t batch;
     enum weft_status status;
     (void)b;
     (void)owned;
     if (disk == NULL || sim_node_defer(node, tell, context, serial, 0, NULL))
         return;
-    while (sim_store_next(disk->store, &group, &status)) {
+    while (sim_store_next(disk->store, &batch, &status)) {
         if (status != WEFT_OK)
             world_note(world_of(disk), "n%u: group %llu fails: %s", node->slot,
-                       (unsigned long long)group, weft_status_text(status));
+                       (unsigned long long)batch, weft_status_text(status));
         sim_node_step(
-            node, &(struct node_event){.kind = NODE_COMMITTED, .group = group, .status = status});
+            node, &(struct node_event){.kind = NODE_COMMITTED, .batch = batch, .status = status});
     }
 }
 
@@ -81,10 +81,10 @@ static void sync_group(void *context, uint64_t serial, uint64_t b, void *owned)
         plan_sync(disk);
 }
 
-static void committed(void *context, uint64_t group)
+static void committed(void *context, uint64_t batch)
 {
     struct sim_disk *disk = context;
-    (void)group;
+    (void)batch;
     if (!disk->syncing)
         plan_sync(disk);
 }

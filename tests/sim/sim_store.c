@@ -12,7 +12,7 @@
 
 enum {
     KEY_BYTES_MAX = 511,
-    SIM_GROUP_SLOTS = STORE_GROUPS_MAX + 1,
+    SIM_GROUP_SLOTS = STORE_BATCHES_MAX + 1,
 };
 
 struct record {
@@ -47,7 +47,7 @@ struct sim_group {
 };
 
 struct completion {
-    uint64_t group;
+    uint64_t batch;
     enum weft_status status;
     bool first; // failed by itself, not because of one before it
 };
@@ -55,7 +55,7 @@ struct completion {
 struct sim_store {
     struct store port; // first: a pointer to it is one to the store
     struct weft_allocator allocator;
-    void (*committed)(void *context, uint64_t group);
+    void (*committed)(void *context, uint64_t batch);
     void *context;
 
     struct table durable[STORE_TABLE_COUNT];
@@ -64,14 +64,14 @@ struct sim_store {
     bool view_open;
     bool view_frozen;
 
-    struct sim_group groups[SIM_GROUP_SLOTS]; // the open one, then those under way, oldest first
+    struct sim_group batches[SIM_GROUP_SLOTS]; // the open one, then those under way, oldest first
     unsigned pending;
-    struct completion completions[STORE_GROUPS_MAX];
+    struct completion completions[STORE_BATCHES_MAX];
     unsigned completion_count;
-    uint64_t group_last;
-    uint64_t group_told;
-    enum weft_status failing; // a group failed and the node was not told yet
-    uint64_t fail_through;    // groups up to this number fail after one that was told
+    uint64_t batch_last;
+    uint64_t batch_reported;
+    enum weft_status failing; // a batch failed and the node was not told yet
+    uint64_t fail_through;    // batches up to this number fail after one that was told
     enum weft_status fail_status;
 
     enum weft_status fail_next;
@@ -232,39 +232,39 @@ static enum weft_status table_copy(struct sim_store *store, struct table *to,
 
 // ----------------------------------------------------------------------------------------- staging
 
-static void group_reset(struct sim_store *store, struct sim_group *group)
+static void group_reset(struct sim_store *store, struct sim_group *batch)
 {
-    for (size_t i = 0; i < group->count; i++)
-        record_drop(store, group->edits[i].record);
-    *group = (struct sim_group){.edits = group->edits, .capacity = group->capacity};
+    for (size_t i = 0; i < batch->count; i++)
+        record_drop(store, batch->edits[i].record);
+    *batch = (struct sim_group){.edits = batch->edits, .capacity = batch->capacity};
 }
 
-static void group_finish(struct sim_store *store, struct sim_group *group)
+static void group_finish(struct sim_store *store, struct sim_group *batch)
 {
-    group_reset(store, group);
-    if (group->edits != NULL)
-        resize(store, group->edits, group->capacity * sizeof(group->edits[0]), 0);
-    *group = (struct sim_group){0};
+    group_reset(store, batch);
+    if (batch->edits != NULL)
+        resize(store, batch->edits, batch->capacity * sizeof(batch->edits[0]), 0);
+    *batch = (struct sim_group){0};
 }
 
-static enum weft_status group_add(struct sim_store *store, struct sim_group *group,
+static enum weft_status group_add(struct sim_store *store, struct sim_group *batch,
                                   struct edit edit)
 {
     if (edit.record == NULL)
         return WEFT_NO_MEMORY;
-    if (group->count == group->capacity) {
-        size_t capacity = group->capacity > 0 ? 2 * group->capacity : 16;
-        struct edit *edits = resize(store, group->edits, group->capacity * sizeof(edits[0]),
+    if (batch->count == batch->capacity) {
+        size_t capacity = batch->capacity > 0 ? 2 * batch->capacity : 16;
+        struct edit *edits = resize(store, batch->edits, batch->capacity * sizeof(edits[0]),
                                     capacity * sizeof(edits[0]));
         if (edits == NULL) {
             record_drop(store, edit.record);
             return WEFT_NO_MEMORY;
         }
-        group->edits = edits;
-        group->capacity = capacity;
+        batch->edits = edits;
+        batch->capacity = capacity;
     }
-    group->edits[group->count++] = edit;
-    group->payload += (size_t)edit.record->key_size + edit.record->value_size;
+    batch->edits[batch->count++] = edit;
+    batch->payload += (size_t)edit.record->key_size + edit.record->value_size;
     return WEFT_OK;
 }
 
@@ -273,7 +273,7 @@ static enum weft_status stage(struct sim_store *store, enum store_table table, b
 {
     assert(table < STORE_TABLE_COUNT);
     assert(key.size > 0 && key.size <= KEY_BYTES_MAX);
-    struct sim_group *open = &store->groups[0];
+    struct sim_group *open = &store->batches[0];
     if (open->doomed == WEFT_NO_MEMORY)
         return WEFT_NO_MEMORY;
     struct edit edit = {table, removes, record_create(store, key, value)};
@@ -296,31 +296,31 @@ static enum weft_status port_remove(struct store *port, enum store_table table, 
 
 static void port_doom(struct store *port)
 {
-    self_of(port)->groups[0].doomed = WEFT_NO_MEMORY;
+    self_of(port)->batches[0].doomed = WEFT_NO_MEMORY;
 }
 
 static void port_frees(struct store *port)
 {
-    self_of(port)->groups[0].frees = true;
+    self_of(port)->batches[0].frees = true;
 }
 
 static size_t port_staged(struct store *port)
 {
-    return self_of(port)->groups[0].payload;
+    return self_of(port)->batches[0].payload;
 }
 
 static uint64_t port_commit(struct store *port)
 {
     struct sim_store *store = self_of(port);
-    assert(store->group_last - store->group_told < STORE_GROUPS_MAX);
-    struct sim_group *open = &store->groups[0];
-    open->number = ++store->group_last;
-    // The open group goes behind those under way; the unused slot becomes the open one.
+    assert(store->batch_last - store->batch_reported < STORE_BATCHES_MAX);
+    struct sim_group *open = &store->batches[0];
+    open->number = ++store->batch_last;
+    // The pending batch goes behind those under way; the unused slot becomes the open one.
     unsigned behind = ++store->pending;
-    struct sim_group spare = store->groups[behind];
-    store->groups[behind] = *open;
+    struct sim_group spare = store->batches[behind];
+    store->batches[behind] = *open;
     *open = spare;
-    uint64_t number = store->group_last;
+    uint64_t number = store->batch_last;
     if (store->committed != NULL)
         store->committed(store->context, number);
     return number;
@@ -374,25 +374,25 @@ static void edit_apply(struct sim_store *store, struct edit *edit)
 }
 
 /// All or nothing: what can fail comes first.
-static enum weft_status group_apply(struct sim_store *store, struct sim_group *group)
+static enum weft_status group_apply(struct sim_store *store, struct sim_group *batch)
 {
     size_t extra[STORE_TABLE_COUNT] = {0};
     enum weft_status status = freeze(store);
-    for (size_t i = 0; i < group->count; i++)
-        extra[group->edits[i].table]++;
+    for (size_t i = 0; i < batch->count; i++)
+        extra[batch->edits[i].table]++;
     for (unsigned i = 0; i < STORE_TABLE_COUNT && status == WEFT_OK; i++)
         if (extra[i] > 0)
             status = table_reserve(store, &store->durable[i], extra[i]);
-    for (size_t i = 0; i < group->count && status == WEFT_OK; i++)
-        edit_apply(store, &group->edits[i]);
+    for (size_t i = 0; i < batch->count && status == WEFT_OK; i++)
+        edit_apply(store, &batch->edits[i]);
     return status;
 }
 
-/// The outcome of a group that nothing before it dooms.
-static enum weft_status group_sync(struct sim_store *store, struct sim_group *group)
+/// The outcome of a batch that nothing before it dooms.
+static enum weft_status group_sync(struct sim_store *store, struct sim_group *batch)
 {
-    if (group->doomed != WEFT_OK)
-        return group->doomed;
+    if (batch->doomed != WEFT_OK)
+        return batch->doomed;
     if (store->health == STORE_BROKEN)
         return WEFT_STORAGE;
     if (store->fail_next != WEFT_OK) {
@@ -402,41 +402,41 @@ static enum weft_status group_sync(struct sim_store *store, struct sim_group *gr
             store->health = STORE_BROKEN;
         return status;
     }
-    if (group->count == 0)
+    if (batch->count == 0)
         return WEFT_OK;
-    if (store->full && !group->frees) {
+    if (store->full && !batch->frees) {
         store->health = STORE_FULL;
         return WEFT_LIMIT;
     }
-    return group_apply(store, group);
+    return group_apply(store, batch);
 }
 
 bool sim_store_sync(struct sim_store *store)
 {
     if (store->pending == 0)
         return false;
-    struct sim_group group = store->groups[1];
-    struct completion completion = {.group = group.number, .status = WEFT_OK};
+    struct sim_group batch = store->batches[1];
+    struct completion completion = {.batch = batch.number, .status = WEFT_OK};
     if (store->failing != WEFT_OK) {
         completion.status = store->failing;
-    } else if (group.number <= store->fail_through) {
+    } else if (batch.number <= store->fail_through) {
         completion.status = store->fail_status;
     } else {
-        completion.status = group_sync(store, &group);
+        completion.status = group_sync(store, &batch);
         completion.first = completion.status != WEFT_OK;
     }
     if (completion.first)
         store->failing = completion.status;
-    group_reset(store, &group);
+    group_reset(store, &batch);
     store->pending--;
-    memmove(&store->groups[1], &store->groups[2], (SIM_GROUP_SLOTS - 2) * sizeof(group));
-    store->groups[SIM_GROUP_SLOTS - 1] = group;
-    assert(store->completion_count < STORE_GROUPS_MAX);
+    memmove(&store->batches[1], &store->batches[2], (SIM_GROUP_SLOTS - 2) * sizeof(batch));
+    store->batches[SIM_GROUP_SLOTS - 1] = batch;
+    assert(store->completion_count < STORE_BATCHES_MAX);
     store->completions[store->completion_count++] = completion;
     return true;
 }
 
-bool sim_store_next(struct sim_store *store, uint64_t *group_out, enum weft_status *status_out)
+bool sim_store_next(struct sim_store *store, uint64_t *batch_out, enum weft_status *status_out)
 {
     if (store->completion_count == 0)
         return false;
@@ -444,17 +444,17 @@ bool sim_store_next(struct sim_store *store, uint64_t *group_out, enum weft_stat
     store->completion_count--;
     memmove(store->completions, store->completions + 1,
             store->completion_count * sizeof(store->completions[0]));
-    store->group_told = completion.group;
+    store->batch_reported = completion.batch;
     if (completion.first) {
-        // What was committed or staged so far was meant to follow the group that failed.
+        // What was committed or staged so far was meant to follow the batch that failed.
         store->failing = WEFT_OK;
-        store->fail_through = store->group_last;
+        store->fail_through = store->batch_last;
         store->fail_status = completion.status;
-        struct sim_group *open = &store->groups[0];
+        struct sim_group *open = &store->batches[0];
         if (open->count > 0 && open->doomed == WEFT_OK)
             open->doomed = completion.status;
     }
-    *group_out = completion.group;
+    *batch_out = completion.batch;
     *status_out = completion.status;
     return true;
 }
@@ -608,7 +608,7 @@ void sim_store_destroy(struct sim_store *store)
     if (store == NULL)
         return;
     for (unsigned i = 0; i < SIM_GROUP_SLOTS; i++)
-        group_finish(store, &store->groups[i]);
+        group_finish(store, &store->batches[i]);
     for (unsigned i = 0; i < STORE_TABLE_COUNT; i++) {
         table_finish(store, &store->frozen[i]);
         table_finish(store, &store->durable[i]);
@@ -626,11 +626,11 @@ void sim_store_crash(struct sim_store *store)
 {
     port_release(&store->port);
     for (unsigned i = 0; i < SIM_GROUP_SLOTS; i++)
-        group_reset(store, &store->groups[i]);
+        group_reset(store, &store->batches[i]);
     store->pending = 0;
     store->completion_count = 0;
-    store->group_last = 0;
-    store->group_told = 0;
+    store->batch_last = 0;
+    store->batch_reported = 0;
     store->failing = WEFT_OK;
     store->fail_through = 0;
     store->fail_status = WEFT_OK;

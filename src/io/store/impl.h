@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The state of the LMDB store, shared by its files. Only store_lmdb*.c include it.
 //
-// Threads: the loop thread owns the open group and the read view. The store thread owns the group
-// that it is writing, and its own read transaction. Fields under `mutex` belong to both.
+// Threads: the loop thread owns the pending batch and the read view. The store thread owns the
+// batch that it is writing, and its own read transaction. Fields under `mutex` belong to both.
 //
 // To enlarge the map, no transaction of this process may be open. Between two of its own
 // transactions, the store thread waits for a backup to end, sets `growing`, which blocks new views,
@@ -16,20 +16,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "io/store/group.h"
+#include "io/store/batch.h"
 #include "io/store/record.h"
 #include "io/store/store_lmdb.h"
 
 enum {
-    GROUP_SLOTS = STORE_GROUPS_MAX + 1, // submitted groups and the open one
-    PROBE_INTERVAL_MS = 1000,           // how often to check whether there is space again
-    STATS_INTERVAL_MS = 1000,           // how often to count free pages, at most
-    READER_INTERVAL_MS = 60 * 1000,     // how often to free the slots of dead readers
-    SPACE_KEPT_BYTES = 1 << 20,         // free pages that edits must leave when the disk is full
+    BATCH_SLOTS = STORE_BATCHES_MAX + 1, // submitted batches and the open one
+    PROBE_INTERVAL_MS = 1000,            // how often to check whether there is space again
+    STATS_INTERVAL_MS = 1000,            // how often to count free pages, at most
+    READER_INTERVAL_MS = 60 * 1000,      // how often to free the slots of dead readers
+    SPACE_KEPT_BYTES = 1 << 20,          // free pages that edits must leave when the disk is full
 };
 
 struct store_lmdb_completion {
-    uint64_t group;
+    uint64_t batch;
     enum weft_status status;
     bool first; // failed itself, not because of an earlier one
 };
@@ -60,18 +60,19 @@ struct store_lmdb {
     int witness_fd;
     char *path; // owned
     uint64_t map_bytes_max;
-    uint64_t map_bytes_edits; // the part that edits may use; the rest is for groups that free space
+    // The part that edits may use; the rest is for batches that free space.
+    uint64_t map_bytes_edits;
     void (*completed)(void *context);
     void *context;
     struct weft_allocator allocator;
     pthread_t thread;
 
     // Used by the loop thread.
-    struct store_lmdb_group *open; // the group that is being staged
-    MDB_txn *view;                 // kept between turns; reset while no view is open
+    struct store_lmdb_batch *pending; // the batch that is being staged
+    MDB_txn *view;                    // kept between turns; reset while no view is open
     bool view_open;
-    uint64_t group_last; // number of the last committed group
-    uint64_t group_told; // number of the last group whose completion was taken
+    uint64_t batch_last;     // number of the last committed batch
+    uint64_t batch_reported; // number of the last batch whose completion was taken
     struct store_lmdb_backup backup;
 
     // Used by the store thread.
@@ -79,26 +80,26 @@ struct store_lmdb {
     uint64_t stats_at_ms;   // when free pages were last counted
     uint64_t readers_at_ms; // when dead readers were last looked for
     uint64_t probed_at_ms;  // when space was last looked for
-    int reserve_fd;         // reserves disk space for groups that free space; -1: none reserved
+    int reserve_fd;         // reserves disk space for batches that free space; -1: none reserved
     bool tight;             // the disk is full, and edits use free pages inside the file
-    size_t space_needed;    // by the last group that found no space
+    size_t space_needed;    // by the last batch that found no space
     size_t space_piece;     // by its greatest value
     uint64_t oldest_transaction; // of the oldest reader, when last checked
     uint64_t oldest_since_ms;
 
     // Used by both, protected by `mutex`.
     pthread_mutex_t mutex;
-    pthread_cond_t wake;   // store thread: there is a group, or it must stop
-    pthread_cond_t turned; // views, growing or a backup ended, or a group completed
-    struct store_lmdb_group groups[GROUP_SLOTS];
-    struct store_lmdb_group *idle[GROUP_SLOTS];
+    pthread_cond_t wake;   // store thread: there is a batch, or it must stop
+    pthread_cond_t turned; // views, growing or a backup ended, or a batch completed
+    struct store_lmdb_batch batches[BATCH_SLOTS];
+    struct store_lmdb_batch *idle[BATCH_SLOTS];
     unsigned idle_count;
-    struct store_lmdb_group *queue[STORE_GROUPS_MAX];
+    struct store_lmdb_batch *queue[STORE_BATCHES_MAX];
     unsigned queue_count;
-    struct store_lmdb_completion completions[STORE_GROUPS_MAX];
+    struct store_lmdb_completion completions[STORE_BATCHES_MAX];
     unsigned completion_count;
-    enum weft_status failing; // a group has failed, and the loop does not know it yet
-    uint64_t fail_through;    // groups up to this number fail, because an earlier one failed
+    enum weft_status failing; // a batch has failed, and the loop does not know it yet
+    uint64_t fail_through;    // batches up to this number fail, because an earlier one failed
     enum weft_status fail_status;
     unsigned views; // read transactions of the loop thread and of a backup
     bool growing;

@@ -254,11 +254,11 @@ enum weft_status store_lmdb_open(struct store_lmdb **store_out,
     uint64_t reserve = store->map_bytes_max / 8;
     store->map_bytes_edits =
         store->map_bytes_max - round_to_page(reserve < reserve_max ? reserve : reserve_max);
-    for (unsigned i = 0; i < GROUP_SLOTS; i++) {
-        store_lmdb_group_init(&store->groups[i], &store->allocator);
-        store->idle[store->idle_count++] = &store->groups[i];
+    for (unsigned i = 0; i < BATCH_SLOTS; i++) {
+        store_lmdb_batch_init(&store->batches[i], &store->allocator);
+        store->idle[store->idle_count++] = &store->batches[i];
     }
-    store->open = store->idle[--store->idle_count];
+    store->pending = store->idle[--store->idle_count];
     sync_init(store);
     store_lmdb_port_init(store);
 
@@ -299,8 +299,8 @@ void store_lmdb_close(struct store_lmdb *store)
         close(store->witness_fd);
     if (store->lock_fd >= 0)
         close(store->lock_fd);
-    for (unsigned i = 0; i < GROUP_SLOTS; i++)
-        store_lmdb_group_finish(&store->groups[i]);
+    for (unsigned i = 0; i < BATCH_SLOTS; i++)
+        store_lmdb_batch_finish(&store->batches[i]);
     pthread_cond_destroy(&store->wake);
     pthread_cond_destroy(&store->turned);
     pthread_mutex_destroy(&store->mutex);

@@ -27,12 +27,12 @@ static enum weft_status stage(struct store_lmdb *store, enum store_table table, 
                               struct span key, struct span value)
 {
     assert(!store->read_only);
-    struct store_lmdb_group *group = store->open;
-    if (group->doomed == WEFT_NO_MEMORY)
+    struct store_lmdb_batch *batch = store->pending;
+    if (batch->doomed == WEFT_NO_MEMORY)
         return WEFT_NO_MEMORY;
-    enum weft_status status = store_lmdb_group_add(group, table, removes, key, value);
-    if (status != WEFT_OK && group->doomed == WEFT_OK)
-        group->doomed = status;
+    enum weft_status status = store_lmdb_batch_add(batch, table, removes, key, value);
+    if (status != WEFT_OK && batch->doomed == WEFT_OK)
+        batch->doomed = status;
     return status;
 }
 
@@ -49,38 +49,38 @@ static enum weft_status port_remove(struct store *port, enum store_table table, 
 
 static void port_doom(struct store *port)
 {
-    self_of(port)->open->doomed = WEFT_NO_MEMORY;
+    self_of(port)->pending->doomed = WEFT_NO_MEMORY;
 }
 
 static void port_frees(struct store *port)
 {
-    self_of(port)->open->frees = true;
+    self_of(port)->pending->frees = true;
 }
 
 static size_t port_staged(struct store *port)
 {
-    return self_of(port)->open->payload;
+    return self_of(port)->pending->payload;
 }
 
 static uint64_t port_commit(struct store *port)
 {
     struct store_lmdb *store = self_of(port);
     assert(!store->read_only);
-    assert(store->group_last - store->group_told < STORE_GROUPS_MAX);
-    struct store_lmdb_group *group = store->open;
-    uint64_t number = ++store->group_last;
-    group->number = number;
+    assert(store->batch_last - store->batch_reported < STORE_BATCHES_MAX);
+    struct store_lmdb_batch *batch = store->pending;
+    uint64_t number = ++store->batch_last;
+    batch->number = number;
 
     pthread_mutex_lock(&store->mutex);
-    store->queue[store->queue_count++] = group;
+    store->queue[store->queue_count++] = batch;
     assert(store->idle_count > 0);
-    store->open = store->idle[--store->idle_count];
+    store->pending = store->idle[--store->idle_count];
     pthread_cond_signal(&store->wake);
     pthread_mutex_unlock(&store->mutex);
-    return number; // the store thread may already be using the group
+    return number; // the store thread may already be using the batch
 }
 
-bool store_lmdb_next(struct store_lmdb *store, uint64_t *group_out, enum weft_status *status_out)
+bool store_lmdb_next(struct store_lmdb *store, uint64_t *batch_out, enum weft_status *status_out)
 {
     pthread_mutex_lock(&store->mutex);
     bool there = store->completion_count > 0;
@@ -89,16 +89,16 @@ bool store_lmdb_next(struct store_lmdb *store, uint64_t *group_out, enum weft_st
         store->completion_count--;
         memmove(store->completions, store->completions + 1,
                 store->completion_count * sizeof(store->completions[0]));
-        store->group_told = completion.group;
+        store->batch_reported = completion.batch;
         if (completion.first) {
-            // Everything committed or staged so far was based on the failed group.
+            // Everything committed or staged so far was based on the failed batch.
             store->failing = WEFT_OK;
-            store->fail_through = store->group_last;
+            store->fail_through = store->batch_last;
             store->fail_status = completion.status;
-            if (store->open->size > 0 && store->open->doomed == WEFT_OK)
-                store->open->doomed = completion.status;
+            if (store->pending->size > 0 && store->pending->doomed == WEFT_OK)
+                store->pending->doomed = completion.status;
         }
-        *group_out = completion.group;
+        *batch_out = completion.batch;
         *status_out = completion.status;
     }
     pthread_mutex_unlock(&store->mutex);

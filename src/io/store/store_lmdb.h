@@ -3,8 +3,8 @@
 // data directory.
 //
 //   loop thread                                   store thread
-//   put/remove -> open group (arena)
-//   commit()   -> queue, at most STORE_GROUPS_MAX -> one write transaction, fdatasync, meta page
+//   put/remove -> pending batch (arena)
+//   commit()   -> queue, at most STORE_BATCHES_MAX -> one write transaction, fdatasync, meta page
 //   store_lmdb_next() <- completions <-------------- completed(): wakes the loop
 //   get/scan/last: a read view, open from the first read of a turn to release()
 //
@@ -60,7 +60,7 @@ WEFT_MUST_USE enum weft_status store_lmdb_open(struct store_lmdb **store_out,
 /// because somebody copied a backup there.
 bool store_lmdb_is_copy(const struct store_lmdb *store);
 
-/// Completes the committed groups and a backup in progress. Nothing may be committed afterwards.
+/// Completes the committed batches and a backup in progress. Nothing may be committed afterwards.
 /// NULL is allowed.
 /// @return false if the disk has not finished after `timeout_ms`. store_lmdb_close() would go on
 /// waiting. The process may end without calling it, and loses nothing that was reported as done.
@@ -74,9 +74,9 @@ void store_lmdb_close(struct store_lmdb *store);
 struct store *store_lmdb_port(struct store_lmdb *store);
 
 /// Takes the oldest completion; loop thread. If it is a failure, the node is told at this moment:
-/// all groups committed before fail, and what is staged now fails with its group.
+/// all batches committed before fail, and what is staged now fails with its batch.
 /// @return false if there is none.
-bool store_lmdb_next(struct store_lmdb *store, uint64_t *group_out, enum weft_status *status_out);
+bool store_lmdb_next(struct store_lmdb *store, uint64_t *batch_out, enum weft_status *status_out);
 
 /// Waits until store_lmdb_next() has something. For programs without a loop.
 /// @return false after `timeout_ms`.
@@ -88,7 +88,7 @@ struct store_lmdb_stats {
     uint64_t file_bytes;        // pages up to the last used one
     uint64_t map_bytes;         // current address space
     uint64_t limit_bytes;       // greatest address space
-    uint64_t groups_committed;  // since open
+    uint64_t batches_committed; // since open
     uint64_t map_growths;       // since open
     uint32_t readers;           // slots in use, including this process's view
     uint64_t oldest_reader_lag; // transactions that the oldest reader keeps; 0: none
@@ -98,14 +98,14 @@ struct store_lmdb_stats {
     char problem[STORE_LMDB_ERROR_BYTES]; // why the store is not writable, or empty
 };
 
-/// Reads the statistics. Any thread. They are at most a second old while groups are being
+/// Reads the statistics. Any thread. They are at most a second old while batches are being
 /// committed.
 void store_lmdb_stats(struct store_lmdb *store, struct store_lmdb_stats *stats_out);
 
 /// Copies the committed state, compacted, into a new directory, and syncs it. Uses a thread of its
 /// own.
 ///
-/// Commits continue in the meantime. Only a group that needs a larger map waits for the end. One
+/// Commits continue in the meantime. Only a batch that needs a larger map waits for the end. One
 /// backup at a time.
 /// @param path Must not exist, or be an empty directory. Copied.
 /// @param done Called on the backup's thread with WEFT_OK or WEFT_STORAGE and one line of text

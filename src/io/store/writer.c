@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The LMDB store's own thread. It writes one group after the other, each as one synced transaction.
+// The LMDB store's own thread. It writes one batch after the other, each as one synced transaction.
 //
 // LMDB writes the pages with pwrite, calls fdatasync, and then writes the meta page through a
-// descriptor for synchronous writes. When mdb_txn_commit() returns, the group is on disk. If
-// anything fails before the meta page is written, the disk still has the state before the group.
+// descriptor for synchronous writes. When mdb_txn_commit() returns, the batch is on disk. If
+// anything fails before the meta page is written, the disk still has the state before the batch.
 //
-//   full map                    enlarge it and write the group again; at the limit: FULL
-//   no space on the disk        FULL: the group fails; the thread checks for space each second
+//   full map                    enlarge it and write the batch again; at the limit: FULL
+//   no space on the disk        FULL: the batch fails; the thread checks for space each second
 //   EIO, failed sync, damage    BROKEN: this process never writes again
 //
 // LMDB does not say which of its calls failed, and returns EIO for incomplete writes too. The
@@ -39,7 +39,7 @@ static void set_map_full(struct store_lmdb *store, bool map_full)
     pthread_mutex_unlock(&store->mutex);
 }
 
-// --------------------------------------------------------------------------------------- one group
+// --------------------------------------------------------------------------------------- one batch
 
 static int edit_write(struct store_lmdb *store, MDB_txn *txn, struct store_lmdb_edit *edit)
 {
@@ -59,9 +59,9 @@ static int edit_write(struct store_lmdb *store, MDB_txn *txn, struct store_lmdb_
     return code;
 }
 
-/// Tries to write a group.
+/// Tries to write a batch.
 /// @return 0 if it is on disk, otherwise an error of LMDB or the system.
-static int group_write(struct store_lmdb *store, struct store_lmdb_group *group)
+static int batch_write(struct store_lmdb *store, struct store_lmdb_batch *batch)
 {
     MDB_txn *txn;
     int code = mdb_txn_begin(store->env, NULL, 0, &txn);
@@ -69,7 +69,7 @@ static int group_write(struct store_lmdb *store, struct store_lmdb_group *group)
         return code;
     size_t cursor = 0;
     struct store_lmdb_edit edit;
-    while (code == 0 && store_lmdb_group_next(group, &cursor, &edit))
+    while (code == 0 && store_lmdb_batch_next(batch, &cursor, &edit))
         code = edit_write(store, txn, &edit);
     if (code != 0) {
         mdb_txn_abort(txn);
@@ -123,7 +123,7 @@ static enum weft_status broken(struct store_lmdb *store, int code)
     return WEFT_STORAGE;
 }
 
-/// Handles a failed transaction: sets the store's health, and returns the status for its group.
+/// Handles a failed transaction: sets the store's health, and returns the status for its batch.
 /// @param space How much disk space the transaction may have needed.
 static enum weft_status write_failed(struct store_lmdb *store, int code, uint64_t space)
 {
@@ -133,7 +133,7 @@ static enum weft_status write_failed(struct store_lmdb *store, int code, uint64_
     if (code == ENOMEM)
         return WEFT_NO_MEMORY;
     if (code == MDB_TXN_FULL)
-        return WEFT_LIMIT; // this group is too large; others may fit
+        return WEFT_LIMIT; // this batch is too large; others may fit
     if (code == MDB_MAP_FULL)
         return map_full(store);
     // LMDB returns EIO for incomplete writes. The disk then accepted as much as it could, and is
@@ -142,43 +142,43 @@ static enum weft_status write_failed(struct store_lmdb *store, int code, uint64_
     return is_no_space(disk) ? disk_full(store, disk) : broken(store, code);
 }
 
-static enum weft_status group_failed(struct store_lmdb *store, const struct store_lmdb_group *group,
+static enum weft_status batch_failed(struct store_lmdb *store, const struct store_lmdb_batch *batch,
                                      int code)
 {
-    store->space_needed = group->size;
-    store->space_piece = group->value_greatest;
+    store->space_needed = batch->size;
+    store->space_piece = batch->value_greatest;
     store->probed_at_ms = clock_monotonic_ms();
-    // Each edit changes the pages from its leaf to the root. Edits of a group share most of them.
-    return write_failed(store, code, 2 * (uint64_t)group->size + ((uint64_t)1 << 20));
+    // Each edit changes the pages from its leaf to the root. Edits of a batch share most of them.
+    return write_failed(store, code, 2 * (uint64_t)batch->size + ((uint64_t)1 << 20));
 }
 
-static enum weft_status group_commit(struct store_lmdb *store, struct store_lmdb_group *group)
+static enum weft_status batch_commit(struct store_lmdb *store, struct store_lmdb_batch *batch)
 {
     if (atomic_load(&store->health) == STORE_BROKEN)
         return WEFT_STORAGE;
-    if (group->size == 0)
+    if (batch->size == 0)
         return WEFT_OK;
-    if (!group->frees && store->tight && store_lmdb_space_inside(store) < SPACE_KEPT_BYTES)
-        return group_failed(store, group, ENOSPC);
-    if (group->frees && atomic_load(&store->health) == STORE_FULL)
+    if (!batch->frees && store->tight && store_lmdb_space_inside(store) < SPACE_KEPT_BYTES)
+        return batch_failed(store, batch, ENOSPC);
+    if (batch->frees && atomic_load(&store->health) == STORE_FULL)
         store_lmdb_space_release(store);
-    uint64_t bound = group->frees ? store->map_bytes_max : store->map_bytes_edits;
-    int code = group_write(store, group);
-    while (code == MDB_MAP_FULL && store_lmdb_space_grow(store, group->size, bound))
-        code = group_write(store, group);
-    if (group->frees)
+    uint64_t bound = batch->frees ? store->map_bytes_max : store->map_bytes_edits;
+    int code = batch_write(store, batch);
+    while (code == MDB_MAP_FULL && store_lmdb_space_grow(store, batch->size, bound))
+        code = batch_write(store, batch);
+    if (batch->frees)
         store_lmdb_space_shrink(store);
     if (code != 0)
-        return group_failed(store, group, code);
+        return batch_failed(store, batch, code);
 
     return WEFT_OK;
 }
 
 // ------------------------------------------------------------------------------------------- queue
 
-/// Takes the next group.
+/// Takes the next batch.
 /// @return NULL if `until_ms` has passed or the store stops.
-static struct store_lmdb_group *queue_take(struct store_lmdb *store, uint64_t until_ms,
+static struct store_lmdb_batch *queue_take(struct store_lmdb *store, uint64_t until_ms,
                                            enum weft_status *doomed_out)
 {
     struct timespec until = {(time_t)(until_ms / 1000), (long)(until_ms % 1000) * 1000000};
@@ -186,62 +186,62 @@ static struct store_lmdb_group *queue_take(struct store_lmdb *store, uint64_t un
     int code = 0;
     while (store->queue_count == 0 && !store->stopping && code == 0)
         code = pthread_cond_timedwait(&store->wake, &store->mutex, &until);
-    struct store_lmdb_group *group = NULL;
+    struct store_lmdb_batch *batch = NULL;
     if (store->queue_count > 0) {
-        group = store->queue[0];
+        batch = store->queue[0];
         store->queue_count--;
         memmove(store->queue, store->queue + 1, store->queue_count * sizeof(store->queue[0]));
         if (store->failing != WEFT_OK)
             *doomed_out = store->failing;
-        else if (group->number <= store->fail_through)
+        else if (batch->number <= store->fail_through)
             *doomed_out = store->fail_status;
         else
             *doomed_out = WEFT_OK;
     }
     pthread_mutex_unlock(&store->mutex);
-    return group;
+    return batch;
 }
 
-static void group_complete(struct store_lmdb *store, struct store_lmdb_group *group,
+static void batch_complete(struct store_lmdb *store, struct store_lmdb_batch *batch,
                            enum weft_status status, bool first)
 {
-    uint64_t number = group->number;
-    store_lmdb_group_reset(group);
+    uint64_t number = batch->number;
+    store_lmdb_batch_reset(batch);
     pthread_mutex_lock(&store->mutex);
-    store->idle[store->idle_count++] = group;
-    assert(store->completion_count < STORE_GROUPS_MAX);
+    store->idle[store->idle_count++] = batch;
+    assert(store->completion_count < STORE_BATCHES_MAX);
     store->completions[store->completion_count++] =
         (struct store_lmdb_completion){number, status, first};
     if (first)
         store->failing = status;
     if (status == WEFT_OK)
-        store->stats.groups_committed++;
+        store->stats.batches_committed++;
     pthread_cond_broadcast(&store->turned);
     pthread_mutex_unlock(&store->mutex);
     if (store->completed)
         store->completed(store->context);
 }
 
-/// Writes a group. Updates the statistics before its completion is visible.
-static void group_run(struct store_lmdb *store, struct store_lmdb_group *group,
+/// Writes a batch. Updates the statistics before its completion is visible.
+static void batch_run(struct store_lmdb *store, struct store_lmdb_batch *batch,
                       enum weft_status doomed)
 {
     if (doomed != WEFT_OK) {
-        group_complete(store, group, doomed, false);
+        batch_complete(store, batch, doomed, false);
         return;
     }
-    enum weft_status status = group->doomed != WEFT_OK ? group->doomed : group_commit(store, group);
-    if (status == WEFT_OK && group->size > 0) {
+    enum weft_status status = batch->doomed != WEFT_OK ? batch->doomed : batch_commit(store, batch);
+    if (status == WEFT_OK && batch->size > 0) {
         uint64_t now = clock_monotonic_ms();
         bool count_free = now - store->stats_at_ms >= STATS_INTERVAL_MS;
         store_lmdb_space_refresh(store, count_free);
     }
-    group_complete(store, group, status, status != WEFT_OK);
+    batch_complete(store, batch, status, status != WEFT_OK);
 }
 
 // ------------------------------------------------------------------------------------------ thread
 
-/// Enlarges the map in advance, while the loop is not waiting for a group.
+/// Enlarges the map in advance, while the loop is not waiting for a batch.
 static void grow_ahead(struct store_lmdb *store)
 {
     pthread_mutex_lock(&store->mutex);
@@ -254,8 +254,8 @@ static void grow_ahead(struct store_lmdb *store)
         store_lmdb_space_grow(store, 0, store->map_bytes_edits);
 }
 
-/// Returns how much must be free before the store is writable again: space for the group that
-/// failed, but not more than normal groups need. Otherwise a group that can never fit would block
+/// Returns how much must be free before the store is writable again: space for the batch that
+/// failed, but not more than normal batches need. Otherwise a batch that can never fit would block
 /// all others.
 static uint64_t space_wanted(const struct store_lmdb *store)
 {
@@ -320,9 +320,9 @@ void *store_lmdb_writer_run(void *context)
     while (!done) {
         uint64_t due = housekeeping(store);
         enum weft_status doomed = WEFT_OK;
-        struct store_lmdb_group *group = queue_take(store, due, &doomed);
-        if (group) {
-            group_run(store, group, doomed);
+        struct store_lmdb_batch *batch = queue_take(store, due, &doomed);
+        if (batch) {
+            batch_run(store, batch, doomed);
             grow_ahead(store);
         }
         pthread_mutex_lock(&store->mutex);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A queue of things that wait for a commit: client messages, requests, and questions of peers.
 //
-//   gather     edits that arrive while a group is being written; they become the next group
+//   gather     edits that arrive while a batch is being written; they become the next batch
 //   deferred   reads of documents with edits that are not on disk yet
 //
 // Items and their bytes are stored one after the other in one buffer. It is reused, so waiting

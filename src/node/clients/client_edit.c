@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Handles edits of clients: gathers them while a group is being written, applies, stages or refuses
+// Handles edits of clients: gathers them while a batch is being written, applies, stages or refuses
 // them.
 #include "node/clients/client_edit.h"
 
@@ -32,7 +32,7 @@
 struct refusal {
     uint32_t code; // 0: none
     enum metrics_reject reason;
-    bool kept; // in a recovery copy, in the open group; the client is told when that is on disk
+    bool kept; // in a recovery copy, in the pending batch; the client is told when that is on disk
     const char *detail; // NULL: none
 };
 

@@ -123,10 +123,11 @@ struct subscription {
     bool presence_refused; // and the client was told
     uint8_t right;         // enum right of the client to this document
     uint8_t wait_count;
-    uint32_t open_index; // 1 + position among those that wait for the open group; 0: not among them
-    uint32_t away_index; // the same for the group that is being written
-    uint64_t serial;     // distinguishes it from earlier ones of this client in this room
-    uint64_t cursor;     // the next frame to send
+    // 1 + position among those that wait for the pending batch; 0: not among them.
+    uint32_t pending_index;
+    uint32_t inflight_index; // the same for the batch that is being written
+    uint64_t serial;         // distinguishes it from earlier ones of this client in this room
+    uint64_t cursor;         // the next frame to send
     struct room_reader reader;
     struct person *person;  // the person it represents, or NULL
     uint64_t presence_told; // presence changes sent so far; 0: send the whole list
@@ -157,7 +158,7 @@ struct subscription {
 
 // --------------------------------------------------------------------------------------- the floor
 
-/// An ORPHANS message, or a delta of another branch, with edits in a group.
+/// An ORPHANS message, or a delta of another branch, with edits in a batch.
 struct waiting_orphan {
     struct client_id client;
     uint32_t ref;    // WIRE_NONE: a delta
@@ -165,7 +166,7 @@ struct waiting_orphan {
     uint32_t number; // of the delta
 };
 
-/// The clients that wait for a group.
+/// The clients that wait for a batch.
 struct waiting {
     struct subscription **subscriptions; // NULL: ended meanwhile
     uint32_t subscription_count;
@@ -176,8 +177,8 @@ struct waiting {
 };
 
 struct clients {
-    struct waiting open;
-    struct waiting away;
+    struct waiting pending;
+    struct waiting inflight;
     struct client *table;
     uint32_t capacity;
     struct client_list greeting;

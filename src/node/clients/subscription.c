@@ -211,7 +211,7 @@ void subscription_flush(struct node *node, struct subscription *subscription)
             return;
         }
         if (!room_clean(room))
-            return; // continues when the group is on disk
+            return; // continues when the batch is on disk
         pump(node, subscription);
     }
     if (!is_following(subscription))

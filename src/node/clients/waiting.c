@@ -13,8 +13,8 @@
 
 void waiting_add(struct node *node, struct subscription *subscription)
 {
-    struct waiting *open = &node->clients.open;
-    if (subscription->open_index)
+    struct waiting *open = &node->clients.pending;
+    if (subscription->pending_index)
         return;
     if (node_grow(node, &open->subscriptions, &open->subscription_capacity,
                   open->subscription_count, sizeof(struct subscription *))) {
@@ -22,12 +22,12 @@ void waiting_add(struct node *node, struct subscription *subscription)
         return;
     }
     open->subscriptions[open->subscription_count++] = subscription;
-    subscription->open_index = open->subscription_count;
+    subscription->pending_index = open->subscription_count;
 }
 
 static void add_orphan(struct node *node, const struct waiting_orphan *orphan)
 {
-    struct waiting *open = &node->clients.open;
+    struct waiting *open = &node->clients.pending;
     if (node_grow(node, &open->orphans, &open->orphan_capacity, open->orphan_count,
                   sizeof(*open->orphans))) {
         journal_fail(node);
@@ -48,29 +48,29 @@ void waiting_add_branch(struct node *node, struct client_id client, uint32_t roo
 
 void waiting_drop(struct node *node, struct subscription *subscription)
 {
-    if (subscription->open_index)
-        node->clients.open.subscriptions[subscription->open_index - 1] = NULL;
-    if (subscription->away_index)
-        node->clients.away.subscriptions[subscription->away_index - 1] = NULL;
+    if (subscription->pending_index)
+        node->clients.pending.subscriptions[subscription->pending_index - 1] = NULL;
+    if (subscription->inflight_index)
+        node->clients.inflight.subscriptions[subscription->inflight_index - 1] = NULL;
 }
 
-// -------------------------------------------------------------------------------------- the groups
+// -------------------------------------------------------------------------------------- the batches
 
 bool waiting_is_empty(const struct node *node)
 {
-    return node->clients.open.subscription_count == 0 && node->clients.open.orphan_count == 0;
+    return node->clients.pending.subscription_count == 0 && node->clients.pending.orphan_count == 0;
 }
 
 void waiting_closed(struct node *node)
 {
-    struct waiting away = node->clients.open;
-    node->clients.open = node->clients.away; // is empty
-    node->clients.away = away;
-    for (uint32_t i = 0; i < away.subscription_count; i++) {
-        struct subscription *subscription = away.subscriptions[i];
+    struct waiting inflight = node->clients.pending;
+    node->clients.pending = node->clients.inflight; // is empty
+    node->clients.inflight = inflight;
+    for (uint32_t i = 0; i < inflight.subscription_count; i++) {
+        struct subscription *subscription = inflight.subscriptions[i];
         if (subscription) {
-            subscription->away_index = subscription->open_index;
-            subscription->open_index = 0;
+            subscription->inflight_index = subscription->pending_index;
+            subscription->pending_index = 0;
         }
     }
 }
@@ -96,18 +96,18 @@ static void tell_orphan(struct node *node, const struct waiting_orphan *orphan)
 
 void waiting_ack(struct node *node, uint64_t sequence, bool fenced)
 {
-    struct waiting *away = &node->clients.away;
-    for (uint32_t i = 0; i < away->subscription_count; i++) {
-        struct subscription *subscription = away->subscriptions[i];
+    struct waiting *inflight = &node->clients.inflight;
+    for (uint32_t i = 0; i < inflight->subscription_count; i++) {
+        struct subscription *subscription = inflight->subscriptions[i];
         if (subscription) {
-            subscription->away_index = 0;
+            subscription->inflight_index = 0;
             subscription->resent |= fenced;
             acks_durable(node, subscription, sequence);
         }
     }
-    for (uint32_t i = 0; i < away->orphan_count; i++)
-        tell_orphan(node, &away->orphans[i]);
-    clear(away);
+    for (uint32_t i = 0; i < inflight->orphan_count; i++)
+        tell_orphan(node, &inflight->orphans[i]);
+    clear(inflight);
 }
 
 /// Refuses each lost edit by its number. Later acks are cumulative and must not seem to include
@@ -144,8 +144,8 @@ static void refuse(struct node *node, struct waiting *waiting, uint32_t code)
     for (uint32_t i = 0; i < waiting->subscription_count; i++) {
         struct subscription *subscription = waiting->subscriptions[i];
         if (subscription) {
-            subscription->open_index = 0;
-            subscription->away_index = 0;
+            subscription->pending_index = 0;
+            subscription->inflight_index = 0;
             refuse_lost(node, subscription, code);
             subscription->applied = subscription->durable;
             subscription->waiting_ms = 0;
@@ -158,8 +158,8 @@ static void refuse(struct node *node, struct waiting *waiting, uint32_t code)
 
 void waiting_refuse(struct node *node, uint32_t code)
 {
-    refuse(node, &node->clients.away, code);
-    refuse(node, &node->clients.open, code);
+    refuse(node, &node->clients.inflight, code);
+    refuse(node, &node->clients.pending, code);
 }
 
 static void release(struct node *node, struct waiting *waiting)
@@ -171,6 +171,6 @@ static void release(struct node *node, struct waiting *waiting)
 
 void waiting_finish(struct node *node)
 {
-    release(node, &node->clients.open);
-    release(node, &node->clients.away);
+    release(node, &node->clients.pending);
+    release(node, &node->clients.inflight);
 }

@@ -61,7 +61,7 @@ struct cluster_identity {
     bool renewing;       // --new-cluster takes effect now: the stored id belongs to another cluster
     bool renewed;        // --new-cluster took effect, now or in an earlier run
     bool due;            // `ids` must be staged
-    struct group *group; // the group with the staged ids, until it is on disk
+    struct batch *batch; // the batch with the staged ids, until it is on disk
     uint64_t changed_ms; // when `ids` last changed, or when the node started
 };
 
@@ -144,7 +144,7 @@ struct comparison {
 /// have all of that.
 struct barrier {
     uint64_t id; // 0: free
-    struct group_feed *feeds;
+    struct batch_feed *feeds;
     uint32_t feed_count;
     uint64_t covered_by[CLIENT_REPLICAS_MAX]; // incarnations of members
     uint32_t covered;

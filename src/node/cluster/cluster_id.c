@@ -32,7 +32,7 @@ static void changed(struct node *node)
 {
     struct cluster_identity *cluster = &node->cluster.identity;
     cluster->due = true;
-    cluster->group = NULL; // the ids being written are outdated
+    cluster->batch = NULL; // the ids being written are outdated
     cluster->ready = false;
     cluster->seeking = false;
     cluster->changed_ms = node->now_ms;
@@ -67,7 +67,7 @@ void cluster_id_load(struct node *node, const struct node_config *config)
 void cluster_id_stage(struct node *node)
 {
     struct cluster_identity *cluster = &node->cluster.identity;
-    if (!cluster->due || node->storage.open->failed ||
+    if (!cluster->due || node->storage.pending->failed ||
         node->store->health(node->store) != STORE_WRITABLE)
         return;
     struct record_cluster record = {cluster->ids, cluster->renewed};
@@ -79,14 +79,14 @@ void cluster_id_stage(struct node *node)
         return;
     }
     cluster->due = false;
-    cluster->group = node->storage.open;
+    cluster->batch = node->storage.pending;
 }
 
 void cluster_id_committed(struct node *node, enum weft_status status)
 {
     struct cluster_identity *cluster = &node->cluster.identity;
-    if (cluster->group && cluster->group == node->storage.away) {
-        cluster->group = NULL;
+    if (cluster->batch && cluster->batch == node->storage.inflight) {
+        cluster->batch = NULL;
         cluster->due = status != WEFT_OK;
     }
 }
@@ -198,7 +198,7 @@ void cluster_id_check(struct node *node)
             pick(node);
         return;
     }
-    bool kept = !cluster->due && !cluster->group;
+    bool kept = !cluster->due && !cluster->batch;
     if (node->opened && (!patient || (kept && (!cluster->joining || is_agreed(node))))) {
         cluster->ready = true;
         log_ids(node);

@@ -25,7 +25,7 @@ void cluster_id_heard(struct node *node, struct member *member, const struct clu
 void cluster_id_check(struct node *node);
 /// Stages the ids if they changed. Called every turn.
 void cluster_id_stage(struct node *node);
-/// Notes that the current group was committed, or failed.
+/// Notes that the current batch was committed, or failed.
 void cluster_id_committed(struct node *node, enum weft_status status);
 
 #endif

@@ -317,7 +317,7 @@ static bool take_pieces(struct node *node, struct fetch *fetch, struct room *roo
     if (order < 0)
         return true; // the peer is behind, and its epoch has ended
     if (!epoch_is_credible(room, &message->epoch) || !journal_writable(node, NULL) ||
-        node->storage.open->failed)
+        node->storage.pending->failed)
         return false;
     if (order > 0 && (epoch_begin(node, room, &message->epoch, false, (struct span){0}) ||
                       stage_loose(node, room, RECORD_EPOCH, (struct span){0}))) {

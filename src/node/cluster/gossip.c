@@ -164,7 +164,7 @@ void gossip_beat(struct node *node, bool now)
 
 void gossip_synced(struct node *node)
 {
-    if (!node->cluster.synced_due || node->storage.away || node->storage.dirty_feed_count > 0 ||
+    if (!node->cluster.synced_due || node->storage.inflight || node->storage.dirty_feed_count > 0 ||
         node->now_ms - node->cluster.synced_ms < SYNCED_MS || !members_any(node))
         return;
     gossip_flush(node, true);

@@ -424,7 +424,7 @@ void members_tick(struct node *node)
             members_dial(node, member);
     }
     note_namesake(node);
-    if (node->cluster.members_dirty && node->opened && !node->storage.open->failed)
+    if (node->cluster.members_dirty && node->opened && !node->storage.pending->failed)
         keep(node);
 }
 

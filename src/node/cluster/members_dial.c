@@ -68,8 +68,8 @@ static bool needs_no_dialing(const struct node *node, const char *address)
     return false;
 }
 
-/// Dials all unconnected seeds, even if other members are connected. Otherwise two groups that know
-/// each other only through a seed would stay apart.
+/// Dials all unconnected seeds, even if other members are connected. Otherwise two batches that
+/// know each other only through a seed would stay apart.
 static void dial_seeds(struct node *node)
 {
     node->cluster.seeds_ms = node->now_ms;

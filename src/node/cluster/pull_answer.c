@@ -108,7 +108,7 @@ static void answer_range(struct node *node, struct answer_id id, const struct pe
 
 // ---------------------------------------------------------------------------------------- document
 
-/// Keeps a question until the current group is on disk.
+/// Keeps a question until the current batch is on disk.
 static void defer(struct node *node, struct answer_id id, struct span bytes)
 {
     struct queue_item item = {.kind = QUEUE_QUESTION, .answer = id, .arrived_ms = node->now_ms};

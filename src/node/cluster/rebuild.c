@@ -277,14 +277,14 @@ bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room)
 {
     struct span name = document_name(room->document);
     if (!fetch->doc || has_nothing(fetch->doc) || !journal_writable(node, NULL) ||
-        node->storage.open->failed || !room_on_disk(room) || !replay(node, fetch, room))
+        node->storage.pending->failed || !room_on_disk(room) || !replay(node, fetch, room))
         return false; // staged edits cannot be read, and would count as part of the snapshot
     struct weft_epoch epoch = weft_doc_epoch(fetch->doc);
     uint64_t wall_ms = node->clock->wall_ms(node->clock);
     room->head = (struct archive_head){0};
     // Use the number of an entry that reaches the disk together with the snapshot. Numbers of
-    // failed groups are used again after a restart, and entries up to the snapshot's number are not
-    // read.
+    // failed batches are used again after a restart, and entries up to the snapshot's number are
+    // not read.
     if (archive_save_epoch(&node->storage.archive, name, &room->head, &epoch, wall_ms) ||
         archive_save_cuts(&node->storage.archive, name, &epoch, span_of_buffer(&room->cuts)) ||
         stage_loose(node, room, RECORD_EPOCH, (struct span){0}) ||

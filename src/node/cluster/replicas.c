@@ -33,7 +33,7 @@ uint64_t replicas_barrier(struct node *node)
     barrier->feed_count = node->storage.feed_count;
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
         barrier->feeds[i] =
-            (struct group_feed){node->storage.feeds[i], node->storage.feeds[i]->synced};
+            (struct batch_feed){node->storage.feeds[i], node->storage.feeds[i]->synced};
     }
     barrier->id = id;
     node->cluster.next_barrier = id;

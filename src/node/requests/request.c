@@ -215,14 +215,14 @@ enum weft_status request_reserve(struct node *node)
                      sizeof(struct request *));
 }
 
-void request_group_closed(struct node *node)
+void request_batch_closed(struct node *node)
 {
     struct request_batch inflight = node->requests.pending;
     node->requests.pending = node->requests.inflight; // is empty
     node->requests.inflight = inflight;
 }
 
-void request_group_committed(struct node *node, uint64_t sequence, bool fenced)
+void request_batch_committed(struct node *node, uint64_t sequence, bool fenced)
 {
     struct request_batch *inflight = &node->requests.inflight;
     for (uint32_t i = 0; i < inflight->count; i++) {
@@ -239,7 +239,7 @@ static void refuse_all(struct node *node, struct request_batch *staged, uint32_t
     staged->count = 0;
 }
 
-void request_group_failed(struct node *node, uint32_t code)
+void request_batch_failed(struct node *node, uint32_t code)
 {
     refuse_all(node, &node->requests.inflight, code);
     refuse_all(node, &node->requests.pending, code);

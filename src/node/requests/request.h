@@ -29,14 +29,14 @@ void request_writable(struct node *node, struct request_id id);
 void request_closed(struct node *node, struct request_id id);
 /// Handles a request that waited in a queue; taken.
 void request_deferred(struct node *node, struct request *request);
-/// Notes that the open group is being written now, with the edits of its requests.
-void request_group_closed(struct node *node);
-/// Answers the requests of the current group, which is on disk, or lets them wait for other disks.
+/// Notes that the pending batch is being written now, with the edits of its requests.
+void request_batch_closed(struct node *node);
+/// Answers the requests of the current batch, which is on disk, or lets them wait for other disks.
 /// @param sequence The last of its edits in the own feed.
 /// @param fenced Whether some of them belong to a feed that ended.
-void request_group_committed(struct node *node, uint64_t sequence, bool fenced);
-/// Refuses the requests of both groups, which failed.
-void request_group_failed(struct node *node, uint32_t code);
+void request_batch_committed(struct node *node, uint64_t sequence, bool fenced);
+/// Refuses the requests of both batches, which failed.
+void request_batch_failed(struct node *node, uint32_t code);
 /// Answers requests whose edits are on enough disks now.
 void request_check_replicas(struct node *node);
 /// Lets requests wait for a current entry and barrier, because the own feed ended.
@@ -63,8 +63,8 @@ struct request_head request_head_of(const struct weft_epoch *epoch,
 struct request *request_create(struct node *node, struct request_id id,
                                const struct request_params *params);
 struct request *request_find(struct node *node, struct request_id id);
-/// Reserves space for one more request in the open group, so that adding it cannot fail: every edit
-/// must be answered.
+/// Reserves space for one more request in the pending batch, so that adding it cannot fail: every
+/// edit must be answered.
 WEFT_MUST_USE enum weft_status request_reserve(struct node *node);
 /// Queues a request until the commit; taken.
 /// @param edits Whether it edits.
@@ -188,7 +188,7 @@ void request_past(struct node *node, struct request_id id, const struct request_
 /// Answers MEMBERS, or with `status` STATUS.
 void request_members(struct node *node, struct request_id id, const struct principal *who,
                      bool status);
-/// An edit that was made is answered when its group is on disk; taken.
+/// An edit that was made is answered when its batch is on disk; taken.
 void request_await(struct node *node, struct request *request, struct room *room);
 /// Applies an edit, and responses the request now or when the edit is on disk; taken.
 void request_edit(struct node *node, struct request *request);

@@ -272,7 +272,7 @@ static bool refuse_unfit(struct node *node, struct request *request, struct room
     return false;
 }
 
-/// Answers an edit that was tried, or lets it wait for its group.
+/// Answers an edit that was tried, or lets it wait for its batch.
 static void conclude(struct node *node, struct request *request, struct room *room,
                      enum weft_status status)
 {
@@ -323,7 +323,7 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     uint64_t after = room->doc ? weft_doc_stats(room->doc).atoms : 0;
     request->repeated = !ends && after == before;
     if (status && after > before)
-        journal_fail(node); // part of it was done: undo it with its group
+        journal_fail(node); // part of it was done: undo it with its batch
     if (after > before) {
         node->metrics.atoms_from_clients += after - before;
         edit_stage_new(node, room, EDIT_MADE_HERE, 0);

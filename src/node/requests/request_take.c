@@ -171,7 +171,7 @@ void request_closed(struct node *node, struct request_id id)
 {
     struct request *request = request_find(node, id);
     if (request && !end_stream(node, request))
-        request->gone = true; // a queue, a group or a list refers to it
+        request->gone = true; // a queue, a batch or a list refers to it
 }
 
 void request_review(struct node *node)

@@ -13,7 +13,7 @@
 
 enum request_state {
     REQUEST_QUEUED,      // in storage.gather or storage.deferred
-    REQUEST_COMMITTING,  // its edit is in a group
+    REQUEST_COMMITTING,  // its edit is in a batch
     REQUEST_AWAITING,    // its edit is durable; waits for replicas
     REQUEST_WATCHING,    // an event stream of one document
     REQUEST_FOLLOWING,   // an event stream of all documents
@@ -53,7 +53,7 @@ struct request {
     uint8_t bytes[];
 };
 
-/// The requests with edits in a group.
+/// The requests with edits in a batch.
 struct request_batch {
     struct request **items;
     uint32_t count;

@@ -128,7 +128,7 @@ void catalog_tick(struct node *node)
     } while (search.found && ++search.visited < CATALOG_SCAN_MAX &&
              node->clock->now_ms(node->clock) < end_ms);
     if (!search.stopped) {
-        // All documents have been visited. Another round finds entries that a failed group lost.
+        // All documents have been visited. Another round finds entries that a failed batch lost.
         rooms->catalog_whole = !rooms->catalog_grew;
         rooms->catalog_grew = false;
         rooms->catalog_after.size = 0;

@@ -37,9 +37,9 @@ void edit_stage_new(struct node *node, struct room *room, enum edit_source sourc
         }
         room_show(node, room, span_of_buffer(delta), !own, by);
     }
-    if (node->storage.open->failed) {
+    if (node->storage.pending->failed) {
         stage_room(node, room); // so that it is loaded from disk again
-        room->dirty |= own ? GROUP_OPEN : 0U;
+        room->dirty |= own ? BATCH_PENDING : 0U;
     }
     room_changed(node, room);
 }

@@ -12,7 +12,7 @@ enum edit_source {
     EDIT_FETCHED,   // staged outside of any feed; shown at the end of this turn
 };
 /// Stages and shows everything that was added to a document since the last call. If memory runs
-/// out, the open group fails.
+/// out, the pending batch fails.
 /// @param by The subscription (its serial) that sent all of it and so need not be shown it; 0:
 /// none.
 void edit_stage_new(struct node *node, struct room *room, enum edit_source source, uint64_t by);

@@ -112,7 +112,7 @@ enum edit_admission edit_admit(struct node *node, const struct peer_feed *declar
     struct record_entry entry;
     enum weft_status status = record_entry_decode(&entry, value);
     if (status || entry.incarnation != declared->incarnation || !journal_writable(node, NULL) ||
-        node->storage.open->failed) {
+        node->storage.pending->failed) {
         node->metrics.gossip_malformed += status == WEFT_MALFORMED;
         return EDIT_REFUSED;
     }
@@ -142,7 +142,7 @@ enum edit_admission edit_admit_loose(struct node *node, struct room *room, struc
                                      bool held)
 {
     struct weft_apply_result result = {0};
-    if (!journal_writable(node, NULL) || node->storage.open->failed)
+    if (!journal_writable(node, NULL) || node->storage.pending->failed)
         return EDIT_REFUSED;
     uint32_t runs_cut = 0;
     enum weft_status status = heal_compare(node, room, delta);

@@ -151,7 +151,7 @@ static enum weft_status replace(struct node *node, struct room *room, struct wef
     room_unload(node, room);
     enum weft_status status = room_adopt(node, room, doc);
     if (status)
-        return status; // the group fails, and then the document is loaded again
+        return status; // the batch fails, and then the document is loaded again
     room->document->through = room->head.through;
     room->unmerged_bytes = 0;
     room->epoch_before = room->head.epoch;
@@ -217,7 +217,7 @@ static enum weft_status enter(struct node *node, struct room *room, struct weft_
     struct weft_doc *doc = NULL;
     if (!changed && is_within(room, &node->version, cuts))
         return WEFT_OK;
-    if (!room_on_disk(room) || room->epoch_notice || node->storage.open->failed ||
+    if (!room_on_disk(room) || room->epoch_notice || node->storage.pending->failed ||
         !journal_writable(node, NULL))
         return WEFT_BEHIND;
     enum weft_status status = weft_doc_rebuild(&doc, &rebuilt, cuts, room->doc);
@@ -283,7 +283,7 @@ enum weft_status heal_compare(struct node *node, struct room *room, struct span 
 }
 
 /// Adds cuts for agents that refer, in a delta, to operations beyond an existing cut. Operations in
-/// this document that depend on them go to a copy in the same group, because the next start leaves
+/// this document that depend on them go to a copy in the same batch, because the next start leaves
 /// out everything beyond a cut.
 /// @return WEFT_CONFLICT: there are some, and they may not be removed; otherwise as heal_learn().
 static enum weft_status follow(struct node *node, struct room *room, struct span delta,

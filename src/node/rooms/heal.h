@@ -10,7 +10,7 @@
 /// Merges cuts into the room's. If the document has operations beyond them, it is rebuilt and its
 /// clients join again. The room must have its document.
 /// @return WEFT_OK; WEFT_BEHIND: not now, because some of it is not on disk; WEFT_LIMIT or
-/// WEFT_NO_MEMORY: the room is unchanged, or its group fails.
+/// WEFT_NO_MEMORY: the room is unchanged, or its batch fails.
 WEFT_MUST_USE enum weft_status heal_learn(struct node *node, struct room *room, struct span cuts);
 
 /// Checks whether a peer's delta belongs to the same branches as this document. If not, cuts both

@@ -12,7 +12,7 @@
 /// Saves a snapshot of everything that the document has in memory, which is all on disk or staged.
 static void save(struct node *node, struct room *room)
 {
-    // A partly staged record would be worse than none, so give up the group.
+    // A partly staged record would be worse than none, so give up the batch.
     if (archive_save(&node->storage.archive, document_name(room->document), room->doc, &room->head,
                      &room->times, room->changed_number, node->clock->wall_ms(node->clock))) {
         journal_fail(node);
@@ -28,7 +28,7 @@ static void save(struct node *node, struct room *room)
 
 bool merge_has_time(const struct node *node)
 {
-    return node->rooms.merged_bytes < GROUP_MERGE_BYTES;
+    return node->rooms.merged_bytes < BATCH_CHECKPOINT_BYTES;
 }
 
 void merge_room(struct node *node, struct room *room, bool now)

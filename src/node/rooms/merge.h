@@ -17,8 +17,8 @@
 /// Merges a document into its snapshot if that is due, or in any case with `now`. The room must be
 /// clean.
 void merge_room(struct node *node, struct room *room, bool now);
-/// Returns whether the open group has room for another merge. Everybody who edits waits for all
-/// merges of a group, so those that can wait are left for a later one.
+/// Returns whether the pending batch has room for another merge. Everybody who edits waits for all
+/// merges of a batch, so those that can wait are left for a later one.
 bool merge_has_time(const struct node *node);
 /// Removes entries that were kept below the journal's beginning and are now in the document's
 /// snapshot, which is on disk or staged.

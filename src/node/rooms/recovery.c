@@ -11,8 +11,8 @@
 
 uint64_t recovery_bytes(struct node *node)
 {
-    return node->store->taken(node->store, STORE_RECOVERY) + node->rooms.open.copy_bytes +
-           node->rooms.away.copy_bytes;
+    return node->store->taken(node->store, STORE_RECOVERY) + node->rooms.pending.copy_bytes +
+           node->rooms.inflight.copy_bytes;
 }
 
 static void tell_full(struct node *node, uint64_t taken)
@@ -45,7 +45,7 @@ bool recovery_charge(struct node *node, const struct room *room, uint64_t bytes)
         if (!take_share(node, room, bytes))
             return false;
     }
-    node->rooms.open.copy_bytes += bytes;
+    node->rooms.pending.copy_bytes += bytes;
     return true;
 }
 

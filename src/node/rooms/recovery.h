@@ -21,7 +21,7 @@ uint64_t recovery_size(const struct room *room);
 /// Deletes a recovery copy that nobody needs any more: up to RECOVERY_REMOVED_MAX of its parts.
 /// @param more_out Whether parts remain.
 /// @return WEFT_OK, WEFT_NOT_FOUND, WEFT_CONFLICT (the document's journal depends on the copy) or
-/// another status, after which the open group fails.
+/// another status, after which the pending batch fails.
 WEFT_MUST_USE enum weft_status recovery_remove(bool *more_out, struct node *node, struct room *room,
                                                const struct weft_epoch *copy);
 

@@ -47,7 +47,7 @@ void room_changed(struct node *node, struct room *room);
 struct room *room_take_quiet(struct node *node);
 
 /// Notes a delta to show: with `now` at the end of the turn, or, if other deltas of the room wait
-/// for a group, together with them; otherwise when the open group is on disk.
+/// for a batch, together with them; otherwise when the pending batch is on disk.
 /// @param by as for edit_stage_new().
 void room_show(struct node *node, struct room *room, struct span delta, bool now, uint64_t by);
 /// Notes a delta of an epoch that ended, for clients that have not been notified of the end.

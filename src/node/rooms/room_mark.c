@@ -82,7 +82,7 @@ static void note_shown(struct node *node, struct room *room, struct weft_buffer 
 
 void room_show(struct node *node, struct room *room, struct span delta, bool now, uint64_t by)
 {
-    // Show it after edits that wait for their group, since it may refer to one that also arrived
+    // Show it after edits that wait for their batch, since it may refer to one that also arrived
     // another way.
     now = now && room->held.size == 0;
     // Subscribers are still in the old epoch.

@@ -95,10 +95,10 @@ struct room {
     bool catalog_due;    // the catalog lacks the latest edits
     uint64_t catalog_ms; // when the catalog was updated
 
-    // Which edits are on disk. Own edits are shown when their group is.
-    uint32_t staged; // enum group_side: the groups that contain something of it
-    uint32_t dirty;  // the groups that contain own edits of it
-    uint32_t pins;   // queue items, groups and requests that refer to it
+    // Which edits are on disk. Own edits are shown when their batch is.
+    uint32_t staged; // enum batch_side: the batches that contain something of it
+    uint32_t dirty;  // the batches that contain own edits of it
+    uint32_t pins;   // queue items, batches and requests that refer to it
 
     // Fan-out. ring[i % capacity] holds frame i for i in [ring_first, ring_end).
     struct frame **ring;
@@ -107,7 +107,7 @@ struct room {
     uint64_t ring_end;
     size_t ring_bytes;
     struct weft_buffer shown; // deltas to show at the end of the turn: u32 size, bytes, ...
-    struct weft_buffer held;  // deltas to show when their group is on disk
+    struct weft_buffer held;  // deltas to show when their batch is on disk
     struct subscription **subscriptions;
     uint32_t subscription_count;
     uint32_t subscription_capacity;
@@ -153,13 +153,13 @@ static inline bool room_on_disk(const struct room *room)
     return room->dirty == 0 && room->staged == 0;
 }
 
-/// The two groups that can contain edits of a room at the same time.
-enum group_side {
-    GROUP_OPEN = 1, // gathers what is staged
-    GROUP_AWAY = 2, // is being written to disk
+/// The two batches that can contain edits of a room at the same time.
+enum batch_side {
+    BATCH_PENDING = 1,  // gathers what is staged
+    BATCH_INFLIGHT = 2, // is being written to disk
 };
 
-/// The rooms with edits in a group. They are pinned.
+/// The rooms with edits in a batch. They are pinned.
 struct staged_rooms {
     struct room **items;
     uint32_t count;
@@ -168,9 +168,9 @@ struct staged_rooms {
 };
 
 struct rooms {
-    struct staged_rooms open;
-    struct staged_rooms away;
-    uint64_t merged_bytes; // of snapshots in the open group
+    struct staged_rooms pending;
+    struct staged_rooms inflight;
+    uint64_t merged_bytes; // of snapshots in the pending batch
     uint32_t count;
     uint32_t next_number;
     struct room *marked; // the turn must act on these rooms

@@ -15,22 +15,23 @@
 
 enum weft_status stage_reserve(struct node *node, uint32_t count)
 {
-    struct staged_rooms *open = &node->rooms.open;
-    struct staged_rooms *away = &node->rooms.away;
+    struct staged_rooms *open = &node->rooms.pending;
+    struct staged_rooms *inflight = &node->rooms.inflight;
     enum weft_status status =
         node_grow(node, &open->items, &open->capacity, count, sizeof(*open->items));
     return status ? status
-                  : node_grow(node, &away->items, &away->capacity, count, sizeof(*away->items));
+                  : node_grow(node, &inflight->items, &inflight->capacity, count,
+                              sizeof(*inflight->items));
 }
 
 void stage_room(struct node *node, struct room *room)
 {
-    struct staged_rooms *open = &node->rooms.open;
-    if (room->staged & GROUP_OPEN)
+    struct staged_rooms *open = &node->rooms.pending;
+    if (room->staged & BATCH_PENDING)
         return;
     assert(open->count < open->capacity);
     open->items[open->count++] = room;
-    room->staged |= GROUP_OPEN;
+    room->staged |= BATCH_PENDING;
     room_pin(node, room);
 }
 
@@ -66,7 +67,7 @@ enum weft_status stage_own(struct node *node, struct room *room, enum record_ent
     if (kind == RECORD_DELTA &&
         times_note_delta(&room->times, delta, entry.wall_ms / 1000) != WEFT_OK)
         node->metrics.limit_hits++;
-    room->dirty |= GROUP_OPEN;
+    room->dirty |= BATCH_PENDING;
     catalog_changed(node, room);
     return WEFT_OK;
 }
@@ -107,25 +108,25 @@ enum weft_status stage_loose(struct node *node, struct room *room, enum record_e
     return status;
 }
 
-// -------------------------------------------------------------------------------------- the groups
+// -------------------------------------------------------------------------------------- the batches
 
 void stage_closed(struct node *node)
 {
     node->rooms.merged_bytes = 0;
-    struct staged_rooms away = node->rooms.open;
-    node->rooms.open = node->rooms.away; // is empty
-    node->rooms.away = away;
-    for (uint32_t i = 0; i < away.count; i++) {
-        struct room *room = away.items[i];
-        room->staged = GROUP_AWAY;
-        room->dirty = room->dirty & GROUP_OPEN ? GROUP_AWAY : 0;
+    struct staged_rooms inflight = node->rooms.pending;
+    node->rooms.pending = node->rooms.inflight; // is empty
+    node->rooms.inflight = inflight;
+    for (uint32_t i = 0; i < inflight.count; i++) {
+        struct room *room = inflight.items[i];
+        room->staged = BATCH_INFLIGHT;
+        room->dirty = room->dirty & BATCH_PENDING ? BATCH_INFLIGHT : 0;
     }
 }
 
 bool stage_on_disk(struct room *room)
 {
-    bool own = room->dirty & GROUP_AWAY;
-    room->dirty &= ~(uint32_t)GROUP_AWAY;
+    bool own = room->dirty & BATCH_INFLIGHT;
+    room->dirty &= ~(uint32_t)BATCH_INFLIGHT;
     return own;
 }
 
@@ -139,7 +140,7 @@ void stage_take_back(struct node *node, struct room *room, uint64_t first_number
     room_unload(node, room);
 }
 
-static void clear(struct node *node, struct staged_rooms *staged, enum group_side side)
+static void clear(struct node *node, struct staged_rooms *staged, enum batch_side side)
 {
     for (uint32_t i = 0; i < staged->count; i++) {
         staged->items[i]->staged &= ~(uint32_t)side;
@@ -151,18 +152,20 @@ static void clear(struct node *node, struct staged_rooms *staged, enum group_sid
 
 void stage_end(struct node *node)
 {
-    clear(node, &node->rooms.away, GROUP_AWAY);
+    clear(node, &node->rooms.inflight, BATCH_INFLIGHT);
 }
 
 void stage_end_both(struct node *node)
 {
     node->rooms.merged_bytes = 0;
     stage_end(node);
-    clear(node, &node->rooms.open, GROUP_OPEN);
+    clear(node, &node->rooms.pending, BATCH_PENDING);
 }
 
 void stage_finish(struct node *node)
 {
-    node_free(node, node->rooms.open.items, node->rooms.open.capacity * sizeof(struct room *));
-    node_free(node, node->rooms.away.items, node->rooms.away.capacity * sizeof(struct room *));
+    node_free(node, node->rooms.pending.items,
+              node->rooms.pending.capacity * sizeof(struct room *));
+    node_free(node, node->rooms.inflight.items,
+              node->rooms.inflight.capacity * sizeof(struct room *));
 }

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
-// Staging: new edits in a room become journal entries of the open group. The group lists the room,
-// so that the edits can be shown when it is on disk. Private to node/. May include: node/state.h.
+// Staging: new edits in a room become journal entries of the pending batch. The batch lists the
+// room, so that the edits can be shown when it is on disk. Private to node/. May include:
+// node/state.h.
 #ifndef WEFT_NODE_STAGE_H
 #define WEFT_NODE_STAGE_H
 
 #include "node/state.h"
 
-/// Stages an entry of the own feed. It is shown, acked and broadcast when its group is on disk.
+/// Stages an entry of the own feed. It is shown, acked and broadcast when its batch is on disk.
 WEFT_MUST_USE enum weft_status stage_own(struct node *node, struct room *room,
                                          enum record_entry_kind kind, struct span delta);
 /// Stages the next entry of another feed as it was received.
@@ -16,25 +17,25 @@ WEFT_MUST_USE enum weft_status stage_foreign(struct node *node, struct room *roo
 WEFT_MUST_USE enum weft_status stage_loose(struct node *node, struct room *room,
                                            enum record_entry_kind kind, struct span delta);
 
-/// Reserves space in both groups for one room more than `count`. Called whenever a room is created,
-/// so that listing a room cannot fail: a room whose edits failed must be undone.
+/// Reserves space in both batches for one room more than `count`. Called whenever a room is
+/// created, so that listing a room cannot fail: a room whose edits failed must be undone.
 WEFT_MUST_USE enum weft_status stage_reserve(struct node *node, uint32_t count);
-/// Lists a room in the open group, which pins it.
+/// Lists a room in the pending batch, which pins it.
 void stage_room(struct node *node, struct room *room);
 
-// What happens to the groups' rooms; commit.c has the order.
+// What happens to the batches' rooms; commit.c has the order.
 
-/// Notes that the open group is being written now.
+/// Notes that the pending batch is being written now.
 void stage_closed(struct node *node);
-/// Notes that the edits of a room in the current group are on disk.
+/// Notes that the edits of a room in the current batch are on disk.
 /// @return Whether own edits were among them.
 bool stage_on_disk(struct room *room);
-/// Drops a room's document, because its edits in the groups are lost.
+/// Drops a room's document, because its edits in the batches are lost.
 /// @param first_number Of the first lost entry.
 void stage_take_back(struct node *node, struct room *room, uint64_t first_number);
-/// Releases the rooms of the current group.
+/// Releases the rooms of the current batch.
 void stage_end(struct node *node);
-/// Releases the rooms of both groups.
+/// Releases the rooms of both batches.
 void stage_end_both(struct node *node);
 void stage_finish(struct node *node);
 

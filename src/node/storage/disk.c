@@ -19,22 +19,22 @@ void disk_note_commit(struct node *node, uint64_t took_ms)
     }
 }
 
-/// Checks whether the current group is taking too long. Two ticks in a row must find it late: if
+/// Checks whether the current batch is taking too long. Two ticks in a row must find it late: if
 /// this process was suspended or got no processor time, the first tick comes before the news that
-/// the group is on disk.
+/// the batch is on disk.
 static void watch_commit(struct node *node)
 {
     struct storage *storage = &node->storage;
-    const struct group *away = storage->away;
-    uint64_t age_ms = away ? node->now_ms - away->started_ms : 0;
+    const struct batch *inflight = storage->inflight;
+    uint64_t age_ms = inflight ? node->now_ms - inflight->started_ms : 0;
     bool late = age_ms >= COMMIT_LATE_MS;
-    if (late && storage->late_group == away->number && !storage->hangs) {
+    if (late && storage->late_batch == inflight->number && !storage->hangs) {
         storage->hangs = true;
         node_log(node, NODE_LOG_ERROR, "storage_hangs",
                  "commit_age_ms=%llu problem=\"the disk does not finish a write; edits wait\"",
                  (unsigned long long)age_ms);
     }
-    storage->late_group = late ? away->number : 0;
+    storage->late_batch = late ? inflight->number : 0;
     node->metrics.commit_age_ms = age_ms;
 }
 
@@ -57,7 +57,7 @@ void disk_tick(struct node *node)
 {
     watch_commit(node);
     watch_space(node);
-    if (node->storage.hangs && journal_writable(node, NULL) && !node->storage.away &&
+    if (node->storage.hangs && journal_writable(node, NULL) && !node->storage.inflight &&
         node->now_ms - node->storage.probed_ms >= SPACE_PROBE_MS) {
         node->storage.probed_ms = node->now_ms;
         if (journal_put_meta(node, RECORD_META_PROBE, node->now_ms))

@@ -11,7 +11,7 @@ bool disk_is_well(const struct node *node);
 /// Logs what has changed; called every tick. After a write that took too long, it writes a few
 /// bytes now and then to find out whether the disk works again.
 void disk_tick(struct node *node);
-/// Notes that a group of edits took this long to reach the disk.
+/// Notes that a batch of edits took this long to reach the disk.
 void disk_note_commit(struct node *node, uint64_t took_ms);
 
 #endif

@@ -251,7 +251,7 @@ void feeds_touch(struct node *node, struct feed *feed)
         return;
     if (node_grow(node, &node->storage.dirty_feeds, &node->storage.dirty_feed_capacity,
                   node->storage.dirty_feed_count, sizeof(*node->storage.dirty_feeds))) {
-        node->storage.open->failed = true;
+        node->storage.pending->failed = true;
         return;
     }
     feed->dirty = true;
@@ -270,25 +270,25 @@ enum weft_status feeds_stage_one(struct node *node, const struct feed *feed)
                                      span_of_buffer(&node->scratch));
 }
 
-void feeds_stage(struct node *node, struct group *group)
+void feeds_stage(struct node *node, struct batch *batch)
 {
     for (uint32_t i = 0; i < node->storage.dirty_feed_count; i++) {
         struct feed *feed = node->storage.dirty_feeds[i];
         feed->dirty = false;
-        if (feeds_stage_one(node, feed) || node_grow(node, &group->feeds, &group->feed_capacity,
-                                                     group->feed_count, sizeof(*group->feeds))) {
-            group->failed = true;
+        if (feeds_stage_one(node, feed) || node_grow(node, &batch->feeds, &batch->feed_capacity,
+                                                     batch->feed_count, sizeof(*batch->feeds))) {
+            batch->failed = true;
             continue;
         }
-        group->feeds[group->feed_count++] = (struct group_feed){feed, feed->prefix};
+        batch->feeds[batch->feed_count++] = (struct batch_feed){feed, feed->prefix};
     }
     node->storage.dirty_feed_count = 0;
 }
 
-void feeds_committed(const struct group *group)
+void feeds_committed(const struct batch *batch)
 {
-    for (uint32_t i = 0; i < group->feed_count; i++)
-        group->feeds[i].feed->synced = group->feeds[i].prefix;
+    for (uint32_t i = 0; i < batch->feed_count; i++)
+        batch->feeds[i].feed->synced = batch->feeds[i].prefix;
 }
 
 static void return_to_disk(struct feed *feed)
@@ -302,10 +302,10 @@ static void return_to_disk(struct feed *feed)
         feed->first = 0;
 }
 
-void feeds_failed(struct node *node, const struct group *group)
+void feeds_failed(struct node *node, const struct batch *batch)
 {
-    for (uint32_t i = 0; i < group->feed_count; i++)
-        return_to_disk(group->feeds[i].feed);
+    for (uint32_t i = 0; i < batch->feed_count; i++)
+        return_to_disk(batch->feeds[i].feed);
     for (uint32_t i = 0; i < node->storage.dirty_feed_count; i++)
         return_to_disk(node->storage.dirty_feeds[i]);
     node->storage.dirty_feed_count = 0;

@@ -47,12 +47,12 @@ void feeds_adopt(struct node *node, struct feed *feed, uint64_t prefix);
 void feeds_touch(struct node *node, struct feed *feed);
 /// Stages the record of one feed.
 WEFT_MUST_USE enum weft_status feeds_stage_one(struct node *node, const struct feed *feed);
-/// Stages the records of all marked feeds and lists them in the group that is being closed.
-void feeds_stage(struct node *node, struct group *group);
-/// Notes that the group is on disk.
-void feeds_committed(const struct group *group);
-/// Resets the feeds to what is on disk, because the group and everything staged after it are lost.
-void feeds_failed(struct node *node, const struct group *group);
+/// Stages the records of all marked feeds and lists them in the batch that is being closed.
+void feeds_stage(struct node *node, struct batch *batch);
+/// Notes that the batch is on disk.
+void feeds_committed(const struct batch *batch);
+/// Resets the feeds to what is on disk, because the batch and everything staged after it are lost.
+void feeds_failed(struct node *node, const struct batch *batch);
 /// Notes that journal entries below `number` are gone.
 void feeds_shift(struct node *node, uint64_t number);
 /// Returns the journal number from which to search for entry `sequence` of a feed, which must be in

@@ -70,7 +70,7 @@ static void take_out_empty(struct node *node)
         if (feed->prefix > 0 || !is_ended(node, feed))
             continue;
         if (node->store->remove(node->store, STORE_FEEDS, record_key_span(&key)))
-            node->storage.open->failed = true;
+            node->storage.pending->failed = true;
         take_out(node, feed, feed->continues, feed->continued_to);
         if (feed->successor->own || feed->successor->prefix > 0)
             feeds_touch(node, feed->successor);
@@ -87,7 +87,7 @@ static void retire_from(struct node *node, struct feed *oldest, uint32_t *left)
             break; // could not stand for the feeds before it
         take_out(node, feed, 0, 0);
         if (feeds_stage_one(node, feed))
-            node->storage.open->failed = true;
+            node->storage.pending->failed = true;
         --*left;
         feed = next;
     }
@@ -110,8 +110,8 @@ static uint32_t let_go(struct node *node)
 
 void feeds_retire(struct node *node)
 {
-    if (node->storage.away)
-        return; // the group refers to feeds
+    if (node->storage.inflight)
+        return; // the batch refers to feeds
     find_successors(node);
     take_out_empty(node);
     uint32_t left = 0;

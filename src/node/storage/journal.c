@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Stages journal entries. journal_group.c commits them.
+// Stages journal entries. journal_batch.c commits them.
 #include "node/storage/journal.h"
 
 #include <assert.h>
@@ -14,8 +14,8 @@
 void journal_init(struct node *node)
 {
     for (int i = 0; i < 2; i++)
-        weft_buffer_init(&node->storage.groups[i].fresh, &node->allocator);
-    node->storage.open = &node->storage.groups[0];
+        weft_buffer_init(&node->storage.batches[i].fresh, &node->allocator);
+    node->storage.pending = &node->storage.batches[0];
     queue_init(&node->storage.gather, &node->allocator);
     queue_init(&node->storage.deferred, &node->allocator);
     queue_init(&node->storage.working, &node->allocator);
@@ -30,10 +30,10 @@ void journal_init(struct node *node)
 void journal_finish(struct node *node)
 {
     for (int i = 0; i < 2; i++) {
-        struct group *group = &node->storage.groups[i];
-        node_free(node, group->feeds, group->feed_capacity * sizeof(*group->feeds));
-        node_free(node, group->pruned, group->pruned_capacity * sizeof(struct document *));
-        weft_buffer_finish(&group->fresh);
+        struct batch *batch = &node->storage.batches[i];
+        node_free(node, batch->feeds, batch->feed_capacity * sizeof(*batch->feeds));
+        node_free(node, batch->pruned, batch->pruned_capacity * sizeof(struct document *));
+        weft_buffer_finish(&batch->fresh);
     }
     queue_finish(&node->storage.gather);
     queue_finish(&node->storage.deferred);
@@ -50,7 +50,7 @@ bool journal_writable(const struct node *node, uint32_t *code_out)
 
 bool journal_accepts(const struct node *node)
 {
-    return node->opened && !node->storage.away;
+    return node->opened && !node->storage.inflight;
 }
 
 size_t journal_waiting_bytes(const struct node *node)
@@ -97,9 +97,10 @@ void journal_end_queue(struct node *node)
 
 uint64_t journal_synced(const struct node *node)
 {
-    return (node->storage.away && node->storage.away->entries ? node->storage.away->first_number
-            : node->storage.open->entries                     ? node->storage.open->first_number
-                                                              : node->storage.journal_next) -
+    return (node->storage.inflight && node->storage.inflight->entries
+                ? node->storage.inflight->first_number
+            : node->storage.pending->entries ? node->storage.pending->first_number
+                                             : node->storage.journal_next) -
            1;
 }
 
@@ -117,20 +118,20 @@ enum weft_status journal_put_meta(struct node *node, const char *key, uint64_t v
 enum weft_status journal_put(struct node *node, struct document *document, struct span value,
                              uint64_t *number_out)
 {
-    struct group *group = node->storage.open;
+    struct batch *batch = node->storage.pending;
     struct record_key key = record_key_u64(node->storage.journal_next);
     if (document_reserve(node, document))
         return WEFT_NO_MEMORY;
-    if (group->entries == 0)
-        group->first_number = node->storage.journal_next;
+    if (batch->entries == 0)
+        batch->first_number = node->storage.journal_next;
     if (node->store->put(node->store, STORE_JOURNAL, record_key_span(&key), value))
-        group->failed = true; // the store has lost the group, and its commit will report that
+        batch->failed = true; // the store has lost the batch, and its commit will report that
     document_push(document, node->storage.journal_next);
     document->emptied = false;
     node->storage.journal_bytes += value.size;
     node->storage.journal_entries++;
-    group->bytes += value.size;
-    group->entries++;
+    batch->bytes += value.size;
+    batch->entries++;
     *number_out = node->storage.journal_next++;
     return WEFT_OK;
 }
@@ -138,8 +139,8 @@ enum weft_status journal_put(struct node *node, struct document *document, struc
 enum weft_status journal_put_own(struct node *node, struct document *document, struct span value,
                                  uint64_t *number_out)
 {
-    struct group *group = node->storage.open;
-    struct weft_buffer *fresh = &group->fresh;
+    struct batch *batch = node->storage.pending;
+    struct weft_buffer *fresh = &batch->fresh;
     struct feed *own = feeds_own(node);
     uint32_t size = (uint32_t)value.size;
     bool sent = fresh->size < FRESH_BYTES_KEPT; // the other nodes pull the rest
@@ -152,13 +153,13 @@ enum weft_status journal_put_own(struct node *node, struct document *document, s
         fresh->size += sizeof(size) + size;
     }
     feeds_advance(node, own, *number_out);
-    group->own_sequence = own->prefix;
+    batch->own_sequence = own->prefix;
     return WEFT_OK;
 }
 
 void journal_fail(struct node *node)
 {
-    node->storage.open->failed = true;
+    node->storage.pending->failed = true;
 }
 
 void journal_erase(struct node *node)
@@ -172,21 +173,21 @@ void journal_pruned(struct node *node, uint64_t low, uint64_t bytes, uint32_t en
     storage->journal_low = low;
     storage->journal_bytes -= bytes < storage->journal_bytes ? bytes : storage->journal_bytes;
     storage->journal_entries -= entries;
-    storage->open->pruned_bytes += bytes;
-    storage->open->pruned_entries += entries;
+    storage->pending->pruned_bytes += bytes;
+    storage->pending->pruned_entries += entries;
     feeds_shift(node, low);
 }
 
 enum weft_status journal_list_pruned(struct node *node, struct document *document)
 {
-    struct group *group = node->storage.open;
-    bool *listed = &document->pruned[group - node->storage.groups];
+    struct batch *batch = node->storage.pending;
+    bool *listed = &document->pruned[batch - node->storage.batches];
     if (*listed)
         return WEFT_OK;
-    enum weft_status status = node_grow(node, &group->pruned, &group->pruned_capacity,
-                                        group->pruned_count, sizeof(struct document *));
+    enum weft_status status = node_grow(node, &batch->pruned, &batch->pruned_capacity,
+                                        batch->pruned_count, sizeof(struct document *));
     if (status == WEFT_OK) {
-        group->pruned[group->pruned_count++] = document;
+        batch->pruned[batch->pruned_count++] = document;
         *listed = true;
     }
     return status;

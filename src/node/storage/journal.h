@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
-// The journal: all edits in the order of their arrival, committed in groups, one group at a time.
+// The journal: all edits in the order of their arrival, committed in batches, one batch at a time.
 //
 //   low                                                   next
-//    | merged | merged | D's, not merged | ... | open group |
+//    | merged | merged | D's, not merged | ... | pending batch |
 //    ^ pruning removes entries from here on. It first merges the document that owns the lowest
 //      one; entries of a damaged document stay where they are.
 //
-// While a group is being written, own edits wait in node->storage.gather, and reads of its
-// documents in node->storage.deferred. Entries from peers are staged into the open group. See
+// While a batch is being written, own edits wait in node->storage.gather, and reads of its
+// documents in node->storage.deferred. Entries from peers are staged into the pending batch. See
 // docs/internals/architecture.md. Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_JOURNAL_H
 #define WEFT_NODE_JOURNAL_H
@@ -20,14 +20,14 @@ void journal_finish(struct node *node);
 /// @return WEFT_OK, WEFT_STORAGE or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status journal_load(struct node *node);
 /// Starts a new incarnation, which continues the current own feed, if any. It reaches the disk with
-/// the next group.
+/// the next batch.
 WEFT_MUST_USE enum weft_status journal_mint(struct node *node);
 
-/// Returns whether edits may be applied now: no group is being written and the store accepts
+/// Returns whether edits may be applied now: no batch is being written and the store accepts
 /// writes.
 bool journal_accepts(const struct node *node);
 
-// What waits until the current group is on disk.
+// What waits until the current batch is on disk.
 
 /// Queues an edit.
 WEFT_MUST_USE enum weft_status journal_gather(struct node *node, const struct queue_item *item,
@@ -52,10 +52,10 @@ bool journal_writable(const struct node *node, uint32_t *code_out);
 /// Returns the number of the last entry on disk.
 uint64_t journal_synced(const struct node *node);
 /// Reads where the journal begins in the store's current view. node->storage.journal_low is ahead
-/// of it while a group that prunes is being written.
+/// of it while a batch that prunes is being written.
 WEFT_MUST_USE enum weft_status journal_read_low(struct node *node, uint64_t *low_out);
 
-/// Adds an entry of a document to the open group.
+/// Adds an entry of a document to the pending batch.
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status journal_put(struct node *node, struct document *document,
                                            struct span value, uint64_t *number_out);
@@ -65,37 +65,37 @@ WEFT_MUST_USE enum weft_status journal_put_own(struct node *node, struct documen
 /// Notes that everything staged since `before` came from another node's feed, and is on that node's
 /// disk.
 void journal_note_foreign(struct node *node, size_t before);
-/// Returns whether the open group contains only such entries and may wait for more.
+/// Returns whether the pending batch contains only such entries and may wait for more.
 bool journal_may_gather(const struct node *node);
-/// Notes that entries below `low` leave the journal with the open group.
+/// Notes that entries below `low` leave the journal with the pending batch.
 void journal_pruned(struct node *node, uint64_t low, uint64_t bytes, uint32_t entries);
 /// Notes that the journal contains erased text, so that its entries are removed as soon as they are
 /// merged.
 void journal_erase(struct node *node);
-/// Notes that an entry of a document is removed with the open group. Its number is kept until the
-/// group is on disk: if the group fails, the entry is still needed.
+/// Notes that an entry of a document is removed with the pending batch. Its number is kept until
+/// the batch is on disk: if the batch fails, the entry is still needed.
 WEFT_MUST_USE enum weft_status journal_list_pruned(struct node *node, struct document *document);
 
-/// Makes the open group fail. Everything in it will be undone.
+/// Makes the pending batch fail. Everything in it will be undone.
 void journal_fail(struct node *node);
 /// Marks the staged entries as belonging to an earlier incarnation: they have no number in the own
 /// feed that begins now.
 void journal_fence(struct node *node);
 
-// What happens to groups; commit.c has the order.
+// What happens to batches; commit.c has the order.
 
 /// Returns whether there is nothing to commit.
 bool journal_is_empty(const struct node *node);
-/// Closes the open group and starts to write it to disk. No other group may be in progress.
+/// Closes the pending batch and starts to write it to disk. No other batch may be in progress.
 void journal_close(struct node *node);
-/// Notes that the current group is on disk.
+/// Notes that the current batch is on disk.
 void journal_on_disk(struct node *node);
-/// Ends the current group once everybody who waited for it was told.
+/// Ends the current batch once everybody who waited for it was told.
 void journal_end(struct node *node);
-/// Undoes the current group, which failed, and everything staged after it.
+/// Undoes the current batch, which failed, and everything staged after it.
 /// @return The number of the first lost entry.
 uint64_t journal_take_back(struct node *node);
-/// Like journal_end(), for both groups.
+/// Like journal_end(), for both batches.
 void journal_end_both(struct node *node);
 /// Stages a number in the node's own records.
 WEFT_MUST_USE enum weft_status journal_put_meta(struct node *node, const char *key, uint64_t value);

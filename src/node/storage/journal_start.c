@@ -95,7 +95,7 @@ enum weft_status journal_load(struct node *node)
     if (status)
         return status;
     node->storage.journal_next = node->storage.journal_low;
-    node->storage.open->journal_low = node->storage.journal_low;
+    node->storage.pending->journal_low = node->storage.journal_low;
     status = node->store->scan(node->store, STORE_FEEDS, record_key_span(&first), load_feed, &load);
     if (status || load.status)
         return status ? status : load.status;
@@ -129,7 +129,7 @@ enum weft_status journal_mint(struct node *node)
     feeds_set_own(node, feed);
     feeds_touch(node, feed);
     node->storage.incarnation = feed->incarnation;
-    node->storage.open->own_sequence = 0;
+    node->storage.pending->own_sequence = 0;
     node->storage.incarnation_due = true;
     return WEFT_OK;
 }

@@ -8,7 +8,7 @@ node_sources += files(
   'feeds.c',
   'feeds_retire.c',
   'journal.c',
-  'journal_group.c',
+  'journal_batch.c',
   'journal_start.c',
   'summary.c',
 )

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
-// The state of the storage floor: the journal with its groups, the feeds, and the documents that
+// The state of the storage floor: the journal with its batches, the feeds, and the documents that
 // are in the journal or in memory. Only the files of storage/ write `struct storage`.
 //
-//   groups[2]   one is open and gathers what is staged, the other is being written to disk
+//   batches[2]   one is open and gathers what is staged, the other is being written to disk
 //
 // Private to node/. May include: base/, codec/, weft/, node/.
 #ifndef WEFT_NODE_STORAGE_H
@@ -29,7 +29,7 @@ struct document {
     uint32_t tail_count; // from tail_first on
     uint32_t tail_capacity;
     uint64_t through; // merged up to this number; UINT64_MAX: its record was not read yet
-    bool pruned[2];   // listed in that group as pruned
+    bool pruned[2];   // listed in that batch as pruned
     bool emptied;     // not loaded, and nothing was added since its epoch began
     bool kept; // it is or was damaged: the journal may have kept entries of it below its beginning
     uint32_t name_size;
@@ -80,28 +80,28 @@ static inline bool feed_is_told(const struct feed *feed)
     return feed->continues != 0 || feed->continued_to != FEED_NOT_TOLD;
 }
 
-// ------------------------------------------------------------------------------------------ groups
+// ------------------------------------------------------------------------------------------ batches
 
-/// How far a feed will be on disk with a group.
-struct group_feed {
+/// How far a feed will be on disk with a batch.
+struct batch_feed {
     struct feed *feed;
     uint64_t prefix;
 };
 
 /// Everything that is staged and committed together.
-struct group {
+struct batch {
     uint64_t number;       // given by the store; 0: open
     uint64_t first_number; // the lowest journal number it may contain
-    uint64_t journal_low;  // journal_low before this group
-    uint64_t own_sequence; // last entry of the own feed, including this group
+    uint64_t journal_low;  // journal_low before this batch
+    uint64_t own_sequence; // last entry of the own feed, including this batch
     uint64_t started_ms;
     uint64_t bytes; // size of its entries
     size_t foreign; // bytes staged, while all of them came from other nodes
     uint32_t entries;
-    struct group_feed *feeds; // filled when the group is closed
+    struct batch_feed *feeds; // filled when the batch is closed
     uint32_t feed_count;
     uint32_t feed_capacity;
-    struct document **pruned; // documents whose entries are removed with this group, each once
+    struct document **pruned; // documents whose entries are removed with this batch, each once
     uint32_t pruned_count;
     uint32_t pruned_capacity;
     uint64_t pruned_bytes;
@@ -126,8 +126,8 @@ struct storage {
     uint64_t hash_seed;
     uint64_t probed_ms;
     bool was_full;
-    bool hangs;          // a group took longer than COMMIT_LATE_MS, and none has been faster since
-    uint64_t late_group; // the group that was late at the last tick
+    bool hangs;          // a batch took longer than COMMIT_LATE_MS, and none has been faster since
+    uint64_t late_batch; // the batch that was late at the last tick
 
     struct idmap documents; // by hash of the name, chained
     struct recent recent[DIGEST_RECENT_MAX];
@@ -138,19 +138,19 @@ struct storage {
     uint64_t journal_erase; // entries below it have erased text and are removed soon
     uint64_t journal_bytes;
     uint64_t journal_entries;
-    struct group groups[2];
-    struct group *open;
-    struct group *away; // the group that is being written; NULL: none
+    struct batch batches[2];
+    struct batch *pending;
+    struct batch *inflight; // the batch that is being written; NULL: none
     struct queue gather;
     struct queue deferred;
     struct queue working; // the queue that is being processed
-    size_t body_bytes;    // texts of requests that wait for the current group
+    size_t body_bytes;    // texts of requests that wait for the current batch
 
     struct feed **feeds; // in the order in which they became known; feeds[0] is the own one
     uint32_t feed_count;
     uint32_t feed_capacity;
     uint32_t feeds_due;        // the number of feeds at which to retire some
-    struct feed **dirty_feeds; // their records are staged with the open group
+    struct feed **dirty_feeds; // their records are staged with the pending batch
     uint32_t dirty_feed_count;
     uint32_t dirty_feed_capacity;
     struct idmap feed_index; // incarnation -> feed

@@ -125,11 +125,11 @@ void serve_store_completed(void *context)
 void serve_store_woken(uv_async_t *async)
 {
     struct serve *serve = async->data;
-    uint64_t group;
+    uint64_t batch;
     enum weft_status status;
-    while (store_lmdb_next(serve->store, &group, &status)) {
+    while (store_lmdb_next(serve->store, &batch, &status)) {
         loop_step(&serve->loop,
-                  &(struct node_event){.kind = NODE_COMMITTED, .group = group, .status = status});
+                  &(struct node_event){.kind = NODE_COMMITTED, .batch = batch, .status = status});
     }
 }
 

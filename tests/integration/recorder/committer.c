@@ -52,11 +52,11 @@ int main(int argc, char **argv)
     char line[64];
     while (fgets(line, sizeof(line), stdin) != NULL) {
         uint64_t number = strtoull(line, NULL, 10);
-        uint64_t group;
+        uint64_t batch;
         enum weft_status status;
         stage(port, number);
         port->commit(port);
-        if (!store_lmdb_wait(store, 60000) || !store_lmdb_next(store, &group, &status))
+        if (!store_lmdb_wait(store, 60000) || !store_lmdb_next(store, &batch, &status))
             return 4;
         if (status == WEFT_OK)
             printf("ack %llu\n", (unsigned long long)number);

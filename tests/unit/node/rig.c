@@ -306,7 +306,7 @@ void rig_settle(struct rig *rig)
         more = false;
         while (sim_store_sync(rig->store))
             continue;
-        while (sim_store_next(rig->store, &event.group, &event.status)) {
+        while (sim_store_next(rig->store, &event.batch, &event.status)) {
             rig_step(rig, &event);
             more = true;
         }

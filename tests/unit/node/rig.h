@@ -104,7 +104,7 @@ void rig_finish_all(void);
 
 void rig_step(struct rig *rig, const struct node_event *event);
 void rig_turn(struct rig *rig);
-/// All groups reach the disk and the node is told, until nothing is under way.
+/// All batches reach the disk and the node is told, until nothing is under way.
 void rig_settle(struct rig *rig);
 /// Time passes, a tick and a turn.
 void rig_wait(struct rig *rig, uint64_t ms);

@@ -123,7 +123,7 @@ static void commit(struct rig *rig)
 {
     struct node_event event = {.kind = NODE_COMMITTED};
     cr_assert(sim_store_sync(rig->store));
-    cr_assert(sim_store_next(rig->store, &event.group, &event.status));
+    cr_assert(sim_store_next(rig->store, &event.batch, &event.status));
     rig_step(rig, &event);
 }
 
@@ -160,7 +160,7 @@ Test(edit_path, matches_the_architecture_document)
     begin(a, "the turn ends");
     rig_turn(a);
     end();
-    begin(a, "the group is on disk");
+    begin(a, "the batch is on disk");
     commit(a);
     end();
     cr_assert_eq(a->bus.count, 1);

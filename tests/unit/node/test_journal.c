@@ -21,7 +21,7 @@ Test(journal, edits_acked_as_durable_survive_a_kill)
                                   .params = &(struct request_params){.verb = NODE_ASK_PUT,
                                                                      .document = rig_text("other"),
                                                                      .body = rig_text("not yet")}});
-    rig_turn(rig); // killed before that group reaches the disk
+    rig_turn(rig); // killed before that batch reaches the disk
     rig_restart(rig);
     cr_assert(rig_shows(rig, document, "kept"));
     cr_assert_not(rig_shows(rig, "other", "not yet"));
@@ -201,7 +201,7 @@ Test(journal, a_failed_commit_that_merged_and_pruned_loses_nothing)
                       .kind = NODE_REQUEST, .request = {++rig->next_request}, .params = &put});
     rig_turn(rig);
     cr_assert(sim_store_sync(rig->store));
-    cr_assert(sim_store_next(rig->store, &event.group, &event.status));
+    cr_assert(sim_store_next(rig->store, &event.batch, &event.status));
     rig_step(rig, &event);
     cr_assert_eq(rig->response.status, 201);
     sim_store_fail_next(rig->store, WEFT_NO_MEMORY);
@@ -310,7 +310,7 @@ Test(journal, an_edit_is_atomic_when_memory_runs_out)
 
 Test(journal, every_edit_is_answered_even_when_memory_runs_out)
 {
-    // More than a group has place for: the list of those to be answered grows.
+    // More than a batch has place for: the list of those to be answered grows.
     enum { EDITS = 20 };
     for (uint64_t after = 1; after < 120; after++) {
         struct rig *rig = rig_start("a", NULL, NULL);

@@ -86,7 +86,7 @@ Test(recovery, a_copy_with_many_parts_is_removed_in_steps)
         cr_assert_eq(archive_save_recovery(&rig->node->storage.archive, rig_text(document), &copy,
                                            i, rig_text("x"), 0),
                      WEFT_OK);
-    rig_put(rig, document, "text"); // with the same group
+    rig_put(rig, document, "text"); // with the same batch
     cr_assert(first_copy(rig, epoch));
     cr_assert_eq(take_away(rig, epoch), 200);
     cr_assert_not(first_copy(rig, epoch));

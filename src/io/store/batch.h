@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
-// A group of staged edits. The loop thread fills its memory and the store thread reads it. Then it
+// A batch of staged edits. The loop thread fills its memory and the store thread reads it. Then it
 // is reused, so that staging usually allocates nothing.
 //
 //   edit = header | key | space for the checksum | value | padding to 8
 //
-// The checksum and the value are contiguous, so LMDB can read them in place. A group belongs to one
+// The checksum and the value are contiguous, so LMDB can read them in place. A batch belongs to one
 // thread at a time. May include: node/ports.h, base/, weft/.
-#ifndef WEFT_IO_STORE_GROUP_H
-#define WEFT_IO_STORE_GROUP_H
+#ifndef WEFT_IO_STORE_BATCH_H
+#define WEFT_IO_STORE_BATCH_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -19,13 +19,13 @@
 #include "base/bytes.h"
 #include "node/ports.h"
 
-/// A larger group is refused as WEFT_NO_MEMORY, because no caller needs that much in one
+/// A larger batch is refused as WEFT_NO_MEMORY, because no caller needs that much in one
 /// transaction.
-#define STORE_LMDB_GROUP_BYTES_MAX ((size_t)1 << 30)
-/// How much memory a group may keep for the next use. More is freed.
+#define STORE_LMDB_BATCH_BYTES_MAX ((size_t)1 << 30)
+/// How much memory a batch may keep for the next use. More is freed.
 #define STORE_LMDB_ARENA_BYTES_KEPT ((size_t)4 << 20)
 
-struct store_lmdb_group {
+struct store_lmdb_batch {
     uint64_t number;         // given by commit()
     bool frees;              // it frees space, and may use the space reserved for this
     uint8_t *bytes;          // owned; the edits, one after the other
@@ -33,7 +33,7 @@ struct store_lmdb_group {
     size_t capacity;         // allocated bytes
     size_t payload;          // size of keys and values
     size_t value_greatest;   // size of the greatest value
-    enum weft_status doomed; // not WEFT_OK: the group will fail with this status
+    enum weft_status doomed; // not WEFT_OK: the batch will fail with this status
     struct weft_allocator allocator;
 };
 
@@ -45,22 +45,22 @@ struct store_lmdb_edit {
     struct span value; // inside the frame
 };
 
-void store_lmdb_group_init(struct store_lmdb_group *group, const struct weft_allocator *allocator);
-void store_lmdb_group_finish(struct store_lmdb_group *group);
+void store_lmdb_batch_init(struct store_lmdb_batch *batch, const struct weft_allocator *allocator);
+void store_lmdb_batch_finish(struct store_lmdb_batch *batch);
 
-/// Empties the group, so that it can be used again.
-void store_lmdb_group_reset(struct store_lmdb_group *group);
+/// Empties the batch, so that it can be used again.
+void store_lmdb_batch_reset(struct store_lmdb_batch *batch);
 
 /// Copies an edit. With `removes`, ignores the value.
-/// @return WEFT_OK or WEFT_NO_MEMORY; the group is unchanged then.
-WEFT_MUST_USE enum weft_status store_lmdb_group_add(struct store_lmdb_group *group,
+/// @return WEFT_OK or WEFT_NO_MEMORY; the batch is unchanged then.
+WEFT_MUST_USE enum weft_status store_lmdb_batch_add(struct store_lmdb_batch *batch,
                                                     enum store_table table, bool removes,
                                                     struct span key, struct span value);
 
 /// Reads the next edit.
 /// @param cursor Start with 0.
 /// @return false at the end.
-bool store_lmdb_group_next(struct store_lmdb_group *group, size_t *cursor,
+bool store_lmdb_batch_next(struct store_lmdb_batch *batch, size_t *cursor,
                            struct store_lmdb_edit *edit_out);
 
 #endif

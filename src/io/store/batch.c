@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A group of staged edits; see group.h.
-#include "io/store/group.h"
+// A batch of staged edits; see batch.h.
+#include "io/store/batch.h"
 
 #include <assert.h>
 #include <string.h>
@@ -25,71 +25,71 @@ static size_t edit_size(size_t key_size, size_t value_size)
     return (size + 7) & ~(size_t)7;
 }
 
-void store_lmdb_group_init(struct store_lmdb_group *group, const struct weft_allocator *allocator)
+void store_lmdb_batch_init(struct store_lmdb_batch *batch, const struct weft_allocator *allocator)
 {
-    *group = (struct store_lmdb_group){.allocator = *allocator};
+    *batch = (struct store_lmdb_batch){.allocator = *allocator};
 }
 
-static void arena_free(struct store_lmdb_group *group)
+static void arena_free(struct store_lmdb_batch *batch)
 {
-    if (group->bytes)
-        group->allocator.resize(group->allocator.context, group->bytes, group->capacity, 0);
-    group->bytes = NULL;
-    group->capacity = 0;
+    if (batch->bytes)
+        batch->allocator.resize(batch->allocator.context, batch->bytes, batch->capacity, 0);
+    batch->bytes = NULL;
+    batch->capacity = 0;
 }
 
-void store_lmdb_group_finish(struct store_lmdb_group *group)
+void store_lmdb_batch_finish(struct store_lmdb_batch *batch)
 {
-    arena_free(group);
-    *group = (struct store_lmdb_group){.allocator = group->allocator};
+    arena_free(batch);
+    *batch = (struct store_lmdb_batch){.allocator = batch->allocator};
 }
 
-void store_lmdb_group_reset(struct store_lmdb_group *group)
+void store_lmdb_batch_reset(struct store_lmdb_batch *batch)
 {
-    group->number = 0;
-    group->frees = false;
-    group->size = 0;
-    group->payload = 0;
-    group->value_greatest = 0;
-    group->doomed = WEFT_OK;
-    if (group->capacity > STORE_LMDB_ARENA_BYTES_KEPT)
-        arena_free(group);
+    batch->number = 0;
+    batch->frees = false;
+    batch->size = 0;
+    batch->payload = 0;
+    batch->value_greatest = 0;
+    batch->doomed = WEFT_OK;
+    if (batch->capacity > STORE_LMDB_ARENA_BYTES_KEPT)
+        arena_free(batch);
 }
 
-static enum weft_status arena_reserve(struct store_lmdb_group *group, size_t extra)
+static enum weft_status arena_reserve(struct store_lmdb_batch *batch, size_t extra)
 {
-    size_t needed = group->size + extra;
-    if (needed <= group->capacity)
+    size_t needed = batch->size + extra;
+    if (needed <= batch->capacity)
         return WEFT_OK;
-    if (needed > STORE_LMDB_GROUP_BYTES_MAX)
+    if (needed > STORE_LMDB_BATCH_BYTES_MAX)
         return WEFT_NO_MEMORY;
-    size_t capacity = group->capacity > 0 ? group->capacity : arena_bytes_first;
+    size_t capacity = batch->capacity > 0 ? batch->capacity : arena_bytes_first;
     while (capacity < needed)
         capacity *= 2;
     void *bytes =
-        group->allocator.resize(group->allocator.context, group->bytes, group->capacity, capacity);
+        batch->allocator.resize(batch->allocator.context, batch->bytes, batch->capacity, capacity);
     if (!bytes)
         return WEFT_NO_MEMORY;
-    group->bytes = bytes;
-    group->capacity = capacity;
+    batch->bytes = bytes;
+    batch->capacity = capacity;
     return WEFT_OK;
 }
 
-enum weft_status store_lmdb_group_add(struct store_lmdb_group *group, enum store_table table,
+enum weft_status store_lmdb_batch_add(struct store_lmdb_batch *batch, enum store_table table,
                                       bool removes, struct span key, struct span value)
 {
     assert(table < STORE_TABLE_COUNT);
     assert(key.size > 0 && key.size <= STORE_LMDB_KEY_BYTES_MAX);
     if (removes)
         value = (struct span){NULL, 0};
-    if (value.size > STORE_LMDB_GROUP_BYTES_MAX)
+    if (value.size > STORE_LMDB_BATCH_BYTES_MAX)
         return WEFT_NO_MEMORY;
     size_t size = edit_size(key.size, value.size);
-    enum weft_status status = arena_reserve(group, size);
+    enum weft_status status = arena_reserve(batch, size);
     if (status != WEFT_OK)
         return status;
 
-    uint8_t *at = group->bytes + group->size;
+    uint8_t *at = batch->bytes + batch->size;
     struct edit_header header = {value.size, (uint16_t)key.size, (uint8_t)table, removes, {0}};
     memcpy(at, &header, sizeof(header));
     at += sizeof(header);
@@ -97,20 +97,20 @@ enum weft_status store_lmdb_group_add(struct store_lmdb_group *group, enum store
     at += key.size + STORE_LMDB_CHECKSUM_BYTES;
     if (value.size > 0)
         memcpy(at, value.data, value.size);
-    group->size += size;
-    group->payload += key.size + value.size;
-    if (value.size > group->value_greatest)
-        group->value_greatest = value.size;
+    batch->size += size;
+    batch->payload += key.size + value.size;
+    if (value.size > batch->value_greatest)
+        batch->value_greatest = value.size;
     return WEFT_OK;
 }
 
-bool store_lmdb_group_next(struct store_lmdb_group *group, size_t *cursor,
+bool store_lmdb_batch_next(struct store_lmdb_batch *batch, size_t *cursor,
                            struct store_lmdb_edit *edit_out)
 {
-    assert(*cursor <= group->size);
-    if (*cursor == group->size)
+    assert(*cursor <= batch->size);
+    if (*cursor == batch->size)
         return false;
-    uint8_t *at = group->bytes + *cursor;
+    uint8_t *at = batch->bytes + *cursor;
     struct edit_header header;
     memcpy(&header, at, sizeof(header));
     uint8_t *key = at + sizeof(header);
