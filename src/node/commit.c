@@ -14,7 +14,7 @@
 #include "node/requests/request.h"
 #include "node/requests/watch.h"
 #include "node/rooms/authors.h"
-#include "node/rooms/merge.h"
+#include "node/rooms/checkpoint.h"
 #include "node/rooms/renewal.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
@@ -77,12 +77,12 @@ static void succeed(struct node *node)
         show_room(node, node->rooms.inflight.items[i]);
     }
     waiting_ack(node, sequence, batch->fenced);
-    acks_flush(node); // now, because merging and the edits that waited may take long
+    acks_flush(node); // now, because checkpointing and the edits that waited may take long
     request_batch_committed(node, sequence, batch->fenced);
     gossip_fresh(node, &batch->fresh, urgent,
                  !list_is_empty(&node->clients.awaiting) || node->requests.awaiting);
     for (uint32_t i = 0; i < node->rooms.inflight.count; i++)
-        merge_room(node, node->rooms.inflight.items[i], false);
+        checkpoint_room(node, node->rooms.inflight.items[i], false);
     stage_end(node);
     journal_end(node);
 }

@@ -34,7 +34,7 @@
 #define CLIENT_BLOCKED_MS 60000U          // without reading anything: slow_consumer
 #define CLIENT_BACKLOG_BYTES (256U << 10) // messages (not edits) queued for a blocked client
 #define CLIENT_PUMP_FRAMES 64U            // sent to a joining client in one go
-#define CLIENT_WAITS_MAX 16U              // then replicated:n acks of a client and room merge
+#define CLIENT_WAITS_MAX 16U              // then replicated:n acks of a client and room checkpoint
 #define CLIENT_REPLICAS_MAX 64U
 // No HELLO is larger, and credentials are not verified before it.
 #define CLIENT_GREETING_BYTES (24U << 10)
@@ -71,15 +71,15 @@
 #define ROOM_TEXT_MS 10000U
 #define ROOM_QUIET_MS 1000U    // without changes, then the room gets a POINT
 #define ROOM_RING_FRAMES 1024U // per room; more frames than this are small ones
-// A document is merged when its unmerged journal has at least this size, and half of the size that
-// merging writes.
-#define ROOM_MERGE_BYTES (64U << 10)
-#define ROOM_MERGE_SHARE 2U
-// Once a batch has this much of snapshots, other documents are merged with their next edit, or when
-// the journal is pruned.
+// A document is checkpointed when its uncheckpointed journal has at least this size, and half of
+// the size that checkpointing writes.
+#define ROOM_CHECKPOINT_BYTES (64U << 10)
+#define ROOM_CHECKPOINT_SHARE 2U
+// Once a batch has this much of snapshots, other documents are checkpointed with their next edit,
+// or when the journal is pruned.
 #define BATCH_CHECKPOINT_BYTES (256U << 10)
-// A document that leaves memory is merged if its unmerged journal is larger.
-#define ROOM_EVICT_MERGE_BYTES (4U << 10)
+// A document that leaves memory is checkpointed if its uncheckpointed journal is larger.
+#define ROOM_EVICT_CHECKPOINT_BYTES (4U << 10)
 #define ROOM_SHARE_BYTES_MIN (1U << 20) // memory that every document may use
 #define ROOMS_QUIET_PER_TICK 256U
 #define ROOMS_QUIET_MS 10U // time for these, since large documents take longer
@@ -110,8 +110,8 @@
 
 // ----------------------------------------------------------------------------------------- journal
 
-#define JOURNAL_PRUNE_ENTRIES 512U // removed per turn
-#define JOURNAL_PRUNE_MERGES 4U    // documents merged per turn to remove their entries
+#define JOURNAL_PRUNE_ENTRIES 512U   // removed per turn
+#define JOURNAL_PRUNE_CHECKPOINTS 4U // documents checkpointed per turn to remove their entries
 // The journal number of a feed's entry is remembered after this many of its entries, or this many
 // entries of any feed.
 #define JOURNAL_INDEX_STEP 64U

@@ -70,7 +70,7 @@ struct node_metrics {
     uint64_t rejected[METRICS_REJECT_COUNT];
     uint64_t documents_loads;
     uint64_t documents_evictions;
-    uint64_t merges;
+    uint64_t checkpoints;
     uint64_t journal_kept; // entries of damaged documents, found at start or kept when pruning
     uint64_t journal_removed;
     uint64_t commits;

@@ -7,7 +7,7 @@
 //   peer message   -->    gossip -> room -> doc -> journal
 //   committed      -->    fan-out, acks, deferred reads
 //   turn           -->    closes the batch of edits that this turn of the loop brought
-//   tick           -->    heartbeats, timeouts, merging, eviction
+//   tick           -->    heartbeats, timeouts, checkpointing, eviction
 //
 // docs/internals/architecture.md follows an edit through the node. May include: base/, codec/,
 // weft/, node/ports.h.
@@ -38,7 +38,7 @@ struct node_limits {
     uint32_t client_gather_bytes_max; // edits of one client that wait for the store
     uint32_t room_ring_bytes_max;     // recent frames kept for slow subscribers
     uint64_t documents_bytes_max;     // memory of all loaded documents
-    uint64_t journal_bytes_max;       // unmerged journal
+    uint64_t journal_bytes_max;       // uncheckpointed journal
     uint64_t recovery_bytes_max; // recovery copies; beyond it clients can add little (recovery.h)
     uint32_t clients_max;
     uint32_t requests_max; // active HTTP requests and streams

@@ -49,7 +49,7 @@ enum store_table {
     STORE_TEXTS,     // document -> visible text, readable without decoding the rest
     STORE_EPOCHS,    // document -> its epoch, kept forever
     STORE_FEEDS,     // incarnation -> how far its feed was applied, and which one it continues
-    STORE_CHANGES,   // (last change, document), written when a journal is merged
+    STORE_CHANGES,   // (last change, document), written when a journal is checkpointed
     STORE_RECOVERY,  // (document, epoch, part) -> edits that could not stay in the document
     STORE_RECENT,    // (inverted time, document), so the latest change comes first
     STORE_TABLE_COUNT

@@ -34,7 +34,7 @@
 #include "node/requests/request.h"
 #include "node/requests/watch.h"
 #include "node/rooms/catalog.h"
-#include "node/rooms/merge.h"
+#include "node/rooms/checkpoint.h"
 #include "node/rooms/recovery.h"
 #include "node/rooms/renewal.h"
 #include "node/rooms/room.h"
@@ -135,7 +135,7 @@ static void end_turn(struct node *node)
         spread_run(node);
     }
     presence_turn(node);
-    merge_prune_journal(node);
+    checkpoint_prune_journal(node);
     act_on_marks(node);
     cluster_id_stage(node);
     commit_begin(node);

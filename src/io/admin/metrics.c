@@ -188,7 +188,7 @@ static void write_store(struct page *page, const struct admin_sample *sample)
             "Journal entries written to disk.");
     counter(page, "weft_commit_bytes_total", node->committed_bytes,
             "Bytes of journal entries written to disk.");
-    counter(page, "weft_merges_total", node->merges, "Snapshots of documents written.");
+    counter(page, "weft_merges_total", node->checkpoints, "Snapshots of documents written.");
     gauge(page, "weft_journal_bytes", node->journal_bytes,
           "Size of the journal that is not in snapshots yet.");
     counter(page, "weft_journal_kept_total", node->journal_kept,

@@ -7,7 +7,7 @@
 #include "node/cluster/fetch.h"
 #include "node/cluster/members.h"
 #include "node/cluster/pull.h"
-#include "node/rooms/merge.h"
+#include "node/rooms/checkpoint.h"
 #include "node/storage/feeds.h"
 
 #define COMPARE_FAILURES_MAX 8U
@@ -146,7 +146,7 @@ static void finish(struct node *node, struct comparison *comparison, struct memb
     member->unsure = comparison->feed_count == 0;
     if (node->cluster.unsure && (!member->unsure || nobody_is_sure(node))) {
         node->cluster.unsure = false;
-        merge_drop_damaged(node);
+        checkpoint_drop_damaged(node);
     }
     node->cluster.caught_up = true;
     if (!member->unsure) {

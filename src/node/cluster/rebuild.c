@@ -6,8 +6,8 @@
 
 #include "node/basics/basics.h"
 #include "node/cluster/members.h"
+#include "node/rooms/checkpoint.h"
 #include "node/rooms/epoch.h"
-#include "node/rooms/merge.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
 #include "node/storage/archive.h"
@@ -298,7 +298,7 @@ bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room)
     room->health = ROOM_WHOLE;
     node->metrics.documents_quarantined--;
     room->document->through = room->head.through;
-    merge_drop_kept(node, room);
+    checkpoint_drop_retained(node, room);
     room->changed_number = room->head.through;
     room_replaced(node, room);
     node_log_document(node, NODE_LOG_WARNING, "document_healed", name, NULL);

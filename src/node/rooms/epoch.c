@@ -88,7 +88,7 @@ static enum weft_status enter(struct node *node, struct room *room, const struct
     room->epoch_notice = true;
     room->text_end = 0;
     room->document->through = 0;
-    room->unmerged_bytes = 0;
+    room->tail_bytes = 0;
     room->cuts.size = 0;
     room->aside = false;
     room_changed(node, room);

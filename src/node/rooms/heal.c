@@ -153,7 +153,7 @@ static enum weft_status replace(struct node *node, struct room *room, struct wef
     if (status)
         return status; // the batch fails, and then the document is loaded again
     room->document->through = room->head.through;
-    room->unmerged_bytes = 0;
+    room->tail_bytes = 0;
     room->epoch_before = room->head.epoch;
     room->number_before = room->number;
     room_replaced(node, room);

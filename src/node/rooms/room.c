@@ -9,7 +9,7 @@
 #include "node/basics/basics.h"
 #include "node/basics/frame.h"
 #include "node/rooms/catalog.h"
-#include "node/rooms/merge.h"
+#include "node/rooms/checkpoint.h"
 #include "node/rooms/stage.h"
 #include "node/storage/archive.h"
 #include "node/storage/documents.h"
@@ -85,7 +85,7 @@ enum weft_status room_load(struct node *node, struct room *room)
     if (status)
         return status;
     document->through = room->head.current ? room->head.through : 0;
-    room->unmerged_bytes = room->head.replayed_bytes;
+    room->tail_bytes = room->head.replayed_bytes;
     room->changed_number = document->tail_count ? document_last(document) : room->head.through;
     node->metrics.documents_loads++;
     return room_adopt(node, room, doc);
@@ -182,8 +182,8 @@ enum weft_status room_open(struct node *node, struct span name, struct room **ro
     if (status == WEFT_OK || status == WEFT_MALFORMED)
         *room_out = room;
     if (status == WEFT_OK && document->kept) {
-        merge_room(node, room, true); // it is whole again
-        merge_drop_kept(node, room);
+        checkpoint_room(node, room, true); // it is whole again
+        checkpoint_drop_retained(node, room);
     }
     room_settle(node, room);
     return status;
@@ -308,11 +308,12 @@ void room_evict(struct node *node)
         bool over = node->metrics.documents_bytes > most;
         if (!is_empty(room) && !over)
             break;
-        if (room->doc && room->unmerged_bytes > ROOM_EVICT_MERGE_BYTES && merge_has_time(node))
-            merge_room(node, room, true); // only so that it loads faster
+        if (room->doc && room->tail_bytes > ROOM_EVICT_CHECKPOINT_BYTES &&
+            checkpoint_has_time(node))
+            checkpoint_room(node, room, true); // only so that it loads faster
         catalog_update(node, room);
         if (!list_has(&node->rooms.idle, link))
-            continue; // merging pinned it; it is evicted once that is on disk
+            continue; // checkpointing pinned it; it is evicted once that is on disk
         node->metrics.documents_evictions++;
         room_destroy(node, room);
     }

@@ -87,7 +87,7 @@ struct room {
     struct weft_buffer cuts; // cuts of this epoch (weft/fork.h)
     bool aside; // the copy of heal_keep_late() holds everything later edits may refer to
     struct weft_epoch handed_in; // heal_keep_orphan(): the same for this copy, the last one started
-    uint64_t unmerged_bytes;     // journal entries that are not in the snapshot
+    uint64_t tail_bytes;         // journal entries that are not in the snapshot
     uint64_t changed_number;     // number of its last journal entry
     uint64_t changed_ms;
     uint32_t strikes;    // digests of others in a row that differed though nothing was lacking
@@ -170,7 +170,7 @@ struct staged_rooms {
 struct rooms {
     struct staged_rooms pending;
     struct staged_rooms inflight;
-    uint64_t merged_bytes; // of snapshots in the pending batch
+    uint64_t checkpoint_bytes; // of snapshots in the pending batch
     uint32_t count;
     uint32_t next_number;
     struct room *marked; // the turn must act on these rooms

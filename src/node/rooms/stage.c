@@ -38,7 +38,7 @@ void stage_room(struct node *node, struct room *room)
 /// Notes that an entry of the room's document is in the journal.
 static void note_entry(struct node *node, struct room *room, size_t size, uint64_t number)
 {
-    room->unmerged_bytes += size;
+    room->tail_bytes += size;
     room->changed_number = number;
     stage_room(node, room);
 }
@@ -112,7 +112,7 @@ enum weft_status stage_loose(struct node *node, struct room *room, enum record_e
 
 void stage_closed(struct node *node)
 {
-    node->rooms.merged_bytes = 0;
+    node->rooms.checkpoint_bytes = 0;
     struct staged_rooms inflight = node->rooms.pending;
     node->rooms.pending = node->rooms.inflight; // is empty
     node->rooms.inflight = inflight;
@@ -134,7 +134,7 @@ void stage_take_back(struct node *node, struct room *room, uint64_t first_number
 {
     struct document *document = room->document;
     document_pop(document, first_number);
-    document->through = UINT64_MAX; // merges since then are lost
+    document->through = UINT64_MAX; // checkpoints since then are lost
     document->kept |= document_begins_below(document, node->storage.journal_low);
     room->dirty = 0;
     room_unload(node, room);
@@ -157,7 +157,7 @@ void stage_end(struct node *node)
 
 void stage_end_both(struct node *node)
 {
-    node->rooms.merged_bytes = 0;
+    node->rooms.checkpoint_bytes = 0;
     stage_end(node);
     clear(node, &node->rooms.pending, BATCH_PENDING);
 }

@@ -234,7 +234,7 @@ static enum weft_status replay_numbers(struct replay *replay, const uint64_t *nu
 /// journaled for one of three reasons: it was applied, the document could not be read at that time,
 /// or it is in a recovery copy. So any other entry that cannot be applied depends on a damaged one
 /// that is gone. The document then counts as damaged as well, so that it is fetched before its
-/// entries are merged and removed.
+/// entries are checkpointed and removed.
 static enum weft_status replay_all(struct replay *replay, const uint64_t *numbers, size_t count)
 {
     enum weft_status status = WEFT_OK;

@@ -2,8 +2,8 @@
 // The journal: all edits in the order of their arrival, committed in batches, one batch at a time.
 //
 //   low                                                   next
-//    | merged | merged | D's, not merged | ... | pending batch |
-//    ^ pruning removes entries from here on. It first merges the document that owns the lowest
+//    | checkpointed | checkpointed | D's, not checkpointed | ... | pending batch |
+//    ^ pruning removes entries from here on. It first checkpoints the document that owns the lowest
 //      one; entries of a damaged document stay where they are.
 //
 // While a batch is being written, own edits wait in node->storage.gather, and reads of its
@@ -70,7 +70,7 @@ bool journal_may_gather(const struct node *node);
 /// Notes that entries below `low` leave the journal with the pending batch.
 void journal_pruned(struct node *node, uint64_t low, uint64_t bytes, uint32_t entries);
 /// Notes that the journal contains erased text, so that its entries are removed as soon as they are
-/// merged.
+/// checkpointed.
 void journal_erase(struct node *node);
 /// Notes that an entry of a document is removed with the pending batch. Its number is kept until
 /// the batch is on disk: if the batch fails, the entry is still needed.

@@ -28,7 +28,7 @@ struct document {
     uint32_t tail_first; // index of the first number that is still in the journal
     uint32_t tail_count; // from tail_first on
     uint32_t tail_capacity;
-    uint64_t through; // merged up to this number; UINT64_MAX: its record was not read yet
+    uint64_t through; // checkpointed up to this number; UINT64_MAX: its record was not read yet
     bool pruned[2];   // listed in that batch as pruned
     bool emptied;     // not loaded, and nothing was added since its epoch began
     bool kept; // it is or was damaged: the journal may have kept entries of it below its beginning

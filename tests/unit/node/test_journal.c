@@ -41,7 +41,7 @@ Test(journal, merging_while_running_keeps_it_short_and_loses_nothing)
     }
     for (int i = 0; i < 10; i++)
         rig_wait(rig, 100);
-    cr_assert_gt(node_metrics(rig->node)->merges, 0);
+    cr_assert_gt(node_metrics(rig->node)->checkpoints, 0);
     cr_assert_gt(node_metrics(rig->node)->journal_removed, 200);
     cr_assert_leq(node_metrics(rig->node)->journal_bytes, 4096);
     cr_assert_eq(sim_store_count(rig->store, STORE_JOURNAL),
@@ -72,10 +72,10 @@ Test(journal, one_group_merges_only_one_large_document)
     }
     rig_settle(rig);
     cr_expect_eq(rig->response.count, documents);
-    cr_expect_eq(node_metrics(rig->node)->merges, 1);
+    cr_expect_eq(node_metrics(rig->node)->checkpoints, 1);
     text[0] = 'b';
     rig_put(rig, "3", text); // the others follow with their next edit
-    cr_expect_eq(node_metrics(rig->node)->merges, 2);
+    cr_expect_eq(node_metrics(rig->node)->checkpoints, 2);
     free(text);
 }
 
@@ -89,14 +89,14 @@ Test(journal, a_large_text_is_not_rewritten_for_every_small_change)
     text[text_size] = '\0';
     rig_put(rig, document, text);
     rig_settle(rig);
-    uint64_t before = node_metrics(rig->node)->merges;
+    uint64_t before = node_metrics(rig->node)->checkpoints;
     for (int i = 0; i < edits; i++) { // 960 KiB of edits in all
         memset(text + i * edit_size, 'b' + i, edit_size);
         rig_put(rig, document, text);
         rig_settle(rig);
     }
-    cr_expect_gt(node_metrics(rig->node)->merges, before);
-    cr_expect_leq(node_metrics(rig->node)->merges - before, 2);
+    cr_expect_gt(node_metrics(rig->node)->checkpoints, before);
+    cr_expect_leq(node_metrics(rig->node)->checkpoints - before, 2);
     free(text);
     struct request_params params = {.verb = NODE_ASK_DIGEST, .document = rig_text(document)};
     char digest[sizeof(rig->response.body)];

@@ -216,7 +216,7 @@ Test(lists, lists_show_the_time_of_the_last_edit_not_of_the_last_merge)
     cr_assert_eq(changed(rig, "late"), rig->now_ms / 1000);
     for (int i = 0; i < 10; i++)
         rig_wait(rig, 1000);
-    cr_assert_gt(node_metrics(rig->node)->merges, 1);
+    cr_assert_gt(node_metrics(rig->node)->checkpoints, 1);
     cr_assert_eq(changed(rig, "early"), early);
     rig_restart(rig);
     cr_assert_eq(changed(rig, "early"), early);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Prunes the journal's low end, and handles the entries that stay below it.
 #include "node/basics/basics.h"
-#include "node/rooms/merge.h"
+#include "node/rooms/checkpoint.h"
 #include "node/rooms/room.h"
 #include "node/storage/archive.h"
 #include "node/storage/documents.h"
@@ -14,14 +14,14 @@ struct prune {
     uint64_t bytes; // size of the removable entries
     uint32_t entries;
     uint32_t kept; // of these, stay in the table
-    uint32_t merges;
+    uint32_t checkpoints;
     uint64_t synced; // later entries are not on disk yet
     enum weft_status status;
 };
 
 /// What to do with an entry at the journal's low end.
 enum fate {
-    ENTRY_STAYS, // its document must be merged first
+    ENTRY_STAYS, // its document must be checkpointed first
     ENTRY_GOES,  // it is in a snapshot
     ENTRY_KEPT,  // its document is damaged, and the entry may be all that is left of some edits
 };
@@ -43,14 +43,14 @@ static enum fate fate_of(struct prune *prune, struct span name, uint64_t number)
     if (!document->kept && document->through != UINT64_MAX && document->through >= number)
         return ENTRY_GOES;
     struct room *room;
-    if (prune->merges++ >= JOURNAL_PRUNE_MERGES)
+    if (prune->checkpoints++ >= JOURNAL_PRUNE_CHECKPOINTS)
         return ENTRY_STAYS;
     enum weft_status status = room_open(node, name, &room);
     if (status)
         return status == WEFT_MALFORMED ? ENTRY_KEPT : ENTRY_STAYS;
     if (room->changed_number < number)
         room->changed_number = number; // the entry's epoch lost, or it was left out
-    merge_room(node, room, true);
+    checkpoint_room(node, room, true);
     room_settle(node, room);
     return document->through != UINT64_MAX && document->through >= number ? ENTRY_GOES
                                                                           : ENTRY_STAYS;
@@ -93,7 +93,7 @@ static bool prune_visit(void *context, uint64_t number, const struct record_entr
     return true;
 }
 
-void merge_prune_journal(struct node *node)
+void checkpoint_prune_journal(struct node *node)
 {
     bool crowded = feeds_crowded(node); // feeds in the journal cannot be retired
     bool erases = node->storage.journal_low < node->storage.journal_erase;
@@ -120,7 +120,7 @@ void merge_prune_journal(struct node *node)
         feeds_retire(node);
 }
 
-// ------------------------------------------------------------------- entries that cannot be merged
+// ------------------------------------------------------------------- entries that cannot be checkpointed
 
 struct damaged {
     struct node *node;
@@ -142,7 +142,7 @@ static bool damaged_visit(void *context, uint64_t number, const struct record_en
     return damaged->status == WEFT_OK;
 }
 
-void merge_drop_damaged(struct node *node)
+void checkpoint_drop_damaged(struct node *node)
 {
     struct damaged damaged = {node, 0, WEFT_OK};
     if (!journal_writable(node, NULL) || journal_read_low(node, &damaged.low))

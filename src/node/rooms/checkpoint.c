@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Merges single documents. merge_prune.c prunes the journal.
-#include "node/rooms/merge.h"
+// Checkpoints single documents. checkpoint_prune.c prunes the journal.
+#include "node/rooms/checkpoint.h"
 
 #include <assert.h>
 
@@ -19,31 +19,31 @@ static void save(struct node *node, struct room *room)
         return;
     }
     room->document->through = room->head.through;
-    room->unmerged_bytes = 0;
-    merge_drop_kept(node, room);
+    room->tail_bytes = 0;
+    checkpoint_drop_retained(node, room);
     stage_room(node, room);
-    node->rooms.merged_bytes += room->head.structure_size + room->head.text_size;
-    node->metrics.merges++;
+    node->rooms.checkpoint_bytes += room->head.structure_size + room->head.text_size;
+    node->metrics.checkpoints++;
 }
 
-bool merge_has_time(const struct node *node)
+bool checkpoint_has_time(const struct node *node)
 {
-    return node->rooms.merged_bytes < BATCH_CHECKPOINT_BYTES;
+    return node->rooms.checkpoint_bytes < BATCH_CHECKPOINT_BYTES;
 }
 
-void merge_room(struct node *node, struct room *room, bool now)
+void checkpoint_room(struct node *node, struct room *room, bool now)
 {
-    uint64_t least = (room->head.structure_size + room->head.text_size) / ROOM_MERGE_SHARE;
-    if (least < ROOM_MERGE_BYTES)
-        least = ROOM_MERGE_BYTES;
+    uint64_t least = (room->head.structure_size + room->head.text_size) / ROOM_CHECKPOINT_SHARE;
+    if (least < ROOM_CHECKPOINT_BYTES)
+        least = ROOM_CHECKPOINT_BYTES;
     if (!room->doc || !room_clean(room) || room->changed_number <= room->head.through ||
-        (!now && (room->unmerged_bytes <= least || !merge_has_time(node))) ||
+        (!now && (room->tail_bytes <= least || !checkpoint_has_time(node))) ||
         !journal_writable(node, NULL))
         return;
     save(node, room);
 }
 
-void merge_drop_kept(struct node *node, struct room *room)
+void checkpoint_drop_retained(struct node *node, struct room *room)
 {
     struct document *document = room->document;
     uint32_t count = 0;

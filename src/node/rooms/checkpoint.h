@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: MIT
+// Checkpointing: moves a document's journal entries into its snapshot, so that the journal can be
+// pruned from its low end. Private to node/. May include: node/state.h.
+//
+//       | D's, kept | gone | gone | D's, kept | low ...
+//
+// Entries of a damaged document stay where they are. They belong to the document, but to no feed,
+// and may be all that is left of some edits. A record in CHANGES makes comparisons look at the
+// document; since it cannot be read, no other node assumes that it has these edits. Once the
+// document is whole, its snapshot includes the entries and they are removed. See
+// docs/internals/architecture.md.
+#ifndef WEFT_NODE_CHECKPOINT_H
+#define WEFT_NODE_CHECKPOINT_H
+
+#include "node/state.h"
+
+/// Checkpoints a document into its snapshot if that is due, or in any case with `now`. The room
+/// must be clean.
+void checkpoint_room(struct node *node, struct room *room, bool now);
+/// Returns whether the pending batch has room for another checkpoint. Everybody who edits waits for
+/// all checkpoints of a batch, so those that can wait are left for a later one.
+bool checkpoint_has_time(const struct node *node);
+/// Removes entries that were kept below the journal's beginning and are now in the document's
+/// snapshot, which is on disk or staged.
+void checkpoint_drop_retained(struct node *node, struct room *room);
+
+/// Removes checkpointed entries from the low end while the journal is larger than allowed.
+void checkpoint_prune_journal(struct node *node);
+/// Removes damaged entries below the journal's beginning, which nothing else removes. Whatever they
+/// contained has been fetched from other nodes.
+void checkpoint_drop_damaged(struct node *node);
+
+#endif
