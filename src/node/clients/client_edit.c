@@ -22,7 +22,7 @@
 #include "node/rooms/heal.h"
 #include "node/rooms/recovery.h"
 #include "node/rooms/room.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/journal.h"
 
 // ----------------------------------------------------------------------------------------- staging
@@ -100,7 +100,7 @@ static struct refusal keep_branch(struct node *node, struct room *room,
         .code = WIRE_AGENT_CONFLICT, .reason = METRICS_REJECT_CONFLICT, .kept = true};
     struct span name = document_name(room->document);
     static const struct weft_epoch none;
-    struct archive_copy copy = archive_left_out(&room->head.epoch);
+    struct doc_store_copy copy = doc_store_left_out(&room->head.epoch);
     bool goes_on = subscription && weft_epoch_compare(&subscription->aside_name, &none) != 0;
     bool begins = !goes_on && at.agent && !heal_is_cut(room, at.agent);
     if (begins)
@@ -112,7 +112,8 @@ static struct refusal keep_branch(struct node *node, struct room *room,
                       (unsigned long long)at.agent, (unsigned long long)at.seq);
     if (subscription)
         subscription->forked = true; // whether saved or not, later edits depend on it
-    bool there = archive_has_part(&node->storage.archive, name, &copy, archive_late_part(delta));
+    bool there =
+        doc_store_has_part(&node->storage.doc_store, name, &copy, doc_store_late_part(delta));
     if (!there && !recovery_charge(node, room, delta.size + (begins ? recovery_size(room) : 0))) {
         refusal.kept = false;
         refusal.detail = "not kept: there is no room for more recovery copies";
@@ -326,9 +327,9 @@ static uint32_t take_orphans(struct node *node, struct client_id client,
     // The client found out itself that its history is another branch.
     if (order == 0)
         return heal_keep_orphan(node, room, client, message->deltas[0], false);
-    struct archive_copy copy = {.name = message->epoch};
-    if (archive_has_part(&node->storage.archive, message->name, &copy,
-                         archive_late_part(message->deltas[0])))
+    struct doc_store_copy copy = {.name = message->epoch};
+    if (doc_store_has_part(&node->storage.doc_store, message->name, &copy,
+                           doc_store_late_part(message->deltas[0])))
         return 0; // the ack was lost, or another client had the same edits
     if (!recovery_charge(node, room, message->deltas[0].size))
         return WIRE_STORAGE_FULL;

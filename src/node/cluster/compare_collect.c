@@ -19,7 +19,7 @@
 #include "base/spans.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/digests.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
@@ -69,7 +69,7 @@ static bool add(struct page *page, struct span name)
     return holds(page, name) || append(page, name);
 }
 
-static bool visit_name(void *context, struct span name, const struct archive_head *head)
+static bool visit_name(void *context, struct span name, const struct doc_store_head *head)
 {
     (void)head;
     return record_name_valid(name) ? append(context, name) : true;
@@ -156,7 +156,7 @@ static enum weft_status collect_names(struct page *page, struct span after,
                                       struct weft_buffer *cursor_out)
 {
     enum weft_status status =
-        archive_list(&page->node->storage.archive, after, (struct span){0}, visit_name, page);
+        doc_store_list(&page->node->storage.doc_store, after, (struct span){0}, visit_name, page);
     if (status || page->status || !page->full)
         return status ? status : page->status;
     return put_cursor(cursor_out, 'N', last_name(page));
@@ -168,7 +168,7 @@ static enum weft_status collect_journal(struct page *page, struct since since,
     page->number = since.journal;
     page->end = since.end;
     enum weft_status status =
-        archive_journal(&page->node->storage.archive, since.journal + 1, visit_entry, page);
+        doc_store_journal(&page->node->storage.doc_store, since.journal + 1, visit_entry, page);
     if (status || page->status || !page->full)
         return status ? status : page->status;
     since.journal = page->number;

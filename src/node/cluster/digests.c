@@ -8,7 +8,7 @@
 #include "node/cluster/fetch.h"
 #include "node/rooms/heal.h"
 #include "node/rooms/room.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 
 #define STRIKES_MAX 3U // differences in a row, each after a fetch, before an error is logged
@@ -30,12 +30,12 @@ enum weft_status digests_of(struct node *node, struct span name, struct peer_dig
 {
     struct document *document = documents_find(node, name);
     struct room *room = document ? document->room : NULL;
-    struct archive_head head;
+    struct doc_store_head head;
     if (room && room->doc)
         return digest_of_room(room, item_out);
     if (room && room->health == ROOM_DAMAGED)
         return WEFT_MALFORMED;
-    enum weft_status status = archive_head(&head, &node->storage.archive, name);
+    enum weft_status status = doc_store_head(&head, &node->storage.doc_store, name);
     if (status)
         return status;
     bool fresh = document_last(document) > head.through;
@@ -56,12 +56,12 @@ static bool digest_to_say(struct node *node, struct document *document,
                           struct peer_digest *item_out)
 {
     struct room *room = document->room;
-    struct archive_head head;
+    struct doc_store_head head;
     if (room && room->doc) {
         return room_clean(room) && node->now_ms - room->changed_ms >= DIGEST_QUIET_MS &&
                digest_of_room(room, item_out) == WEFT_OK;
     }
-    if (room || archive_head(&head, &node->storage.archive, document_name(document)) ||
+    if (room || doc_store_head(&head, &node->storage.doc_store, document_name(document)) ||
         !head.current || head.structure_size == 0)
         return false;
     if (document_last(document) > head.through)

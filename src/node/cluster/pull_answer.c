@@ -13,7 +13,7 @@
 #include "node/cluster/spread.h"
 #include "node/rooms/heal.h"
 #include "node/rooms/room.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
 
@@ -92,7 +92,7 @@ static void answer_range(struct node *node, struct answer_id id, const struct pe
     if (!pull_range_start(node, asked->feeds, &start)) {
         reply.answer = PEER_ANSWER_GONE;
     } else if (start != UINT64_MAX &&
-               (archive_journal(&node->storage.archive, start, range_visit, &range) ||
+               (doc_store_journal(&node->storage.doc_store, start, range_visit, &range) ||
                 range.failed)) {
         reply.answer = PEER_ANSWER_LATER;
         range.count = 0;

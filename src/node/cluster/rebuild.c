@@ -10,7 +10,7 @@
 #include "node/rooms/epoch.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
 
@@ -28,7 +28,7 @@ static enum weft_status begin(struct node *node, struct fetch *fetch,
                               const struct weft_epoch *epoch)
 {
     struct span name = {fetch->name, fetch->name_size};
-    struct weft_doc_options options = archive_options(&node->storage.archive, name, epoch);
+    struct weft_doc_options options = doc_store_options(&node->storage.doc_store, name, epoch);
     weft_doc_destroy(fetch->doc);
     fetch->doc = NULL;
     return weft_doc_create(&fetch->doc, &options);
@@ -88,7 +88,7 @@ static bool find_epoch(struct node *node, const struct document *document,
                        struct weft_epoch *epoch_out, bool *held_out)
 {
     enum weft_status status =
-        archive_epoch(epoch_out, &node->storage.archive, document_name(document));
+        doc_store_epoch(epoch_out, &node->storage.doc_store, document_name(document));
     *held_out = false;
     if (status == WEFT_STORAGE)
         return false;
@@ -141,8 +141,8 @@ static bool follow_epoch(struct node *node, struct fetch *fetch, const struct do
     if (!count_lacking(fetch) || (!held && !members_complete(node)))
         return false;
     if (weft_doc_stats(fetch->doc).atoms > 0 &&
-        archive_save_recovery_whole(&parts, &node->storage.archive, document_name(document), NULL,
-                                    fetch->doc, node->clock->wall_ms(node->clock))) {
+        doc_store_save_recovery_whole(&parts, &node->storage.doc_store, document_name(document),
+                                      NULL, fetch->doc, node->clock->wall_ms(node->clock))) {
         journal_fail(node);
         return false;
     }
@@ -158,9 +158,9 @@ static void read_cuts(struct node *node, struct fetch *fetch, struct room *room)
     struct weft_epoch here = weft_doc_epoch(fetch->doc);
     struct weft_epoch epoch;
     room->cuts.size = 0;
-    if (archive_epoch(&epoch, &node->storage.archive, name) ||
+    if (doc_store_epoch(&epoch, &node->storage.doc_store, name) ||
         weft_epoch_compare(&epoch, &here) != 0 ||
-        archive_cuts(&room->cuts, &node->storage.archive, name))
+        doc_store_cuts(&room->cuts, &node->storage.doc_store, name))
         room->cuts.size = 0;
 }
 
@@ -281,15 +281,15 @@ bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room)
         return false; // staged edits cannot be read, and would count as part of the snapshot
     struct weft_epoch epoch = weft_doc_epoch(fetch->doc);
     uint64_t wall_ms = node->clock->wall_ms(node->clock);
-    room->head = (struct archive_head){0};
+    room->head = (struct doc_store_head){0};
     // Use the number of an entry that reaches the disk together with the snapshot. Numbers of
     // failed batches are used again after a restart, and entries up to the snapshot's number are
     // not read.
-    if (archive_save_epoch(&node->storage.archive, name, &room->head, &epoch, wall_ms) ||
-        archive_save_cuts(&node->storage.archive, name, &epoch, span_of_buffer(&room->cuts)) ||
+    if (doc_store_save_epoch(&node->storage.doc_store, name, &room->head, &epoch, wall_ms) ||
+        doc_store_save_cuts(&node->storage.doc_store, name, &epoch, span_of_buffer(&room->cuts)) ||
         stage_loose(node, room, RECORD_EPOCH, (struct span){0}) ||
-        archive_save(&node->storage.archive, name, fetch->doc, &room->head, &room->times,
-                     node->storage.journal_next - 1, wall_ms)) {
+        doc_store_save(&node->storage.doc_store, name, fetch->doc, &room->head, &room->times,
+                       node->storage.journal_next - 1, wall_ms)) {
         journal_fail(node);
         stage_room(node, room);
         return false;

@@ -320,7 +320,7 @@ enum weft_status request_was_created_so(struct node *node, struct span name,
                                         const struct weft_doc *in, struct span text)
 {
     struct weft_epoch epoch = weft_doc_epoch(in);
-    struct weft_doc_options options = archive_options(&node->storage.archive, name, &epoch);
+    struct weft_doc_options options = doc_store_options(&node->storage.doc_store, name, &epoch);
     struct weft_buffer version;
     struct weft_doc *doc;
     enum weft_order order = WEFT_ORDER_CONCURRENT;

@@ -12,7 +12,7 @@
 #include "node/clients/here.h"
 #include "node/requests/request.h"
 #include "node/rooms/room.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/summary.h"
 
@@ -41,13 +41,13 @@ struct listing {
 /// A document, described by its record and by what is in memory.
 struct row {
     struct span name;
-    const struct archive_head *head; // NULL: damaged
-    struct room *room;               // with its document, or NULL
-    uint64_t late;                   // number of an entry that the snapshot lacks, or 0
-    bool empty;                      // deleted
+    const struct doc_store_head *head; // NULL: damaged
+    struct room *room;                 // with its document, or NULL
+    uint64_t late;                     // number of an entry that the snapshot lacks, or 0
+    bool empty;                        // deleted
 };
 
-static struct row row_of(struct node *node, struct span name, const struct archive_head *head)
+static struct row row_of(struct node *node, struct span name, const struct doc_store_head *head)
 {
     const struct document *document = documents_find(node, name);
     struct row row = {.name = name, .head = head};
@@ -102,7 +102,7 @@ static void put_summary(struct json *json, const struct row *row, uint64_t entry
 static void put_row(struct listing *listing, const struct row *row)
 {
     struct json *json = listing->json;
-    const struct archive_head *head = row->head;
+    const struct doc_store_head *head = row->head;
     json_raw(json, listing->count++ ? ",\n{" : "\n{");
     json_add_string(json, "name", row->name);
     if (!head) {
@@ -111,7 +111,7 @@ static void put_row(struct listing *listing, const struct row *row)
     }
     enum right right = principal_right(listing->node, listing->params->who, row->name);
     uint64_t entry_ms =
-        row->late ? archive_entry_ms(&listing->node->storage.archive, row->late) : 0;
+        row->late ? doc_store_entry_ms(&listing->node->storage.doc_store, row->late) : 0;
     json_add_epoch(json, "epoch", &head->epoch);
     put_state(json, row);
     json_add_u64(json, "changed_ms", entry_ms ? entry_ms : head->wall_ms);
@@ -136,7 +136,7 @@ static bool contains(struct span text, struct span search)
 }
 
 static bool is_wanted(const struct listing *listing, struct span name,
-                      const struct archive_head *head)
+                      const struct doc_store_head *head)
 {
     return span_begins(name, listing->params->prefix) &&
            (contains(name, listing->search) ||
@@ -144,7 +144,7 @@ static bool is_wanted(const struct listing *listing, struct span name,
 }
 
 /// Records where the page ends: after a document that the requester may view.
-static void note_last(struct listing *listing, struct span name, const struct archive_head *head)
+static void note_last(struct listing *listing, struct span name, const struct doc_store_head *head)
 {
     if (listing->params->latest && !head)
         return; // it is damaged, so its place is not known: it may be shown twice
@@ -156,7 +156,7 @@ static void note_last(struct listing *listing, struct span name, const struct ar
     listing->last_size += name.size;
 }
 
-static bool list_visit(void *context, struct span name, const struct archive_head *head)
+static bool list_visit(void *context, struct span name, const struct doc_store_head *head)
 {
     struct listing *listing = context;
     if (listing->only.size > 0 && !span_equal(name, listing->only))
@@ -180,7 +180,7 @@ static bool list_visit(void *context, struct span name, const struct archive_hea
 /// never ends at one.
 static enum weft_status list_allowed(struct listing *listing, struct span after,
                                      bool (*visit)(void *context, struct span name,
-                                                   const struct archive_head *head))
+                                                   const struct doc_store_head *head))
 {
     const struct request_params *params = listing->params;
     struct node *node = listing->node;
@@ -197,8 +197,8 @@ static enum weft_status list_allowed(struct listing *listing, struct span after,
             open = true;
         } else if (common == 0 || memcmp(start.data, params->prefix.data, common) == 0) {
             listing->only = open ? (struct span){0} : start;
-            status = archive_list(&node->storage.archive, after,
-                                  start.size > common ? start : params->prefix, visit, listing);
+            status = doc_store_list(&node->storage.doc_store, after,
+                                    start.size > common ? start : params->prefix, visit, listing);
         }
         memcpy(passed, start.data, start.size);
         passed[start.size] = 0xff; // no name contains this byte
@@ -238,7 +238,7 @@ static bool read_place(struct place *place, struct span words)
            (i > 0 && i < words.size && words.data[i] == ' ' && record_name_valid(place->name));
 }
 
-static bool gather_visit(void *context, struct span name, const struct archive_head *head)
+static bool gather_visit(void *context, struct span name, const struct doc_store_head *head)
 {
     struct listing *listing = context;
     struct place place = {head ? head->wall_ms : 0, {NULL, name.size}};
@@ -264,8 +264,8 @@ static void put_places(struct listing *listing, const struct place *places, uint
             continue;
         listing->only = places[i].name;
         listing->visited = 0;
-        listing->json->failed |= archive_list(&listing->node->storage.archive, (struct span){0},
-                                              places[i].name, list_visit, listing) != WEFT_OK;
+        listing->json->failed |= doc_store_list(&listing->node->storage.doc_store, (struct span){0},
+                                                places[i].name, list_visit, listing) != WEFT_OK;
     }
 }
 
@@ -306,8 +306,8 @@ static enum weft_status list_latest(struct listing *listing, const struct place 
     struct node *node = listing->node;
     bool all = principal_next(node, listing->params->who, (struct span){0}, &pattern) &&
                span_is(pattern, "*");
-    return all ? archive_recent(&node->storage.archive, after->wall_ms, after->name, list_visit,
-                                listing)
+    return all ? doc_store_recent(&node->storage.doc_store, after->wall_ms, after->name, list_visit,
+                                  listing)
                : list_allowed_latest(listing, after);
 }
 

@@ -11,7 +11,7 @@
 #include "node/requests/request.h"
 #include "node/requests/watch.h"
 #include "node/rooms/room.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 
 // ------------------------------------------------------------------------------------ one document
@@ -86,17 +86,17 @@ static bool read_cold_text(struct node *node, struct request_id id,
                            const struct request_params *params)
 {
     const struct document *document = documents_find(node, params->document);
-    struct archive_head head;
+    struct doc_store_head head;
     struct span text;
     if (document && document->room)
         return false;
-    if (archive_head(&head, &node->storage.archive, params->document) || head.structure_size == 0 ||
-        document_last(document) > head.through)
+    if (doc_store_head(&head, &node->storage.doc_store, params->document) ||
+        head.structure_size == 0 || document_last(document) > head.through)
         return false;
     struct request_head headers = request_head_of(&head.epoch, &head.digest);
     if (respond_without_body(node, id, params, head.text_size, &headers, "durable"))
         return true;
-    if (archive_text(&text, &node->storage.archive, &head, params->document))
+    if (doc_store_text(&text, &node->storage.doc_store, &head, params->document))
         return false;
     uint64_t size;
     if (params->limit > 0 && utf8_take(&size, text, params->limit))
@@ -202,7 +202,7 @@ struct listing {
     size_t last_size;
 };
 
-static bool recovery_visit(void *context, const struct archive_recovery *copy)
+static bool recovery_visit(void *context, const struct doc_store_recovery *copy)
 {
     struct listing *listing = context;
     struct json *json = listing->json;
@@ -222,7 +222,7 @@ static bool recovery_visit(void *context, const struct archive_recovery *copy)
 }
 
 /// Reads where a page of recovery copies ended: the epoch's digits, then the document's name.
-static bool read_after(struct archive_recovery *after_out, struct span text)
+static bool read_after(struct doc_store_recovery *after_out, struct span text)
 {
     after_out->document =
         (struct span){text.data + RECOVERY_EPOCH_DIGITS, text.size - RECOVERY_EPOCH_DIGITS};
@@ -234,7 +234,7 @@ static void read_recoveries(struct node *node, struct request_id id,
                             const struct request_params *params)
 {
     struct weft_buffer body;
-    struct archive_recovery after;
+    struct doc_store_recovery after;
     bool goes_on = params->after.size > 0;
     if (goes_on &&
         (params->after.size <= RECOVERY_EPOCH_DIGITS || !read_after(&after, params->after))) {
@@ -245,8 +245,8 @@ static void read_recoveries(struct node *node, struct request_id id,
     struct json json = {&body, false};
     struct listing listing = {.json = &json, .limit = request_list_limit(params)};
     json_raw(&json, "{\"recovery\":[");
-    if (archive_recoveries(&node->storage.archive, params->document, goes_on ? &after : NULL,
-                           recovery_visit, &listing))
+    if (doc_store_recoveries(&node->storage.doc_store, params->document, goes_on ? &after : NULL,
+                             recovery_visit, &listing))
         json.failed = true;
     request_put_next(&json, listing.more ? (struct span){listing.last, listing.last_size}
                                          : (struct span){0});
@@ -264,8 +264,8 @@ static void read_recovery(struct node *node, struct request_id id,
         return;
     }
     weft_buffer_init(&body, &node->allocator);
-    enum weft_status status = archive_recovery_text(&body, &node->storage.archive, params->document,
-                                                    &epoch, RECOVERY_READ_BYTES);
+    enum weft_status status = doc_store_recovery_text(
+        &body, &node->storage.doc_store, params->document, &epoch, RECOVERY_READ_BYTES);
     if (status) {
         request_refuse(node, id, request_code_of(status),
                        status == WEFT_NOT_FOUND ? "no such recovery copy"

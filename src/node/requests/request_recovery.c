@@ -16,7 +16,7 @@
 #include "node/rooms/edit.h"
 #include "node/rooms/recovery.h"
 #include "node/rooms/stage.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 
 // ------------------------------------------------------------------------------------ putting back
 
@@ -86,8 +86,8 @@ static enum weft_status gather(struct weft_doc **doc_out, struct times *times, s
                                const struct weft_doc_options *options, struct span delta)
 {
     struct span name = {options->name, options->name_size};
-    enum weft_status status = archive_recovery_document(doc_out, times, &node->storage.archive,
-                                                        name, &options->epoch, RECOVERY_READ_BYTES);
+    enum weft_status status = doc_store_recovery_document(
+        doc_out, times, &node->storage.doc_store, name, &options->epoch, RECOVERY_READ_BYTES);
     if (delta.size == 0)
         return status;
     if (status == WEFT_NOT_FOUND)
@@ -102,7 +102,7 @@ static enum weft_status read_copy(struct put_back *copy_out, struct node *node,
                                   struct span delta)
 {
     struct span name = document_name(room->document);
-    struct weft_doc_options options = archive_options(&node->storage.archive, name, epoch);
+    struct weft_doc_options options = doc_store_options(&node->storage.doc_store, name, epoch);
     struct weft_doc *kept = NULL;
     struct times times;
     struct weft_buffer renamed;
@@ -243,7 +243,7 @@ static bool was_renewed(struct node *node, const struct room *room, struct weft_
 {
     struct span name = document_name(room->document);
     struct weft_epoch next;
-    while (archive_was_renewed(&next, &node->storage.archive, name, &epoch) &&
+    while (doc_store_was_renewed(&next, &node->storage.doc_store, name, &epoch) &&
            next.counter > epoch.counter) {
         if (weft_epoch_compare(&next, &room->head.epoch) == 0)
             return true;

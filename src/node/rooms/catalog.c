@@ -6,7 +6,7 @@
 
 #include "node/basics/basics.h"
 #include "node/rooms/room.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
 
@@ -15,8 +15,8 @@
 /// it.
 static void save(struct node *node, struct room *room)
 {
-    if (archive_save_summary(&node->storage.archive, document_name(room->document), room->doc,
-                             &room->head, &room->times, node->clock->wall_ms(node->clock)))
+    if (doc_store_save_summary(&node->storage.doc_store, document_name(room->document), room->doc,
+                               &room->head, &room->times, node->clock->wall_ms(node->clock)))
         journal_fail(node);
     room->catalog_due = false;
     room->catalog_ms = node->now_ms;
@@ -49,14 +49,14 @@ void catalog_close(struct node *node)
 
 /// Returns whether the catalog lacks a document's latest edits. This may also be true for a deleted
 /// document.
-static bool is_lacking(struct node *node, struct span name, const struct archive_head *head)
+static bool is_lacking(struct node *node, struct span name, const struct doc_store_head *head)
 {
     const struct document *document = documents_find(node, name);
     uint64_t last = document_last(document);
     if (!head->listed)
         return head->atoms > 0 || last > head->through;
     return last > head->through &&
-           archive_entry_ms(&node->storage.archive, last) / 1000 > head->wall_ms / 1000;
+           doc_store_entry_ms(&node->storage.doc_store, last) / 1000 > head->wall_ms / 1000;
 }
 
 /// Adds a document that is not loaded to the catalog.
@@ -64,16 +64,16 @@ static void add(struct node *node, const struct document *document, struct span 
 {
     static const uint64_t none;
     const uint64_t *numbers = document && document->tail_count ? document_numbers(document) : &none;
-    struct archive *archive = &node->storage.archive;
-    struct archive_head head;
+    struct doc_store *doc_store = &node->storage.doc_store;
+    struct doc_store_head head;
     struct weft_doc *doc;
     struct times times;
     times_init(&times, &node->allocator);
-    if (archive_load(&doc, &head, archive, name, numbers, document ? document->tail_count : 0,
-                     &times) == WEFT_OK) {
+    if (doc_store_load(&doc, &head, doc_store, name, numbers, document ? document->tail_count : 0,
+                       &times) == WEFT_OK) {
         bool lacks = !head.listed || head.wall_ms / 1000 < times_newest(&times);
         if (lacks && weft_doc_stats(doc).atoms > 0) {
-            if (archive_save_summary(archive, name, doc, &head, &times, head.wall_ms))
+            if (doc_store_save_summary(doc_store, name, doc, &head, &times, head.wall_ms))
                 journal_fail(node);
             node->rooms.catalog_grew = true;
         }
@@ -90,7 +90,7 @@ struct search {
     bool stopped; // otherwise it has reached the last document
 };
 
-static bool search_visit(void *context, struct span name, const struct archive_head *head)
+static bool search_visit(void *context, struct span name, const struct doc_store_head *head)
 {
     struct search *search = context;
     struct weft_buffer *after = &search->node->rooms.catalog_after;
@@ -114,8 +114,8 @@ void catalog_tick(struct node *node)
         if (size > 0)
             memcpy(after, rooms->catalog_after.data, size);
         search.stopped = search.found = false;
-        if (archive_list(&node->storage.archive, (struct span){after, size}, (struct span){0},
-                         search_visit, &search))
+        if (doc_store_list(&node->storage.doc_store, (struct span){after, size}, (struct span){0},
+                           search_visit, &search))
             return;
         struct span name = span_of_buffer(&rooms->catalog_after);
         const struct document *document = search.found ? documents_find(node, name) : NULL;

@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "node/rooms/stage.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
 
@@ -13,8 +13,9 @@
 static void save(struct node *node, struct room *room)
 {
     // A partly staged record would be worse than none, so give up the batch.
-    if (archive_save(&node->storage.archive, document_name(room->document), room->doc, &room->head,
-                     &room->times, room->changed_number, node->clock->wall_ms(node->clock))) {
+    if (doc_store_save(&node->storage.doc_store, document_name(room->document), room->doc,
+                       &room->head, &room->times, room->changed_number,
+                       node->clock->wall_ms(node->clock))) {
         journal_fail(node);
         return;
     }

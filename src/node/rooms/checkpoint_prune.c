@@ -3,7 +3,7 @@
 #include "node/basics/basics.h"
 #include "node/rooms/checkpoint.h"
 #include "node/rooms/room.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
@@ -35,8 +35,8 @@ static enum fate fate_of(struct prune *prune, struct span name, uint64_t number)
     if (document->room && document->room->health == ROOM_DAMAGED)
         return ENTRY_KEPT;
     if (document->through == UINT64_MAX && !document->room) {
-        struct archive_head head;
-        if (archive_head(&head, &node->storage.archive, name) == WEFT_OK)
+        struct doc_store_head head;
+        if (doc_store_head(&head, &node->storage.doc_store, name) == WEFT_OK)
             document->through = head.current ? head.through : 0;
     }
     // The journal kept entries of a damaged document. Load it to see whether it is still damaged.
@@ -103,7 +103,7 @@ void checkpoint_prune_journal(struct node *node)
     struct prune prune = {
         .node = node, .end = node->storage.journal_low, .synced = journal_synced(node)};
     enum weft_status status =
-        archive_journal(&node->storage.archive, node->storage.journal_low, prune_visit, &prune);
+        doc_store_journal(&node->storage.doc_store, node->storage.journal_low, prune_visit, &prune);
     status = status ? status : prune.status;
     if (prune.end > node->storage.journal_low && status == WEFT_OK)
         status = journal_put_meta(node, RECORD_META_JOURNAL, prune.end);
@@ -147,7 +147,8 @@ void checkpoint_drop_damaged(struct node *node)
     struct damaged damaged = {node, 0, WEFT_OK};
     if (!journal_writable(node, NULL) || journal_read_low(node, &damaged.low))
         return; // try again after the next start
-    if ((archive_journal(&node->storage.archive, 0, damaged_visit, &damaged) || damaged.status) &&
+    if ((doc_store_journal(&node->storage.doc_store, 0, damaged_visit, &damaged) ||
+         damaged.status) &&
         damaged.status == WEFT_NO_MEMORY)
         journal_fail(node);
 }

@@ -16,7 +16,7 @@
 #include "node/rooms/renewal.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
 
@@ -68,7 +68,7 @@ static enum edit_admission admit_to_room(struct node *node, struct room *room, s
         // Journal it anyway: the feed then holds it, and so will the document once it is repaired.
         struct weft_epoch now;
         if (entry->kind == RECORD_DELTA &&
-            archive_epoch(&now, &node->storage.archive, entry->document) == WEFT_OK &&
+            doc_store_epoch(&now, &node->storage.doc_store, entry->document) == WEFT_OK &&
             weft_epoch_compare(&entry->epoch, &now) < 0)
             epoch_keep_apart(node, room, &entry->epoch, entry->delta);
         return stage_foreign(node, room, feed, value) ? EDIT_REFUSED : EDIT_ADMITTED;

@@ -10,7 +10,7 @@
 #include "node/rooms/renewal.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/journal.h"
 
 bool epoch_is_credible(const struct room *room, const struct weft_epoch *epoch)
@@ -35,8 +35,8 @@ void epoch_erase_copies(struct node *node, struct room *room)
     bool any = false;
     if (before == 0 || !journal_writable(node, NULL))
         return;
-    if (archive_erase_recoveries(&any, &node->storage.archive, document_name(room->document),
-                                 before))
+    if (doc_store_erase_recoveries(&any, &node->storage.doc_store, document_name(room->document),
+                                   before))
         journal_fail(node);
     if (any)
         stage_room(node, room);
@@ -50,15 +50,15 @@ static enum weft_status save_whole(struct node *node, struct room *room,
     uint64_t parts = 0;
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_OK;
-    enum weft_status status =
-        archive_save_recovery_whole(&parts, &node->storage.archive, document_name(room->document),
-                                    NULL, room->doc, node->clock->wall_ms(node->clock));
+    enum weft_status status = doc_store_save_recovery_whole(
+        &parts, &node->storage.doc_store, document_name(room->document), NULL, room->doc,
+        node->clock->wall_ms(node->clock));
     node->metrics.recoveries += parts;
     if (status == WEFT_OK && (renewed || times_count(&room->times) > 0)) {
         struct weft_epoch epoch = weft_doc_epoch(room->doc);
-        status = archive_save_recovery_times(&node->storage.archive, document_name(room->document),
-                                             &epoch, &room->times, renewed,
-                                             node->clock->wall_ms(node->clock));
+        status = doc_store_save_recovery_times(&node->storage.doc_store,
+                                               document_name(room->document), &epoch, &room->times,
+                                               renewed, node->clock->wall_ms(node->clock));
     }
     return status;
 }
@@ -104,8 +104,8 @@ enum weft_status epoch_begin(struct node *node, struct room *room, const struct 
     bool erased = before.counter < erasure_before(epoch);
     enum weft_status status = erased ? WEFT_OK : save_whole(node, room, renewed ? epoch : NULL);
     status = status ? status
-                    : archive_save_epoch(&node->storage.archive, name, &room->head, epoch,
-                                         node->clock->wall_ms(node->clock));
+                    : doc_store_save_epoch(&node->storage.doc_store, name, &room->head, epoch,
+                                           node->clock->wall_ms(node->clock));
     status = status ? status : enter(node, room, &before, from);
     stage_room(node, room);
     if (status == WEFT_OK && erased) {
@@ -129,17 +129,18 @@ enum weft_status epoch_begin(struct node *node, struct room *room, const struct 
 void epoch_keep_apart(struct node *node, struct room *room, const struct weft_epoch *epoch,
                       struct span delta)
 {
-    struct archive_copy copy = {.name = *epoch};
+    struct doc_store_copy copy = {.name = *epoch};
     epoch_keep_part(node, room, &copy, delta);
 }
 
-void epoch_keep_part(struct node *node, struct room *room, const struct archive_copy *copy,
+void epoch_keep_part(struct node *node, struct room *room, const struct doc_store_copy *copy,
                      struct span delta)
 {
     if (copy->name.counter < erasure_before(&room->head.epoch))
         return;
-    if (archive_save_recovery(&node->storage.archive, document_name(room->document), copy,
-                              archive_late_part(delta), delta, node->clock->wall_ms(node->clock)))
+    if (doc_store_save_recovery(&node->storage.doc_store, document_name(room->document), copy,
+                                doc_store_late_part(delta), delta,
+                                node->clock->wall_ms(node->clock)))
         journal_fail(node);
     stage_room(node, room);
     node->metrics.recoveries++;

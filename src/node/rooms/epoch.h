@@ -29,7 +29,7 @@ void epoch_erase_copies(struct node *node, struct room *room);
 void epoch_keep_apart(struct node *node, struct room *room, const struct weft_epoch *epoch,
                       struct span delta);
 /// Stores edits as a late part of a copy. The same edits are stored once.
-void epoch_keep_part(struct node *node, struct room *room, const struct archive_copy *copy,
+void epoch_keep_part(struct node *node, struct room *room, const struct doc_store_copy *copy,
                      struct span delta);
 
 #endif

@@ -17,28 +17,28 @@
 #include "node/rooms/recovery.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
 
 // ------------------------------------------------------------------------------------------ copies
 
 /// Names a copy by the digest of its beginning, so that every branch of the document has its own.
-static struct archive_copy copy_of(const struct room *room, const struct weft_digest *digest)
+static struct doc_store_copy copy_of(const struct room *room, const struct weft_digest *digest)
 {
-    struct archive_copy copy = {
+    struct doc_store_copy copy = {
         .name.counter = room->head.epoch.counter, .branch = true, .epoch = room->head.epoch};
     memcpy(copy.name.random, digest->bytes, sizeof(copy.name.random));
     return copy;
 }
 
 static enum weft_status save_whole(struct node *node, struct room *room, struct weft_doc *doc,
-                                   const struct archive_copy *copy)
+                                   const struct doc_store_copy *copy)
 {
     uint64_t parts = 0;
-    enum weft_status status =
-        archive_save_recovery_whole(&parts, &node->storage.archive, document_name(room->document),
-                                    copy, doc, node->clock->wall_ms(node->clock));
+    enum weft_status status = doc_store_save_recovery_whole(&parts, &node->storage.doc_store,
+                                                            document_name(room->document), copy,
+                                                            doc, node->clock->wall_ms(node->clock));
     node->metrics.recoveries += parts;
     stage_room(node, room);
     return status;
@@ -47,13 +47,13 @@ static enum weft_status save_whole(struct node *node, struct room *room, struct 
 void heal_keep_more(struct node *node, struct room *room, const struct weft_epoch *name,
                     struct span delta)
 {
-    struct archive_copy copy = {.name = *name, .branch = true, .epoch = room->head.epoch};
+    struct doc_store_copy copy = {.name = *name, .branch = true, .epoch = room->head.epoch};
     epoch_keep_part(node, room, &copy, delta);
 }
 
 void heal_keep_late(struct node *node, struct room *room, struct span delta)
 {
-    struct archive_copy copy = archive_left_out(&room->head.epoch);
+    struct doc_store_copy copy = doc_store_left_out(&room->head.epoch);
     if (!room->aside && save_whole(node, room, room->doc, &copy)) { // later edits may refer to it
         journal_fail(node);
         stage_room(node, room);
@@ -72,12 +72,12 @@ uint32_t heal_keep_orphan(struct node *node, struct room *room, struct client_id
     XXH128_canonical_t hash;
     XXH128_canonicalFromHash(&hash, XXH3_128bits(who, sizeof(who)));
     memcpy(digest.bytes, hash.digest, sizeof(digest.bytes));
-    struct archive_copy copy = copy_of(room, &digest);
+    struct doc_store_copy copy = copy_of(room, &digest);
     struct span name = document_name(room->document);
-    if (archive_has_part(&node->storage.archive, name, &copy, archive_late_part(delta)))
+    if (doc_store_has_part(&node->storage.doc_store, name, &copy, doc_store_late_part(delta)))
         return 0; // the client did not get the ack
     bool begins = part && weft_epoch_compare(&room->handed_in, &copy.name) != 0 &&
-                  !archive_has_part(&node->storage.archive, name, &copy, 0);
+                  !doc_store_has_part(&node->storage.doc_store, name, &copy, 0);
     if (!recovery_charge(node, room, delta.size + (begins ? recovery_size(room) : 0)))
         return WIRE_STORAGE_FULL;
     if (begins && save_whole(node, room, room->doc, &copy)) {
@@ -89,7 +89,7 @@ uint32_t heal_keep_orphan(struct node *node, struct room *room, struct client_id
     return 0;
 }
 
-struct archive_copy heal_copy_of(const struct room *room, struct span delta)
+struct doc_store_copy heal_copy_of(const struct room *room, struct span delta)
 {
     struct weft_digest digest;
     XXH128_canonical_t hash;
@@ -103,7 +103,7 @@ void heal_keep_branch(struct node *node, struct room *room, struct weft_id at, s
     struct weft_cut cut = {at.agent, at.seq, 0};
     struct weft_rebuilt rebuilt;
     struct weft_doc *start = NULL; // what both branches have in common
-    struct archive_copy copy = heal_copy_of(room, delta);
+    struct doc_store_copy copy = heal_copy_of(room, delta);
     struct weft_buffer cuts;
     bool changed = false;
     weft_buffer_init(&cuts, &node->allocator);
@@ -127,8 +127,8 @@ void heal_keep_branch(struct node *node, struct room *room, struct weft_id at, s
 static enum weft_status save_cuts(struct node *node, struct room *room, struct span cuts)
 {
     stage_room(node, room);
-    return archive_save_cuts(&node->storage.archive, document_name(room->document),
-                             &room->head.epoch, cuts);
+    return doc_store_save_cuts(&node->storage.doc_store, document_name(room->document),
+                               &room->head.epoch, cuts);
 }
 
 /// Stages a document that becomes the room's, together with its snapshot.
@@ -141,8 +141,8 @@ static enum weft_status stage(struct node *node, struct room *room, struct weft_
     // As in rebuild.c: the snapshot has the number of an entry that reaches the disk with it.
     status = status ? status : stage_loose(node, room, RECORD_EPOCH, (struct span){NULL, 0});
     return status ? status
-                  : archive_save(&node->storage.archive, name, doc, &room->head, &room->times,
-                                 node->storage.journal_next - 1, wall_ms);
+                  : doc_store_save(&node->storage.doc_store, name, doc, &room->head, &room->times,
+                                   node->storage.journal_next - 1, wall_ms);
 }
 
 /// Gives the room another document and a new number.
@@ -165,7 +165,7 @@ static enum weft_status replace(struct node *node, struct room *room, struct wef
 }
 
 static void tell(struct node *node, const struct room *room, const struct weft_rebuilt *rebuilt,
-                 const struct archive_copy *copy)
+                 const struct doc_store_copy *copy)
 {
     struct span name = document_name(room->document);
     char hex[2 * WIRE_EPOCH_SIZE + 1] = "none";
@@ -183,7 +183,7 @@ static enum weft_status rebuild(struct node *node, struct room *room, struct wef
 {
     struct weft_digest digest = {{0}};
     enum weft_status status = weft_doc_digest(&digest, room->doc);
-    struct archive_copy copy = copy_of(room, &digest);
+    struct doc_store_copy copy = copy_of(room, &digest);
     if (status == WEFT_OK && rebuilt->atoms_dropped > 0)
         status = save_whole(node, room, room->doc, &copy);
     status = status ? status : stage(node, room, doc, span_of_buffer(cuts));

@@ -40,7 +40,7 @@ uint32_t heal_keep_orphan(struct node *node, struct room *room, struct client_id
                           struct span delta, bool part);
 /// Returns the copy of a branch that begins with this delta. The same delta always gives the same
 /// copy.
-struct archive_copy heal_copy_of(const struct room *room, struct span delta);
+struct doc_store_copy heal_copy_of(const struct room *room, struct span delta);
 /// Stores a client's delta in the copy heal_copy_of(). From `at` on, the delta belongs to another
 /// branch.
 void heal_keep_branch(struct node *node, struct room *room, struct weft_id at, struct span delta);

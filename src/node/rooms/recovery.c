@@ -6,7 +6,7 @@
 #include "node/basics/epoch_hex.h"
 #include "node/limits.h"
 #include "node/rooms/stage.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/journal.h"
 
 uint64_t recovery_bytes(struct node *node)
@@ -57,12 +57,13 @@ uint64_t recovery_size(const struct room *room)
 enum weft_status recovery_remove(bool *more_out, struct node *node, struct room *room,
                                  const struct weft_epoch *copy)
 {
-    struct archive_copy left_out = archive_left_out(&room->head.epoch);
+    struct doc_store_copy left_out = doc_store_left_out(&room->head.epoch);
     struct span name = document_name(room->document);
     char hex[2 * WIRE_EPOCH_SIZE + 1];
     if (weft_epoch_compare(copy, &left_out.name) == 0)
         return WEFT_CONFLICT; // without the copy, the document would look damaged
-    enum weft_status status = archive_remove_recovery(more_out, &node->storage.archive, name, copy);
+    enum weft_status status =
+        doc_store_remove_recovery(more_out, &node->storage.doc_store, name, copy);
     if (status) {
         if (status != WEFT_NOT_FOUND)
             journal_fail(node);

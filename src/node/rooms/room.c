@@ -11,7 +11,7 @@
 #include "node/rooms/catalog.h"
 #include "node/rooms/checkpoint.h"
 #include "node/rooms/stage.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 
 // ----------------------------------------------------------------------------------------- loading
@@ -71,10 +71,10 @@ enum weft_status room_load(struct node *node, struct room *room)
     const uint64_t *numbers = document->tail_count ? document_numbers(document) : &none;
     struct weft_doc *doc;
     enum weft_status status =
-        archive_load(&doc, &room->head, &node->storage.archive, document_name(document), numbers,
-                     document->tail_count, &room->times);
+        doc_store_load(&doc, &room->head, &node->storage.doc_store, document_name(document),
+                       numbers, document->tail_count, &room->times);
     if (status == WEFT_OK) {
-        status = archive_cuts(&room->cuts, &node->storage.archive, document_name(document));
+        status = doc_store_cuts(&room->cuts, &node->storage.doc_store, document_name(document));
         if (status)
             weft_doc_destroy(doc);
     }
@@ -136,7 +136,7 @@ enum weft_status room_renew(struct node *node, struct room *room, struct weft_do
 {
     struct span name = document_name(room->document);
     struct weft_doc_options options =
-        archive_options(&node->storage.archive, name, &room->head.epoch);
+        doc_store_options(&node->storage.doc_store, name, &room->head.epoch);
     struct weft_doc *doc;
     enum weft_status status = weft_doc_create(&doc, &options);
     if (status)

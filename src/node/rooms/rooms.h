@@ -81,7 +81,7 @@ struct room {
     struct weft_doc *doc; // NULL: damaged, or dropped after a failed commit
     struct room_reader *readers;
     struct weft_delta_reader *news; // reads from the end of the journal, so it returns what is new
-    struct archive_head head;       // including what is staged
+    struct doc_store_head head;     // including what is staged
     struct times times;             // when its operations arrived
     enum room_health health;
     struct weft_buffer cuts; // cuts of this epoch (weft/fork.h)

@@ -8,7 +8,7 @@
 #include "node/basics/basics.h"
 #include "node/rooms/catalog.h"
 #include "node/rooms/room.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"

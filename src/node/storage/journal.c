@@ -19,7 +19,8 @@ void journal_init(struct node *node)
     queue_init(&node->storage.gather, &node->allocator);
     queue_init(&node->storage.deferred, &node->allocator);
     queue_init(&node->storage.working, &node->allocator);
-    node->storage.archive = (struct archive){.store = node->store, .allocator = node->allocator};
+    node->storage.doc_store =
+        (struct doc_store){.store = node->store, .allocator = node->allocator};
     idmap_init(&node->storage.documents, &node->allocator);
     idmap_init(&node->storage.feed_index, &node->allocator);
     node->storage.hash_seed = node_random(node);

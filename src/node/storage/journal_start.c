@@ -5,7 +5,7 @@
 
 #include "node/basics/basics.h"
 #include "node/basics/erasure.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
@@ -100,7 +100,7 @@ enum weft_status journal_load(struct node *node)
     if (status || load.status)
         return status ? status : load.status;
     // Includes entries that were kept below the journal's beginning.
-    status = archive_journal(&node->storage.archive, 0, load_entry, &load);
+    status = doc_store_journal(&node->storage.doc_store, 0, load_entry, &load);
     return status ? status : load.status;
 }
 

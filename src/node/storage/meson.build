@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 node_sources += files(
-  'archive.c',
-  'archive_recovery.c',
-  'archive_save.c',
+  'doc_store.c',
+  'doc_store_recovery.c',
+  'doc_store_save.c',
   'disk.c',
   'documents.c',
   'feeds.c',

@@ -14,7 +14,7 @@
 #include "node/basics/idmap.h"
 #include "node/basics/queue.h"
 #include "node/limits.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 
 struct room;
 struct request;
@@ -119,7 +119,7 @@ struct recent {
 };
 
 struct storage {
-    struct archive archive;
+    struct doc_store doc_store;
     uint64_t incarnation; // of this process
     bool incarnation_due; // not on disk yet
     bool damaged;         // the journal had a damaged entry at start

@@ -34,7 +34,7 @@ static void tell_cuts(struct checking *checking, struct span name)
 {
     struct weft_buffer cuts;
     weft_buffer_init(&cuts, NULL);
-    if (archive_cuts(&cuts, &checking->place->archive, name) == WEFT_OK && cuts.size > 0)
+    if (doc_store_cuts(&cuts, &checking->place->doc_store, name) == WEFT_OK && cuts.size > 0)
         printf("document \"%.*s\": forked, %zu id%s closed, the first is %016" PRIx64
                " from %" PRIu64 " on; see weft recovery ls\n",
                (int)name.size, (const char *)name.data, cuts.size / WEFT_CUT_SIZE,
@@ -47,14 +47,14 @@ static void tell_cuts(struct checking *checking, struct span name)
 static void check_document(void *context, const struct place_document *document)
 {
     struct checking *checking = context;
-    struct archive_head head;
+    struct doc_store_head head;
     struct weft_doc *doc = NULL;
     struct weft_digest digest;
     char hex[HEX_DIGEST_BYTES] = "";
     struct span name = span_of_text(document->name);
     checking->documents++;
-    enum weft_status status = archive_load(&doc, &head, &checking->place->archive, name,
-                                           document->numbers, document->number_count, NULL);
+    enum weft_status status = doc_store_load(&doc, &head, &checking->place->doc_store, name,
+                                             document->numbers, document->number_count, NULL);
     const char *wrong = status != WEFT_OK ? weft_status_text(status) : weft_doc_check(doc);
     if (!wrong && weft_doc_digest(&digest, doc) == WEFT_OK) {
         hex_format(hex, digest.bytes, sizeof(digest.bytes));

@@ -6,7 +6,7 @@
 //   place_close
 //
 // Every function returns an exit code, and has printed the reason unless that is EXIT_FINE. May
-// include: io/store/store_lmdb.h, node/storage/archive.h, programs/cli.
+// include: io/store/store_lmdb.h, node/storage/doc_store.h, programs/cli.
 #ifndef WEFT_PROGRAMS_CLI_PLACE_H
 #define WEFT_PROGRAMS_CLI_PLACE_H
 
@@ -16,7 +16,7 @@
 #include <weft/doc.h>
 
 #include "io/store/store_lmdb.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "programs/cli/command.h"
 #include "programs/cli/output.h"
 #include "programs/cli/remote.h"
@@ -26,7 +26,7 @@ struct place {
     bool is_url;
     struct remote remote;
     struct store_lmdb *store;
-    struct archive archive;
+    struct doc_store doc_store;
 };
 
 /// A row in a list of documents.
@@ -37,7 +37,7 @@ struct place_document {
     uint64_t length;
     uint64_t changed_ms; // 0: unknown
     bool damaged;
-    // In a directory: the document's journal entries, for archive_load(); borrowed.
+    // In a directory: the document's journal entries, for doc_store_load(); borrowed.
     const uint64_t *numbers;
     size_t number_count;
 };
@@ -82,7 +82,7 @@ int place_check_epoch(const char *epoch);
 int place_recovery_text(struct place *place, const char *document, const char *epoch,
                         struct weft_buffer *text_out);
 
-/// Returns the exit code for a status of the store or the archive.
+/// Returns the exit code for a status of the store or the document store.
 enum exit_code place_code(enum weft_status status);
 
 // The two kinds of places; place.c chooses between them.

@@ -18,22 +18,22 @@ int place_dir_open(struct place *place)
         enum exit_code code = status == WEFT_NOT_FOUND ? EXIT_REFUSED : place_code(status);
         return complain_about(code, place->text, error);
     }
-    place->archive.store = store_lmdb_port(place->store);
-    place->archive.allocator = weft_allocator_libc();
+    place->doc_store.store = store_lmdb_port(place->store);
+    place->doc_store.allocator = weft_allocator_libc();
     return EXIT_FINE;
 }
 
 static void release(struct place *place)
 {
-    place->archive.store->release(place->archive.store);
+    place->doc_store.store->release(place->doc_store.store);
 }
 
 static int load(struct place *place, const char *name, struct weft_doc **doc_out,
                 struct times *times)
 {
-    struct archive_head head;
+    struct doc_store_head head;
     enum weft_status status =
-        archive_load(doc_out, &head, &place->archive, span_of_text(name), NULL, 0, times);
+        doc_store_load(doc_out, &head, &place->doc_store, span_of_text(name), NULL, 0, times);
     if (status != WEFT_OK)
         return complain(place_code(status), "%s: document \"%s\": %s", place->text, name,
                         weft_status_text(status));
@@ -140,11 +140,11 @@ static size_t numbers_of(uint64_t **numbers_out, const struct listing *listing, 
 static bool look_at(struct place_document *row, const struct listing *listing, struct span name,
                     const uint64_t *numbers, size_t count)
 {
-    struct archive_head head;
+    struct doc_store_head head;
     struct weft_doc *doc;
     struct weft_digest digest;
     enum weft_status status =
-        archive_load(&doc, &head, &listing->place->archive, name, numbers, count, NULL);
+        doc_store_load(&doc, &head, &listing->place->doc_store, name, numbers, count, NULL);
     row->damaged = status != WEFT_OK;
     if (row->damaged)
         return true;
@@ -158,7 +158,7 @@ static bool look_at(struct place_document *row, const struct listing *listing, s
     return there;
 }
 
-static bool list_one(void *context, struct span name, const struct archive_head *head)
+static bool list_one(void *context, struct span name, const struct doc_store_head *head)
 {
     struct listing *listing = context;
     struct place_document row = {.damaged = !head};
@@ -194,13 +194,13 @@ int place_dir_list(struct place *place, const char *prefix,
     struct listing listing = {
         .place = place, .visit = visit, .context = context, .status = WEFT_OK};
     weft_buffer_init(&listing.tails, NULL);
-    enum weft_status status = archive_journal(&place->archive, 0, add_tail, &listing);
+    enum weft_status status = doc_store_journal(&place->doc_store, 0, add_tail, &listing);
     if (status == WEFT_OK && listing.status == WEFT_OK) {
         if (listing.tails.size > 0)
             qsort(listing.tails.data, listing.tails.size / sizeof(struct tail), sizeof(struct tail),
                   compare_tails);
-        status = archive_list(&place->archive, (struct span){NULL, 0}, span_of_text(prefix),
-                              list_one, &listing);
+        status = doc_store_list(&place->doc_store, (struct span){NULL, 0}, span_of_text(prefix),
+                                list_one, &listing);
     }
     release(place);
     weft_buffer_finish(&listing.tails);
@@ -217,7 +217,7 @@ struct recovery_visit {
     void *context;
 };
 
-static bool visit_recovery(void *context, const struct archive_recovery *copy)
+static bool visit_recovery(void *context, const struct doc_store_recovery *copy)
 {
     struct recovery_visit *visit = context;
     struct place_recovery recovery = {
@@ -236,7 +236,7 @@ int place_dir_recoveries(struct place *place, const char *document,
     struct recovery_visit wrapped = {visit, context};
     struct span name = document ? span_of_text(document) : (struct span){NULL, 0};
     enum weft_status status =
-        archive_recoveries(&place->archive, name, NULL, visit_recovery, &wrapped);
+        doc_store_recoveries(&place->doc_store, name, NULL, visit_recovery, &wrapped);
     release(place);
     if (status != WEFT_OK)
         return complain(place_code(status), "%s: %s", place->text, weft_status_text(status));
@@ -248,8 +248,8 @@ int place_dir_recovery_text(struct place *place, const char *document, const cha
 {
     struct weft_epoch lost = {0};
     (void)epoch_from_hex(&lost, span_of_text(epoch)); // place_recovery_text() has checked it
-    enum weft_status status =
-        archive_recovery_text(text_out, &place->archive, span_of_text(document), &lost, UINT64_MAX);
+    enum weft_status status = doc_store_recovery_text(text_out, &place->doc_store,
+                                                      span_of_text(document), &lost, UINT64_MAX);
     release(place);
     if (status != WEFT_OK)
         return complain(place_code(status), "%s: recovery copy of \"%s\": %s", place->text,

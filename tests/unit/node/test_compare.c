@@ -395,7 +395,7 @@ Test(compare, a_document_over_its_limits_does_not_block_others)
     for (int i = 0; i < 5; i++)
         rig_wait(a, 100);
     struct rig *b = rig_start("b", NULL, "a");
-    b->node->storage.archive.limits.elements_max = 16;
+    b->node->storage.doc_store.limits.elements_max = 16;
     rig_mesh(20000);
     cr_assert(rig_shows(b, "other", "text"));
     cr_assert_eq(node_metrics(b->node)->comparisons_done, 1);
@@ -408,7 +408,7 @@ Test(compare, a_document_over_its_limits_does_not_block_others)
     cr_assert_eq(node_metrics(b->node)->lag_entries, 0);
     cr_assert_eq(node_metrics(b->node)->documents_incomplete, 1, "told once");
     rig_restart(b); // an entry that stands on what was left out is no damage
-    b->node->storage.archive.limits.elements_max = 16;
+    b->node->storage.doc_store.limits.elements_max = 16;
     cr_assert(rig_shows(b, document, "text"));
     cr_assert_eq(node_metrics(b->node)->documents_quarantined, 0);
     rig_submit(b, &(struct request_params){
@@ -420,7 +420,7 @@ Test(compare, edits_over_a_limit_are_kept_only_once)
 {
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
-    b->node->storage.archive.limits.elements_max = 16;
+    b->node->storage.doc_store.limits.elements_max = 16;
     rig_put(a, document, "text");
     rig_put(a, document, "longer than b takes: text");
     rig_mesh(2000);
@@ -445,7 +445,7 @@ Test(compare, a_damaged_document_is_healed_up_to_its_limits)
     rig_put(a, document, "longer than b takes: text");
     rig_mesh(2000);
     rig_restart(b);
-    b->node->storage.archive.limits.elements_max = 16;
+    b->node->storage.doc_store.limits.elements_max = 16;
     cr_assert(sim_store_damage(b->store, STORE_SNAPSHOTS, rig_text(document)));
     rig_put(b, document, "refused");
     cr_assert_eq(node_metrics(b->node)->documents_quarantined, 1);

@@ -384,12 +384,14 @@ Test(forks, a_copy_is_read_in_bounded_memory)
     send_delta(rig, 0, rig_join(rig, 0, document), 1, &all);
     rig_submit(rig,
                &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
-    const struct archive *archive = &rig->node->storage.archive;
-    cr_assert_eq(archive_recovery_text(&text, archive, rig_text(document), &first, 4 * all.size),
-                 WEFT_LIMIT);
+    const struct doc_store *doc_store = &rig->node->storage.doc_store;
+    cr_assert_eq(
+        doc_store_recovery_text(&text, doc_store, rig_text(document), &first, 4 * all.size),
+        WEFT_LIMIT);
     cr_assert_eq(text.size, 0);
-    cr_assert_eq(archive_recovery_text(&text, archive, rig_text(document), &first, 80 * all.size),
-                 WEFT_OK);
+    cr_assert_eq(
+        doc_store_recovery_text(&text, doc_store, rig_text(document), &first, 80 * all.size),
+        WEFT_OK);
     cr_assert_eq(text.size, 5000);
     rig->node->store->release(rig->node->store);
     weft_buffer_finish(&all);

@@ -8,7 +8,7 @@
 #include "node/limits.h"
 #include "node/rooms/recovery.h"
 #include "node/state.h"
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 #include "rig.h"
 
 TestSuite(recovery, .fini = rig_finish_all);
@@ -80,11 +80,11 @@ Test(recovery, removing_a_copy_frees_space)
 Test(recovery, a_copy_with_many_parts_is_removed_in_steps)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
-    const struct archive_copy copy = {.name.counter = 0};
+    const struct doc_store_copy copy = {.name.counter = 0};
     char epoch[49];
     for (uint64_t i = 0; i < 2 * RECOVERY_REMOVED_MAX; i++)
-        cr_assert_eq(archive_save_recovery(&rig->node->storage.archive, rig_text(document), &copy,
-                                           i, rig_text("x"), 0),
+        cr_assert_eq(doc_store_save_recovery(&rig->node->storage.doc_store, rig_text(document),
+                                             &copy, i, rig_text("x"), 0),
                      WEFT_OK);
     rig_put(rig, document, "text"); // with the same batch
     cr_assert(first_copy(rig, epoch));
@@ -98,7 +98,7 @@ Test(recovery, a_copy_that_a_document_depends_on_is_kept_until_its_epoch_ends)
     struct rig *rig = rig_start("a", NULL, NULL);
     char copy[2 * WIRE_EPOCH_SIZE + 1];
     rig_put(rig, document, "text");
-    const struct archive_copy left_out = archive_left_out(&(struct weft_epoch){0});
+    const struct doc_store_copy left_out = doc_store_left_out(&(struct weft_epoch){0});
     epoch_hex(copy, &left_out.name);
     cr_assert_eq(take_away(rig, copy), 409);
     delete (rig);

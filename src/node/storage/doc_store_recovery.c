@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Recovery copies: the edits of epochs that ended and of removed branches, stored apart and
 // readable.
-#include "node/storage/archive.h"
+#include "node/storage/doc_store.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -16,71 +16,72 @@
 // Not a delta: when the operations of the other parts arrived, and which epoch continues the text.
 #define TIMES_PART (LATE_PART - 1)
 
-uint64_t archive_late_part(struct span delta)
+uint64_t doc_store_late_part(struct span delta)
 {
     return XXH3_64bits(delta.data, delta.size) | LATE_PART;
 }
 
-struct archive_copy archive_left_out(const struct weft_epoch *epoch)
+struct doc_store_copy doc_store_left_out(const struct weft_epoch *epoch)
 {
     static const char random[sizeof(epoch->random)] = "weft: left out.";
-    struct archive_copy copy = {.name.counter = epoch->counter, .branch = true, .epoch = *epoch};
+    struct doc_store_copy copy = {.name.counter = epoch->counter, .branch = true, .epoch = *epoch};
     memcpy(copy.name.random, random, sizeof(copy.name.random));
     for (size_t i = 0; i < sizeof(copy.name.random); i++)
         copy.name.random[i] ^= epoch->random[i];
     return copy;
 }
 
-bool archive_has_part(const struct archive *archive, struct span name,
-                      const struct archive_copy *copy, uint64_t part)
+bool doc_store_has_part(const struct doc_store *doc_store, struct span name,
+                        const struct doc_store_copy *copy, uint64_t part)
 {
     struct record_key key = record_key_recovery(name, &copy->name, part);
     struct span value;
-    return archive->store->get(archive->store, &value, STORE_RECOVERY, record_key_span(&key)) ==
+    return doc_store->store->get(doc_store->store, &value, STORE_RECOVERY, record_key_span(&key)) ==
            WEFT_OK;
 }
 
-bool archive_is_left_out(const struct archive *archive, struct span name,
-                         const struct weft_epoch *epoch, struct span delta)
+bool doc_store_is_left_out(const struct doc_store *doc_store, struct span name,
+                           const struct weft_epoch *epoch, struct span delta)
 {
-    struct archive_copy copy = archive_left_out(epoch);
-    return archive_has_part(archive, name, &copy, archive_late_part(delta));
+    struct doc_store_copy copy = doc_store_left_out(epoch);
+    return doc_store_has_part(doc_store, name, &copy, doc_store_late_part(delta));
 }
 
-enum weft_status archive_save_recovery(const struct archive *archive, struct span name,
-                                       const struct archive_copy *copy, uint64_t part,
-                                       struct span delta, uint64_t wall_ms)
+enum weft_status doc_store_save_recovery(const struct doc_store *doc_store, struct span name,
+                                         const struct doc_store_copy *copy, uint64_t part,
+                                         struct span delta, uint64_t wall_ms)
 {
     struct record_recovery record = {wall_ms, delta, copy->branch, copy->epoch};
     struct record_key key = record_key_recovery(name, &copy->name, part);
     struct weft_buffer value;
-    weft_buffer_init(&value, &archive->allocator);
+    weft_buffer_init(&value, &doc_store->allocator);
     enum weft_status status = record_recovery_encode(&value, &record);
     if (status == WEFT_OK) {
-        status = archive->store->put(archive->store, STORE_RECOVERY, record_key_span(&key),
-                                     (struct span){value.data, value.size});
+        status = doc_store->store->put(doc_store->store, STORE_RECOVERY, record_key_span(&key),
+                                       (struct span){value.data, value.size});
     }
     weft_buffer_finish(&value);
     return status;
 }
 
-enum weft_status archive_save_recovery_whole(uint64_t *parts_out, const struct archive *archive,
-                                             struct span name, const struct archive_copy *copy,
-                                             const struct weft_doc *doc, uint64_t wall_ms)
+enum weft_status doc_store_save_recovery_whole(uint64_t *parts_out,
+                                               const struct doc_store *doc_store, struct span name,
+                                               const struct doc_store_copy *copy,
+                                               const struct weft_doc *doc, uint64_t wall_ms)
 {
-    struct archive_copy of_epoch = {.name = weft_doc_epoch(doc)};
+    struct doc_store_copy of_epoch = {.name = weft_doc_epoch(doc)};
     struct weft_delta_reader *reader = NULL;
     struct weft_buffer delta;
     uint64_t parts = 0;
-    weft_buffer_init(&delta, &archive->allocator);
+    weft_buffer_init(&delta, &doc_store->allocator);
     enum weft_status status = weft_delta_reader_create(&reader, doc, NULL, 0);
     while (status == WEFT_OK) {
         delta.size = 0;
         status = weft_delta_reader_next(&delta, reader, RECOVERY_PART_BYTES);
         if (status || delta.size == 0)
             break;
-        status = archive_save_recovery(archive, name, copy ? copy : &of_epoch, parts++,
-                                       (struct span){delta.data, delta.size}, wall_ms);
+        status = doc_store_save_recovery(doc_store, name, copy ? copy : &of_epoch, parts++,
+                                         (struct span){delta.data, delta.size}, wall_ms);
     }
     weft_delta_reader_destroy(reader);
     weft_buffer_finish(&delta);
@@ -89,31 +90,31 @@ enum weft_status archive_save_recovery_whole(uint64_t *parts_out, const struct a
     return status;
 }
 
-enum weft_status archive_save_recovery_times(const struct archive *archive, struct span name,
-                                             const struct weft_epoch *epoch,
-                                             const struct times *times,
-                                             const struct weft_epoch *renewed, uint64_t wall_ms)
+enum weft_status doc_store_save_recovery_times(const struct doc_store *doc_store, struct span name,
+                                               const struct weft_epoch *epoch,
+                                               const struct times *times,
+                                               const struct weft_epoch *renewed, uint64_t wall_ms)
 {
-    struct archive_copy copy = {.name = *epoch, .branch = renewed != NULL};
+    struct doc_store_copy copy = {.name = *epoch, .branch = renewed != NULL};
     struct weft_buffer bytes;
     if (renewed)
         copy.epoch = *renewed;
-    weft_buffer_init(&bytes, &archive->allocator);
+    weft_buffer_init(&bytes, &doc_store->allocator);
     enum weft_status status = times_encode(&bytes, times);
     status = status ? status
-                    : archive_save_recovery(archive, name, &copy, TIMES_PART,
-                                            span_of_buffer(&bytes), wall_ms);
+                    : doc_store_save_recovery(doc_store, name, &copy, TIMES_PART,
+                                              span_of_buffer(&bytes), wall_ms);
     weft_buffer_finish(&bytes);
     return status;
 }
 
-bool archive_was_renewed(struct weft_epoch *renewed_out, const struct archive *archive,
-                         struct span name, const struct weft_epoch *epoch)
+bool doc_store_was_renewed(struct weft_epoch *renewed_out, const struct doc_store *doc_store,
+                           struct span name, const struct weft_epoch *epoch)
 {
     struct record_key key = record_key_recovery(name, epoch, TIMES_PART);
     struct record_recovery record;
     struct span value;
-    if (archive->store->get(archive->store, &value, STORE_RECOVERY, record_key_span(&key)) ||
+    if (doc_store->store->get(doc_store->store, &value, STORE_RECOVERY, record_key_span(&key)) ||
         record_recovery_decode(&record, value) || !record.branch)
         return false;
     *renewed_out = record.epoch;
@@ -141,14 +142,14 @@ static bool removal_visit(void *context, struct span key, struct span value)
     return removal->status == WEFT_OK && removal->parts.size <= RECOVERY_REMOVED_MAX * sizeof(part);
 }
 
-enum weft_status archive_remove_recovery(bool *more_out, const struct archive *archive,
-                                         struct span name, const struct weft_epoch *copy)
+enum weft_status doc_store_remove_recovery(bool *more_out, const struct doc_store *doc_store,
+                                           struct span name, const struct weft_epoch *copy)
 {
     struct removal removal = {.name = name, .copy = copy};
     struct record_key key = record_key_recovery(name, copy, 0);
-    weft_buffer_init(&removal.parts, &archive->allocator);
-    enum weft_status status = archive->store->scan(archive->store, STORE_RECOVERY,
-                                                   record_key_span(&key), removal_visit, &removal);
+    weft_buffer_init(&removal.parts, &doc_store->allocator);
+    enum weft_status status = doc_store->store->scan(
+        doc_store->store, STORE_RECOVERY, record_key_span(&key), removal_visit, &removal);
     status = status ? status : removal.status;
     size_t count = removal.parts.size / sizeof(uint64_t);
     *more_out = count > RECOVERY_REMOVED_MAX;
@@ -156,14 +157,14 @@ enum weft_status archive_remove_recovery(bool *more_out, const struct archive *a
         uint64_t part;
         memcpy(&part, removal.parts.data + i * sizeof(part), sizeof(part));
         key = record_key_recovery(name, copy, part);
-        status = archive->store->remove(archive->store, STORE_RECOVERY, record_key_span(&key));
+        status = doc_store->store->remove(doc_store->store, STORE_RECOVERY, record_key_span(&key));
     }
     weft_buffer_finish(&removal.parts);
     return status == WEFT_OK && count == 0 ? WEFT_NOT_FOUND : status;
 }
 
 struct erasure {
-    const struct archive *archive;
+    const struct doc_store *doc_store;
     struct span name;
     uint64_t before;
     bool any;
@@ -182,18 +183,19 @@ static bool erasure_visit(void *context, struct span key, struct span value)
     if (!span_equal(document, erasure->name) || epoch.counter >= erasure->before)
         return false; // keys are sorted by document, then by epoch
     erasure->any = true;
-    erasure->status = erasure->archive->store->remove(erasure->archive->store, STORE_RECOVERY, key);
+    erasure->status =
+        erasure->doc_store->store->remove(erasure->doc_store->store, STORE_RECOVERY, key);
     return erasure->status == WEFT_OK;
 }
 
-enum weft_status archive_erase_recoveries(bool *any_out, const struct archive *archive,
-                                          struct span name, uint64_t before)
+enum weft_status doc_store_erase_recoveries(bool *any_out, const struct doc_store *doc_store,
+                                            struct span name, uint64_t before)
 {
-    struct erasure erasure = {.archive = archive, .name = name, .before = before};
+    struct erasure erasure = {.doc_store = doc_store, .name = name, .before = before};
     static const struct weft_epoch first;
     struct record_key from = record_key_recovery(name, &first, 0);
-    enum weft_status status = archive->store->scan(archive->store, STORE_RECOVERY,
-                                                   record_key_span(&from), erasure_visit, &erasure);
+    enum weft_status status = doc_store->store->scan(
+        doc_store->store, STORE_RECOVERY, record_key_span(&from), erasure_visit, &erasure);
     *any_out = erasure.any;
     return status ? status : erasure.status;
 }
@@ -202,9 +204,9 @@ enum weft_status archive_erase_recoveries(bool *any_out, const struct archive *a
 
 struct recoveries {
     struct span name;
-    bool (*visit)(void *context, const struct archive_recovery *copy);
+    bool (*visit)(void *context, const struct doc_store_recovery *copy);
     void *context;
-    struct archive_recovery copy; // being added up
+    struct doc_store_recovery copy; // being added up
     uint8_t document[RECORD_NAME_BYTES_MAX];
     bool stopped;
 };
@@ -224,7 +226,7 @@ static bool flush(struct recoveries *recoveries)
 static bool recoveries_visit(void *context, struct span key, struct span value)
 {
     struct recoveries *recoveries = context;
-    struct archive_recovery *copy = &recoveries->copy;
+    struct doc_store_recovery *copy = &recoveries->copy;
     struct record_recovery record = {0};
     struct span document;
     struct weft_epoch epoch;
@@ -242,7 +244,7 @@ static bool recoveries_visit(void *context, struct span key, struct span value)
         return false;
     if (copy->parts == 0) {
         memcpy(recoveries->document, document.data, document.size);
-        *copy = (struct archive_recovery){{recoveries->document, document.size}, epoch, 0, 0, 0};
+        *copy = (struct doc_store_recovery){{recoveries->document, document.size}, epoch, 0, 0, 0};
     }
     copy->parts++;
     copy->bytes += value.size;
@@ -252,10 +254,9 @@ static bool recoveries_visit(void *context, struct span key, struct span value)
     return true;
 }
 
-enum weft_status
-archive_recoveries(const struct archive *archive, struct span name,
-                   const struct archive_recovery *after,
-                   bool (*visit)(void *context, const struct archive_recovery *copy), void *context)
+enum weft_status doc_store_recoveries(
+    const struct doc_store *doc_store, struct span name, const struct doc_store_recovery *after,
+    bool (*visit)(void *context, const struct doc_store_recovery *copy), void *context)
 {
     struct recoveries recoveries = {.name = name, .visit = visit, .context = context};
     struct record_key behind;
@@ -264,8 +265,8 @@ archive_recoveries(const struct archive *archive, struct span name,
         behind = record_key_recovery(after->document, &after->epoch, UINT64_MAX);
         from = record_key_span(&behind);
     }
-    enum weft_status status =
-        archive->store->scan(archive->store, STORE_RECOVERY, from, recoveries_visit, &recoveries);
+    enum weft_status status = doc_store->store->scan(doc_store->store, STORE_RECOVERY, from,
+                                                     recoveries_visit, &recoveries);
     if (status == WEFT_OK && !recoveries.stopped)
         flush(&recoveries);
     return status;
@@ -281,7 +282,7 @@ struct piece {
 };
 
 struct reading {
-    const struct archive *archive;
+    const struct doc_store *doc_store;
     struct span name;
     struct weft_epoch epoch; // that the copy is listed under
     struct weft_doc *doc;    // NULL: no part was read yet
@@ -298,7 +299,7 @@ struct reading {
 
 static enum weft_status begin(struct reading *reading, const struct weft_epoch *epoch)
 {
-    struct weft_doc_options options = archive_options(reading->archive, reading->name, epoch);
+    struct weft_doc_options options = doc_store_options(reading->doc_store, reading->name, epoch);
     // Late parts come in any order. Only the copy itself can be parked.
     options.limits.parked_runs_max = UINT32_MAX;
     options.limits.parked_bytes_max = SIZE_MAX;
@@ -365,7 +366,7 @@ static bool read_visit(void *context, struct span key, struct span value)
 static enum weft_status read_parts(struct reading *reading)
 {
     reading->bytes = 0;
-    struct store *store = reading->archive->store;
+    struct store *store = reading->doc_store->store;
     struct record_key from = record_key_recovery(reading->name, &reading->epoch, 0);
     enum weft_status status =
         store->scan(store, STORE_RECOVERY, record_key_span(&from), read_visit, reading);
@@ -389,9 +390,10 @@ static enum weft_status read_deleted(struct reading *reading)
 {
     struct weft_epoch of_copy = weft_doc_epoch(reading->doc);
     struct weft_epoch now;
-    if (archive_epoch(&now, reading->archive, reading->name) ||
+    if (doc_store_epoch(&now, reading->doc_store, reading->name) ||
         weft_epoch_compare(&of_copy, &now) != 0 ||
-        archive_cuts(&reading->cuts, reading->archive, reading->name) || reading->cuts.size == 0)
+        doc_store_cuts(&reading->cuts, reading->doc_store, reading->name) ||
+        reading->cuts.size == 0)
         return WEFT_OK;
     weft_doc_visit_spans(reading->doc, note_deleted, reading);
     return reading->status;
@@ -432,12 +434,15 @@ static enum weft_status put_unplaced(struct weft_buffer *out, struct reading *re
     return status;
 }
 
-enum weft_status archive_recovery_document(struct weft_doc **doc_out, struct times *times,
-                                           const struct archive *archive, struct span name,
-                                           const struct weft_epoch *epoch, uint64_t bytes_max)
+enum weft_status doc_store_recovery_document(struct weft_doc **doc_out, struct times *times,
+                                             const struct doc_store *doc_store, struct span name,
+                                             const struct weft_epoch *epoch, uint64_t bytes_max)
 {
-    struct reading reading = {
-        .archive = archive, .name = name, .epoch = *epoch, .bytes_max = bytes_max, .times = times};
+    struct reading reading = {.doc_store = doc_store,
+                              .name = name,
+                              .epoch = *epoch,
+                              .bytes_max = bytes_max,
+                              .times = times};
     enum weft_status status = read_parts(&reading);
     if (status == WEFT_OK && !reading.doc)
         status = reading.parts == 0 ? WEFT_NOT_FOUND : WEFT_MALFORMED;
@@ -448,16 +453,16 @@ enum weft_status archive_recovery_document(struct weft_doc **doc_out, struct tim
     return status;
 }
 
-enum weft_status archive_recovery_text(struct weft_buffer *text_out, const struct archive *archive,
-                                       struct span name, const struct weft_epoch *epoch,
-                                       uint64_t bytes_max)
+enum weft_status doc_store_recovery_text(struct weft_buffer *text_out,
+                                         const struct doc_store *doc_store, struct span name,
+                                         const struct weft_epoch *epoch, uint64_t bytes_max)
 {
     struct reading reading = {
-        .archive = archive, .name = name, .epoch = *epoch, .bytes_max = bytes_max};
+        .doc_store = doc_store, .name = name, .epoch = *epoch, .bytes_max = bytes_max};
     size_t before = text_out->size;
-    weft_buffer_init(&reading.pieces, &archive->allocator);
-    weft_buffer_init(&reading.unplaced, &archive->allocator);
-    weft_buffer_init(&reading.cuts, &archive->allocator);
+    weft_buffer_init(&reading.pieces, &doc_store->allocator);
+    weft_buffer_init(&reading.unplaced, &doc_store->allocator);
+    weft_buffer_init(&reading.cuts, &doc_store->allocator);
     enum weft_status status = read_parts(&reading);
     if (status == WEFT_OK && reading.parts == 0)
         status = WEFT_NOT_FOUND;

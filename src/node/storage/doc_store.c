@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Loads and lists documents. archive_save.c saves them.
-#include "node/storage/archive.h"
+// Loads and lists documents. doc_store_save.c saves them.
+#include "node/storage/doc_store.h"
 
 #include <string.h>
 
@@ -10,18 +10,18 @@
 
 /// Reads a table's record of a document, for the caller to decode.
 /// @return as store->get().
-static enum weft_status get(struct span *value_out, const struct archive *archive,
+static enum weft_status get(struct span *value_out, const struct doc_store *doc_store,
                             enum store_table table, struct span name)
 {
-    return archive->store->get(archive->store, value_out, table, name);
+    return doc_store->store->get(doc_store->store, value_out, table, name);
 }
 
 /// Reads the epoch record. If there is none, it is the first epoch. The cuts are borrowed.
-static enum weft_status get_epoch(struct record_epoch *record_out, const struct archive *archive,
-                                  struct span name)
+static enum weft_status get_epoch(struct record_epoch *record_out,
+                                  const struct doc_store *doc_store, struct span name)
 {
     struct span value;
-    enum weft_status status = get(&value, archive, STORE_EPOCHS, name);
+    enum weft_status status = get(&value, doc_store, STORE_EPOCHS, name);
     if (status == WEFT_NOT_FOUND) {
         *record_out = (struct record_epoch){0};
         return WEFT_OK;
@@ -29,21 +29,21 @@ static enum weft_status get_epoch(struct record_epoch *record_out, const struct 
     return status ? status : record_epoch_decode(record_out, value);
 }
 
-enum weft_status archive_epoch(struct weft_epoch *epoch_out, const struct archive *archive,
-                               struct span name)
+enum weft_status doc_store_epoch(struct weft_epoch *epoch_out, const struct doc_store *doc_store,
+                                 struct span name)
 {
     struct record_epoch record;
-    enum weft_status status = get_epoch(&record, archive, name);
+    enum weft_status status = get_epoch(&record, doc_store, name);
     if (status == WEFT_OK)
         *epoch_out = record.epoch;
     return status;
 }
 
-enum weft_status archive_cuts(struct weft_buffer *cuts_out, const struct archive *archive,
-                              struct span name)
+enum weft_status doc_store_cuts(struct weft_buffer *cuts_out, const struct doc_store *doc_store,
+                                struct span name)
 {
     struct record_epoch record;
-    enum weft_status status = get_epoch(&record, archive, name);
+    enum weft_status status = get_epoch(&record, doc_store, name);
     if (status)
         return status;
     cuts_out->size = 0;
@@ -52,7 +52,7 @@ enum weft_status archive_cuts(struct weft_buffer *cuts_out, const struct archive
 }
 
 /// Fills `head` from its DOCUMENTS record. `head->epoch` must be set.
-static void fill_head(struct archive_head *head, const struct record_document *record)
+static void fill_head(struct doc_store_head *head, const struct record_document *record)
 {
     head->recorded = true;
     head->change = record->change;
@@ -69,16 +69,16 @@ static void fill_head(struct archive_head *head, const struct record_document *r
     }
 }
 
-enum weft_status archive_head(struct archive_head *head_out, const struct archive *archive,
-                              struct span name)
+enum weft_status doc_store_head(struct doc_store_head *head_out, const struct doc_store *doc_store,
+                                struct span name)
 {
-    struct archive_head head = {0};
+    struct doc_store_head head = {0};
     struct record_document record;
     struct span value;
-    enum weft_status status = archive_epoch(&head.epoch, archive, name);
+    enum weft_status status = doc_store_epoch(&head.epoch, doc_store, name);
     if (status)
         return status;
-    status = get(&value, archive, STORE_DOCUMENTS, name);
+    status = get(&value, doc_store, STORE_DOCUMENTS, name);
     if (status == WEFT_OK)
         status = record_document_decode(&record, value);
     if (status && status != WEFT_NOT_FOUND)
@@ -91,34 +91,34 @@ enum weft_status archive_head(struct archive_head *head_out, const struct archiv
 
 // ----------------------------------------------------------------------------------------- loading
 
-struct weft_doc_options archive_options(const struct archive *archive, struct span name,
-                                        const struct weft_epoch *epoch)
+struct weft_doc_options doc_store_options(const struct doc_store *doc_store, struct span name,
+                                          const struct weft_epoch *epoch)
 {
     return (struct weft_doc_options){
-        .allocator = &archive->allocator,
+        .allocator = &doc_store->allocator,
         .name = name.data,
         .name_size = name.size,
         .epoch = *epoch,
-        .limits = archive->limits,
+        .limits = doc_store->limits,
     };
 }
 
 /// Loads the snapshot, or creates an empty document if this epoch has none.
-static enum weft_status load_snapshot(struct weft_doc **doc_out, const struct archive *archive,
-                                      const struct archive_head *head, struct span name,
+static enum weft_status load_snapshot(struct weft_doc **doc_out, const struct doc_store *doc_store,
+                                      const struct doc_store_head *head, struct span name,
                                       struct times *times)
 {
-    struct weft_doc_options options = archive_options(archive, name, &head->epoch);
+    struct weft_doc_options options = doc_store_options(doc_store, name, &head->epoch);
     struct record_snapshot record;
     struct span value;
     struct span text;
     if (!head->current || head->structure_size == 0)
         return weft_doc_create(doc_out, &options);
-    enum weft_status status = get(&value, archive, STORE_SNAPSHOTS, name);
+    enum weft_status status = get(&value, doc_store, STORE_SNAPSHOTS, name);
     if (status == WEFT_OK)
         status = record_snapshot_decode(&record, value);
     if (status == WEFT_OK)
-        status = get(&text, archive, STORE_TEXTS, name);
+        status = get(&text, doc_store, STORE_TEXTS, name);
     // The DOCUMENTS record says that there is one.
     if (status)
         return status == WEFT_NOT_FOUND ? WEFT_MALFORMED : status;
@@ -132,10 +132,10 @@ static enum weft_status load_snapshot(struct weft_doc **doc_out, const struct ar
 }
 
 struct replay {
-    const struct archive *archive;
+    const struct doc_store *doc_store;
     struct weft_doc *doc;
     struct weft_buffer cuts; // what to leave out
-    struct archive_head *head;
+    struct doc_store_head *head;
     struct span name;
     struct times *times; // may be NULL
     enum weft_status status;
@@ -183,7 +183,7 @@ static void replay_entry(struct replay *replay, uint64_t number, const struct re
     }
     replay->missing |=
         result.runs_missing > 0 &&
-        !archive_is_left_out(replay->archive, replay->name, &entry->epoch, entry->delta);
+        !doc_store_is_left_out(replay->doc_store, replay->name, &entry->epoch, entry->delta);
     replay->progress |= result.atoms_applied > 0;
     if (replay->again)
         return;
@@ -199,12 +199,12 @@ static bool replay_visit(void *context, uint64_t number, const struct record_ent
     return replay->status == WEFT_OK;
 }
 
-uint64_t archive_entry_ms(const struct archive *archive, uint64_t number)
+uint64_t doc_store_entry_ms(const struct doc_store *doc_store, uint64_t number)
 {
     struct record_entry entry;
     struct span value;
     struct record_key key = record_key_u64(number);
-    return get(&value, archive, STORE_JOURNAL, record_key_span(&key)) ||
+    return get(&value, doc_store, STORE_JOURNAL, record_key_span(&key)) ||
                    record_entry_decode(&entry, value)
                ? 0
                : entry.wall_ms;
@@ -220,7 +220,7 @@ static enum weft_status replay_numbers(struct replay *replay, const uint64_t *nu
             continue;
         struct record_key key = record_key_u64(numbers[i]);
         enum weft_status status =
-            get(&value, replay->archive, STORE_JOURNAL, record_key_span(&key));
+            get(&value, replay->doc_store, STORE_JOURNAL, record_key_span(&key));
         if (status == WEFT_OK)
             status = record_entry_decode(&entry, value);
         if (status)
@@ -241,31 +241,32 @@ static enum weft_status replay_all(struct replay *replay, const uint64_t *number
     do {
         replay->missing = replay->progress = false;
         status = numbers ? replay_numbers(replay, numbers, count)
-                         : archive_journal(replay->archive, replay->head->through + 1, replay_visit,
-                                           replay);
+                         : doc_store_journal(replay->doc_store, replay->head->through + 1,
+                                             replay_visit, replay);
         status = status ? status : replay->status;
         replay->again = true;
     } while (status == WEFT_OK && replay->missing && replay->progress);
     return status == WEFT_OK && replay->missing ? WEFT_MALFORMED : status;
 }
 
-enum weft_status archive_load(struct weft_doc **doc_out, struct archive_head *head_out,
-                              const struct archive *archive, struct span name,
-                              const uint64_t *numbers, size_t number_count, struct times *times_out)
+enum weft_status doc_store_load(struct weft_doc **doc_out, struct doc_store_head *head_out,
+                                const struct doc_store *doc_store, struct span name,
+                                const uint64_t *numbers, size_t number_count,
+                                struct times *times_out)
 {
-    struct archive_head head;
+    struct doc_store_head head;
     struct weft_doc *doc = NULL;
-    enum weft_status status = archive_head(&head, archive, name);
+    enum weft_status status = doc_store_head(&head, doc_store, name);
     if (times_out)
         times_clear(times_out);
     if (status == WEFT_OK)
-        status = load_snapshot(&doc, archive, &head, name, times_out);
+        status = load_snapshot(&doc, doc_store, &head, name, times_out);
     if (status)
         return status;
     struct replay replay = {
-        .archive = archive, .doc = doc, .head = &head, .name = name, .times = times_out};
-    weft_buffer_init(&replay.cuts, &archive->allocator);
-    status = archive_cuts(&replay.cuts, archive, name);
+        .doc_store = doc_store, .doc = doc, .head = &head, .name = name, .times = times_out};
+    weft_buffer_init(&replay.cuts, &doc_store->allocator);
+    status = doc_store_cuts(&replay.cuts, doc_store, name);
     status = status ? status : replay_all(&replay, numbers, number_count);
     weft_buffer_finish(&replay.cuts);
     if (status) {
@@ -277,30 +278,30 @@ enum weft_status archive_load(struct weft_doc **doc_out, struct archive_head *he
     return WEFT_OK;
 }
 
-enum weft_status archive_text(struct span *text_out, const struct archive *archive,
-                              const struct archive_head *head, struct span name)
+enum weft_status doc_store_text(struct span *text_out, const struct doc_store *doc_store,
+                                const struct doc_store_head *head, struct span name)
 {
     if (!head->current || head->atoms == 0)
         return WEFT_NOT_FOUND;
-    return get(text_out, archive, STORE_TEXTS, name);
+    return get(text_out, doc_store, STORE_TEXTS, name);
 }
 
 // ----------------------------------------------------------------------------------------- listing
 
 struct listing {
-    const struct archive *archive;
+    const struct doc_store *doc_store;
     struct span after;
     struct span prefix;
-    bool (*visit)(void *context, struct span name, const struct archive_head *head);
+    bool (*visit)(void *context, struct span name, const struct doc_store_head *head);
     void *context;
 };
 
 static bool show(const struct listing *listing, struct span name,
                  const struct record_document *record)
 {
-    struct archive_head head = {.epoch = record->epoch, // rewritten with every epoch
-                                .changed_by = record->changed_by,
-                                .first_line = record->first_line};
+    struct doc_store_head head = {.epoch = record->epoch, // rewritten with every epoch
+                                  .changed_by = record->changed_by,
+                                  .first_line = record->first_line};
     fill_head(&head, record);
     return listing->visit(listing->context, name, &head);
 }
@@ -318,16 +319,16 @@ static bool list_visit(void *context, struct span key, struct span value)
     return show(listing, key, &record);
 }
 
-enum weft_status archive_list(const struct archive *archive, struct span after, struct span prefix,
-                              bool (*visit)(void *context, struct span name,
-                                            const struct archive_head *head),
-                              void *context)
+enum weft_status
+doc_store_list(const struct doc_store *doc_store, struct span after, struct span prefix,
+               bool (*visit)(void *context, struct span name, const struct doc_store_head *head),
+               void *context)
 {
-    struct listing listing = {archive, after, prefix, visit, context};
+    struct listing listing = {doc_store, after, prefix, visit, context};
     struct span from = span_compare(after, prefix) < 0 ? prefix : after;
     if (from.size > RECORD_NAME_BYTES_MAX + 1)
         from.size = RECORD_NAME_BYTES_MAX + 1; // longer than any name, so nothing is skipped
-    return archive->store->scan(archive->store, STORE_DOCUMENTS, from, list_visit, &listing);
+    return doc_store->store->scan(doc_store->store, STORE_DOCUMENTS, from, list_visit, &listing);
 }
 
 /// Skips places that their documents have left.
@@ -340,7 +341,7 @@ static bool recent_visit(void *context, struct span key, struct span value)
     (void)value;
     if (!record_key_recent_decode(&wall_ms, &name, key))
         return true;
-    enum weft_status status = get(&value, listing->archive, STORE_DOCUMENTS, name);
+    enum weft_status status = get(&value, listing->doc_store, STORE_DOCUMENTS, name);
     if (status == WEFT_NOT_FOUND)
         return true;
     if (status || record_document_decode(&record, value))
@@ -348,17 +349,17 @@ static bool recent_visit(void *context, struct span key, struct span value)
     return !record.listed || record.wall_ms != wall_ms || show(listing, name, &record);
 }
 
-enum weft_status archive_recent(const struct archive *archive, uint64_t wall_ms, struct span after,
-                                bool (*visit)(void *context, struct span name,
-                                              const struct archive_head *head),
-                                void *context)
+enum weft_status
+doc_store_recent(const struct doc_store *doc_store, uint64_t wall_ms, struct span after,
+                 bool (*visit)(void *context, struct span name, const struct doc_store_head *head),
+                 void *context)
 {
-    struct listing listing = {.archive = archive, .visit = visit, .context = context};
+    struct listing listing = {.doc_store = doc_store, .visit = visit, .context = context};
     struct record_key from = record_key_recent(wall_ms, after);
     if (after.size > 0)
         from.bytes[from.size++] = 0; // the first key after it
-    return archive->store->scan(archive->store, STORE_RECENT, record_key_span(&from), recent_visit,
-                                &listing);
+    return doc_store->store->scan(doc_store->store, STORE_RECENT, record_key_span(&from),
+                                  recent_visit, &listing);
 }
 
 struct journal_walk {
@@ -378,13 +379,14 @@ static bool journal_visit(void *context, struct span key, struct span value)
     return walk->visit(walk->context, number, good ? &entry : NULL, value);
 }
 
-enum weft_status archive_journal(const struct archive *archive, uint64_t from,
-                                 bool (*visit)(void *context, uint64_t number,
-                                               const struct record_entry *entry, struct span value),
-                                 void *context)
+enum weft_status doc_store_journal(const struct doc_store *doc_store, uint64_t from,
+                                   bool (*visit)(void *context, uint64_t number,
+                                                 const struct record_entry *entry,
+                                                 struct span value),
+                                   void *context)
 {
     struct journal_walk walk = {visit, context};
     struct record_key key = record_key_u64(from);
-    return archive->store->scan(archive->store, STORE_JOURNAL, record_key_span(&key), journal_visit,
-                                &walk);
+    return doc_store->store->scan(doc_store->store, STORE_JOURNAL, record_key_span(&key),
+                                  journal_visit, &walk);
 }
