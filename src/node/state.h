@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A node: one struct for each floor, and what all floors share. A floor's struct is declared in its
-// folder and written only there; the other floors read it.
+// A node: one struct for each layer, and what all layers share. A layer's struct is declared in its
+// folder and written only there; the other layers read it.
 //
 // The node owns everything, and only one thread uses it. Take the time from node->now_ms and
 // randomness from node->entropy. Private to node/. May include: base/, codec/, weft/, node/.
@@ -22,7 +22,7 @@
 #include "node/rooms/rooms.h"
 #include "node/storage/storage.h"
 
-/// News from lower floors for higher ones. The turn acts on them once the event has been handled.
+/// News from lower layers for higher ones. The turn acts on them once the event has been handled.
 /// Rooms have marks of their own.
 enum node_mark {
     NODE_FEEDS_RETIRED = 1,  // feeds left memory: renew the barriers that name them
@@ -71,7 +71,7 @@ struct node {
     struct weft_buffer version; // for one version vector at a time
     struct weft_buffer message; // for the bus and pulls
 
-    // The floors.
+    // The layers.
     struct storage storage;
     struct rooms rooms;
     struct access access;

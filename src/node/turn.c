@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // The steps of a node, and the order in which it acts.
 //
-//   event    goes to the floor that it concerns, which changes its own state and marks the rest
-//   marks    news for higher floors, handled right after the event
+//   event    goes to the layer that it concerns, which changes its own state and marks the rest
+//   marks    news for higher layers, handled right after the event
 //   turn     after all events that were ready: show what arrived, store what was staged, then send
 //   commit   once that is on disk: show, ack and broadcast it (commit.h), and process what waited
 //
-// Only the files in this folder know the order. Each floor knows only the floors below it.
+// Only the files in this folder know the order. Each layer knows only the layers below it.
 #include "node/turn.h"
 
 #include "node/access/list.h"
@@ -74,7 +74,7 @@ static void end_exposure(struct node *node)
     node_drain(node);
 }
 
-/// Tells higher floors about news that lower floors marked while handling an event.
+/// Tells higher layers about news that lower layers marked while handling an event.
 static void act_on_marks(struct node *node)
 {
     uint32_t marks = node->marks;

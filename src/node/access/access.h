@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The state of the access floor: the access list, which is a document that every node has. Only the
+// The state of the access layer: the access list, which is a document that every node has. Only the
 // files of access/ write `struct access`.
 //
 //   credential --guard--> principal --+

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The state of the clients floor: connections, their subscriptions to rooms, and who is present.
+// The state of the clients layer: connections, their subscriptions to rooms, and who is present.
 // Only the files of clients/ write `struct clients`.
 //
 //   table[slot] --> subscription --> room
@@ -156,7 +156,7 @@ struct subscription {
     struct list_node awaiting;
 };
 
-// --------------------------------------------------------------------------------------- the floor
+// --------------------------------------------------------------------------------------- the layer
 
 /// An ORPHANS message, or a delta of another branch, with edits in a batch.
 struct waiting_orphan {

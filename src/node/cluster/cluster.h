@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The state of the cluster floor: the other nodes, and what this node still has to fetch from them.
+// The state of the cluster layer: the other nodes, and what this node still has to fetch from them.
 // Only the files of cluster/ write `struct cluster`.
 //
 // Private to node/. May include: base/, codec/, weft/, node/.
@@ -150,7 +150,7 @@ struct barrier {
     uint32_t covered;
 };
 
-// --------------------------------------------------------------------------------------- the floor
+// --------------------------------------------------------------------------------------- the layer
 
 struct cluster {
     struct cluster_identity identity;

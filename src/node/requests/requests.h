@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The state of the requests floor: HTTP requests that could not be answered at once, including
+// The state of the requests layer: HTTP requests that could not be answered at once, including
 // event streams. Only the files of requests/ write `struct requests`.
 //
 // Private to node/. May include: base/, codec/, weft/, node/.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The state of the rooms floor: documents in memory, and the people who edit over HTTP. Only the
+// The state of the rooms layer: documents in memory, and the people who edit over HTTP. Only the
 // files of rooms/ write `struct rooms`.
 //
 //   document (light: name, journal numbers) --> room or nothing

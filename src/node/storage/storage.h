@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The state of the storage floor: the journal with its batches, the feeds, and the documents that
+// The state of the storage layer: the journal with its batches, the feeds, and the documents that
 // are in the journal or in memory. Only the files of storage/ write `struct storage`.
 //
 //   batches[2]   one is open and gathers what is staged, the other is being written to disk
@@ -111,7 +111,7 @@ struct batch {
     bool fenced; // some entries are from a fenced incarnation and have no current sequence
 };
 
-// --------------------------------------------------------------------------------------- the floor
+// --------------------------------------------------------------------------------------- the layer
 
 struct recent {
     uint64_t hash;
