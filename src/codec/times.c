@@ -21,35 +21,35 @@ enum {
 
 void times_init(struct times *times, const struct weft_allocator *allocator)
 {
-    weft_buffer_init(&times->marks, allocator);
-    times->limit = TIMES_MARKS_MAX;
+    weft_buffer_init(&times->steps, allocator);
+    times->limit = TIMES_STEPS_MAX;
 }
 
 void times_finish(struct times *times)
 {
-    weft_buffer_finish(&times->marks);
+    weft_buffer_finish(&times->steps);
 }
 
 void times_clear(struct times *times)
 {
-    times->marks.size = 0;
-    times->limit = TIMES_MARKS_MAX;
+    times->steps.size = 0;
+    times->limit = TIMES_STEPS_MAX;
 }
 
-static struct times_mark *mark_at(struct times *times, size_t index)
+static struct times_step *step_at(struct times *times, size_t index)
 {
-    return (struct times_mark *)(void *)times->marks.data + index;
+    return (struct times_step *)(void *)times->steps.data + index;
 }
 
-/// Returns the first mark of a greater agent, or of this agent with `next` greater than `seq`.
+/// Returns the first step of a greater agent, or of this agent with `next` greater than `seq`.
 static size_t find(const struct times *times, uint64_t agent, uint64_t seq)
 {
     size_t low = 0;
     size_t high = times_count(times);
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        const struct times_mark *mark = times_at(times, middle);
-        if (mark->agent < agent || (mark->agent == agent && mark->next <= seq))
+        const struct times_step *step = times_at(times, middle);
+        if (step->agent < agent || (step->agent == agent && step->next <= seq))
             low = middle + 1;
         else
             high = middle;
@@ -82,18 +82,18 @@ static void coarsen(struct times *times, uint64_t before, uint64_t width)
 {
     size_t kept = 0;
     for (size_t i = 0; i < times_count(times); i++) {
-        struct times_mark *mark = mark_at(times, i);
-        struct times_mark *last = kept > 0 ? mark_at(times, kept - 1) : NULL;
-        bool old = mark->second < before && mark->second > 0;
-        if (last && last->agent == mark->agent && last->second > 0 && old &&
-            last->second / width == mark->second / width) {
-            last->next = mark->next;
-            last->second = mark->second > last->second ? mark->second : last->second;
+        struct times_step *step = step_at(times, i);
+        struct times_step *last = kept > 0 ? step_at(times, kept - 1) : NULL;
+        bool old = step->second < before && step->second > 0;
+        if (last && last->agent == step->agent && last->second > 0 && old &&
+            last->second / width == step->second / width) {
+            last->next = step->next;
+            last->second = step->second > last->second ? step->second : last->second;
         } else {
-            *mark_at(times, kept++) = *mark;
+            *step_at(times, kept++) = *step;
         }
     }
-    times->marks.size = kept * sizeof(struct times_mark);
+    times->steps.size = kept * sizeof(struct times_step);
 }
 
 /// Merges steps when there are too many, starting with those older than a day.
@@ -106,29 +106,29 @@ static void keep_small(struct times *times)
         uint64_t width;
     } ways[] = {{false, MINUTE}, {false, HOUR}, {true, MINUTE}, {true, HOUR}, {true, DAY}};
     size_t ways_count = sizeof(ways) / sizeof(*ways);
-    for (size_t i = 0; i < ways_count && times_count(times) > TIMES_MARKS_MAX / 2; i++)
+    for (size_t i = 0; i < ways_count && times_count(times) > TIMES_STEPS_MAX / 2; i++)
         coarsen(times, ways[i].all ? UINT64_MAX : yesterday, ways[i].width);
     // Raise the limit, so that not every new step does this again.
     size_t twice = 2 * times_count(times);
-    times->limit = twice > TIMES_MARKS_MAX ? twice : TIMES_MARKS_MAX;
+    times->limit = twice > TIMES_STEPS_MAX ? twice : TIMES_STEPS_MAX;
 }
 
 // ------------------------------------------------------------------------------------ adding times
 
-/// Replaces the marks [first, end).
+/// Replaces the steps [first, end).
 static enum weft_status splice(struct times *times, size_t first, size_t end,
-                               const struct times_mark *marks, size_t count)
+                               const struct times_step *steps, size_t count)
 {
-    size_t size = sizeof(*marks);
+    size_t size = sizeof(*steps);
     size_t behind = times_count(times) - end;
     if (count > end - first &&
-        weft_buffer_reserve(&times->marks, (count - (end - first)) * size) != WEFT_OK)
+        weft_buffer_reserve(&times->steps, (count - (end - first)) * size) != WEFT_OK)
         return WEFT_NO_MEMORY;
     if (behind > 0)
-        memmove(mark_at(times, first + count), mark_at(times, end), behind * size);
+        memmove(step_at(times, first + count), step_at(times, end), behind * size);
     if (count > 0)
-        memcpy(mark_at(times, first), marks, count * size);
-    times->marks.size = (first + count + behind) * size;
+        memcpy(step_at(times, first), steps, count * size);
+    times->steps.size = (first + count + behind) * size;
     return WEFT_OK;
 }
 
@@ -147,15 +147,15 @@ static enum weft_status note_over(struct times *times, uint64_t agent, uint64_t 
     while (from < next) {
         size_t at = find(times, agent, from);
         bool there = at < times_count(times) && times_at(times, at)->agent == agent;
-        struct times_mark old = there ? *times_at(times, at) : (struct times_mark){agent, next, 0};
+        struct times_step old = there ? *times_at(times, at) : (struct times_step){agent, next, 0};
         uint64_t begin =
             at > 0 && times_at(times, at - 1)->agent == agent ? times_at(times, at - 1)->next : 0;
         uint64_t end = old.next < next ? old.next : next;
-        struct times_mark pieces[3];
+        struct times_step pieces[3];
         size_t count = 0;
         if (begin < from)
-            pieces[count++] = (struct times_mark){agent, from, old.second};
-        pieces[count++] = (struct times_mark){agent, end, earlier(old.second, second)};
+            pieces[count++] = (struct times_step){agent, from, old.second};
+        pieces[count++] = (struct times_step){agent, end, earlier(old.second, second)};
         if (end < old.next)
             pieces[count++] = old;
         if (!there || earlier(old.second, second) != old.second) {
@@ -174,7 +174,7 @@ enum weft_status times_note(struct times *times, uint64_t agent, uint64_t from, 
     if (from >= next)
         return WEFT_OK;
     size_t at = find(times, agent, from);
-    struct times_mark *last = at > 0 ? mark_at(times, at - 1) : NULL;
+    struct times_step *last = at > 0 ? step_at(times, at - 1) : NULL;
     bool fresh = at == times_count(times) || times_at(times, at)->agent != agent;
     if (fresh && last && last->agent == agent && last->next == from && last->second == second) {
         last->next = next; // the last step continues
@@ -208,7 +208,7 @@ static enum weft_status put(struct weft_buffer *out, uint64_t value)
     return weft_buffer_append(out, bytes, varint_put(bytes, value));
 }
 
-/// Counts the marks from `first` on that belong to the same agent.
+/// Counts the steps from `first` on that belong to the same agent.
 static size_t steps_of(const struct times *times, size_t first)
 {
     size_t end = first + 1;
@@ -233,11 +233,11 @@ enum weft_status times_encode(struct weft_buffer *out, const struct times *times
         status = weft_buffer_append(out, agent, sizeof(agent));
         status = status != WEFT_OK ? status : put(out, end - i);
         for (; i < end && status == WEFT_OK; i++) {
-            const struct times_mark *mark = times_at(times, i);
-            status = put(out, mark->next - next);
-            status = status != WEFT_OK ? status : put(out, zigzag_encode(mark->second, second));
-            next = mark->next;
-            second = mark->second;
+            const struct times_step *step = times_at(times, i);
+            status = put(out, step->next - next);
+            status = status != WEFT_OK ? status : put(out, zigzag_encode(step->second, second));
+            next = step->next;
+            second = step->second;
         }
     }
     return status;

@@ -17,18 +17,18 @@
 #include "base/bytes.h"
 
 /// Steps of a document. Beyond this they become coarser, but each agent keeps at least one.
-enum { TIMES_MARKS_MAX = 4096 };
+enum { TIMES_STEPS_MAX = 4096 };
 
-/// Operations of an agent from the previous mark up to `next` arrived at `second`.
-struct times_mark {
+/// Operations of an agent from the previous step up to `next` arrived at `second`.
+struct times_step {
     uint64_t agent;
     uint64_t next;
     uint64_t second; // 0: unknown
 };
 
 struct times {
-    struct weft_buffer marks; // sorted by (agent, next)
-    size_t limit;             // beyond this, marks become coarser
+    struct weft_buffer steps; // sorted by (agent, next)
+    size_t limit;             // beyond this, steps become coarser
 };
 
 /// Initializes an empty table. Allocates nothing.
@@ -38,11 +38,11 @@ void times_clear(struct times *times);
 
 static inline size_t times_count(const struct times *times)
 {
-    return times->marks.size / sizeof(struct times_mark);
+    return times->steps.size / sizeof(struct times_step);
 }
-static inline const struct times_mark *times_at(const struct times *times, size_t index)
+static inline const struct times_step *times_at(const struct times *times, size_t index)
 {
-    return (const struct times_mark *)(const void *)times->marks.data + index;
+    return (const struct times_step *)(const void *)times->steps.data + index;
 }
 
 /// Notes that operations [from, next) of an agent arrived at a certain second.

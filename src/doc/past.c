@@ -39,12 +39,12 @@ static void keep_arrived(struct moment *moment, const struct times *times, uint6
         while (at < times_count(times) && times_at(times, at)->agent < entry->agent)
             at++;
         for (; at < times_count(times) && times_at(times, at)->agent == entry->agent; at++) {
-            const struct times_mark *mark = times_at(times, at);
-            if (mark->second > second) {
+            const struct times_step *step = times_at(times, at);
+            if (step->second > second) {
                 entry->next = next < entry->next ? next : entry->next;
                 break;
             }
-            next = mark->next;
+            next = step->next;
         }
     }
 }

@@ -178,7 +178,7 @@ enum weft_status node_create(struct node **node_out, const struct node_config *c
         return status;
     }
     access_list_refresh(node);
-    node->marks = 0; // nobody is connected yet
+    node->pending_flags = 0; // nobody is connected yet
     cluster_id_check(node);
     cluster_id_stage(node);
     commit_begin(node);

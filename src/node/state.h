@@ -23,8 +23,8 @@
 #include "node/storage/storage.h"
 
 /// News from lower layers for higher ones. The turn acts on them once the event has been handled.
-/// Rooms have marks of their own.
-enum node_mark {
+/// Rooms have pending flags of their own.
+enum node_flag {
     NODE_FEEDS_RETIRED = 1,  // feeds left memory: renew the barriers that name them
     NODE_FENCED = 2,         // the own feed ended: acks now wait for everything held now
     NODE_REPLICATED = 4,     // other disks hold more: acks may be due
@@ -65,7 +65,7 @@ struct node {
 
     // The step.
     uint64_t now_ms;
-    uint32_t marks; // enum node_mark
+    uint32_t pending_flags; // enum node_flag
     struct node_metrics metrics;
     struct weft_buffer scratch; // for one message at a time
     struct weft_buffer version; // for one version vector at a time

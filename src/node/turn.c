@@ -43,20 +43,20 @@
 
 // ------------------------------------------------------------------------------------------- marks
 
-/// Acts on the marks of rooms.
+/// Acts on the pending flags of rooms.
 static void act_on_rooms(struct node *node)
 {
-    uint32_t marks;
-    for (struct room *room; (room = room_take_marked(node, &marks));) {
-        if ((marks & ROOM_REPLACED) && room->epoch_notice) {
+    uint32_t pending_flags;
+    for (struct room *room; (room = room_pop_flagged(node, &pending_flags));) {
+        if ((pending_flags & ROOM_REPLACED) && room->epoch_notice) {
             if (room_clean(room) && renewal_is_due(node, room))
                 fanout_end_epoch(node, room);
             else
                 room_turn(node, room); // at the end of a turn
         }
-        if (marks & ROOM_RESYNC)
+        if (pending_flags & ROOM_RESYNC)
             fanout_resync(node, room);
-        if (marks & ROOM_WANTED)
+        if (pending_flags & ROOM_WANTED)
             fetch_damaged(node, room);
         room_settle(node, room);
     }
@@ -75,27 +75,27 @@ static void end_exposure(struct node *node)
 }
 
 /// Tells higher layers about news that lower layers marked while handling an event.
-static void act_on_marks(struct node *node)
+static void handle_pending_flags(struct node *node)
 {
-    uint32_t marks = node->marks;
-    node->marks = 0;
-    if (marks & NODE_FEEDS_RETIRED)
+    uint32_t pending_flags = node->pending_flags;
+    node->pending_flags = 0;
+    if (pending_flags & NODE_FEEDS_RETIRED)
         replicas_renew(node);
-    if ((marks & NODE_FENCED) &&
+    if ((pending_flags & NODE_FENCED) &&
         (!list_is_empty(&node->clients.awaiting) || node->requests.awaiting)) {
         uint64_t barrier = replicas_barrier(node);
         uint64_t sequence = barrier ? 0 : UINT64_MAX; // without memory, no replica counts
         acks_refeed(node, sequence, barrier);
         request_refeed(node, sequence, barrier);
     }
-    if (marks & NODE_EXPOSED)
+    if (pending_flags & NODE_EXPOSED)
         end_exposure(node);
-    if (marks & NODE_ACCESS_CHANGED) {
+    if (pending_flags & NODE_ACCESS_CHANGED) {
         writers_review(node);
         rights_changed(node);
         request_review(node);
     }
-    if (marks & (NODE_FEEDS_RETIRED | NODE_REPLICATED)) {
+    if (pending_flags & (NODE_FEEDS_RETIRED | NODE_REPLICATED)) {
         acks_check(node);
         request_check_replicas(node);
     }
@@ -129,14 +129,14 @@ static void end_turn(struct node *node)
     subscription_pump_all(node);
     show_rooms(node);
     if (node->guard) {
-        act_on_marks(node);
+        handle_pending_flags(node);
         if (node->clients.reviews > 0)
             rights_review(node);
         spread_run(node);
     }
     presence_turn(node);
     checkpoint_prune_journal(node);
-    act_on_marks(node);
+    handle_pending_flags(node);
     cluster_id_stage(node);
     commit_begin(node);
     acks_flush(node);
@@ -172,7 +172,7 @@ static void work_off(struct node *node, bool gathered)
             client_edit_gathered(node, &item, bytes);
         else
             client_deferred(node, item.client, bytes);
-        act_on_marks(node);
+        handle_pending_flags(node);
     }
     journal_end_queue(node);
 }
@@ -182,7 +182,7 @@ static void committed(struct node *node, const struct node_event *event)
     replicas_end_turn(node);
     cluster_id_committed(node, event->status);
     commit_done(node, event->batch, event->status);
-    act_on_marks(node);
+    handle_pending_flags(node);
     node->opened = true;
     cluster_id_check(node);
     work_off(node, false);
@@ -286,7 +286,7 @@ void node_step(struct node *node, const struct node_event *event)
         tick(node, event->late_ms);
         break;
     }
-    act_on_marks(node);
+    handle_pending_flags(node);
     if (node->leaving)
         node_drain(node);
 }

@@ -178,7 +178,7 @@ void access_list_refresh(struct node *node)
     }
     access->readable = status == WEFT_OK;
     if (access->readable || was_readable)
-        node->marks |= NODE_ACCESS_CHANGED;
+        node->pending_flags |= NODE_ACCESS_CHANGED;
     if (was_readable && !access->readable) {
         node_log(node, NODE_LOG_ERROR, "access_list_unreadable",
                  "reason=\"%s; until it is healed, only the control socket may do anything\"",

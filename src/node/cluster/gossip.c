@@ -224,7 +224,7 @@ static void take_list(struct node *node, struct member *member, struct peer_list
         return;
     }
     replicas_note(node, member);
-    node->marks |= NODE_REPLICATED;
+    node->pending_flags |= NODE_REPLICATED;
     if (member->behind)
         pull_soon(node);
 }
@@ -233,7 +233,7 @@ static void take_heartbeat(struct node *node, const struct peer_message *message
 {
     node->metrics.gossip_heartbeats_received++;
     if (node->insecure && (message->flags & PEER_GUARDED))
-        node->marks |= NODE_EXPOSED;
+        node->pending_flags |= NODE_EXPOSED;
     const struct member *before = members_find(node, message->self.incarnation);
     bool met = before && before->met;
     struct member *member = members_heartbeat(node, message);

@@ -93,7 +93,7 @@ void replicas_fence(struct node *node)
     journal_fence(node);
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
         node->cluster.members[i]->own_synced = 0;
-    node->marks |= NODE_FENCED;
+    node->pending_flags |= NODE_FENCED;
 }
 
 void replicas_renew(struct node *node)
@@ -101,7 +101,7 @@ void replicas_renew(struct node *node)
     for (uint32_t i = 0; i < BARRIERS_MAX; i++)
         clear_barrier(node, &node->cluster.barriers[i]);
     node->cluster.turn_barrier = 0;
-    node->marks |= NODE_REPLICATED;
+    node->pending_flags |= NODE_REPLICATED;
 }
 
 void replicas_end_turn(struct node *node)

@@ -58,7 +58,7 @@ void spread_reply(struct node *node, struct member *member, const struct peer_me
         return;
     }
     node->cluster.access_ready |= !message->more;
-    node->marks |= NODE_REPLICATED; // somebody may be waiting for this
+    node->pending_flags |= NODE_REPLICATED; // somebody may be waiting for this
     if (member) {
         member->telling = false;
         member->told = !message->more && edits == node->access.edits;

@@ -23,7 +23,7 @@ static void put_times(struct json *json, const struct times *times)
     uint64_t agent = 0;
     json_raw(json, "{\"times\":{");
     for (size_t i = 0; i < times_count(times); i++) {
-        const struct times_mark *mark = times_at(times, i);
+        const struct times_step *mark = times_at(times, i);
         char text[64];
         if (mark->agent != agent) {
             snprintf(text, sizeof(text), "%s\n\"%016llx\":[", agent ? "]," : "",

@@ -50,11 +50,11 @@ static enum weft_status rename_times(struct times *times_out, const struct times
     enum weft_status status = WEFT_OK;
     uint64_t from = 0;
     for (size_t i = 0; i < times_count(times) && status == WEFT_OK; i++) {
-        const struct times_mark *mark = times_at(times, i);
-        from = i > 0 && times_at(times, i - 1)->agent == mark->agent ? from : 0;
-        if (mark->second && !(mark->agent & WEFT_AGENT_RESERVED_BIT))
-            status = times_note(times_out, mark->agent, from, mark->next, mark->second);
-        from = mark->next;
+        const struct times_step *flag = times_at(times, i);
+        from = i > 0 && times_at(times, i - 1)->agent == flag->agent ? from : 0;
+        if (flag->second && !(flag->agent & WEFT_AGENT_RESERVED_BIT))
+            status = times_note(times_out, flag->agent, from, flag->next, flag->second);
+        from = flag->next;
     }
     if (count > 1)
         qsort(pairs, count, sizeof(*pairs), compare_renamed);
@@ -145,10 +145,10 @@ static enum weft_status stage_times(struct node *node, struct room *room, const 
     enum weft_status status = WEFT_OK;
     times_init(&part, &node->allocator);
     for (size_t i = 0; i < times_count(times) && status == WEFT_OK; i++) {
-        const struct times_mark *mark = times_at(times, i);
-        bool goes_on = i > 0 && times_at(times, i - 1)->agent == mark->agent;
+        const struct times_step *flag = times_at(times, i);
+        bool goes_on = i > 0 && times_at(times, i - 1)->agent == flag->agent;
         uint64_t from = goes_on ? times_at(times, i - 1)->next : 0;
-        status = times_note(&part, mark->agent, from, mark->next, mark->second);
+        status = times_note(&part, flag->agent, from, flag->next, flag->second);
         if (status == WEFT_OK &&
             (times_count(&part) >= TIMES_PER_ENTRY || i + 1 == times_count(times))) {
             status = stage_times_part(node, room, &part);

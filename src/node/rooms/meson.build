@@ -11,7 +11,7 @@ node_sources += files(
   'recovery.c',
   'renewal.c',
   'room.c',
-  'room_mark.c',
+  'room_flags.c',
   'room_patches.c',
   'stage.c',
 )

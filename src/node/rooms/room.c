@@ -31,7 +31,7 @@ static void quarantine(struct node *node, struct room *room)
         room->document->kept = true; // its entries may be all that is left of some edits
         node->metrics.documents_quarantined++;
         node_log_document(node, NODE_LOG_ERROR, "document_quarantined", name, NULL);
-        room_mark(node, room, ROOM_WANTED);
+        room_set_flag(node, room, ROOM_WANTED);
     }
 }
 
@@ -63,7 +63,7 @@ enum weft_status room_load(struct node *node, struct room *room)
         return WEFT_OK;
     if (room->health == ROOM_DAMAGED) {
         // Once more, because there may have been no room for it before.
-        room_mark(node, room, ROOM_WANTED);
+        room_set_flag(node, room, ROOM_WANTED);
         return WEFT_MALFORMED;
     }
     // NULL would mean "search the journal". An empty array says that it has no entries.
@@ -238,7 +238,8 @@ void room_read_end(struct room_reader *reader)
 static bool is_idle(const struct room *room)
 {
     return room->pins == 0 && room->subscription_count == 0 && list_is_empty(&room->watchers) &&
-           !(room->lists & ROOM_IN_TURN) && !(room->lists & ROOM_IN_PRESENCE) && !room->marks;
+           !(room->lists & ROOM_IN_TURN) && !(room->lists & ROOM_IN_PRESENCE) &&
+           !room->pending_flags;
 }
 
 /// Returns whether a document was only asked for and does not exist.

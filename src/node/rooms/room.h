@@ -59,10 +59,10 @@ struct room *room_take_turns(struct node *node);
 struct room *room_next_turn(struct room **list);
 
 /// Marks what to do about a room once the current event has been handled.
-void room_mark(struct node *node, struct room *room, enum room_mark mark);
-/// Takes a marked room from the list. Call room_settle() afterwards.
+void room_set_flag(struct node *node, struct room *room, enum room_flag flag);
+/// Takes a flagged room from the list. Call room_settle() afterwards.
 /// @return NULL if there is none.
-struct room *room_take_marked(struct node *node, uint32_t *marks_out);
+struct room *room_pop_flagged(struct node *node, uint32_t *flags_out);
 /// Gives the room a new number. Clients that know the old one are no longer in the room.
 void room_renumber(struct node *node, struct room *room);
 /// Notes that the room has another document now, and gives it a new number.

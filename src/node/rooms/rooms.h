@@ -43,7 +43,7 @@ struct room_reader {
 };
 
 /// What the turn must do about a room once the current event has been handled.
-enum room_mark {
+enum room_flag {
     ROOM_WANTED = 1,   // its record is damaged: ask other nodes for the document
     ROOM_RESYNC = 2,   // its subscribers may lack something
     ROOM_REPLACED = 4, // it has another document: its subscribers must join again
@@ -131,8 +131,8 @@ struct room {
 
     // Lists of the node.
     uint8_t lists; // enum room_list
-    struct room *marked_next;
-    uint32_t marks;             // enum room_mark
+    struct room *flagged_next;
+    uint32_t pending_flags;     // enum room_flag
     struct room *turn_next;     // has something to show in this turn
     struct room *presence_next; // has presence changes to send
     struct list_node attended;  // has subscribers; sorted by when peers last got the whole list
@@ -173,8 +173,8 @@ struct rooms {
     uint64_t checkpoint_bytes; // of snapshots in the pending batch
     uint32_t count;
     uint32_t next_number;
-    struct room *marked; // the turn must act on these rooms
-    struct room *turn;   // have something to show at the end of the turn
+    struct room *flagged; // the turn must act on these rooms
+    struct room *turn;    // have something to show at the end of the turn
     struct list quiet;
     struct list idle;
 

@@ -127,7 +127,7 @@ void feeds_declare(struct node *node, struct peer_list list)
 
 void feeds_free(struct node *node, struct feed *feed)
 {
-    node_free(node, feed->marks, feed->mark_capacity * sizeof(*feed->marks));
+    node_free(node, feed->index, feed->index_capacity * sizeof(*feed->index));
     node_free(node, feed, sizeof(*feed));
 }
 
@@ -156,24 +156,24 @@ void feeds_set_own(struct node *node, struct feed *feed)
 
 /// Remembers the journal number of every JOURNAL_INDEX_STEPth entry. If memory runs out, searches
 /// just start earlier.
-static void mark(struct node *node, struct feed *feed, uint64_t sequence, uint64_t number)
+static void add_to_index(struct node *node, struct feed *feed, uint64_t sequence, uint64_t number)
 {
-    const struct feed_mark *last =
-        feed->mark_count > 0 ? &feed->marks[feed->mark_first + feed->mark_count - 1] : NULL;
+    const struct feed_index_entry *last =
+        feed->index_count > 0 ? &feed->index[feed->index_first + feed->index_count - 1] : NULL;
     if (last && sequence - last->sequence < JOURNAL_INDEX_STEP &&
         number - last->number < JOURNAL_INDEX_NUMBERS)
         return;
-    uint32_t end = feed->mark_first + feed->mark_count;
-    if (end == feed->mark_capacity && feed->mark_first > feed->mark_count) {
-        for (uint32_t i = 0; i < feed->mark_count; i++)
-            feed->marks[i] = feed->marks[feed->mark_first + i];
-        feed->mark_first = 0;
-        end = feed->mark_count;
+    uint32_t end = feed->index_first + feed->index_count;
+    if (end == feed->index_capacity && feed->index_first > feed->index_count) {
+        for (uint32_t i = 0; i < feed->index_count; i++)
+            feed->index[i] = feed->index[feed->index_first + i];
+        feed->index_first = 0;
+        end = feed->index_count;
     }
-    if (node_grow(node, &feed->marks, &feed->mark_capacity, end, sizeof(*feed->marks)))
+    if (node_grow(node, &feed->index, &feed->index_capacity, end, sizeof(*feed->index)))
         return;
-    feed->marks[end] = (struct feed_mark){sequence, number};
-    feed->mark_count++;
+    feed->index[end] = (struct feed_index_entry){sequence, number};
+    feed->index_count++;
 }
 
 void feeds_advance(struct node *node, struct feed *feed, uint64_t number)
@@ -181,10 +181,10 @@ void feeds_advance(struct node *node, struct feed *feed, uint64_t number)
     feed->prefix++;
     if (feed->first == 0) {
         feed->first = feed->prefix;
-        feed->mark_first = 0;
-        feed->mark_count = 0;
+        feed->index_first = 0;
+        feed->index_count = 0;
     }
-    mark(node, feed, feed->prefix, number);
+    add_to_index(node, feed, feed->prefix, number);
     feeds_touch(node, feed);
 }
 
@@ -207,19 +207,19 @@ void feeds_replay(struct node *node, uint64_t incarnation, uint64_t sequence, ui
     bool follows = feed->first != 0 && sequence == feed->asked + 1;
     if (!follows) {
         feed->first = sequence;
-        feed->mark_first = 0;
-        feed->mark_count = 0;
+        feed->index_first = 0;
+        feed->index_count = 0;
     }
     feed->asked = sequence;
-    mark(node, feed, sequence, number);
+    add_to_index(node, feed, sequence, number);
 }
 
 uint64_t feeds_locate(const struct feed *feed, uint64_t sequence)
 {
     uint64_t number = 0;
-    for (uint32_t low = 0, high = feed->mark_count; low < high;) {
+    for (uint32_t low = 0, high = feed->index_count; low < high;) {
         uint32_t middle = low + (high - low) / 2;
-        const struct feed_mark *found = &feed->marks[feed->mark_first + middle];
+        const struct feed_index_entry *found = &feed->index[feed->index_first + middle];
         if (found->sequence <= sequence) {
             number = found->number;
             low = middle + 1;
@@ -235,10 +235,10 @@ void feeds_shift(struct node *node, uint64_t number)
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
         struct feed *feed = node->storage.feeds[i];
         // The rest begins at the first remaining mark; entries before it count as gone.
-        while (feed->mark_count > 0 && feed->marks[feed->mark_first].number < number) {
-            feed->mark_first++;
-            feed->mark_count--;
-            feed->first = feed->mark_count > 0 ? feed->marks[feed->mark_first].sequence : 0;
+        while (feed->index_count > 0 && feed->index[feed->index_first].number < number) {
+            feed->index_first++;
+            feed->index_count--;
+            feed->first = feed->index_count > 0 ? feed->index[feed->index_first].sequence : 0;
         }
     }
 }
@@ -295,10 +295,10 @@ static void return_to_disk(struct feed *feed)
 {
     feed->prefix = feed->synced;
     feed->dirty = false;
-    while (feed->mark_count > 0 &&
-           feed->marks[feed->mark_first + feed->mark_count - 1].sequence > feed->prefix)
-        feed->mark_count--;
-    if (feed->mark_count == 0)
+    while (feed->index_count > 0 &&
+           feed->index[feed->index_first + feed->index_count - 1].sequence > feed->prefix)
+        feed->index_count--;
+    if (feed->index_count == 0)
         feed->first = 0;
 }
 

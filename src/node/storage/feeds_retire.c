@@ -122,7 +122,7 @@ void feeds_retire(struct node *node)
     uint32_t before = node->storage.feed_count;
     node->storage.feed_count = let_go(node);
     node->storage.feeds_due = node->storage.feed_count + FEEDS_KEPT / 8; // when to look again
-    node->marks |= NODE_FEEDS_RETIRED;
+    node->pending_flags |= NODE_FEEDS_RETIRED;
     node_log(node, NODE_LOG_INFO, "feeds_retired", "retired=%u kept=%u",
              before - node->storage.feed_count, node->storage.feed_count);
 }

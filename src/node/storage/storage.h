@@ -44,7 +44,7 @@ static inline struct span document_name(const struct document *document)
 // ------------------------------------------------------------------------------------------- feeds
 
 /// The journal number of a feed's entry; kept for every JOURNAL_INDEX_STEPth.
-struct feed_mark {
+struct feed_index_entry {
     uint64_t sequence;
     uint64_t number;
 };
@@ -63,10 +63,10 @@ struct feed {
     struct feed *successor; // the same: the feed that continues it
     uint64_t journal_start;
     uint64_t first; // entries first..prefix are in the journal; 0: none
-    struct feed_mark *marks;
-    uint32_t mark_first;
-    uint32_t mark_count; // from mark_first on
-    uint32_t mark_capacity;
+    struct feed_index_entry *index;
+    uint32_t index_first;
+    uint32_t index_count; // from index_first on
+    uint32_t index_capacity;
     uint64_t announced; // the most that another node said it has of it
     uint64_t asked;     // temporary: how much another node has of it
     bool listed;        // temporary: a list names it

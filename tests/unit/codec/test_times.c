@@ -15,11 +15,11 @@ static void expect(const struct times *times, const char *wanted)
 {
     char text[512] = "";
     for (size_t i = 0; i < times_count(times); i++) {
-        const struct times_mark *mark = times_at(times, i);
+        const struct times_step *step = times_at(times, i);
         size_t used = strlen(text);
         snprintf(text + used, sizeof text - used, "%llu<%llu@%llu ",
-                 (unsigned long long)mark->agent, (unsigned long long)mark->next,
-                 (unsigned long long)mark->second);
+                 (unsigned long long)step->agent, (unsigned long long)step->next,
+                 (unsigned long long)step->second);
     }
     cr_assert_str_eq(text, wanted);
 }
@@ -108,7 +108,7 @@ Test(times, the_table_stays_small_and_recent_times_stay_exact)
     weft_buffer_init(&bytes, NULL);
     for (uint64_t i = 0; i < 40000; i++)
         note(&times, 1 + i % 3, i / 3, i / 3 + 1, start + 10 * i);
-    cr_assert_leq(times_count(&times), (size_t)TIMES_MARKS_MAX);
+    cr_assert_leq(times_count(&times), (size_t)TIMES_STEPS_MAX);
     for (uint64_t i = 0; i < 40000; i += 7) {
         uint64_t second = times_of(&times, 1 + i % 3, i / 3);
         cr_assert_geq(second, start + 10 * i, "never earlier than it was");
@@ -116,7 +116,7 @@ Test(times, the_table_stays_small_and_recent_times_stay_exact)
     }
     cr_assert_eq(times_of(&times, 1 + 39999 % 3, 39999 / 3), end - 10);
     cr_assert_eq(times_encode(&bytes, &times), WEFT_OK);
-    cr_assert_leq(bytes.size, 6u * TIMES_MARKS_MAX);
+    cr_assert_leq(bytes.size, 6u * TIMES_STEPS_MAX);
     weft_buffer_finish(&bytes);
     times_finish(&times);
 }

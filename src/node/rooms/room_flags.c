@@ -6,13 +6,13 @@
 
 // ------------------------------------------------------------------------------------------- marks
 
-void room_mark(struct node *node, struct room *room, enum room_mark mark)
+void room_set_flag(struct node *node, struct room *room, enum room_flag flag)
 {
-    if (room->marks == 0) {
-        room->marked_next = node->rooms.marked;
-        node->rooms.marked = room;
+    if (room->pending_flags == 0) {
+        room->flagged_next = node->rooms.flagged;
+        node->rooms.flagged = room;
     }
-    room->marks |= mark;
+    room->pending_flags |= flag;
     room_settle(node, room);
 }
 
@@ -25,17 +25,17 @@ void room_replaced(struct node *node, struct room *room)
 {
     room_renumber(node, room);
     room->epoch_notice = true;
-    room_mark(node, room, ROOM_REPLACED);
+    room_set_flag(node, room, ROOM_REPLACED);
 }
 
-struct room *room_take_marked(struct node *node, uint32_t *marks_out)
+struct room *room_pop_flagged(struct node *node, uint32_t *flags_out)
 {
-    struct room *room = node->rooms.marked;
+    struct room *room = node->rooms.flagged;
     if (room) {
-        node->rooms.marked = room->marked_next;
-        room->marked_next = NULL;
-        *marks_out = room->marks;
-        room->marks = 0;
+        node->rooms.flagged = room->flagged_next;
+        room->flagged_next = NULL;
+        *flags_out = room->pending_flags;
+        room->pending_flags = 0;
     }
     return room;
 }
@@ -77,7 +77,7 @@ static void note_shown(struct node *node, struct room *room, struct weft_buffer 
     if (weft_buffer_reserve(deltas, sizeof(head) + delta.size) ||
         weft_buffer_append(deltas, &head, sizeof(head)) ||
         weft_buffer_append(deltas, delta.data, delta.size))
-        room_mark(node, room, ROOM_RESYNC);
+        room_set_flag(node, room, ROOM_RESYNC);
 }
 
 void room_show(struct node *node, struct room *room, struct span delta, bool now, uint64_t by)
