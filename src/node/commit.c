@@ -48,7 +48,7 @@ void commit_begin(struct node *node)
 
 // ----------------------------------------------------------------------------------------- on disk
 
-static void show_room(struct node *node, struct room *room)
+static void publish_room(struct node *node, struct room *room)
 {
     bool own = stage_on_disk(room);
     if (room->epoch_notice && renewal_is_due(node, room))
@@ -56,7 +56,7 @@ static void show_room(struct node *node, struct room *room)
     else if (room->epoch_notice)
         room_turn(node, room); // again, at the end of a later one
     if (own) {
-        fanout_flush(node, room, &room->shown); // arrived earlier
+        fanout_flush(node, room, &room->unpublished); // arrived earlier
         fanout_flush(node, room, &room->held);
     }
     for (uint32_t i = 0; i < room->subscription_count; i++)
@@ -74,7 +74,7 @@ static void succeed(struct node *node)
     bool urgent = node->draining;
     for (uint32_t i = 0; i < node->rooms.inflight.count; i++) {
         urgent |= presence_elsewhere(node, node->rooms.inflight.items[i]);
-        show_room(node, node->rooms.inflight.items[i]);
+        publish_room(node, node->rooms.inflight.items[i]);
     }
     waiting_ack(node, sequence, batch->fenced);
     acks_flush(node); // now, because checkpointing and the edits that waited may take long

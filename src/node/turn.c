@@ -3,8 +3,8 @@
 //
 //   event    goes to the layer that it concerns, which changes its own state and marks the rest
 //   marks    news for higher layers, handled right after the event
-//   turn     after all events that were ready: show what arrived, store what was staged, then send
-//   commit   once that is on disk: show, ack and broadcast it (commit.h), and process what waited
+//   turn     after all events that were ready: publish what arrived, store what was staged, then send
+//   commit   once that is on disk: publish, ack and broadcast it (commit.h), and process what waited
 //
 // Only the files in this folder know the order. Each layer knows only the layers below it.
 #include "node/turn.h"
@@ -106,8 +106,8 @@ static void handle_pending_flags(struct node *node)
 
 // ---------------------------------------------------------------------------------------- the turn
 
-/// Shows what arrived in rooms during this turn, and announces new epochs.
-static void show_rooms(struct node *node)
+/// Publishes what arrived in rooms during this turn, and announces new epochs.
+static void publish_rooms(struct node *node)
 {
     struct room *list = room_take_turns(node);
     for (struct room *room; (room = room_next_turn(&list));) {
@@ -116,7 +116,7 @@ static void show_rooms(struct node *node)
         else if (room->epoch_notice && room_clean(room))
             fanout_end_epoch(node, room);
         if (!room->epoch_notice)
-            fanout_flush(node, room, &room->shown);
+            fanout_flush(node, room, &room->unpublished);
         watch_flush(node, room);
         if (room == node->access.list)
             access_list_refresh(node);
@@ -127,7 +127,7 @@ static void show_rooms(struct node *node)
 static void end_turn(struct node *node)
 {
     subscription_pump_all(node);
-    show_rooms(node);
+    publish_rooms(node);
     if (node->guard) {
         handle_pending_flags(node);
         if (node->clients.reviews > 0)
@@ -294,6 +294,6 @@ void node_step(struct node *node, const struct node_event *event)
 void turn_finish(struct node *node)
 {
     node->now_ms = UINT64_MAX; // nothing needs to wait any more
-    show_rooms(node);
+    publish_rooms(node);
     act_on_rooms(node);
 }

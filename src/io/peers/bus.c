@@ -28,7 +28,7 @@ struct bus_pipe {
     uint64_t number;
     // Used only by the loop's thread:
     bool dropped;
-    bool shown;        // the node knows it, because its peer is there now
+    bool announced;    // the node knows it, because its peer is there now
     bool greeted;      // its peer was told that we hear it
     uint64_t answered; // the last of our messages that its peer has named; UINT64_MAX: not needed
     struct mail up_mail, down_mail;
@@ -53,10 +53,10 @@ static void tell(struct bus_pipe *pipe, enum node_event_kind kind, struct span b
                   &(struct node_event){.kind = kind, .pipe = pipe->id, .bytes = bytes});
 }
 
-static void show(struct bus_pipe *pipe)
+static void announce(struct bus_pipe *pipe)
 {
-    if (!pipe->shown) {
-        pipe->shown = true;
+    if (!pipe->announced) {
+        pipe->announced = true;
         tell(pipe, NODE_PEER_UP, (struct span){NULL, 0});
     }
 }
@@ -73,7 +73,7 @@ static void deliver_up(struct mail *mail, bool live)
         pipe->answered = pipe->bus->base->sealer.number;
         say_heard(pipe->bus, pipe);
     } else {
-        show(pipe);
+        announce(pipe);
     }
 }
 
@@ -83,7 +83,7 @@ static void deliver_down(struct mail *mail, bool live)
         (struct bus_pipe *)((char *)mail - offsetof(struct bus_pipe, down_mail));
     if (live && pipe->up) {
         dialings_pipe_down(&pipe->bus->dialings, pipe->dialer);
-        if (pipe->shown)
+        if (pipe->announced)
             tell(pipe, NODE_PEER_DOWN, (struct span){NULL, 0});
     }
     free(pipe);
@@ -234,7 +234,7 @@ static void hear(struct bus_pipe *pipe, struct span heard)
         uint64_t number = endian_get_u64(heard.data + SEAL_SENDER_BYTES);
         if (memcmp(heard.data, sender, SEAL_SENDER_BYTES) == 0 && number > pipe->answered) {
             pipe->answered = number;
-            show(pipe);
+            announce(pipe);
         }
     }
 }
@@ -256,7 +256,7 @@ static void deliver_message(struct mail *mail, bool live)
         struct span part = {rest.data + OUTBOX_SIZE_BYTES, size};
         if (flagged != size)
             hear(pipe, part);
-        else if (pipe->shown)
+        else if (pipe->announced)
             tell(pipe, NODE_PEER_MESSAGE, part);
         rest.data += OUTBOX_SIZE_BYTES + size;
         rest.size -= OUTBOX_SIZE_BYTES + size;

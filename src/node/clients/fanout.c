@@ -78,7 +78,7 @@ static size_t gather(const struct node *node, const struct weft_buffer *deltas, 
 {
     size_t left = node->limits.frame_bytes_max - FRAME_OVERHEAD;
     while (at < deltas->size && message->delta_count < WIRE_DELTAS_MAX) {
-        struct shown_head head;
+        struct unpublished_head head;
         memcpy(&head, deltas->data + at, sizeof(head));
         if (head.size + 5 > left)
             break;
@@ -182,7 +182,7 @@ static void expel(struct node *node, struct room *room, struct wire_message *mes
     }
     while (room->ring_first < room->ring_end)
         drop_first(room);
-    room->shown.size = 0;
+    room->unpublished.size = 0;
     room->held.size = 0;
 }
 
@@ -199,7 +199,7 @@ void fanout_end_epoch(struct node *node, struct room *room)
     if (message.vector.size + FRAME_OVERHEAD > node->limits.frame_bytes_max)
         message.vector.size = 0;
     // First send earlier edits, because the next epoch may begin with them.
-    fanout_flush(node, room, &room->shown);
+    fanout_flush(node, room, &room->unpublished);
     fanout_flush(node, room, &room->held);
     room->epoch_notice = false;
     for (uint32_t i = 0; i < room->subscription_count; i++)

@@ -81,7 +81,7 @@ void subscription_destroy(struct node *node, struct subscription *subscription)
     node->metrics.subscriptions--;
     if (room->subscription_count == 0) {
         room->held.size = 0;
-        room->shown.size = 0;
+        room->unpublished.size = 0;
         presence_close(node, room);
     }
     room_settle(node, room);
@@ -222,7 +222,7 @@ void subscription_flush(struct node *node, struct subscription *subscription)
     }
     subscription_follow(node, subscription);
     if (subscription->mode == SUBSCRIPTION_JOINED && !client->blocked && room->doc &&
-        room_clean(room) && room->shown.size == 0 && room->held.size == 0) {
+        room_clean(room) && room->unpublished.size == 0 && room->held.size == 0) {
         struct frame *point = fanout_point(node, room);
         if (point) {
             subscription->mode = SUBSCRIPTION_LIVE;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Stages edits, whoever made them, and notes that they must be shown.
+// Stages edits, whoever made them, and notes that they must be published.
 #include "node/rooms/edit.h"
 
 #include "node/rooms/room.h"
@@ -35,7 +35,7 @@ void edit_stage_new(struct node *node, struct room *room, enum edit_source sourc
             journal_fail(node);
             break;
         }
-        room_show(node, room, span_of_buffer(delta), !own, by);
+        room_publish(node, room, span_of_buffer(delta), !own, by);
     }
     if (node->storage.pending->failed) {
         stage_room(node, room); // so that it is loaded from disk again

@@ -7,13 +7,13 @@
 #include "node/state.h"
 
 enum edit_source {
-    EDIT_MADE_HERE, // staged in the own feed, shown once on disk
-    EDIT_OF_FEED,   // the caller stages the entry as it came; shown at the end of this turn
-    EDIT_FETCHED,   // staged outside of any feed; shown at the end of this turn
+    EDIT_MADE_HERE, // staged in the own feed, published once on disk
+    EDIT_OF_FEED,   // the caller stages the entry as it came; published at the end of this turn
+    EDIT_FETCHED,   // staged outside of any feed; published at the end of this turn
 };
-/// Stages and shows everything that was added to a document since the last call. If memory runs
+/// Stages and publishes everything that was added to a document since the last call. If memory runs
 /// out, the pending batch fails.
-/// @param by The subscription (its serial) that sent all of it and so need not be shown it; 0:
+/// @param by The subscription (its serial) that sent all of it and so need not be published it; 0:
 /// none.
 void edit_stage_new(struct node *node, struct room *room, enum edit_source source, uint64_t by);
 /// Returns whether a document may grow by this much text. If not, *code_out is the reason.

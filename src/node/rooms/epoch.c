@@ -122,7 +122,7 @@ enum weft_status epoch_begin(struct node *node, struct room *room, const struct 
                       (unsigned long long)epoch->counter, own);
     // Notifies subscribers at the end of the turn.
     if (!own)
-        room_show(node, room, (struct span){0}, true, 0);
+        room_publish(node, room, (struct span){0}, true, 0);
     return WEFT_OK;
 }
 

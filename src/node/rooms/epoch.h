@@ -13,8 +13,8 @@
 bool epoch_is_credible(const struct room *room, const struct weft_epoch *epoch);
 /// Starts an epoch greater than the room's: moves the document's content to a recovery copy, leaves
 /// the document empty and notifies its subscribers. With `own`, an entry of the own feed is staged,
-/// and everything is shown when it is on disk. Otherwise, subscribers are notified at the end of
-/// the turn, or a moment later if the document was renewed.
+/// and everything is published when it is on disk. Otherwise, subscribers are notified at the end
+/// of the turn, or a moment later if the document was renewed.
 /// @param from The version whose text the epoch starts with; empty: none, or one with too many
 /// agents.
 WEFT_MUST_USE enum weft_status epoch_begin(struct node *node, struct room *room,

@@ -15,7 +15,7 @@ WEFT_MUST_USE enum weft_status heal_learn(struct node *node, struct room *room, 
 
 /// Checks whether a peer's delta belongs to the same branches as this document. If not, cuts both
 /// and rebuilds this document.
-/// @return WEFT_OK: continue; WEFT_CONFLICT: the delta differs, but nothing here shows why;
+/// @return WEFT_OK: continue; WEFT_CONFLICT: the delta differs, but nothing here publishes why;
 /// continue, and store the delta; WEFT_BEHIND: not now; WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status heal_compare(struct node *node, struct room *room,
                                             struct span delta);
@@ -49,8 +49,8 @@ void heal_keep_more(struct node *node, struct room *room, const struct weft_epoc
                     struct span delta);
 
 /// Deletes characters whose text was collected here and whose deletion was removed by a cut. No
-/// other node has the text either, so they could not be shown. Call this only when nothing else is
-/// missing. The room must have its document.
+/// other node has the text either, so they could not be published. Call this only when nothing else
+/// is missing. The room must have its document.
 void heal_delete_lacking(struct node *node, struct room *room);
 
 /// Returns whether a cut has closed an agent, so that it may make no more edits.

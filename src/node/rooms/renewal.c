@@ -107,7 +107,7 @@ void renewal_hear(struct node *node, struct room *room, const struct weft_epoch 
         result.atoms_applied == 0)
         return;
     if (result.runs_missing == 0 && result.runs_invalid == 0)
-        room_show_former(node, room, delta);
+        room_publish_former(node, room, delta);
     room->former_state = FORMER_CHANGED;
 }
 

@@ -25,7 +25,7 @@ void renewal_begin(struct node *node, struct room *room, struct weft_doc *former
 void renewal_replace(struct room *room, struct span from);
 /// Notes that the text of the new epoch follows in a feed.
 void renewal_expect_text(struct room *room, const struct feed *feed);
-/// Shows late edits of the old document to the clients that are still in it.
+/// Publishes late edits of the old document to the clients that are still in it.
 void renewal_hear(struct node *node, struct room *room, const struct weft_epoch *epoch,
                   struct span delta);
 /// Returns whether to notify the room now that its epoch ended.

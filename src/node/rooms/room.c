@@ -91,7 +91,7 @@ enum weft_status room_load(struct node *node, struct room *room)
     return room_adopt(node, room, doc);
 }
 
-/// Releases the room's document. Edits that were not shown yet will still be shown.
+/// Releases the room's document. Edits that were not published yet will still be published.
 /// @return the document, owned by the caller, or NULL.
 static struct weft_doc *release_document(struct node *node, struct room *room)
 {
@@ -128,7 +128,7 @@ void room_unload(struct node *node, struct room *room)
 {
     weft_doc_destroy(release_document(node, room));
     room_drop_former(room);
-    room->shown.size = 0;
+    room->unpublished.size = 0;
     room->held.size = 0;
 }
 
@@ -156,7 +156,7 @@ static struct room *create(struct node *node, struct document *document)
     room->document = document;
     room->number = node->rooms.next_number++;
     room->ring_capacity = 0;
-    weft_buffer_init(&room->shown, &node->allocator);
+    weft_buffer_init(&room->unpublished, &node->allocator);
     times_init(&room->times, &node->allocator);
     weft_buffer_init(&room->held, &node->allocator);
     weft_buffer_init(&room->patches, &node->allocator);
@@ -285,7 +285,7 @@ static void room_destroy(struct node *node, struct room *room)
     node_free(node, room->ring, room->ring_capacity * sizeof(struct frame *));
     node_free(node, room->subscriptions,
               room->subscription_capacity * sizeof(struct subscription *));
-    weft_buffer_finish(&room->shown);
+    weft_buffer_finish(&room->unpublished);
     times_finish(&room->times);
     weft_buffer_finish(&room->held);
     weft_buffer_finish(&room->patches);

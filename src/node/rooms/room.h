@@ -21,7 +21,7 @@ void room_unload(struct node *node, struct room *room);
 /// Frees the document that the room had before a renewal (renewal.h).
 void room_drop_former(struct room *room);
 /// Replaces the document by an empty one in the epoch of room->head. Edits of the old one that were
-/// not shown yet are still shown.
+/// not published yet are still published.
 /// @param former_out The old document, owned by the caller; NULL if there was none.
 WEFT_MUST_USE enum weft_status room_renew(struct node *node, struct room *room,
                                           struct weft_doc **former_out);
@@ -46,12 +46,12 @@ void room_changed(struct node *node, struct room *room);
 /// @return NULL if there is none yet.
 struct room *room_take_quiet(struct node *node);
 
-/// Notes a delta to show: with `now` at the end of the turn, or, if other deltas of the room wait
-/// for a batch, together with them; otherwise when the pending batch is on disk.
+/// Notes a delta to publish: with `now` at the end of the turn, or, if other deltas of the room
+/// wait for a batch, together with them; otherwise when the pending batch is on disk.
 /// @param by as for edit_stage_new().
-void room_show(struct node *node, struct room *room, struct span delta, bool now, uint64_t by);
+void room_publish(struct node *node, struct room *room, struct span delta, bool now, uint64_t by);
 /// Notes a delta of an epoch that ended, for clients that have not been notified of the end.
-void room_show_former(struct node *node, struct room *room, struct span delta);
+void room_publish_former(struct node *node, struct room *room, struct span delta);
 /// Schedules the room to be looked at when the turn ends.
 void room_turn(struct node *node, struct room *room);
 /// Takes the list of scheduled rooms; room_next_turn() removes one after another from it.

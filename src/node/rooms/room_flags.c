@@ -68,31 +68,31 @@ struct room *room_next_turn(struct room **list)
     return room;
 }
 
-// ------------------------------------------------------------------------------------------- shown
+// ------------------------------------------------------------------------------------------- published
 
-static void note_shown(struct node *node, struct room *room, struct weft_buffer *deltas,
-                       struct span delta, uint64_t by)
+static void queue_for_publishing(struct node *node, struct room *room, struct weft_buffer *deltas,
+                                 struct span delta, uint64_t by)
 {
-    struct shown_head head = {by, (uint32_t)delta.size};
+    struct unpublished_head head = {by, (uint32_t)delta.size};
     if (weft_buffer_reserve(deltas, sizeof(head) + delta.size) ||
         weft_buffer_append(deltas, &head, sizeof(head)) ||
         weft_buffer_append(deltas, delta.data, delta.size))
         room_set_flag(node, room, ROOM_RESYNC);
 }
 
-void room_show(struct node *node, struct room *room, struct span delta, bool now, uint64_t by)
+void room_publish(struct node *node, struct room *room, struct span delta, bool now, uint64_t by)
 {
-    // Show it after edits that wait for their batch, since it may refer to one that also arrived
+    // Publish it after edits that wait for their batch, since it may refer to one that also arrived
     // another way.
     now = now && room->held.size == 0;
     // Subscribers are still in the old epoch.
     if (room->subscription_count > 0 && !room->epoch_notice)
-        note_shown(node, room, now ? &room->shown : &room->held, delta, by);
+        queue_for_publishing(node, room, now ? &room->unpublished : &room->held, delta, by);
     if (now)
         room_turn(node, room);
 }
 
-void room_show_former(struct node *node, struct room *room, struct span delta)
+void room_publish_former(struct node *node, struct room *room, struct span delta)
 {
-    note_shown(node, room, &room->held, delta, 0); // sent before subscribers are notified
+    queue_for_publishing(node, room, &room->held, delta, 0); // sent before subscribers are notified
 }

@@ -49,8 +49,8 @@ enum room_flag {
     ROOM_REPLACED = 4, // it has another document: its subscribers must join again
 };
 
-/// Precedes each delta that will be shown.
-struct shown_head {
+/// Precedes each delta that will be published.
+struct unpublished_head {
     uint64_t by;
     uint32_t size;
 };
@@ -95,7 +95,7 @@ struct room {
     bool catalog_due;    // the catalog lacks the latest edits
     uint64_t catalog_ms; // when the catalog was updated
 
-    // Which edits are on disk. Own edits are shown when their batch is.
+    // Which edits are on disk. Own edits are published when their batch is.
     uint32_t staged; // enum batch_side: the batches that contain something of it
     uint32_t dirty;  // the batches that contain own edits of it
     uint32_t pins;   // queue items, batches and requests that refer to it
@@ -106,8 +106,9 @@ struct room {
     uint64_t ring_first;
     uint64_t ring_end;
     size_t ring_bytes;
-    struct weft_buffer shown; // deltas to show at the end of the turn: u32 size, bytes, ...
-    struct weft_buffer held;  // deltas to show when their batch is on disk
+    // Deltas to publish at the end of the turn: u32 size, bytes, ...
+    struct weft_buffer unpublished;
+    struct weft_buffer held; // deltas to publish when their batch is on disk
     struct subscription **subscriptions;
     uint32_t subscription_count;
     uint32_t subscription_capacity;
@@ -133,7 +134,7 @@ struct room {
     uint8_t lists; // enum room_list
     struct room *flagged_next;
     uint32_t pending_flags;     // enum room_flag
-    struct room *turn_next;     // has something to show in this turn
+    struct room *turn_next;     // has something to publish in this turn
     struct room *presence_next; // has presence changes to send
     struct list_node attended;  // has subscribers; sorted by when peers last got the whole list
     struct list_node quiet;     // waits for a second without changes
@@ -146,8 +147,8 @@ static inline bool room_clean(const struct room *room)
     return room->dirty == 0;
 }
 
-/// Returns whether edits of peers are on this disk too. They may be shown earlier, but must not be
-/// called durable.
+/// Returns whether edits of peers are on this disk too. They may be published earlier, but must not
+/// be called durable.
 static inline bool room_on_disk(const struct room *room)
 {
     return room->dirty == 0 && room->staged == 0;
@@ -174,7 +175,7 @@ struct rooms {
     uint32_t count;
     uint32_t next_number;
     struct room *flagged; // the turn must act on these rooms
-    struct room *turn;    // have something to show at the end of the turn
+    struct room *turn;    // have something to publish at the end of the turn
     struct list quiet;
     struct list idle;
 

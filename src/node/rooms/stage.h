@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Staging: new edits in a room become journal entries of the pending batch. The batch lists the
-// room, so that the edits can be shown when it is on disk. Private to node/. May include:
+// room, so that the edits can be published when it is on disk. Private to node/. May include:
 // node/state.h.
 #ifndef WEFT_NODE_STAGE_H
 #define WEFT_NODE_STAGE_H
 
 #include "node/state.h"
 
-/// Stages an entry of the own feed. It is shown, acked and broadcast when its batch is on disk.
+/// Stages an entry of the own feed. It is published, acked and broadcast when its batch is on disk.
 WEFT_MUST_USE enum weft_status stage_own(struct node *node, struct room *room,
                                          enum record_entry_kind kind, struct span delta);
 /// Stages the next entry of another feed as it was received.
