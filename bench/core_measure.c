@@ -473,7 +473,7 @@ static bool fill_sizes(struct measurement *out, struct bench *bench)
 
 /// Lets the C library keep what is freed. Else it may give a document's memory back after each
 /// repetition, and the next one measures how the system makes pages, or not, as the heap lies.
-static void keep_memory(void)
+static void retain_memory(void)
 {
 #ifdef __GLIBC__
     mallopt(M_MMAP_THRESHOLD, 32 << 20); // the greatest that it takes
@@ -490,7 +490,7 @@ bool measure_trace(struct measurement *measurement_out, const struct trace *trac
                                      &bench.scratch[0],  &bench.scratch[1],  &bench.scratch[2]};
     for (size_t i = 0; i < sizeof(buffers) / sizeof(*buffers); i++)
         weft_buffer_init(buffers[i], NULL);
-    keep_memory();
+    retain_memory();
     bool ok = check(replay_run(&bench.replay, trace, NULL), "replay");
     if (ok) {
         ok = prepare(&bench) && measure_all(&measurement, &bench, seconds) &&

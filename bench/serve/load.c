@@ -219,7 +219,7 @@ static size_t take_head(struct load *load, struct load_connection *connection, s
     return (size_t)(end + 4 - bytes.data);
 }
 
-static void keep_rest(struct load *load, struct load_connection *connection, struct span rest)
+static void save_rest(struct load *load, struct load_connection *connection, struct span rest)
 {
     free(connection->rest);
     connection->rest = rest.size == 0 ? NULL : malloc(rest.size);
@@ -258,7 +258,7 @@ static void receive(struct load *load, struct load_connection *connection)
     if (connection->fd >= 0 && left.size == sizeof(bytes))
         fail(load, connection, "the server sent too large a frame");
     else if (connection->fd >= 0 && (left.size > 0 || before > 0))
-        keep_rest(load, connection, left);
+        save_rest(load, connection, left);
 }
 
 // -------------------------------------------------------------------------------------- listening

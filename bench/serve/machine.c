@@ -9,9 +9,9 @@
 #include "load.h"
 
 enum {
-    DESCRIPTORS_KEPT = 1024,  // of a node or an edge, for other things than connections
-    EACH_MAX = 30000,         // more than one thread can serve anyway
-    CONNECTION_BYTES = 13000, // of node, edge, generator and kernel, for both ends
+    DESCRIPTORS_RESERVED = 1024, // of a node or an edge, for other things than connections
+    EACH_MAX = 30000,            // more than one thread can serve anyway
+    CONNECTION_BYTES = 13000,    // of node, edge, generator and kernel, for both ends
 };
 
 /// Returns the number behind a word in a file of /proc or /sys.
@@ -34,9 +34,9 @@ static uint64_t read_number(const char *path, const char *word)
 uint32_t machine_connections_each(void)
 {
     struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_max <= 2 * DESCRIPTORS_KEPT)
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_max <= 2 * DESCRIPTORS_RESERVED)
         return 0;
-    rlim_t each = (limit.rlim_max - DESCRIPTORS_KEPT) / 8 * 7; // the rest is for HTTP
+    rlim_t each = (limit.rlim_max - DESCRIPTORS_RESERVED) / 8 * 7; // the rest is for HTTP
     return each < EACH_MAX ? (uint32_t)each : EACH_MAX;
 }
 

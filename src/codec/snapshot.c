@@ -22,7 +22,7 @@ enum weft_status snapshot_epoch(struct weft_epoch *epoch_out, const struct weft_
         return WEFT_MALFORMED;
     if (bytes[0] > SNAPSHOT_VERSION)
         return WEFT_UNSUPPORTED;
-    if (bytes[0] < SNAPSHOT_VERSION || snapshot->structure_size < KEPT_HEAD_SIZE)
+    if (bytes[0] < SNAPSHOT_VERSION || snapshot->structure_size < SNAPSHOT_HEAD_SIZE)
         return WEFT_MALFORMED;
     epoch_out->counter = endian_get_u64(bytes + 1);
     memcpy(epoch_out->random, bytes + 9, sizeof(epoch_out->random));
@@ -123,7 +123,7 @@ static bool take_row(struct op *op, struct row_reader *reader, const uint8_t *at
                      const uint8_t **at_out)
 {
     uint32_t head = *at++;
-    uint64_t kind = head & KEPT_KIND;
+    uint64_t kind = head & ROW_KIND;
     uint64_t agent = reader->agent;
     uint64_t lamport = reader->lamport;
     uint64_t length = 1;
@@ -131,41 +131,40 @@ static bool take_row(struct op *op, struct row_reader *reader, const uint8_t *at
     uint64_t from = 0;
     uint32_t target = OP_NONE;
     uint32_t behind = 0;
-    if (kind == KEPT_KIND) {
+    if (kind == ROW_KIND) {
         if (!varint_next(&kind, &at) || kind > OP_KIND_MASK ||
-            (kind != WEFT_RUN_INSERT && kind < KEPT_KIND))
+            (kind != WEFT_RUN_INSERT && kind < ROW_KIND))
             return false;
         behind = kind == WEFT_RUN_INSERT ? OP_BEHIND : 0;
     }
-    if ((head & KEPT_AGENT) != 0 && (!varint_next(&agent, &at) || agent >= reader->agents))
+    if ((head & ROW_AGENT) != 0 && (!varint_next(&agent, &at) || agent >= reader->agents))
         return false;
-    if ((head & KEPT_LAMPORT) != 0) {
+    if ((head & ROW_LAMPORT) != 0) {
         if (!varint_next(&lamport, &at))
             return false;
         lamport = zigzag_decode(lamport, reader->lamport);
         if (lamport > OP_LAMPORT_MAX)
             return false;
     }
-    if ((head & KEPT_ONE) == 0) {
+    if ((head & ROW_ONE) == 0) {
         if (!varint_next(&length, &at) || length > OP_LENGTH_MAX - 2)
             return false;
         length += 2;
     }
-    if (op_kind_names((uint32_t)kind) && (head & KEPT_ROOT) == 0) {
+    if (op_kind_names((uint32_t)kind) && (head & ROW_ROOT) == 0) {
         if (!varint_next(&distance, &at) || distance >= reader->number)
             return false;
         target = reader->number - 1 - (uint32_t)distance;
-        if ((head & KEPT_LIKELY) == 0) { // distance of the atom from the most likely end of its row
+        if ((head & ROW_LIKELY) == 0) { // distance of the atom from the most likely end of its row
             if (!varint_next(&from, &at) || from >= OP_LENGTH_MAX)
                 return false;
             from++;
         }
-    } else if ((head & (KEPT_FLAG | KEPT_LIKELY)) != 0 ||
-               ((head & KEPT_ROOT) != 0 && kind != WEFT_RUN_INSERT)) {
+    } else if ((head & (ROW_FLAG | ROW_LIKELY)) != 0 ||
+               ((head & ROW_ROOT) != 0 && kind != WEFT_RUN_INSERT)) {
         return false;
     }
-    rga_load_set_row(op,
-                     op_bits((uint32_t)kind, (head & KEPT_FLAG) != 0, (uint32_t)length) | behind,
+    rga_load_set_row(op, op_bits((uint32_t)kind, (head & ROW_FLAG) != 0, (uint32_t)length) | behind,
                      (uint32_t)agent, (uint32_t)lamport, target, (uint32_t)from);
     reader->agent = (uint32_t)agent;
     reader->lamport = lamport + length;
@@ -273,8 +272,8 @@ enum weft_status snapshot_decode(struct rga *rga, const struct weft_snapshot *sn
     enum weft_status status = snapshot_epoch(&epoch, snapshot);
     if (status != WEFT_OK)
         return status;
-    struct span rest = {snapshot->structure + KEPT_HEAD_SIZE,
-                        snapshot->structure_size - KEPT_HEAD_SIZE};
+    struct span rest = {snapshot->structure + SNAPSHOT_HEAD_SIZE,
+                        snapshot->structure_size - SNAPSHOT_HEAD_SIZE};
     if (!varint_take(&flags, &rest))
         return WEFT_MALFORMED;
     if (flags != 0)

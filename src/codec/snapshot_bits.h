@@ -5,14 +5,14 @@
 
 enum {
     // The kind. 3: it follows as a varint, where 0 means an insert after its siblings.
-    KEPT_KIND = 0x03,
-    KEPT_FLAG = 0x04,            // insert: a left child; delete: the targets' seqs decrease
-    KEPT_ONE = 0x08,             // length 1
-    KEPT_AGENT = 0x10,           // another agent than in the previous row
-    KEPT_LAMPORT = 0x20,         // the Lamport time does not follow that of the previous row
-    KEPT_ROOT = 0x40,            // an insert at the root
-    KEPT_LIKELY = 0x80,          // the target is at the most likely end of its row
-    KEPT_HEAD_SIZE = 1 + 8 + 16, // version, epoch
+    ROW_KIND = 0x03,
+    ROW_FLAG = 0x04,                 // insert: a left child; delete: the targets' seqs decrease
+    ROW_ONE = 0x08,                  // length 1
+    ROW_AGENT = 0x10,                // another agent than in the previous row
+    ROW_LAMPORT = 0x20,              // the Lamport time does not follow that of the previous row
+    ROW_ROOT = 0x40,                 // an insert at the root
+    ROW_LIKELY = 0x80,               // the target is at the most likely end of its row
+    SNAPSHOT_HEAD_SIZE = 1 + 8 + 16, // version, epoch
 };
 
 enum {

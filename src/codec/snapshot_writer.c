@@ -140,10 +140,10 @@ static enum weft_status encode_row(struct encoder *encoder, uint32_t row, const 
     bool other = !before ? encoder->numbers[op->agent] != 0 : op->agent != before->agent;
     struct weft_buffer *out = &encoder->rows;
     out->data[out->size++] =
-        (uint8_t)((told ? KEPT_KIND : kind) | (op_flag(op) ? KEPT_FLAG : 0u) |
-                  (op_length(op) == 1 ? KEPT_ONE : 0u) | (other ? KEPT_AGENT : 0u) |
-                  (op->lamport != lamport ? KEPT_LAMPORT : 0u) | (root ? KEPT_ROOT : 0u) |
-                  (target != OP_NONE && from == 0 ? KEPT_LIKELY : 0u));
+        (uint8_t)((told ? ROW_KIND : kind) | (op_flag(op) ? ROW_FLAG : 0u) |
+                  (op_length(op) == 1 ? ROW_ONE : 0u) | (other ? ROW_AGENT : 0u) |
+                  (op->lamport != lamport ? ROW_LAMPORT : 0u) | (root ? ROW_ROOT : 0u) |
+                  (target != OP_NONE && from == 0 ? ROW_LIKELY : 0u));
     if (told)
         put(out, kind);
     if (other)
@@ -242,7 +242,7 @@ static enum weft_status put_agents(struct encoder *encoder, struct weft_buffer *
 
 static enum weft_status put_structure(struct encoder *encoder, struct weft_buffer *out)
 {
-    uint8_t head[KEPT_HEAD_SIZE + 1] = {SNAPSHOT_VERSION}; // no flags
+    uint8_t head[SNAPSHOT_HEAD_SIZE + 1] = {SNAPSHOT_VERSION}; // no flags
     endian_put_u64(head + 1, encoder->rga->epoch.counter);
     memcpy(head + 9, encoder->rga->epoch.random, sizeof(encoder->rga->epoch.random));
     enum weft_status status = weft_buffer_append(out, head, sizeof(head));

@@ -97,7 +97,7 @@ static void coarsen(struct times *times, uint64_t before, uint64_t width)
 }
 
 /// Merges steps when there are too many, starting with those older than a day.
-static void keep_small(struct times *times)
+static void limit_size(struct times *times)
 {
     uint64_t newest = times_newest(times);
     uint64_t yesterday = newest > DAY ? newest - DAY : 0;
@@ -182,7 +182,7 @@ enum weft_status times_note(struct times *times, uint64_t agent, uint64_t from, 
     }
     enum weft_status status = note_over(times, agent, from, next, second);
     if (times_count(times) > times->limit)
-        keep_small(times);
+        limit_size(times);
     return status;
 }
 

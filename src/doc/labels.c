@@ -247,7 +247,7 @@ static int compare_labels(const void *a, const void *b)
 }
 
 // Keeps the last label of each name, unless it removes the label. Returns how many are left.
-static size_t keep_last(struct weft_label *labels, size_t count)
+static size_t filter_latest(struct weft_label *labels, size_t count)
 {
     size_t kept = 0;
     for (size_t i = 0; i < count; i++) {
@@ -269,7 +269,7 @@ enum weft_status weft_doc_visit_labels(const struct weft_doc *doc,
     size_t count = gathering.found.size / sizeof(*labels);
     if (gathering.status == WEFT_OK && count > 0) {
         qsort(labels, count, sizeof(*labels), compare_labels);
-        count = keep_last(labels, count);
+        count = filter_latest(labels, count);
         qsort(labels, count, sizeof(*labels), compare_set);
         for (size_t i = 0; i < count && visit(context, &labels[i]); i++)
             continue;

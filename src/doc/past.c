@@ -30,7 +30,7 @@ struct version_entry *past_entry_of(struct version_entry *entries, size_t count,
 
 /// Keeps what had arrived from each agent by a given second. Operations without a known time count
 /// as older than all others.
-static void keep_arrived(struct moment *moment, const struct times *times, uint64_t second)
+static void filter_arrived(struct moment *moment, const struct times *times, uint64_t second)
 {
     size_t at = 0;
     for (size_t i = 0; i < moment->count; i++) {
@@ -107,7 +107,7 @@ enum weft_status past_version(struct weft_buffer *out, const struct weft_doc *do
     enum weft_status status = weft_doc_version(&whole, doc);
     status = status ? status : read_entries(&moment, span_of_buffer(&whole));
     if (status == WEFT_OK) {
-        keep_arrived(&moment, times, second);
+        filter_arrived(&moment, times, second);
         do {
             moment.changed = false;
             weft_doc_visit_runs(doc, cut_run, &moment);

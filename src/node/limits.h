@@ -51,7 +51,7 @@
 #define PRESENCE_PEOPLE_MAX 256U        // people shown per room; nobody looks at more
 #define PRESENCE_MS 50U                 // between two frames to a room
 #define PRESENCE_REPEAT_MS 10000U       // then other nodes get everybody in a room again
-#define PRESENCE_KEPT_MS 25000U         // without news, people at other nodes disappear after this
+#define PRESENCE_EXPIRY_MS 25000U       // without news, people at other nodes disappear after this
 #define PRESENCE_REPEATS 256U           // rooms repeated in one tick
 #define PRESENCE_SAID_BYTES (60U << 10) // to other nodes per PRESENCE_MS; the rest waits
 #define HERE_PEOPLE_MAX 4U              // named for each document in a list
@@ -123,7 +123,7 @@
 // ----------------------------------------------------------------------------------------- cluster
 
 #define FEEDS_MAX 16384U
-#define FEEDS_KEPT 1024U // beyond this, feeds of processes that ended are retired
+#define FEEDS_RETAINED 1024U // beyond this, feeds of processes that ended are retired
 #define MEMBERS_MAX 256U
 #define MEMBERS_LOST_MS 60000U // without a connection
 #define HEARTBEAT_MS 1000U
@@ -132,8 +132,9 @@
 #define SYNCED_MS 10U               // between SYNCED messages
 #define FRESH_BYTES_MAX (60U << 10) // of one bus message; larger entries are pulled
 #define FRESH_MESSAGES_MAX 8U       // per turn; the other nodes pull the rest
-#define FRESH_BYTES_KEPT (2U * FRESH_MESSAGES_MAX * FRESH_BYTES_MAX) // enough for all of those
-#define PULL_BYTES (256U << 10)                                      // entries in one page
+// Enough for all of those.
+#define OWN_ENTRIES_BYTES_RETAINED (2U * FRESH_MESSAGES_MAX * FRESH_BYTES_MAX)
+#define PULL_BYTES (256U << 10)  // entries in one page
 #define PULL_SCAN_ENTRIES 16384U // journal records read for one page
 // If documents use too much memory, a page ends after this many entries, and the next one is asked
 // for after this pause.

@@ -71,7 +71,7 @@ struct node_metrics {
     uint64_t documents_loads;
     uint64_t documents_evictions;
     uint64_t checkpoints;
-    uint64_t journal_kept; // entries of damaged documents, found at start or kept when pruning
+    uint64_t journal_retained; // entries of damaged documents, found at start or kept when pruning
     uint64_t journal_removed;
     uint64_t commits;
     uint64_t commits_failed;

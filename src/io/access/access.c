@@ -30,7 +30,7 @@ struct access {
     struct jwk_set secret; // of --auth-secret
     struct jwk_set login;  // of --auth-jwks or --auth-issuer
     struct jwks *jwks;     // keeps `login` up to date
-    char kept_path[PATH_BYTES];
+    char cache_path[PATH_BYTES];
     const char *why;
     // What the claims of the last check borrow from:
     struct claims_lists lists;
@@ -327,11 +327,11 @@ static enum weft_status open_login(struct access *access, char *error)
         snprintf(error, ACCESS_ERROR_BYTES, "%.500s: %s", config->jwks, strerror(errno));
         return WEFT_MALFORMED;
     }
-    snprintf(access->kept_path, sizeof(access->kept_path), "%s/%s", config->data_path,
+    snprintf(access->cache_path, sizeof(access->cache_path), "%s/%s", config->data_path,
              ACCESS_LOGIN_FILE);
     struct jwks_config jwks = {.source = config->jwks,
                                .issuer = config->issuer,
-                               .kept_path = access->kept_path,
+                               .cache_path = access->cache_path,
                                .retry_ms = config->retry_ms,
                                .log = config->log};
     access->jwks = jwks_open(&jwks);

@@ -147,16 +147,16 @@ static void log_event(const struct jwks *jwks, int level, const char *event, con
 }
 
 /// Stores the set atomically, so that a start in the meantime finds the earlier one.
-static void keep(const struct jwks *jwks, const struct weft_buffer *body)
+static void write_cache(const struct jwks *jwks, const struct weft_buffer *body)
 {
     char path[PATH_BYTES];
-    const char *kept = jwks->config.kept_path;
-    if (!kept || (size_t)snprintf(path, sizeof(path), "%s.new", kept) >= sizeof(path))
+    const char *cache = jwks->config.cache_path;
+    if (!cache || (size_t)snprintf(path, sizeof(path), "%s.new", cache) >= sizeof(path))
         return;
     FILE *file = fopen(path, "we");
     bool written = file && fwrite(body->data, 1, body->size, file) == body->size;
     written = file && fclose(file) == 0 && written;
-    if (!written || rename(path, kept) != 0)
+    if (!written || rename(path, cache) != 0)
         log_event(jwks, NODE_LOG_WARNING, "login_keys_not_saved", strerror(errno));
 }
 
@@ -172,7 +172,7 @@ static bool refresh(struct jwks *jwks, struct jwk_set *set_out)
     done = done && fetch(jwks, &body, source ? source : url, why) &&
            jwk_set_read(set_out, span_of_buffer(&body), &reason);
     if (done)
-        keep(jwks, &body);
+        write_cache(jwks, &body);
     else
         log_event(jwks, NODE_LOG_WARNING, "login_keys_unavailable", reason);
     weft_buffer_finish(&body);
@@ -231,13 +231,13 @@ static void *run(void *context)
 }
 
 /// Reads the set that an earlier start has stored.
-static void read_kept(struct jwks *jwks)
+static void read_cache(struct jwks *jwks)
 {
     struct weft_buffer body;
     struct jwk_set set;
     const char *why;
     weft_buffer_init(&body, NULL);
-    if (jwks->config.kept_path && read_file(&body, jwks->config.kept_path) &&
+    if (jwks->config.cache_path && read_file(&body, jwks->config.cache_path) &&
         jwk_set_read(&set, span_of_buffer(&body), &why))
         replace(jwks, set);
     weft_buffer_finish(&body);
@@ -257,7 +257,7 @@ struct jwks *jwks_open(const struct jwks_config *config)
     pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
     pthread_cond_init(&jwks->wake, &monotonic);
     pthread_condattr_destroy(&monotonic);
-    read_kept(jwks);
+    read_cache(jwks);
     if (pthread_create(&jwks->thread, NULL, run, jwks) != 0) {
         jwk_set_finish(&jwks->set);
         free(jwks);

@@ -3,7 +3,7 @@
 // OpenID issuer.
 //
 //   every hour, and for an unknown key id  ->  fetched  ->  jwks_take()
-//                                                       `-> kept_path, for the next start
+//                                                       `-> cache_path, for the next start
 //
 // So a node can start while the login is down, and known keys still work. Call all functions from
 // one thread. May include: base/, io/access/jwk.h, libcurl.
@@ -25,11 +25,11 @@ struct log;
 
 /// Texts are borrowed until jwks_close().
 struct jwks_config {
-    const char *source;    // file or URL of a key set; NULL: the one that the issuer names
-    const char *issuer;    // URL of an OpenID issuer; used without a source
-    const char *kept_path; // where the last set is stored; NULL: nowhere
-    uint32_t retry_ms;     // 0: JWKS_RETRY_MS
-    struct log *log;       // may be NULL
+    const char *source;     // file or URL of a key set; NULL: the one that the issuer names
+    const char *issuer;     // URL of an OpenID issuer; used without a source
+    const char *cache_path; // where the last set is stored; NULL: nowhere
+    uint32_t retry_ms;      // 0: JWKS_RETRY_MS
+    struct log *log;        // may be NULL
 };
 
 /// Starts to fetch the keys.

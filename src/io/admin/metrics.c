@@ -191,7 +191,7 @@ static void write_store(struct page *page, const struct admin_sample *sample)
     counter(page, "weft_merges_total", node->checkpoints, "Snapshots of documents written.");
     gauge(page, "weft_journal_bytes", node->journal_bytes,
           "Size of the journal that is not in snapshots yet.");
-    counter(page, "weft_journal_kept_total", node->journal_kept,
+    counter(page, "weft_journal_kept_total", node->journal_retained,
             "Journal entries kept because their documents are damaged.");
     gauge(page, "weft_journal_entries", node->journal_entries,
           "Journal entries that are not in snapshots yet.");

@@ -137,7 +137,7 @@ static bool hold_partial(struct clients *clients, struct ws_conn *conn, size_t c
 
 /// Keeps a part of a message.
 /// @return false if there is no room for it.
-static bool keep_partial(struct clients *clients, struct ws_conn *conn, const void *bytes,
+static bool save_partial(struct clients *clients, struct ws_conn *conn, const void *bytes,
                          size_t size)
 {
     size_t needed = conn->partial_size + size;
@@ -186,7 +186,7 @@ static void receive(struct clients *clients, struct ws_conn *conn, const uint8_t
     } else if (conn->partial_size == 0 && lws_is_final_fragment(wsi)) {
         owners_renew(&conn->place);
         take_message(clients, conn, (struct span){bytes, size});
-    } else if (!keep_partial(clients, conn, bytes, size)) {
+    } else if (!save_partial(clients, conn, bytes, size)) {
         refuse_message(clients, conn, WIRE_TOO_MANY);
     } else if (lws_is_final_fragment(wsi)) {
         uint8_t *partial = conn->partial;

@@ -10,7 +10,7 @@
 
 #include "base/endian.h"
 
-#define KEPT_BYTES (1U << 20) // a larger buffer is freed once it is empty
+#define RETAINED_BYTES (1U << 20) // a larger buffer is freed once it is empty
 
 /// A descriptor on its way, and where its message begins in `out`.
 struct passed {
@@ -176,7 +176,7 @@ void edge_conn_flush(struct edge_conn *conn)
     if (conn->sent == out->size) {
         conn->sent_ms = now_ms;
         conn->sent = out->size = 0;
-        if (out->capacity > KEPT_BYTES)
+        if (out->capacity > RETAINED_BYTES)
             weft_buffer_finish(out);
     } else if (conn->sent >= out->size / 2) {
         out->size -= conn->sent;
@@ -195,7 +195,7 @@ void edge_conn_flush(struct edge_conn *conn)
 
 /// Keeps the descriptor that came with some bytes.
 /// @return false if there are too many.
-static bool keep_descriptor(struct edge_conn *conn, struct msghdr *message)
+static bool save_descriptor(struct edge_conn *conn, struct msghdr *message)
 {
     const struct cmsghdr *head = CMSG_FIRSTHDR(message);
     int fd = -1; // the kernel closes it if this process has no descriptors left
@@ -227,7 +227,7 @@ static enum got read_some(struct edge_conn *conn)
     if (size < 0)
         return errno == EAGAIN || errno == EINTR ? GOT_ALL : GOT_END;
     conn->in_size += (size_t)size;
-    if (size == 0 || !keep_descriptor(conn, &message))
+    if (size == 0 || !save_descriptor(conn, &message))
         return GOT_END;
     return message.msg_controllen > 0 ? GOT_SOME : GOT_ALL;
 }

@@ -16,8 +16,8 @@
 #include "io/log.h"
 
 #define SLOTS_FIRST 64
-#define KEPT_BYTES_MAX (256U << 20) // of messages that wait
-#define EDGE_SLOTS_MAX 65536U       // an edge has no more descriptors
+#define QUEUED_BYTES_MAX (256U << 20) // of messages that wait
+#define EDGE_SLOTS_MAX 65536U         // an edge has no more descriptors
 #define ASK_BYTES 8192U // after a message of this size, a client must show that it reads
 #define TICK_MS 500
 
@@ -105,7 +105,7 @@ static void take_place(struct edges *edges, struct client_behind *client)
 {
     struct holding *excess;
     client->place.owner = owners_at(&edges->places, &client->ip);
-    client->kept.owner = edges->kept.owners + (client->place.owner - edges->places.owners);
+    client->queued.owner = edges->queued.owners + (client->place.owner - edges->places.owners);
     owners_set(&edges->places, &client->place, 1);
     while ((excess = owners_excess(&edges->places))) {
         struct client_behind *other = CLIENT_OF(excess, place);
@@ -285,7 +285,7 @@ enum weft_status edges_open(struct edges **edges_out, const struct edges_config 
     }
     edges->config = *config;
     owners_init(&edges->places, config->clients_max);
-    owners_init(&edges->kept, KEPT_BYTES_MAX);
+    owners_init(&edges->queued, QUEUED_BYTES_MAX);
     weft_buffer_init(&edges->settings, NULL);
     struct listener_config listener = {.loop = config->loop,
                                        .listen = EDGE_SOCKET,

@@ -28,7 +28,7 @@ struct client_behind {
     struct client_id here; // as the node knows it
     struct client_ip ip;
     struct holding place;
-    struct holding kept;     // bytes of `waiting`
+    struct holding queued;   // bytes of `waiting`
     struct waiting *waiting; // oldest first; only if its address has to wait
     struct waiting *last_waiting;
     bool blocked; // it reads slowly
@@ -64,7 +64,7 @@ struct edges {
     uint32_t slot_count;
     uint32_t first_free;
     struct owners places;
-    struct owners kept; // bytes of messages that wait
+    struct owners queued; // bytes of messages that wait
     struct budget budget;
     uv_timer_t resume; // active while some addresses wait
     struct edges_counts counts;

@@ -33,8 +33,8 @@ static void drop_first(struct client_behind *client)
 {
     struct waiting *first = client->waiting;
     client->waiting = first->next;
-    owners_set(&client->edge->edges->kept, &client->kept,
-               client->kept.amount - sizeof(*first) - first->size);
+    owners_set(&client->edge->edges->queued, &client->queued,
+               client->queued.amount - sizeof(*first) - first->size);
     free(first);
 }
 
@@ -45,9 +45,9 @@ void edges_drop_waiting(struct client_behind *client)
 }
 
 /// Keeps a message until its address may go on. The edge sends only what it has read already.
-static void keep(struct client_behind *client, struct span bytes)
+static void enqueue(struct client_behind *client, struct span bytes)
 {
-    struct owners *kept = &client->edge->edges->kept;
+    struct owners *queued = &client->edge->edges->queued;
     struct holding *excess;
     struct waiting *last = malloc(sizeof(*last) + bytes.size);
     if (!last) {
@@ -64,9 +64,9 @@ static void keep(struct client_behind *client, struct span bytes)
         client->last_waiting->next = last;
     }
     client->last_waiting = last;
-    owners_set(kept, &client->kept, client->kept.amount + sizeof(*last) + bytes.size);
-    while ((excess = owners_excess(kept))) {
-        struct client_behind *other = CLIENT_OF(excess, kept);
+    owners_set(queued, &client->queued, client->queued.amount + sizeof(*last) + bytes.size);
+    while ((excess = owners_excess(queued))) {
+        struct client_behind *other = CLIENT_OF(excess, queued);
         edges_end(other, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
         edges_drop_waiting(other);
     }
@@ -79,14 +79,14 @@ static void go_on(struct edges *edges, uint32_t index)
     struct owner *owner = &edges->places.owners[index];
     struct holding *first;
     owner->paused = false;
-    while (!owner->paused && (first = owners_oldest(&edges->kept.owners[index]))) {
-        struct client_behind *client = CLIENT_OF(first, kept);
+    while (!owner->paused && (first = owners_oldest(&edges->queued.owners[index]))) {
+        struct client_behind *client = CLIENT_OF(first, queued);
         if (!client->ending)
             handle(client, (struct span){client->waiting->bytes, client->waiting->size});
         drop_first(client);
         if (!client->waiting)
             pause_client(client, false);
-        owners_renew(&client->kept);
+        owners_renew(&client->queued);
     }
 }
 
@@ -103,7 +103,7 @@ void edges_take_frame(struct client_behind *client, struct span bytes)
 {
     owners_renew(&client->place);
     if (client->place.owner->paused)
-        keep(client, bytes);
+        enqueue(client, bytes);
     else
         handle(client, bytes);
 }

@@ -6,7 +6,7 @@
 
 #include "base/endian.h"
 
-#define BYTES_KEPT (256U << 10) // kept between bursts
+#define BYTES_RETAINED (256U << 10) // kept between bursts
 
 static void refill(struct peers_outbox *outbox)
 {
@@ -38,7 +38,7 @@ static void remove_front(struct peers_outbox *outbox, size_t size, uint32_t coun
     outbox->waiting.size -= size;
     outbox->count -= count;
     memmove(outbox->waiting.data, outbox->waiting.data + size, outbox->waiting.size);
-    if (outbox->waiting.size == 0 && outbox->waiting.capacity > BYTES_KEPT)
+    if (outbox->waiting.size == 0 && outbox->waiting.capacity > BYTES_RETAINED)
         weft_buffer_finish(&outbox->waiting);
 }
 

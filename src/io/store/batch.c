@@ -52,7 +52,7 @@ void store_lmdb_batch_reset(struct store_lmdb_batch *batch)
     batch->payload = 0;
     batch->value_greatest = 0;
     batch->doomed = WEFT_OK;
-    if (batch->capacity > STORE_LMDB_ARENA_BYTES_KEPT)
+    if (batch->capacity > STORE_LMDB_ARENA_BYTES_RETAINED)
         arena_free(batch);
 }
 

@@ -23,7 +23,7 @@
 /// transaction.
 #define STORE_LMDB_BATCH_BYTES_MAX ((size_t)1 << 30)
 /// How much memory a batch may keep for the next use. More is freed.
-#define STORE_LMDB_ARENA_BYTES_KEPT ((size_t)4 << 20)
+#define STORE_LMDB_ARENA_BYTES_RETAINED ((size_t)4 << 20)
 
 struct store_lmdb_batch {
     uint64_t number;         // given by commit()

@@ -25,7 +25,7 @@ enum {
     PROBE_INTERVAL_MS = 1000,            // how often to check whether there is space again
     STATS_INTERVAL_MS = 1000,            // how often to count free pages, at most
     READER_INTERVAL_MS = 60 * 1000,      // how often to free the slots of dead readers
-    SPACE_KEPT_BYTES = 1 << 20,          // free pages that edits must leave when the disk is full
+    SPACE_RESERVED_BYTES = 1 << 20,      // free pages that edits must leave when the disk is full
 };
 
 struct store_lmdb_completion {

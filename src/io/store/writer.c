@@ -158,7 +158,7 @@ static enum weft_status batch_commit(struct store_lmdb *store, struct store_lmdb
         return WEFT_STORAGE;
     if (batch->size == 0)
         return WEFT_OK;
-    if (!batch->frees && store->tight && store_lmdb_space_inside(store) < SPACE_KEPT_BYTES)
+    if (!batch->frees && store->tight && store_lmdb_space_inside(store) < SPACE_RESERVED_BYTES)
         return batch_failed(store, batch, ENOSPC);
     if (batch->frees && atomic_load(&store->health) == STORE_FULL)
         store_lmdb_space_release(store);
@@ -281,7 +281,7 @@ static void probe_space(struct store_lmdb *store)
     uint64_t wanted = space_wanted(store);
     store_lmdb_space_refresh(store, true);
     store->tight = store_lmdb_space_probe_disk(store, wanted) != 0;
-    if (store->tight && store_lmdb_space_inside(store) < wanted + SPACE_KEPT_BYTES)
+    if (store->tight && store_lmdb_space_inside(store) < wanted + SPACE_RESERVED_BYTES)
         return;
     bool fits = store_lmdb_space_probe_map(store, wanted, piece) ||
                 store_lmdb_space_grow(store, wanted, store->map_bytes_edits);

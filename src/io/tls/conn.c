@@ -31,7 +31,7 @@ static void drop_rest(struct tls_rest *rest)
 
 /// Keeps the bytes that were not accepted.
 /// @return false if memory runs out.
-static bool keep_rest(struct tls_rest *rest, const uint8_t *bytes, size_t size)
+static bool save_rest(struct tls_rest *rest, const uint8_t *bytes, size_t size)
 {
     if (size > 0) {
         rest->data = malloc(size);
@@ -203,7 +203,7 @@ static enum step move_up(struct tls_conn *conn, struct tls_conn_owner *owner)
     if (size <= 0)
         return judge(conn, size);
     size_t taken = give_node(conn, owner->scratch, (size_t)size);
-    return keep_rest(up, owner->scratch + taken, (size_t)size - taken) ? STEP_DONE : STEP_FAILED;
+    return save_rest(up, owner->scratch + taken, (size_t)size - taken) ? STEP_DONE : STEP_FAILED;
 }
 
 // ------------------------------------------------------------------------------------- to the peer
@@ -251,8 +251,8 @@ static enum step move_down(struct tls_conn *conn, struct tls_conn_owner *owner, 
         return STEP_DONE;
     }
     enum step step = give_peer(conn, owner->scratch, (size_t)size, &taken, now_ms);
-    bool kept = keep_rest(down, owner->scratch + taken, (size_t)size - taken);
-    return kept ? step : STEP_FAILED;
+    bool saved = save_rest(down, owner->scratch + taken, (size_t)size - taken);
+    return saved ? step : STEP_FAILED;
 }
 
 // -------------------------------------------------------------------------------------------- work

@@ -221,7 +221,8 @@ void client_push(struct node *node, uint32_t slot, struct frame *frame)
 }
 
 /// Keeps a frame for later. Closes a client that requests much and reads nothing.
-static void keep(struct node *node, struct client_id id, struct client *client, struct frame *frame)
+static void add_to_backlog(struct node *node, struct client_id id, struct client *client,
+                           struct frame *frame)
 {
     if (client->backlog_bytes + frame->size > CLIENT_BACKLOG_BYTES) {
         node->metrics.limit_hits++;
@@ -249,7 +250,7 @@ static void send_frame(struct node *node, struct client_id id, struct frame *fra
     if (!client || client->state == CLIENT_CLOSING)
         return;
     if (client->blocked || client->backlog)
-        keep(node, id, client, frame);
+        add_to_backlog(node, id, client, frame);
     else
         client_push(node, id.slot, frame);
 }

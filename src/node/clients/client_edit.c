@@ -32,7 +32,7 @@
 struct refusal {
     uint32_t code; // 0: none
     enum metrics_reject reason;
-    bool kept; // in a recovery copy, in the pending batch; the client is told when that is on disk
+    bool saved; // in a recovery copy, in the pending batch; the client is told when that is on disk
     const char *detail; // NULL: none
 };
 
@@ -92,12 +92,12 @@ static struct refusal admit(struct node *node, struct room *room, struct span de
 
 /// Saves a delta of a client whose history belongs to another branch. It goes to a recovery copy,
 /// like everything that the client sends until it joins again.
-static struct refusal keep_branch(struct node *node, struct room *room,
+static struct refusal save_branch(struct node *node, struct room *room,
                                   struct subscription *subscription, struct weft_id at,
                                   struct span delta)
 {
     struct refusal refusal = {
-        .code = WIRE_AGENT_CONFLICT, .reason = METRICS_REJECT_CONFLICT, .kept = true};
+        .code = WIRE_AGENT_CONFLICT, .reason = METRICS_REJECT_CONFLICT, .saved = true};
     struct span name = document_name(room->document);
     static const struct weft_epoch none;
     struct doc_store_copy copy = doc_store_left_out(&room->head.epoch);
@@ -115,16 +115,16 @@ static struct refusal keep_branch(struct node *node, struct room *room,
     bool there =
         doc_store_has_part(&node->storage.doc_store, name, &copy, doc_store_late_part(delta));
     if (!there && !recovery_charge(node, room, delta.size + (begins ? recovery_size(room) : 0))) {
-        refusal.kept = false;
+        refusal.saved = false;
         refusal.detail = "not kept: there is no room for more recovery copies";
         return refusal;
     }
     if (!there && begins)
-        heal_keep_branch(node, room, at, delta);
+        heal_save_branch(node, room, at, delta);
     else if (!there && goes_on)
-        heal_keep_more(node, room, &copy.name, delta);
+        heal_save_more(node, room, &copy.name, delta);
     else if (!there)
-        heal_keep_late(node, room, delta);
+        heal_save_late(node, room, delta);
     if (subscription)
         subscription->aside_name = copy.name;
     return refusal;
@@ -141,7 +141,7 @@ static struct refusal apply(struct node *node, struct room *room, struct subscri
     enum weft_status status = weft_doc_check_delta(&at, room->doc, room->cuts.data, room->cuts.size,
                                                    delta.data, delta.size);
     if (status == WEFT_CONFLICT || (subscription && subscription->forked))
-        return keep_branch(node, room, subscription, at, delta);
+        return save_branch(node, room, subscription, at, delta);
     if (status == WEFT_OK)
         status = weft_doc_apply(result, room->doc, WEFT_APPLY_DOUBT, delta.data, delta.size);
     return refusal_of(status, result);
@@ -164,14 +164,14 @@ static uint32_t apply_orphan(struct node *node, struct room *room, struct client
         edit_stage_new(node, room, EDIT_MADE_HERE, 0);
     }
     if (status || runs_cut > 0 || result.runs_missing > 0 || result.runs_invalid > 0)
-        return heal_keep_orphan(node, room, client, delta, true);
+        return heal_save_orphan(node, room, client, delta, true);
     return 0;
 }
 
 /// Handles an edit for a room whose epoch has ended or which was rebuilt. Saves it in a recovery
 /// copy, or applies as much of it as possible. Its author has been told by EPOCH and may already be
 /// in the next epoch.
-static void keep_apart(struct node *node, const struct queue_item *item, struct span delta)
+static void save_to_recovery(struct node *node, const struct queue_item *item, struct span delta)
 {
     struct room *room = item->room;
     bool healed = weft_epoch_compare(&room->epoch_before, &room->head.epoch) == 0;
@@ -179,7 +179,7 @@ static void keep_apart(struct node *node, const struct queue_item *item, struct 
     if (item->room_number == room->number_before && healed)
         (void)apply_orphan(node, room, item->client, delta);
     else if (item->room_number == room->number_before)
-        epoch_keep_apart(node, room, &room->epoch_before, delta);
+        epoch_save_to_recovery(node, room, &room->epoch_before, delta);
     node->metrics.rejected[METRICS_REJECT_EPOCH]++;
 }
 
@@ -191,7 +191,7 @@ static void apply_item(struct node *node, const struct queue_item *item, struct 
         client ? subscription_find(client, item->room_number) : NULL;
     struct weft_apply_result result;
     if (room->number != item->room_number) {
-        keep_apart(node, item, delta);
+        save_to_recovery(node, item, delta);
         return;
     }
     if (subscription && subscription->serial != item->subscription)
@@ -203,7 +203,7 @@ static void apply_item(struct node *node, const struct queue_item *item, struct 
     }
     if (!subscription)
         return; // nobody to tell
-    if (refusal.kept) {
+    if (refusal.saved) {
         node->metrics.rejected[refusal.reason]++;
         waiting_add_branch(node, item->client, item->room_number, item->number);
         return;
@@ -326,14 +326,14 @@ static uint32_t take_orphans(struct node *node, struct client_id client,
         return apply_orphan(node, room, client, message->deltas[0]); // its branch was removed
     // The client found out itself that its history is another branch.
     if (order == 0)
-        return heal_keep_orphan(node, room, client, message->deltas[0], false);
+        return heal_save_orphan(node, room, client, message->deltas[0], false);
     struct doc_store_copy copy = {.name = message->epoch};
     if (doc_store_has_part(&node->storage.doc_store, message->name, &copy,
                            doc_store_late_part(message->deltas[0])))
         return 0; // the ack was lost, or another client had the same edits
     if (!recovery_charge(node, room, message->deltas[0].size))
         return WIRE_STORAGE_FULL;
-    epoch_keep_apart(node, room, &message->epoch, message->deltas[0]);
+    epoch_save_to_recovery(node, room, &message->epoch, message->deltas[0]);
     return 0;
 }
 

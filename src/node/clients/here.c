@@ -144,7 +144,7 @@ static void forget(struct node *node, bool all)
     for (uint32_t i = 0; i < map->capacity;) {
         struct visited *visited = map->slots[i].value;
         for (uint32_t k = visited ? visited->count : 0; k-- > 0;)
-            if (all || node->now_ms - visited->visitors[k].heard_ms >= PRESENCE_KEPT_MS)
+            if (all || node->now_ms - visited->visitors[k].heard_ms >= PRESENCE_EXPIRY_MS)
                 remove_visitor(visited, k);
         if (visited && visited->count == 0) {
             idmap_remove(map, map->slots[i].id); // this may move another entry into the slot

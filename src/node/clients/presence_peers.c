@@ -62,7 +62,7 @@ static void broadcast(struct node *node, const struct room *room)
 bool presence_elsewhere(const struct node *node, const struct room *room)
 {
     uint64_t heard_ms = room->presence.elsewhere_ms;
-    return heard_ms > 0 && node->now_ms - heard_ms < PRESENCE_KEPT_MS;
+    return heard_ms > 0 && node->now_ms - heard_ms < PRESENCE_EXPIRY_MS;
 }
 
 bool presence_say(struct node *node, struct room *room)
@@ -103,7 +103,7 @@ static void expire(struct node *node, struct room *room)
     for (struct list_node *link = room->presence.people.first, *next; link; link = next) {
         struct person *person = person_at(link);
         next = link->next;
-        if (person->speaker.home != 0 && node->now_ms - person->heard_ms >= PRESENCE_KEPT_MS)
+        if (person->speaker.home != 0 && node->now_ms - person->heard_ms >= PRESENCE_EXPIRY_MS)
             people_lose(node, room, person);
     }
 }

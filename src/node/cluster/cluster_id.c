@@ -198,8 +198,8 @@ void cluster_id_check(struct node *node)
             pick(node);
         return;
     }
-    bool kept = !cluster->due && !cluster->batch;
-    if (node->opened && (!patient || (kept && (!cluster->joining || is_agreed(node))))) {
+    bool saved = !cluster->due && !cluster->batch;
+    if (node->opened && (!patient || (saved && (!cluster->joining || is_agreed(node))))) {
         cluster->ready = true;
         log_ids(node);
     }

@@ -198,7 +198,7 @@ static void fail(struct node *node, struct comparison *comparison)
 }
 
 /// Keeps the message's list of feeds as it is encoded.
-static bool keep_feeds(struct comparison *comparison, struct peer_list feeds)
+static bool save_feeds(struct comparison *comparison, struct peer_list feeds)
 {
     const uint8_t *from = feeds.reader.at;
     struct peer_list walk = feeds;
@@ -250,7 +250,7 @@ void compare_page(struct node *node, uint64_t incarnation, const struct peer_mes
         return;
     }
     if (comparison->first_page) {
-        if (!keep_feeds(comparison, message->feeds)) {
+        if (!save_feeds(comparison, message->feeds)) {
             fail(node, comparison);
             return;
         }

@@ -96,7 +96,7 @@ void gossip_fresh(struct node *node, const struct weft_buffer *entries, bool urg
     struct weft_buffer *waiting = &node->cluster.fresh;
     if (!members_any(node))
         return;
-    if (waiting->size + entries->size > FRESH_BYTES_KEPT)
+    if (waiting->size + entries->size > OWN_ENTRIES_BYTES_RETAINED)
         gossip_flush(node, true);
     if (weft_buffer_append(waiting, entries->data, entries->size))
         node->metrics.limit_hits++; // peers fetch them later

@@ -343,7 +343,7 @@ enum weft_status members_start(struct node *node, const struct node_config *conf
 }
 
 /// Stores the members for the next start.
-static void keep(struct node *node)
+static void save_members(struct node *node)
 {
     if (node->store->health(node->store) != STORE_WRITABLE)
         return;
@@ -425,7 +425,7 @@ void members_tick(struct node *node)
     }
     note_namesake(node);
     if (node->cluster.members_dirty && node->opened && !node->storage.pending->failed)
-        keep(node);
+        save_members(node);
 }
 
 void members_finish(struct node *node)

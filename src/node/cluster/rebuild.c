@@ -166,7 +166,7 @@ static void read_cuts(struct node *node, struct fetch *fetch, struct room *room)
 
 /// Removes everything beyond a cut from the document.
 /// @return false if memory runs out.
-static bool keep_cuts(struct fetch *fetch, struct room *room)
+static bool save_cuts(struct fetch *fetch, struct room *room)
 {
     struct weft_rebuilt rebuilt;
     struct weft_doc *doc;
@@ -232,7 +232,7 @@ static enum weft_status has_all(const struct fetch *fetch, const struct room *ro
 
 /// Saves journal entries that are still not in the document to recovery copies. They arrived while
 /// the document was damaged, count as held, and will leave the journal.
-static bool keep_rest(struct node *node, struct fetch *fetch, struct room *room)
+static bool save_rest(struct node *node, struct fetch *fetch, struct room *room)
 {
     const struct document *document = room->document;
     for (uint32_t i = 0; i < document->tail_count; i++) {
@@ -246,7 +246,7 @@ static bool keep_rest(struct node *node, struct fetch *fetch, struct room *room)
         if (status == WEFT_NO_MEMORY)
             return false;
         if (status)
-            epoch_keep_apart(node, room, &entry.epoch, entry.delta);
+            epoch_save_to_recovery(node, room, &entry.epoch, entry.delta);
     }
     return true;
 }
@@ -260,9 +260,9 @@ static bool replay(struct node *node, struct fetch *fetch, struct room *room)
         return false;
     read_cuts(node, fetch, room);
     // If something is missing, another peer may have it. There may also be new cuts.
-    return keep_cuts(fetch, room) && apply_tail(node, fetch, room, &missing) &&
-           (!missing || count_lacking(fetch)) && keep_cuts(fetch, room) &&
-           keep_rest(node, fetch, room);
+    return save_cuts(fetch, room) && apply_tail(node, fetch, room, &missing) &&
+           (!missing || count_lacking(fetch)) && save_cuts(fetch, room) &&
+           save_rest(node, fetch, room);
 }
 
 /// Returns whether the peer did not know the document. A deleted document has an epoch.

@@ -80,7 +80,7 @@ uint32_t replicas_count(const struct node *node, uint64_t sequence, uint64_t bar
     return count;
 }
 
-void replicas_keep(struct node *node, uint64_t *barrier)
+void replicas_retain(struct node *node, uint64_t *barrier)
 {
     if (*barrier && !find_barrier(node, *barrier)) {
         uint64_t later = replicas_barrier(node); // it made room for later ones

@@ -163,7 +163,7 @@ static bool respond_if_due(struct node *node, struct request *request)
     if (request_edits_list(&request->params))
         return request_respond_spread(node, request);
     bool ended = weft_epoch_compare(&request->epoch, &request->room->head.epoch) != 0;
-    replicas_keep(node, &request->barrier);
+    replicas_retain(node, &request->barrier);
     uint32_t count = ended ? 1 : replicas_count(node, request->sequence, request->barrier);
     if (ended)
         request->params.wait_level = 1;

@@ -51,7 +51,7 @@ void checkpoint_drop_retained(struct node *node, struct room *room)
     while (count < document->tail_count &&
            document_numbers(document)[count] < node->storage.journal_low)
         count++;
-    if (!document->kept || document->through == UINT64_MAX || !journal_writable(node, NULL) ||
+    if (!document->retained || document->through == UINT64_MAX || !journal_writable(node, NULL) ||
         (count > 0 && document_numbers(document)[count - 1] > document->through) ||
         journal_list_pruned(node, document))
         return; // including entries that the snapshot does not have yet
@@ -64,5 +64,5 @@ void checkpoint_drop_retained(struct node *node, struct room *room)
              node->store->remove(node->store, STORE_CHANGES, record_key_span(&change))))
             journal_fail(node);
     }
-    document->kept = false; // its numbers are dropped once this is on disk
+    document->retained = false; // its numbers are dropped once this is on disk
 }

@@ -13,7 +13,7 @@ struct prune {
     uint64_t end;   // everything below it can be removed
     uint64_t bytes; // size of the removable entries
     uint32_t entries;
-    uint32_t kept; // of these, stay in the table
+    uint32_t retained; // of these, stay in the table
     uint32_t checkpoints;
     uint64_t synced; // later entries are not on disk yet
     enum weft_status status;
@@ -21,9 +21,9 @@ struct prune {
 
 /// What to do with an entry at the journal's low end.
 enum fate {
-    ENTRY_STAYS, // its document must be checkpointed first
-    ENTRY_GOES,  // it is in a snapshot
-    ENTRY_KEPT,  // its document is damaged, and the entry may be all that is left of some edits
+    ENTRY_STAYS,    // its document must be checkpointed first
+    ENTRY_GOES,     // it is in a snapshot
+    ENTRY_RETAINED, // its document is damaged, and the entry may be all that is left of some edits
 };
 
 static enum fate fate_of(struct prune *prune, struct span name, uint64_t number)
@@ -33,21 +33,21 @@ static enum fate fate_of(struct prune *prune, struct span name, uint64_t number)
     if (!document)
         return ENTRY_GOES; // the node knows no document of this name
     if (document->room && document->room->health == ROOM_DAMAGED)
-        return ENTRY_KEPT;
+        return ENTRY_RETAINED;
     if (document->through == UINT64_MAX && !document->room) {
         struct doc_store_head head;
         if (doc_store_head(&head, &node->storage.doc_store, name) == WEFT_OK)
             document->through = head.current ? head.through : 0;
     }
     // The journal kept entries of a damaged document. Load it to see whether it is still damaged.
-    if (!document->kept && document->through != UINT64_MAX && document->through >= number)
+    if (!document->retained && document->through != UINT64_MAX && document->through >= number)
         return ENTRY_GOES;
     struct room *room;
     if (prune->checkpoints++ >= JOURNAL_PRUNE_CHECKPOINTS)
         return ENTRY_STAYS;
     enum weft_status status = room_open(node, name, &room);
     if (status)
-        return status == WEFT_MALFORMED ? ENTRY_KEPT : ENTRY_STAYS;
+        return status == WEFT_MALFORMED ? ENTRY_RETAINED : ENTRY_STAYS;
     if (room->changed_number < number)
         room->changed_number = number; // the entry's epoch lost, or it was left out
     checkpoint_room(node, room, true);
@@ -58,12 +58,12 @@ static enum fate fate_of(struct prune *prune, struct span name, uint64_t number)
 
 /// Keeps an entry of a damaged document where it is, below the journal's beginning. It belongs to
 /// the document but to no feed. A record in CHANGES makes comparisons look at the document.
-static enum weft_status keep(struct node *node, struct document *document, uint64_t number)
+static enum weft_status retain(struct node *node, struct document *document, uint64_t number)
 {
     static const uint8_t nil = 0xc0;
     struct record_key change = record_key_change(number, document_name(document));
-    document->kept = true;
-    node->metrics.journal_kept++;
+    document->retained = true;
+    node->metrics.journal_retained++;
     return node->store->put(node->store, STORE_CHANGES, record_key_span(&change),
                             (struct span){&nil, 1});
 }
@@ -81,12 +81,12 @@ static bool prune_visit(void *context, uint64_t number, const struct record_entr
     if (fate == ENTRY_STAYS ||
         (fate == ENTRY_GOES && document && journal_list_pruned(node, document)))
         return false;
-    prune->status = fate == ENTRY_KEPT
-                        ? keep(node, document, number)
+    prune->status = fate == ENTRY_RETAINED
+                        ? retain(node, document, number)
                         : node->store->remove(node->store, STORE_JOURNAL, record_key_span(&key));
     if (prune->status)
         return false;
-    prune->kept += fate == ENTRY_KEPT;
+    prune->retained += fate == ENTRY_RETAINED;
     prune->end = number + 1;
     prune->bytes += value.size;
     prune->entries++;
@@ -112,10 +112,10 @@ void checkpoint_prune_journal(struct node *node)
             journal_fail(node);
         return;
     }
-    if (prune.kept > 0)
-        node_log(node, NODE_LOG_WARNING, "journal_kept", "entries=%u", prune.kept);
+    if (prune.retained > 0)
+        node_log(node, NODE_LOG_WARNING, "journal_kept", "entries=%u", prune.retained);
     journal_pruned(node, prune.end, prune.bytes, prune.entries);
-    node->metrics.journal_removed += prune.entries - prune.kept;
+    node->metrics.journal_removed += prune.entries - prune.retained;
     if (crowded && prune.entries < JOURNAL_PRUNE_ENTRIES)
         feeds_retire(node);
 }

@@ -57,7 +57,7 @@ static enum edit_admission apply_logged(struct node *node, struct room *room,
     if (result.atoms_applied > 0)
         edit_stage_new(node, room, held ? EDIT_OF_FEED : EDIT_FETCHED, 0);
     if (differs || runs_cut > 0 || (held && (status || result.runs_missing > 0)))
-        heal_keep_late(node, room, entry->delta);
+        heal_save_late(node, room, entry->delta);
     return held ? EDIT_ADMITTED : EDIT_STALLED;
 }
 
@@ -70,7 +70,7 @@ static enum edit_admission admit_to_room(struct node *node, struct room *room, s
         if (entry->kind == RECORD_DELTA &&
             doc_store_epoch(&now, &node->storage.doc_store, entry->document) == WEFT_OK &&
             weft_epoch_compare(&entry->epoch, &now) < 0)
-            epoch_keep_apart(node, room, &entry->epoch, entry->delta);
+            epoch_save_to_recovery(node, room, &entry->epoch, entry->delta);
         return stage_foreign(node, room, feed, value) ? EDIT_REFUSED : EDIT_ADMITTED;
     }
     if (!epoch_is_credible(room, &entry->epoch)) {
@@ -85,7 +85,7 @@ static enum edit_admission admit_to_room(struct node *node, struct room *room, s
         renewal_expect_text(room, feed);
     if (order < 0 && entry->kind == RECORD_DELTA) {
         renewal_hear(node, room, &entry->epoch, entry->delta);
-        epoch_keep_apart(node, room, &entry->epoch, entry->delta);
+        epoch_save_to_recovery(node, room, &entry->epoch, entry->delta);
     }
     if (order >= 0 && entry->kind == RECORD_DELTA) {
         enum edit_admission admission = apply_logged(node, room, entry);
@@ -157,7 +157,7 @@ enum edit_admission edit_admit_loose(struct node *node, struct room *room, struc
         return EDIT_REFUSED;
     if (held && (status || differs || runs_cut > 0 ||
                  (result.runs_missing > 0 && room->health == ROOM_INCOMPLETE)))
-        heal_keep_late(node, room, delta);
+        heal_save_late(node, room, delta);
     if (status) {
         edit_incomplete(node, room, weft_status_text(status)); // as in apply_logged()
         return EDIT_LEFT_OUT;

@@ -90,7 +90,7 @@ static enum weft_status enter(struct node *node, struct room *room, const struct
     room->document->through = 0;
     room->tail_bytes = 0;
     room->cuts.size = 0;
-    room->aside = false;
+    room->has_copy = false;
     room_changed(node, room);
     return WEFT_OK;
 }
@@ -126,14 +126,14 @@ enum weft_status epoch_begin(struct node *node, struct room *room, const struct 
     return WEFT_OK;
 }
 
-void epoch_keep_apart(struct node *node, struct room *room, const struct weft_epoch *epoch,
-                      struct span delta)
+void epoch_save_to_recovery(struct node *node, struct room *room, const struct weft_epoch *epoch,
+                            struct span delta)
 {
     struct doc_store_copy copy = {.name = *epoch};
-    epoch_keep_part(node, room, &copy, delta);
+    epoch_save_part(node, room, &copy, delta);
 }
 
-void epoch_keep_part(struct node *node, struct room *room, const struct doc_store_copy *copy,
+void epoch_save_part(struct node *node, struct room *room, const struct doc_store_copy *copy,
                      struct span delta)
 {
     if (copy->name.counter < erasure_before(&room->head.epoch))

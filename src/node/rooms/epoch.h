@@ -26,10 +26,10 @@ struct weft_epoch epoch_next(struct node *node, const struct room *room, bool er
 /// Removes the recovery copies that the room's epoch erases. The room must have its document.
 void epoch_erase_copies(struct node *node, struct room *room);
 /// Stores edits of an epoch that ended in its recovery copy. The same edits are stored once.
-void epoch_keep_apart(struct node *node, struct room *room, const struct weft_epoch *epoch,
-                      struct span delta);
+void epoch_save_to_recovery(struct node *node, struct room *room, const struct weft_epoch *epoch,
+                            struct span delta);
 /// Stores edits as a late part of a copy. The same edits are stored once.
-void epoch_keep_part(struct node *node, struct room *room, const struct doc_store_copy *copy,
+void epoch_save_part(struct node *node, struct room *room, const struct doc_store_copy *copy,
                      struct span delta);
 
 #endif

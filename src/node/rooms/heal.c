@@ -44,26 +44,27 @@ static enum weft_status save_whole(struct node *node, struct room *room, struct 
     return status;
 }
 
-void heal_keep_more(struct node *node, struct room *room, const struct weft_epoch *name,
+void heal_save_more(struct node *node, struct room *room, const struct weft_epoch *name,
                     struct span delta)
 {
     struct doc_store_copy copy = {.name = *name, .branch = true, .epoch = room->head.epoch};
-    epoch_keep_part(node, room, &copy, delta);
+    epoch_save_part(node, room, &copy, delta);
 }
 
-void heal_keep_late(struct node *node, struct room *room, struct span delta)
+void heal_save_late(struct node *node, struct room *room, struct span delta)
 {
     struct doc_store_copy copy = doc_store_left_out(&room->head.epoch);
-    if (!room->aside && save_whole(node, room, room->doc, &copy)) { // later edits may refer to it
+    // Later edits may refer to it.
+    if (!room->has_copy && save_whole(node, room, room->doc, &copy)) {
         journal_fail(node);
         stage_room(node, room);
         return;
     }
-    room->aside = true;
-    epoch_keep_part(node, room, &copy, delta);
+    room->has_copy = true;
+    epoch_save_part(node, room, &copy, delta);
 }
 
-uint32_t heal_keep_orphan(struct node *node, struct room *room, struct client_id client,
+uint32_t heal_save_orphan(struct node *node, struct room *room, struct client_id client,
                           struct span delta, bool part)
 {
     uint64_t who[] = {node->storage.incarnation, client.slot, client.generation,
@@ -85,7 +86,7 @@ uint32_t heal_keep_orphan(struct node *node, struct room *room, struct client_id
         return WIRE_INTERNAL;
     }
     room->handed_in = copy.name;
-    heal_keep_more(node, room, &copy.name, delta);
+    heal_save_more(node, room, &copy.name, delta);
     return 0;
 }
 
@@ -98,7 +99,7 @@ struct doc_store_copy heal_copy_of(const struct room *room, struct span delta)
     return copy_of(room, &digest);
 }
 
-void heal_keep_branch(struct node *node, struct room *room, struct weft_id at, struct span delta)
+void heal_save_branch(struct node *node, struct room *room, struct weft_id at, struct span delta)
 {
     struct weft_cut cut = {at.agent, at.seq, 0};
     struct weft_rebuilt rebuilt;
@@ -118,7 +119,7 @@ void heal_keep_branch(struct node *node, struct room *room, struct weft_id at, s
         journal_fail(node);
         stage_room(node, room);
     } else {
-        heal_keep_more(node, room, &copy.name, delta);
+        heal_save_more(node, room, &copy.name, delta);
     }
 }
 

@@ -32,20 +32,20 @@ WEFT_MUST_USE enum weft_status heal_apply(struct node *node, struct room *room,
 
 /// Stores a delta that belongs to a removed branch, or that the document cannot take although its
 /// feed has it.
-void heal_keep_late(struct node *node, struct room *room, struct span delta);
+void heal_save_late(struct node *node, struct room *room, struct span delta);
 /// Stores edits of another branch that a client hands in. All edits of one client go to one copy.
 /// @param part They are not the client's whole replica, so the copy also gets the document.
 /// @return 0, or a WIRE_ code.
-uint32_t heal_keep_orphan(struct node *node, struct room *room, struct client_id client,
+uint32_t heal_save_orphan(struct node *node, struct room *room, struct client_id client,
                           struct span delta, bool part);
 /// Returns the copy of a branch that begins with this delta. The same delta always gives the same
 /// copy.
 struct doc_store_copy heal_copy_of(const struct room *room, struct span delta);
 /// Stores a client's delta in the copy heal_copy_of(). From `at` on, the delta belongs to another
 /// branch.
-void heal_keep_branch(struct node *node, struct room *room, struct weft_id at, struct span delta);
+void heal_save_branch(struct node *node, struct room *room, struct weft_id at, struct span delta);
 /// Stores more edits of such a branch.
-void heal_keep_more(struct node *node, struct room *room, const struct weft_epoch *copy,
+void heal_save_more(struct node *node, struct room *room, const struct weft_epoch *copy,
                     struct span delta);
 
 /// Deletes characters whose text was collected here and whose deletion was removed by a cut. No

@@ -28,7 +28,7 @@ static void quarantine(struct node *node, struct room *room)
     if (room->health != ROOM_DAMAGED) {
         struct span name = document_name(room->document);
         room->health = ROOM_DAMAGED;
-        room->document->kept = true; // its entries may be all that is left of some edits
+        room->document->retained = true; // its entries may be all that is left of some edits
         node->metrics.documents_quarantined++;
         node_log_document(node, NODE_LOG_ERROR, "document_quarantined", name, NULL);
         room_set_flag(node, room, ROOM_WANTED);
@@ -48,7 +48,7 @@ enum weft_status room_adopt(struct node *node, struct room *room, struct weft_do
     }
     room->doc = doc;
     room->health = ROOM_WHOLE;
-    room->aside = false; // a failed commit may have undone the beginnings of copies
+    room->has_copy = false; // a failed commit may have undone the beginnings of copies
     room->handed_in = (struct weft_epoch){0};
     node->metrics.documents_loaded++;
     measure(node, room);
@@ -181,7 +181,7 @@ enum weft_status room_open(struct node *node, struct span name, struct room **ro
     enum weft_status status = room_load(node, room);
     if (status == WEFT_OK || status == WEFT_MALFORMED)
         *room_out = room;
-    if (status == WEFT_OK && document->kept) {
+    if (status == WEFT_OK && document->retained) {
         checkpoint_room(node, room, true); // it is whole again
         checkpoint_drop_retained(node, room);
     }

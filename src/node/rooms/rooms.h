@@ -85,8 +85,8 @@ struct room {
     struct times times;             // when its operations arrived
     enum room_health health;
     struct weft_buffer cuts; // cuts of this epoch (weft/fork.h)
-    bool aside; // the copy of heal_keep_late() holds everything later edits may refer to
-    struct weft_epoch handed_in; // heal_keep_orphan(): the same for this copy, the last one started
+    bool has_copy; // the copy of heal_save_late() holds everything later edits may refer to
+    struct weft_epoch handed_in; // heal_save_orphan(): the same for this copy, the last one started
     uint64_t tail_bytes;         // journal entries that are not in the snapshot
     uint64_t changed_number;     // number of its last journal entry
     uint64_t changed_ms;

@@ -135,7 +135,7 @@ void stage_take_back(struct node *node, struct room *room, uint64_t first_number
     struct document *document = room->document;
     document_pop(document, first_number);
     document->through = UINT64_MAX; // checkpoints since then are lost
-    document->kept |= document_begins_below(document, node->storage.journal_low);
+    document->retained |= document_begins_below(document, node->storage.journal_low);
     room->dirty = 0;
     room_unload(node, room);
 }

@@ -17,7 +17,7 @@
 
 bool feeds_crowded(const struct node *node)
 {
-    return node->storage.feed_count > FEEDS_KEPT &&
+    return node->storage.feed_count > FEEDS_RETAINED &&
            node->storage.feed_count >= node->storage.feeds_due;
 }
 
@@ -80,8 +80,8 @@ static void take_out_empty(struct node *node)
 static void retire_from(struct node *node, struct feed *oldest, uint32_t *left)
 {
     struct feed *feed = oldest;
-    while (*left > FEEDS_KEPT / 2 && !feed->retired && feed->continues == 0 && feed->prefix > 0 &&
-           is_ended(node, feed) && feed->first == 0) {
+    while (*left > FEEDS_RETAINED / 2 && !feed->retired && feed->continues == 0 &&
+           feed->prefix > 0 && is_ended(node, feed) && feed->first == 0) {
         struct feed *next = feed->successor;
         if (next->synced == 0 || next->first == 1)
             break; // could not stand for the feeds before it
@@ -121,7 +121,7 @@ void feeds_retire(struct node *node)
         retire_from(node, node->storage.feeds[i], &left);
     uint32_t before = node->storage.feed_count;
     node->storage.feed_count = let_go(node);
-    node->storage.feeds_due = node->storage.feed_count + FEEDS_KEPT / 8; // when to look again
+    node->storage.feeds_due = node->storage.feed_count + FEEDS_RETAINED / 8; // when to look again
     node->pending_flags |= NODE_FEEDS_RETIRED;
     node_log(node, NODE_LOG_INFO, "feeds_retired", "retired=%u kept=%u",
              before - node->storage.feed_count, node->storage.feed_count);

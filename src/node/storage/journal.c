@@ -77,9 +77,9 @@ enum weft_status journal_defer(struct node *node, const struct queue_item *item,
 }
 
 void journal_filter_deferred(struct node *node,
-                             bool (*keep)(void *node, const struct queue_item *item))
+                             bool (*retain)(void *node, const struct queue_item *item))
 {
-    queue_filter(&node->storage.deferred, node, keep);
+    queue_filter(&node->storage.deferred, node, retain);
 }
 
 const struct queue *journal_take_queue(struct node *node, bool gathered)
@@ -144,7 +144,7 @@ enum weft_status journal_put_own(struct node *node, struct document *document, s
     struct weft_buffer *fresh = &batch->fresh;
     struct feed *own = feeds_own(node);
     uint32_t size = (uint32_t)value.size;
-    bool sent = fresh->size < FRESH_BYTES_KEPT; // the other nodes pull the rest
+    bool sent = fresh->size < OWN_ENTRIES_BYTES_RETAINED; // the other nodes pull the rest
     if ((sent && weft_buffer_reserve(fresh, sizeof(size) + size)) ||
         journal_put(node, document, value, number_out))
         return WEFT_NO_MEMORY;

@@ -34,9 +34,9 @@ WEFT_MUST_USE enum weft_status journal_gather(struct node *node, const struct qu
                                               struct span bytes);
 WEFT_MUST_USE enum weft_status journal_defer(struct node *node, const struct queue_item *item,
                                              struct span bytes);
-/// Removes queued items for which keep() returns false. keep() may free them.
+/// Removes queued items for which retain() returns false. retain() may free them.
 void journal_filter_deferred(struct node *node,
-                             bool (*keep)(void *node, const struct queue_item *item));
+                             bool (*retain)(void *node, const struct queue_item *item));
 /// Takes a queue to process it: edits (`gathered`) or reads. Call journal_end_queue() afterwards.
 const struct queue *journal_take_queue(struct node *node, bool gathered);
 void journal_end_queue(struct node *node);

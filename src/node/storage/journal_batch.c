@@ -71,7 +71,7 @@ void journal_on_disk(struct node *node)
     feeds_committed(batch);
     node->storage.incarnation_due = false; // every batch includes it until one is on disk
     for (uint32_t i = 0; i < batch->pruned_count; i++)
-        if (!batch->pruned[i]->kept) // otherwise the entries that stay are still needed
+        if (!batch->pruned[i]->retained) // otherwise the entries that stay are still needed
             document_shift(batch->pruned[i], node->storage.pending->journal_low);
 }
 

@@ -56,8 +56,8 @@ static bool load_entry(void *context, uint64_t number, const struct record_entry
 {
     struct load *load = context;
     struct node *node = load->node;
-    bool kept = number < node->storage.journal_low;
-    if (!kept) {
+    bool retained = number < node->storage.journal_low;
+    if (!retained) {
         node->storage.journal_next = number + 1;
         node->storage.journal_bytes += value.size;
         node->storage.journal_entries++;
@@ -80,9 +80,9 @@ static bool load_entry(void *context, uint64_t number, const struct record_entry
     // It has a new epoch, which other nodes may not know yet.
     if (document->emptied)
         documents_remember(node, document);
-    document->kept |= kept;
-    node->metrics.journal_kept += kept;
-    if (entry->incarnation && !kept)
+    document->retained |= retained;
+    node->metrics.journal_retained += retained;
+    if (entry->incarnation && !retained)
         feeds_replay(node, entry->incarnation, entry->sequence, number);
     return true;
 }

@@ -31,7 +31,8 @@ struct document {
     uint64_t through; // checkpointed up to this number; UINT64_MAX: its record was not read yet
     bool pruned[2];   // listed in that batch as pruned
     bool emptied;     // not loaded, and nothing was added since its epoch began
-    bool kept; // it is or was damaged: the journal may have kept entries of it below its beginning
+    // It is or was damaged: the journal may have kept entries of it below its beginning.
+    bool retained;
     uint32_t name_size;
     uint8_t name[];
 };

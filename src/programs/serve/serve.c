@@ -26,8 +26,8 @@
 #define DESCRIPTORS_MAX 65536U
 // Clients leave this many for peers, the admin port and files. When there are few descriptors, they
 // leave a quarter. An edge has no peers.
-#define DESCRIPTORS_KEPT 1024U
-#define DESCRIPTORS_KEPT_EDGE 64U
+#define DESCRIPTORS_RESERVED 1024U
+#define DESCRIPTORS_RESERVED_EDGE 64U
 #define PORTS_APART 10 // between the ports of two nodes on one machine
 #define HELD_BODIES 4  // memory for bodies and answers, in documents of the largest size
 
@@ -58,10 +58,10 @@ uint32_t serve_count_connections(const struct serve_options *options)
     uint32_t wanted = options->limits.clients_max + options->limits.requests_max;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
         return wanted;
-    rlim_t kept = options->edge ? DESCRIPTORS_KEPT_EDGE : DESCRIPTORS_KEPT;
-    kept = limit.rlim_cur / 4 < kept ? limit.rlim_cur / 4 : kept;
+    rlim_t reserved = options->edge ? DESCRIPTORS_RESERVED_EDGE : DESCRIPTORS_RESERVED;
+    reserved = limit.rlim_cur / 4 < reserved ? limit.rlim_cur / 4 : reserved;
     // TLS needs a socket pair as well.
-    rlim_t left = (limit.rlim_cur - kept) / (options->tls.key ? 3 : 1);
+    rlim_t left = (limit.rlim_cur - reserved) / (options->tls.key ? 3 : 1);
     return left < wanted ? (uint32_t)left : wanted;
 }
 
@@ -429,7 +429,7 @@ static void close_all(struct serve *serve, int code)
 
 /// Keeps up to 64 MiB of free memory. Getting memory from the system takes far longer than copying
 /// a large text into it.
-static void keep_memory(void)
+static void retain_memory(void)
 {
     mallopt(M_MMAP_THRESHOLD, 32 << 20);
     mallopt(M_TRIM_THRESHOLD, 64 << 20);
@@ -448,7 +448,7 @@ int serve_run(const struct serve_options *options)
         log_open(&serve.log, STDERR_FILENO, options->log_format, options->log_level) != WEFT_OK)
         return refuse(SERVE_REFUSED, "the system provides no random numbers, thread or memory", "");
     signal(SIGPIPE, SIG_IGN);
-    keep_memory();
+    retain_memory();
     allow_descriptors();
     if (options->edge) {
         code = serve_run_edge(options, serve.log, error);

@@ -157,7 +157,7 @@ Test(lines, the_author_of_a_line_is_no_exception)
     }
 }
 
-static bool keep_last(void *context, const struct weft_run *run)
+static bool filter_latest(void *context, const struct weft_run *run)
 {
     struct weft_run *last = context;
     *last = *run;
@@ -186,7 +186,7 @@ Test(lines, an_edit_attaches_to_the_same_place_in_every_build)
         struct weft_doc *doc = begin(edits[i].text, &at, true);
         cr_assert_eq(weft_doc_set_agent(doc, GREATER), WEFT_OK);
         type(doc, at, edits[i].typed);
-        weft_doc_visit_runs(doc, keep_last, &run);
+        weft_doc_visit_runs(doc, filter_latest, &run);
         cr_expect(run.target.seq == edits[i].parent && run.left == edits[i].left &&
                       run.behind == edits[i].behind,
                   "edit %zu hangs %s of %llu%s", i, run.left ? "left" : "right",

@@ -109,7 +109,7 @@ Test(cluster, a_pull_that_cannot_be_deferred_gets_an_empty_answer)
 Test(cluster, a_node_can_restart_any_number_of_times)
 {
 #if defined(__SANITIZE_ADDRESS__)
-    enum { STARTS = FEEDS_KEPT + 200 };
+    enum { STARTS = FEEDS_RETAINED + 200 };
 #else
     enum { STARTS = 3000 };
 #endif
@@ -130,7 +130,7 @@ Test(cluster, a_node_can_restart_any_number_of_times)
             rig_mesh(100);
         }
         rig_restart(a);
-        cr_assert_leq(node_metrics(a->node)->feeds, FEEDS_KEPT + 1);
+        cr_assert_leq(node_metrics(a->node)->feeds, FEEDS_RETAINED + 1);
     }
     struct rig *c = rig_start("c", NULL, "a");
     a->linked[b->index] = b->linked[a->index] = true;
@@ -155,7 +155,7 @@ Test(cluster, a_node_can_restart_any_number_of_times)
 #if !defined(__SANITIZE_ADDRESS__) // the test above takes the same paths
 Test(cluster, feeds_of_a_node_that_restarts_often_are_retired)
 {
-    enum { STARTS = FEEDS_KEPT + 200 };
+    enum { STARTS = FEEDS_RETAINED + 200 };
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", &(struct node_limits){.journal_bytes_max = 1}, "a");
     for (int i = 0; i < STARTS; i++) {
@@ -167,7 +167,7 @@ Test(cluster, feeds_of_a_node_that_restarts_often_are_retired)
     }
     rig_mesh(5000);
     cr_assert(rig_agree(a, b, "doc-7"));
-    cr_assert_lt(node_metrics(b->node)->feeds, FEEDS_KEPT);
+    cr_assert_lt(node_metrics(b->node)->feeds, FEEDS_RETAINED);
 }
 #endif
 

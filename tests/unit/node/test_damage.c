@@ -381,7 +381,7 @@ static void flood(struct rig *rig, const char *text)
 static void expect_pruned(struct rig *rig)
 {
     cr_assert_leq(node_metrics(rig->node)->journal_bytes, JOURNAL_BYTES);
-    cr_assert_gt(node_metrics(rig->node)->journal_kept, 0);
+    cr_assert_gt(node_metrics(rig->node)->journal_retained, 0);
 }
 
 /// Nothing stands below the journal's beginning.

@@ -479,7 +479,7 @@ Test(presence, only_part_of_a_crowd_is_reported_so_that_messages_fit)
     }
     cr_assert_eq(people, PRESENCE_PEOPLE_MAX);
     cr_assert_eq(errors, 1);
-    rig_wait(rig, PRESENCE_KEPT_MS); // and nothing is heard of them any more
+    rig_wait(rig, PRESENCE_EXPIRY_MS); // and nothing is heard of them any more
     rig_wait(rig, PRESENCE_MS);
     cr_assert_eq(node_metrics(rig->node)->presence_people, 0);
     tell(rig, 0, "ann");
@@ -520,7 +520,7 @@ Test(presence, lists_on_every_node_show_who_has_a_document_open)
     lose_bus(a);
     leave(a, 1);
     lose_bus(a);
-    rig_mesh(PRESENCE_KEPT_MS + PRESENCE_REPEAT_MS);
+    rig_mesh(PRESENCE_EXPIRY_MS + PRESENCE_REPEAT_MS);
     for (int i = 0; i < 2; i++)
         cr_expect_str_eq(here(both[i]), "");
 }
