@@ -101,7 +101,7 @@ struct fetch {
     bool asked;           // a pull is in progress
     uint64_t asked_ms;    // since when
     uint32_t failures;
-    uint32_t lacking; // answers that lacked something that the own journal depends on
+    uint32_t missing; // answers that lacked something that the own journal depends on
     uint64_t not_before_ms;
     struct weft_digest digest; // FETCH_COMPARE, FETCH_DIGEST: the other node's digest
     struct weft_buffer forks;  // FETCH_CHAINS: struct fork_search each

@@ -86,7 +86,7 @@ void digests_put(struct node *node, struct pack_writer *writer)
 
 // --------------------------------------------------------------------------------------- comparing
 
-static bool nothing_lacks(const struct node *node)
+static bool nothing_is_missing(const struct node *node)
 {
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
         const struct feed *feed = node->storage.feeds[i];
@@ -106,7 +106,7 @@ static bool is_quiet(struct node *node, struct span name)
 void digests_check(struct node *node, struct member *member, struct peer_list digests)
 {
     struct peer_digest item;
-    if (!nothing_lacks(node))
+    if (!nothing_is_missing(node))
         return;
     while (peer_next_digest(&item, &digests)) {
         struct peer_digest own;

@@ -18,10 +18,10 @@
 
 /// Counts an answer that lacks something. Failures of this node and missing answers do not count.
 /// @return Whether there have been enough.
-static bool count_lacking(struct fetch *fetch)
+static bool count_missing(struct fetch *fetch)
 {
-    fetch->lacking += fetch->lacking < PATIENCE;
-    return fetch->lacking == PATIENCE;
+    fetch->missing += fetch->missing < PATIENCE;
+    return fetch->missing == PATIENCE;
 }
 
 static enum weft_status begin(struct node *node, struct fetch *fetch,
@@ -43,7 +43,7 @@ bool rebuild_take(struct node *node, struct fetch *fetch, const struct peer_mess
     struct weft_epoch here = fetch->doc ? weft_doc_epoch(fetch->doc) : (struct weft_epoch){0};
     int order = weft_epoch_compare(&message->epoch, &here);
     if (fetch->doc && order < 0)
-        return count_lacking(fetch); // the peer is behind; another one may have more
+        return count_missing(fetch); // the peer is behind; another one may have more
     if ((!fetch->doc || order > 0) && begin(node, fetch, &message->epoch))
         return false;
     while (peer_next_bytes(&delta, &pieces)) {
@@ -138,7 +138,7 @@ static bool follow_epoch(struct node *node, struct fetch *fetch, const struct do
         return false;
     if (weft_epoch_compare(&epoch, &here) <= 0)
         return true;
-    if (!count_lacking(fetch) || (!held && !members_complete(node)))
+    if (!count_missing(fetch) || (!held && !members_complete(node)))
         return false;
     if (weft_doc_stats(fetch->doc).atoms > 0 &&
         doc_store_save_recovery_whole(&parts, &node->storage.doc_store, document_name(document),
@@ -261,7 +261,7 @@ static bool replay(struct node *node, struct fetch *fetch, struct room *room)
     read_cuts(node, fetch, room);
     // If something is missing, another peer may have it. There may also be new cuts.
     return save_cuts(fetch, room) && apply_tail(node, fetch, room, &missing) &&
-           (!missing || count_lacking(fetch)) && save_cuts(fetch, room) &&
+           (!missing || count_missing(fetch)) && save_cuts(fetch, room) &&
            save_rest(node, fetch, room);
 }
 

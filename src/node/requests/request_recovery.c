@@ -200,13 +200,13 @@ static enum weft_status find_lacking(struct weft_buffer *delta_out, struct node 
 
 /// Checks whether the document may grow by this much.
 static enum weft_status check_size(const struct node *node, const struct room *room,
-                                   const struct weft_doc *doc, struct span lacking)
+                                   const struct weft_doc *doc, struct span missing)
 {
     struct weft_delta_extent extent;
     uint64_t length = weft_doc_length(doc, WEFT_UTF8); // part of it may be here already
-    size_t bytes = lacking.size < length ? lacking.size : (size_t)length;
+    size_t bytes = missing.size < length ? missing.size : (size_t)length;
     uint32_t code;
-    enum weft_status status = weft_delta_measure(&extent, lacking.data, lacking.size);
+    enum weft_status status = weft_delta_measure(&extent, missing.data, missing.size);
     bool fits = status == WEFT_OK && edit_fits(node, room, bytes, &code) &&
                 edit_extent_fits(node, room->doc, &extent);
     return status || fits ? status : WEFT_LIMIT;

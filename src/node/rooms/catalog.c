@@ -49,7 +49,7 @@ void catalog_close(struct node *node)
 
 /// Returns whether the catalog lacks a document's latest edits. This may also be true for a deleted
 /// document.
-static bool is_lacking(struct node *node, struct span name, const struct doc_store_head *head)
+static bool is_missing(struct node *node, struct span name, const struct doc_store_head *head)
 {
     const struct document *document = documents_find(node, name);
     uint64_t last = document_last(document);
@@ -71,8 +71,8 @@ static void add(struct node *node, const struct document *document, struct span 
     times_init(&times, &node->allocator);
     if (doc_store_load(&doc, &head, doc_store, name, numbers, document ? document->tail_count : 0,
                        &times) == WEFT_OK) {
-        bool lacks = !head.listed || head.wall_ms / 1000 < times_newest(&times);
-        if (lacks && weft_doc_stats(doc).atoms > 0) {
+        bool is_incomplete = !head.listed || head.wall_ms / 1000 < times_newest(&times);
+        if (is_incomplete && weft_doc_stats(doc).atoms > 0) {
             if (doc_store_save_summary(doc_store, name, doc, &head, &times, head.wall_ms))
                 journal_fail(node);
             node->rooms.catalog_grew = true;
@@ -95,7 +95,7 @@ static bool search_visit(void *context, struct span name, const struct doc_store
     struct search *search = context;
     struct weft_buffer *after = &search->node->rooms.catalog_after;
     after->size = 0;
-    search->found = head && is_lacking(search->node, name, head);
+    search->found = head && is_missing(search->node, name, head);
     search->stopped = weft_buffer_append(after, name.data, name.size) != WEFT_OK || search->found ||
                       ++search->visited == CATALOG_SCAN_MAX;
     return !search->stopped;

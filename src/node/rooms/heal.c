@@ -332,8 +332,8 @@ bool heal_is_cut(const struct room *room, uint64_t agent)
 
 void heal_delete_lacking(struct node *node, struct room *room)
 {
-    uint64_t lacking;
-    if (weft_doc_lacking(&lacking, room->doc) || lacking == 0 || !journal_writable(node, NULL))
+    uint64_t missing;
+    if (weft_doc_lacking(&missing, room->doc) || missing == 0 || !journal_writable(node, NULL))
         return; // the next comparison tries again
     if (heal_is_cut(room, authors_agent(node, room, (struct span){0})))
         authors_forget(node);
@@ -343,7 +343,7 @@ void heal_delete_lacking(struct node *node, struct room *room)
     if (status == WEFT_OK) {
         struct span name = document_name(room->document);
         node_log_document(node, NODE_LOG_NOTICE, "lacking_deleted", name, "characters=%llu",
-                          (unsigned long long)lacking);
+                          (unsigned long long)missing);
         edit_stage_new(node, room, EDIT_MADE_HERE, 0);
     }
 }

@@ -61,9 +61,9 @@ static bool compare_ends(struct node *node, const struct room *room,
 static void look_for_rest(struct node *node, struct room *room)
 {
     struct comparison_of_ends ends;
-    bool lacks = compare_ends(node, room, &ends) && !ends.beside &&
-                 !covers(span_of_buffer(ends.version), span_of_buffer(&room->next_from));
-    room->former_state = lacks ? FORMER_LACKS : FORMER_READY;
+    bool is_incomplete = compare_ends(node, room, &ends) && !ends.beside &&
+                         !covers(span_of_buffer(ends.version), span_of_buffer(&room->next_from));
+    room->former_state = is_incomplete ? FORMER_INCOMPLETE : FORMER_READY;
     weft_buffer_finish(&ends.beginning);
 }
 

@@ -63,9 +63,9 @@ enum room_health {
 
 /// Whether the clients in the old document have seen everything that the new text contains.
 enum former_state {
-    FORMER_CHANGED, // must be checked
-    FORMER_LACKS,   // not yet
-    FORMER_READY,   // yes, or unknown
+    FORMER_CHANGED,    // must be checked
+    FORMER_INCOMPLETE, // not yet
+    FORMER_READY,      // yes, or unknown
 };
 
 /// The singly linked lists that a room can be in.
@@ -90,7 +90,7 @@ struct room {
     uint64_t tail_bytes;         // journal entries that are not in the snapshot
     uint64_t changed_number;     // number of its last journal entry
     uint64_t changed_ms;
-    uint32_t strikes;    // digests of others in a row that differed though nothing was lacking
+    uint32_t strikes;    // digests of others in a row that differed though nothing was missing
     size_t memory;       // as of the last look
     bool catalog_due;    // the catalog lacks the latest edits
     uint64_t catalog_ms; // when the catalog was updated

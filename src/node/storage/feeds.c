@@ -375,7 +375,7 @@ static uint64_t imply(struct node *node, uint64_t incarnation, uint64_t to)
 
 /// Returns how many entries up to `to` are missing of a feed that is not in memory: none if it is
 /// retired and held that far.
-static uint64_t lacks(struct node *node, uint64_t incarnation, uint64_t to)
+static uint64_t count_missing(struct node *node, uint64_t incarnation, uint64_t to)
 {
     return incarnation == 0 || feeds_find(node, incarnation) ||
                    feeds_prefix(node, incarnation) >= to
@@ -398,7 +398,7 @@ void feeds_read_list(struct node *node, struct peer_list list, uint64_t *unknown
             feed->asked = item.prefix;
             feed->listed = true;
         } else {
-            unknown += lacks(node, item.incarnation, item.prefix);
+            unknown += count_missing(node, item.incarnation, item.prefix);
         }
     }
     while (peer_next_feed(&item, &again)) {
@@ -409,7 +409,7 @@ void feeds_read_list(struct node *node, struct peer_list list, uint64_t *unknown
             item.continued_to = feed->continued_to;
         }
         unknown += imply(node, item.continues, item.continued_to);
-        unknown += lacks(node, item.continues, item.continued_to);
+        unknown += count_missing(node, item.continues, item.continued_to);
     }
     if (unknown_out)
         *unknown_out = unknown;

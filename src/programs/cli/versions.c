@@ -114,8 +114,8 @@ struct candidate {
     struct version_entry *entries; // ascending
     size_t count;
     bool half;
-    struct weft_id have; // an edit that it contains
-    struct weft_id lack; // an edit that this builds on and that it lacks
+    struct weft_id have;    // an edit that it contains
+    struct weft_id missing; // an edit that this builds on and that it lacks
 };
 
 static uint64_t next_of(const struct candidate *candidate, uint64_t agent)
@@ -138,20 +138,20 @@ static bool check_names(void *context, const struct weft_run *run)
     uint64_t last = one ? run->target.seq : run->target.seq + count - 1;
     candidate->half = last >= next_of(candidate, run->target.agent);
     candidate->have = (struct weft_id){run->agent, run->seq};
-    candidate->lack = (struct weft_id){run->target.agent, last};
+    candidate->missing = (struct weft_id){run->target.agent, last};
     return !candidate->half;
 }
 
 static int say_half(const struct candidate *candidate)
 {
     char have[ID_BYTES];
-    char lack[ID_BYTES];
+    char missing[ID_BYTES];
     id_format(have, candidate->have);
-    id_format(lack, candidate->lack);
+    id_format(missing, candidate->missing);
     return complain(EXIT_REFUSED,
                     "document \"%s\" was never at that version: %s builds on %s, which it lacks; "
                     "give the whole version",
-                    candidate->name, have, lack);
+                    candidate->name, have, missing);
 }
 
 static int refuse_unknown(const struct candidate *candidate)
