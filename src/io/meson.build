@@ -13,7 +13,7 @@ io_sources = files(
   'admin/metrics.c',
   'clients/budget.c', 'clients/clients.c',
   'clients/front.c',
-  'clients/gate.c',
+  'clients/accept_queue.c',
   'clients/leave.c',
   'clients/listener.c',
   'clients/owners.c',

@@ -91,11 +91,11 @@ static void write_clients(struct page *page, const struct admin_sample *sample)
           "Clients that do not read fast enough.");
     gauge(page, "weft_subscriptions", node->subscriptions,
           "Documents that clients have open, counted once for each client.");
-    gauge(page, "weft_visitors", sample->clients.visitors,
+    gauge(page, "weft_pending_connections", sample->clients.pending_conns,
           "Connections that have not sent a complete request yet.");
     gauge(page, "weft_clients_waiting", sample->clients.waiting,
           "WebSocket clients that wait for their handshake.");
-    counter(page, "weft_clients_sent_away_total", sample->clients.sent_away,
+    counter(page, "weft_clients_rejected_total", sample->clients.rejected,
             "WebSocket clients told to come back later because that queue was too slow.");
     counter(page, "weft_connections_accepted_total", sample->clients.accepted,
             "Connections to the clients' port.");

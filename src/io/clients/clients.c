@@ -14,7 +14,8 @@ static bool admit(void *context)
 {
     struct clients *clients = context;
     uint32_t http = clients->config.http ? http_api_count(clients->config.http).connections : 0;
-    uint32_t now = clients->wsis + clients->gate.waiting + clients->counts.visitors + http;
+    uint32_t now =
+        clients->wsis + clients->accept_queue.waiting + clients->counts.pending_conns + http;
     return now < clients->config.connections_max || clients_front_make_room(clients);
 }
 
@@ -70,7 +71,7 @@ enum weft_status clients_open(struct clients **clients_out, const struct clients
     uv_timer_init(&config->loop->uv, &clients->scan);
     clients->scan.data = clients;
     clients->handles++;
-    clients_gate_open(clients);
+    clients_accept_queue_open(clients);
     clients_share_open(clients);
     uv_timer_start(&clients->scan, scan, SCAN_MS, SCAN_MS);
     *clients_out = clients;
@@ -108,7 +109,7 @@ void clients_close(struct clients *clients)
     listener_close(clients->listener);
     clients_front_close(clients);
     clients_share_close(clients);
-    clients_gate_close(clients);
+    clients_accept_queue_close(clients);
     clients_socket_close(clients);
     uv_close((uv_handle_t *)&clients->scan, clients_handle_closed);
 }
@@ -122,6 +123,6 @@ struct clients_counts clients_count(const struct clients *clients)
 {
     struct clients_counts counts = clients->counts;
     counts.partial_bytes = clients->partials.amount;
-    counts.waiting = clients->gate.waiting;
+    counts.waiting = clients->accept_queue.waiting;
     return counts;
 }

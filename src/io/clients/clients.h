@@ -3,7 +3,7 @@
 //
 //   listener --> front: reads the head without consuming it
 //                  |  GET with Upgrade: websocket, subprotocol weft.v1, allowed origin
-//                  |--> gate: a queue --> libwebsockets (adopted socket) --> NODE_CLIENT_* events,
+//                  |--> accept queue: a queue --> libwebsockets (adopted socket) --> NODE_CLIENT_* events,
 //                  |                                                        transport.send/close
 //                  `--> http_api                       --> NODE_REQUEST events
 //
@@ -60,11 +60,11 @@ struct clients_config {
 };
 
 struct clients_counts {
-    uint32_t clients;  // current WebSocket connections
-    uint32_t visitors; // have not sent their request yet
-    uint32_t waiting;  // wait for their handshake
+    uint32_t clients;       // current WebSocket connections
+    uint32_t pending_conns; // have not sent their request yet
+    uint32_t waiting;       // wait for their handshake
     uint64_t accepted;
-    uint64_t sent_away;        // would have waited too long
+    uint64_t rejected;         // would have waited too long
     uint64_t refused_messages; // text messages, too large ones, or too many incomplete ones
     uint64_t blocked;          // how often the kernel accepted no more data
     uint64_t partial_bytes;    // now
@@ -105,6 +105,6 @@ void clients_hang_up_part(struct clients *clients, uint32_t part, uint32_t parts
 /// @param reason A bit; reading resumes when no reason is left.
 void clients_pause(struct clients *clients, struct client_id client, uint8_t reason, bool paused);
 /// Asks a client to try again later, and closes its connection.
-void clients_send_away(int fd, uint32_t seconds);
+void clients_reject(int fd, uint32_t seconds);
 
 #endif

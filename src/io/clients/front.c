@@ -72,7 +72,7 @@ static void hand_over(struct clients *clients, int fd, enum look verdict,
 {
     switch (verdict) {
     case LOOK_WEBSOCKET:
-        clients_gate_enter(clients, upgrade);
+        clients_accept_queue_push(clients, upgrade);
         break;
     case LOOK_HTTP:
         clients_pass(clients, fd);
@@ -85,43 +85,45 @@ static void hand_over(struct clients *clients, int fd, enum look verdict,
 
 // ----------------------------------------------------------------------------------------- waiting
 
-static void visitor_closed(uv_handle_t *handle)
+static void pending_conn_closed(uv_handle_t *handle)
 {
-    struct visitor *visitor = handle->data;
-    clients_release(visitor->clients);
-    free(visitor);
+    struct pending_conn *pending_conn = handle->data;
+    clients_release(pending_conn->clients);
+    free(pending_conn);
 }
 
 /// Ends the wait, and hands the socket over.
-static void dismiss(struct visitor *visitor, enum look verdict, const struct upgrade *upgrade)
+static void dismiss(struct pending_conn *pending_conn, enum look verdict,
+                    const struct upgrade *upgrade)
 {
-    struct clients *clients = visitor->clients;
+    struct clients *clients = pending_conn->clients;
     int one = 1;
-    list_remove(&clients->visitors, &visitor->link);
-    clients->counts.visitors--;
-    uv_poll_stop(&visitor->poll);
-    setsockopt(visitor->fd, SOL_SOCKET, SO_RCVLOWAT, &one, sizeof(one));
-    hand_over(clients, visitor->fd, verdict, upgrade);
-    uv_close((uv_handle_t *)&visitor->poll, visitor_closed);
+    list_remove(&clients->pending_conns, &pending_conn->link);
+    clients->counts.pending_conns--;
+    uv_poll_stop(&pending_conn->poll);
+    setsockopt(pending_conn->fd, SOL_SOCKET, SO_RCVLOWAT, &one, sizeof(one));
+    hand_over(clients, pending_conn->fd, verdict, upgrade);
+    uv_close((uv_handle_t *)&pending_conn->poll, pending_conn_closed);
 }
 
-static void wait_for_more(struct visitor *visitor)
+static void wait_for_more(struct pending_conn *pending_conn)
 {
-    int low_water = visitor->seen + 1;
-    setsockopt(visitor->fd, SOL_SOCKET, SO_RCVLOWAT, &low_water, sizeof(low_water));
+    int low_water = pending_conn->seen + 1;
+    setsockopt(pending_conn->fd, SOL_SOCKET, SO_RCVLOWAT, &low_water, sizeof(low_water));
 }
 
 static void become_readable(uv_poll_t *poll, int status, int events)
 {
-    struct visitor *visitor = poll->data;
+    struct pending_conn *pending_conn = poll->data;
     struct upgrade upgrade;
     (void)events;
-    enum look verdict =
-        status < 0 ? LOOK_GONE : look_at(visitor->clients, visitor->fd, &visitor->seen, &upgrade);
+    enum look verdict = status < 0 ? LOOK_GONE
+                                   : look_at(pending_conn->clients, pending_conn->fd,
+                                             &pending_conn->seen, &upgrade);
     if (verdict == LOOK_WAIT)
-        wait_for_more(visitor);
+        wait_for_more(pending_conn);
     else
-        dismiss(visitor, verdict, &upgrade);
+        dismiss(pending_conn, verdict, &upgrade);
 }
 
 void clients_front_accept(struct clients *clients, int fd)
@@ -129,35 +131,36 @@ void clients_front_accept(struct clients *clients, int fd)
     int seen = 0;
     struct upgrade upgrade;
     enum look verdict = look_at(clients, fd, &seen, &upgrade);
-    struct visitor *visitor = NULL;
+    struct pending_conn *pending_conn = NULL;
     if (verdict == LOOK_WAIT) {
-        visitor = calloc(1, sizeof(*visitor));
-        if (!visitor || uv_poll_init(&clients->config.loop->uv, &visitor->poll, fd) != 0) {
-            free(visitor);
-            visitor = NULL;
+        pending_conn = calloc(1, sizeof(*pending_conn));
+        if (!pending_conn ||
+            uv_poll_init(&clients->config.loop->uv, &pending_conn->poll, fd) != 0) {
+            free(pending_conn);
+            pending_conn = NULL;
             verdict = LOOK_GONE;
         }
     }
-    if (!visitor) {
+    if (!pending_conn) {
         hand_over(clients, fd, verdict, &upgrade);
         return;
     }
-    visitor->clients = clients;
-    visitor->fd = fd;
-    visitor->seen = seen;
-    visitor->end_ms = loop_now_ms(clients->config.loop) + CLIENTS_PEEK_MS;
-    visitor->poll.data = visitor;
-    list_append(&clients->visitors, &visitor->link);
-    clients->counts.visitors++;
+    pending_conn->clients = clients;
+    pending_conn->fd = fd;
+    pending_conn->seen = seen;
+    pending_conn->end_ms = loop_now_ms(clients->config.loop) + CLIENTS_PEEK_MS;
+    pending_conn->poll.data = pending_conn;
+    list_append(&clients->pending_conns, &pending_conn->link);
+    clients->counts.pending_conns++;
     clients->handles++;
-    wait_for_more(visitor);
-    uv_poll_start(&visitor->poll, UV_READABLE, become_readable);
+    wait_for_more(pending_conn);
+    uv_poll_start(&pending_conn->poll, UV_READABLE, become_readable);
 }
 
 /// @return NULL if there is none.
-static struct visitor *oldest(const struct clients *clients)
+static struct pending_conn *oldest(const struct clients *clients)
 {
-    return LIST_ITEM(clients->visitors.first, struct visitor, link);
+    return LIST_ITEM(clients->pending_conns.first, struct pending_conn, link);
 }
 
 bool clients_front_make_room(struct clients *clients)

@@ -46,10 +46,10 @@ struct client_slot {
 };
 
 /// A connection that has not sent its request yet.
-struct visitor {
+struct pending_conn {
     uv_poll_t poll;
     struct clients *clients;
-    struct list_node link; // in clients->visitors
+    struct list_node link; // in clients->pending connections
     int fd;
     int seen; // bytes available when last checked
     uint64_t end_ms;
@@ -57,7 +57,7 @@ struct visitor {
 
 /// A request for a WebSocket that was accepted. Its head is still in the kernel's buffer.
 struct upgrade {
-    struct upgrade *next; // in the gate
+    struct upgrade *next; // in the accept queue
     uint64_t since_ms;    // when it arrived there
     int fd;
     uint32_t head_size;
@@ -65,15 +65,15 @@ struct upgrade {
 };
 
 /// The queue of accepted upgrades in front of libwebsockets.
-struct gate {
+struct accept_queue {
     uv_idle_t idle; // runs while the queue is not empty
     struct upgrade *first;
     struct upgrade *last;
     uint32_t waiting;
     bool storm;        // a rush of clients was logged
     uint64_t since_ms; // when the queue began
-    uint64_t let_in;   // since then
-    uint64_t sent_away_before;
+    uint64_t accepted; // since then
+    uint64_t rejected_before;
 };
 
 /// The connections that the kernel watches for us.
@@ -96,9 +96,9 @@ struct clients {
     struct client_slot *slots;
     uint32_t slot_count;
     uint32_t first_free;
-    struct list ending;   // connections, by end_ms
-    struct list visitors; // by arrival
-    struct gate gate;
+    struct list ending;        // connections, by end_ms
+    struct list pending_conns; // by arrival
+    struct accept_queue accept_queue;
     struct ready ready;
     struct budget budget;
     uint64_t charged_ns;    // the connection being served has been charged up to this time
@@ -146,11 +146,11 @@ void clients_ready_hold(struct clients *clients, struct ws_conn *conn, bool held
 /// Has the held connections served in the next turn, except those of addresses that are paused.
 void clients_ready_resume(struct clients *clients);
 
-// gate.c
-void clients_gate_open(struct clients *clients);
+// accept_queue.c
+void clients_accept_queue_open(struct clients *clients);
 /// Queues an accepted upgrade.
-void clients_gate_enter(struct clients *clients, const struct upgrade *upgrade);
-void clients_gate_close(struct clients *clients);
+void clients_accept_queue_push(struct clients *clients, const struct upgrade *upgrade);
+void clients_accept_queue_close(struct clients *clients);
 
 // share.c
 void clients_share_open(struct clients *clients);
@@ -171,7 +171,7 @@ void clients_front_close(struct clients *clients);
 // leave.c
 /// Hands over a connection that is not WebSocket.
 void clients_pass(struct clients *clients, int fd);
-/// Notes that a handle or a visitor is gone. The last one frees the memory.
+/// Notes that a handle or a pending connection is gone. The last one frees the memory.
 void clients_release(struct clients *clients);
 /// The same for uv_close(), if the handle's data is the struct clients.
 void clients_handle_closed(uv_handle_t *handle);

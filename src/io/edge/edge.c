@@ -159,7 +159,7 @@ static void pass(void *context, int fd)
     struct edge *edge = context;
     struct client_ip hop = client_ip_hop(fd);
     if (!edge->settled || !edge_conn_pass(edge->conn, &hop, fd))
-        clients_send_away(fd, RETRY_SECONDS);
+        clients_reject(fd, RETRY_SECONDS);
     else
         edge_conn_flush(edge->conn);
 }

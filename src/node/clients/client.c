@@ -91,7 +91,7 @@ void client_init_all(struct node *node)
 {
     struct client_list none = {NO_SLOT, NO_SLOT};
     node->clients.greeting = node->clients.ready = node->clients.blocked = none;
-    idmap_init(&node->clients.visited, &node->allocator);
+    idmap_init(&node->clients.remote_room, &node->allocator);
 }
 
 static bool grow_table(struct node *node, uint32_t slot)

@@ -206,8 +206,8 @@ struct clients {
     struct list attended;       // rooms with subscribers
     size_t presence_said_bytes; // sent to peers since presence_ms
     uint32_t presence_others;   // people connected at other nodes
-    struct idmap visited;       // documents that are open only at other nodes (here.h), by hash
-    uint64_t visited_ms;        // when departed people were last removed
+    struct idmap remote_room;   // documents that are open only at other nodes (here.h), by hash
+    uint64_t remote_rooms_ms;   // when departed people were last removed
     struct presence_frame presence_frame;
 };
 

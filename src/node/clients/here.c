@@ -13,7 +13,7 @@
 
 #define COLOR_BYTES_MAX 32U
 
-struct visitor {
+struct remote_person {
     uint64_t home; // incarnation of the node where they are connected
     uint64_t who;
     uint64_t heard_ms;
@@ -24,33 +24,34 @@ struct visitor {
 };
 
 /// A document that is open only at other nodes.
-struct visited {
+struct remote_room {
     uint32_t count;
-    struct visitor visitors[HERE_PEOPLE_MAX];
+    struct remote_person people[HERE_PEOPLE_MAX];
 };
 
 // ----------------------------------------------------------------------------------------- writing
 
 /// Reads a person's name and colour. People choose their own state, so this ignores invalid values.
-static void read_state(struct visitor *visitor, struct span state)
+static void read_state(struct remote_person *remote_person, struct span state)
 {
-    visitor->name_size =
-        (uint8_t)json_find(visitor->name, sizeof(visitor->name), state, span_of_text("name"));
-    visitor->color_size =
-        (uint8_t)json_find(visitor->color, sizeof(visitor->color), state, span_of_text("color"));
-    if (!weft_name_is_valid(visitor->name, visitor->name_size))
-        visitor->name_size = 0;
-    if (!weft_name_is_valid(visitor->color, visitor->color_size))
-        visitor->color_size = 0;
+    remote_person->name_size = (uint8_t)json_find(remote_person->name, sizeof(remote_person->name),
+                                                  state, span_of_text("name"));
+    remote_person->color_size = (uint8_t)json_find(
+        remote_person->color, sizeof(remote_person->color), state, span_of_text("color"));
+    if (!weft_name_is_valid(remote_person->name, remote_person->name_size))
+        remote_person->name_size = 0;
+    if (!weft_name_is_valid(remote_person->color, remote_person->color_size))
+        remote_person->color_size = 0;
 }
 
-static void put_visitor(struct json *json, const struct visitor *visitor, bool first)
+static void put_person(struct json *json, const struct remote_person *remote_person, bool first)
 {
     if (first)
         json_name(json, "here");
     json_raw(json, first ? "[{" : ",{");
-    json_add_optional(json, "name", (struct span){visitor->name, visitor->name_size});
-    json_add_optional(json, "color", (struct span){visitor->color, visitor->color_size});
+    json_add_optional(json, "name", (struct span){remote_person->name, remote_person->name_size});
+    json_add_optional(json, "color",
+                      (struct span){remote_person->color, remote_person->color_size});
     json_raw(json, "}");
 }
 
@@ -58,67 +59,67 @@ void here_put(struct node *node, struct json *json, struct span name)
 {
     const struct document *document = documents_find(node, name);
     const struct room *room = document ? document->room : NULL;
-    const struct visited *visited = NULL;
+    const struct remote_room *remote_room = NULL;
     uint32_t count = 0;
     if (room && room->subscription_count > 0) {
         for (struct list_node *link = room->presence.people.first; link && count < HERE_PEOPLE_MAX;
              link = link->next) {
             const struct person *person = person_at(link);
-            struct visitor visitor;
+            struct remote_person remote_person;
             if (person->gone)
                 continue;
-            read_state(&visitor, span_of_buffer(&person->state));
-            put_visitor(json, &visitor, count++ == 0);
+            read_state(&remote_person, span_of_buffer(&person->state));
+            put_person(json, &remote_person, count++ == 0);
         }
     } else {
-        visited = idmap_find(&node->clients.visited, documents_hash(node, name));
+        remote_room = idmap_find(&node->clients.remote_room, documents_hash(node, name));
     }
-    for (; visited && count < visited->count; count++)
-        put_visitor(json, &visited->visitors[count], count == 0);
+    for (; remote_room && count < remote_room->count; count++)
+        put_person(json, &remote_room->people[count], count == 0);
     if (count > 0)
         json_raw(json, "]");
 }
 
 // --------------------------------------------------------------------------------------- receiving
 
-static struct visited *find(struct node *node, struct span document, bool create)
+static struct remote_room *find(struct node *node, struct span document, bool create)
 {
     uint64_t hash = documents_hash(node, document);
-    struct visited *visited = idmap_find(&node->clients.visited, hash);
-    if (visited || !create || node->clients.visited.count >= HERE_DOCUMENTS_MAX)
-        return visited;
-    visited = node_alloc(node, sizeof(*visited));
-    if (visited && idmap_set(&node->clients.visited, hash, visited)) {
-        node_free(node, visited, sizeof(*visited));
-        visited = NULL;
+    struct remote_room *remote_room = idmap_find(&node->clients.remote_room, hash);
+    if (remote_room || !create || node->clients.remote_room.count >= HERE_DOCUMENTS_MAX)
+        return remote_room;
+    remote_room = node_alloc(node, sizeof(*remote_room));
+    if (remote_room && idmap_set(&node->clients.remote_room, hash, remote_room)) {
+        node_free(node, remote_room, sizeof(*remote_room));
+        remote_room = NULL;
     }
-    return visited;
+    return remote_room;
 }
 
-static void remove_visitor(struct visited *visited, uint32_t index)
+static void remove_person(struct remote_room *remote_room, uint32_t index)
 {
-    visited->count--;
-    memmove(&visited->visitors[index], &visited->visitors[index + 1],
-            (visited->count - index) * sizeof(*visited->visitors));
+    remote_room->count--;
+    memmove(&remote_room->people[index], &remote_room->people[index + 1],
+            (remote_room->count - index) * sizeof(*remote_room->people));
 }
 
-static void hear_of(struct node *node, struct visited *visited, uint64_t home,
+static void hear_of(struct node *node, struct remote_room *remote_room, uint64_t home,
                     const struct peer_person *said)
 {
     uint32_t i = 0;
-    while (i < visited->count && visited->visitors[i].who != said->who)
+    while (i < remote_room->count && remote_room->people[i].who != said->who)
         i++;
     if (!said->state.data) {
-        if (i < visited->count && visited->visitors[i].home == home)
-            remove_visitor(visited, i);
+        if (i < remote_room->count && remote_room->people[i].home == home)
+            remove_person(remote_room, i);
         return;
     }
     if (i == HERE_PEOPLE_MAX)
         return;
-    visited->count += i == visited->count;
-    visited->visitors[i] =
-        (struct visitor){.home = home, .who = said->who, .heard_ms = node->now_ms};
-    read_state(&visited->visitors[i], said->state);
+    remote_room->count += i == remote_room->count;
+    remote_room->people[i] =
+        (struct remote_person){.home = home, .who = said->who, .heard_ms = node->now_ms};
+    read_state(&remote_room->people[i], said->state);
 }
 
 void here_heard(struct node *node, const struct peer_message *message)
@@ -126,29 +127,29 @@ void here_heard(struct node *node, const struct peer_message *message)
     uint64_t home = message->self.incarnation;
     struct peer_list people = message->people;
     struct peer_person said;
-    struct visited *visited = find(node, message->document, people.count > 0);
-    if (!visited)
+    struct remote_room *remote_room = find(node, message->document, people.count > 0);
+    if (!remote_room)
         return;
-    for (uint32_t i = visited->count; (message->flags & PEER_PRESENCE_ALL) && i-- > 0;)
-        if (visited->visitors[i].home == home)
-            remove_visitor(visited, i);
+    for (uint32_t i = remote_room->count; (message->flags & PEER_PRESENCE_ALL) && i-- > 0;)
+        if (remote_room->people[i].home == home)
+            remove_person(remote_room, i);
     while (peer_next_person(&said, &people))
-        hear_of(node, visited, home, &said);
+        hear_of(node, remote_room, home, &said);
 }
 
 /// Forgets people who have not been mentioned for a while.
 /// @param all Forgets everybody.
 static void forget(struct node *node, bool all)
 {
-    struct idmap *map = &node->clients.visited;
+    struct idmap *map = &node->clients.remote_room;
     for (uint32_t i = 0; i < map->capacity;) {
-        struct visited *visited = map->slots[i].value;
-        for (uint32_t k = visited ? visited->count : 0; k-- > 0;)
-            if (all || node->now_ms - visited->visitors[k].heard_ms >= PRESENCE_EXPIRY_MS)
-                remove_visitor(visited, k);
-        if (visited && visited->count == 0) {
+        struct remote_room *remote_room = map->slots[i].value;
+        for (uint32_t k = remote_room ? remote_room->count : 0; k-- > 0;)
+            if (all || node->now_ms - remote_room->people[k].heard_ms >= PRESENCE_EXPIRY_MS)
+                remove_person(remote_room, k);
+        if (remote_room && remote_room->count == 0) {
             idmap_remove(map, map->slots[i].id); // this may move another entry into the slot
-            node_free(node, visited, sizeof(*visited));
+            node_free(node, remote_room, sizeof(*remote_room));
         } else {
             i++;
         }
@@ -157,8 +158,8 @@ static void forget(struct node *node, bool all)
 
 void here_tick(struct node *node)
 {
-    if (node->now_ms - node->clients.visited_ms >= PRESENCE_REPEAT_MS) {
-        node->clients.visited_ms = node->now_ms;
+    if (node->now_ms - node->clients.remote_rooms_ms >= PRESENCE_REPEAT_MS) {
+        node->clients.remote_rooms_ms = node->now_ms;
         forget(node, false);
     }
 }
@@ -166,5 +167,5 @@ void here_tick(struct node *node)
 void here_finish(struct node *node)
 {
     forget(node, true);
-    idmap_finish(&node->clients.visited);
+    idmap_finish(&node->clients.remote_room);
 }

@@ -433,7 +433,7 @@ static void a_client_that_would_wait_too_long_is_told_when_to_retry(void)
     enum { MANY = 600 }; // more than are accepted in two goes
     int fds[MANY];
     char answer[1024];
-    int let_in = 0;
+    int accepted = 0;
     int told = 0;
     int first = fake_websocket(fake_node_port(fake));
     fake_websocket_send(first, BINARY, "slow 2", 6);
@@ -448,14 +448,14 @@ static void a_client_that_would_wait_too_long_is_told_when_to_retry(void)
     for (int i = 0; i < MANY; i++) {
         unsigned seconds = 0;
         fake_read_until(fds[i], answer, sizeof(answer), "\r\n\r\n");
-        let_in += strncmp(answer, "HTTP/1.1 101 ", 13) == 0;
+        accepted += strncmp(answer, "HTTP/1.1 101 ", 13) == 0;
         told +=
             sscanf(answer, "HTTP/1.1 503 Service Unavailable\r\nRetry-After: %u", &seconds) == 1 &&
             seconds > 0 && fake_ends(fds[i]);
         close(fds[i]);
     }
-    tap_checks(let_in > 128 && told > 0 && let_in + told == MANY, "%d let in, %d told", let_in,
-               told);
+    tap_checks(accepted > 128 && told > 0 && accepted + told == MANY, "%d let in, %d told",
+               accepted, told);
     fake_websocket_send(first, BINARY, "slow 0", 6);
     close(first);
     alive();
