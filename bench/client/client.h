@@ -6,7 +6,7 @@
 //                        |                               |
 //                        v                               v
 //   connecting -> joining -> joined: what the node lacks -> DELTA 1, 2, 3 ... (a limited window)
-//        ^                     |     what the caller lacks <- DELTA, POINT, ACK
+//        ^                     |     what the caller lacks <- DELTA, SYNC_POINT, ACK
 //        |  back-off, next URL |
 //        '---- lost, moved ----'     ended: a permanent error, or another epoch
 //
@@ -45,10 +45,10 @@ enum client_state {
 };
 
 enum client_notice_kind {
-    CLIENT_NOTICE_JOINED, // text: the URL
-    CLIENT_NOTICE_LOST,   // text: why the connection ended; the client tries again
-    CLIENT_NOTICE_POINT,  // client_synced() may have changed
-    CLIENT_NOTICE_EPOCH,  // the document started over: client_doc() returns another one now
+    CLIENT_NOTICE_JOINED,     // text: the URL
+    CLIENT_NOTICE_LOST,       // text: why the connection ended; the client tries again
+    CLIENT_NOTICE_SYNC_POINT, // client_synced() may have changed
+    CLIENT_NOTICE_EPOCH,      // the document started over: client_doc() returns another one now
 };
 
 struct client_notice {

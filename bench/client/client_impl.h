@@ -55,13 +55,13 @@ struct client {
     // Sending.
     struct weft_delta_reader *reader; // reads what the node lacks; NULL: only own edits are left
     struct weft_buffer base; // version vector: the node has everything below it, or will have it
-    struct weft_buffer node_version; // from the last JOINED or POINT
+    struct weft_buffer node_version; // from the last JOINED or SYNC_POINT
     struct weft_buffer piece;        // the next delta, created but not sent yet
     uint64_t sent_seq;               // own atoms below this were sent or are in `piece`
     uint32_t number;                 // of the last DELTA
     bool flush_own, flush_all;
     bool leaving;       // sending orphans; ends when the node has answered a PING
-    bool waiting_point; // after a refusal: the next POINT says what the node lacks
+    bool waiting_point; // after a refusal: the next SYNC_POINT says what the node lacks
     struct client_sent sent[CLIENT_WINDOW_COUNT]; // ring
     uint32_t sent_first;
     uint32_t sent_count;
@@ -70,7 +70,7 @@ struct client {
     // Results.
     uint64_t acked_seq; // own atoms below this are durable
     bool point_known;
-    struct weft_digest point; // from the last POINT on this connection
+    struct weft_digest point; // from the last SYNC_POINT on this connection
     struct client_stats stats;
     uint32_t latency[LATENCY_BUCKETS]; // durable acks by their delay
 };
@@ -100,7 +100,7 @@ bool client_send_next(struct client *client, struct weft_buffer *out);
 bool client_send_ready(const struct client *client);
 /// Handles the ack that all DELTA messages up to `number` are durable.
 void client_send_acked(struct client *client, uint32_t number);
-/// Handles the refusal of a DELTA. Continues with what the next POINT says.
+/// Handles the refusal of a DELTA. Continues with what the next SYNC_POINT says.
 void client_send_refused(struct client *client);
 
 #endif

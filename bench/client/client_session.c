@@ -154,7 +154,7 @@ static void on_point(struct client *client, const struct wire_message *message)
         client->waiting_point = false;
         client_send_lacking(client, span_of_buffer(&client->node_version));
     }
-    client_notify(client, CLIENT_NOTICE_POINT, "");
+    client_notify(client, CLIENT_NOTICE_SYNC_POINT, "");
 }
 
 // ------------------------------------------------------------------------------------------ errors
@@ -227,7 +227,7 @@ void client_receive(struct client *client, struct span bytes)
         if (message.level > 0) // 0 only says that the node has received them
             client_send_acked(client, message.number);
         break;
-    case WIRE_POINT:
+    case WIRE_SYNC_POINT:
         on_point(client, &message);
         break;
     case WIRE_RESYNC:

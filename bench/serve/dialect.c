@@ -76,7 +76,7 @@ static struct answer weft_hear(struct said *said, struct talker *talker, struct 
     case WIRE_JOINED:
         talker->room = message.room;
         return (struct answer){.heard = HEARD_NOTHING};
-    case WIRE_POINT:
+    case WIRE_SYNC_POINT:
         return (struct answer){.heard = HEARD_READY};
     case WIRE_NODE_DELTA:
         return (struct answer){.heard = HEARD_EDITS};

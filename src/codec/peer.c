@@ -265,7 +265,7 @@ static const struct layout {
     uint32_t least; // required fields; older nodes omit the others
     struct pack_field fields[12];
 } layouts[] = {
-    {PEER_FRESH,
+    {PEER_ENTRIES,
      3,
      {MESSAGE(self, feed), MESSAGE(wants_synced, pack_kind_bool), MESSAGE(entries, entries)}},
     {PEER_HEARTBEAT,

@@ -84,7 +84,7 @@ bool peer_next_person(struct peer_person *person_out, struct peer_list *list);
 bool peer_next_bytes(struct span *bytes_out, struct peer_list *list);
 
 enum peer_type {
-    PEER_FRESH = 1,
+    PEER_ENTRIES = 1,
     PEER_HEARTBEAT = 2,
     PEER_SYNCED = 3,
     PEER_PRESENCE = 4,
@@ -124,9 +124,9 @@ enum peer_answer {
 /// docs/reference/wire-protocol.md.
 struct peer_message {
     enum peer_type type;
-    // FRESH, HEARTBEAT: the sender's own feed; questions: only its incarnation.
+    // ENTRIES, HEARTBEAT: the sender's own feed; questions: only its incarnation.
     struct peer_feed self;
-    bool wants_synced;          // FRESH
+    bool wants_synced;          // ENTRIES
     uint32_t flags;             // HEARTBEAT, PRESENCE
     struct span name;           // HEARTBEAT
     struct span gossip_address; // HEARTBEAT
@@ -137,7 +137,7 @@ struct peer_message {
     struct peer_list digests;   // HEARTBEAT, CHANGED
     struct cluster_ids cluster; // HEARTBEAT; none: unknown there, or an older node
     struct span build;          // HEARTBEAT: version of the program; empty: an older node
-    struct peer_list entries;   // FRESH, RANGE: journal values; DOCUMENT, PULL_ACCESS: deltas
+    struct peer_list entries;   // ENTRIES, RANGE: journal values; DOCUMENT, PULL_ACCESS: deltas
     struct peer_list chains;    // CHAINS
     struct peer_list people;    // PRESENCE
     struct span times;          // DOCUMENT: when its operations arrived (times.h); may be empty

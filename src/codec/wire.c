@@ -392,7 +392,7 @@ static const struct layout layouts[] = {
     {WIRE_ACK,
      3,
      {FIELD(room, pack_kind_u32), FIELD(level, pack_kind_u32), FIELD(number, pack_kind_u32)}},
-    {WIRE_POINT,
+    {WIRE_SYNC_POINT,
      5,
      {FIELD(room, pack_kind_u32), FIELD(vector, pack_kind_bin), FIELD(digest, wire_kind_digest),
       FIELD(receipt, wire_kind_bin_or_nil), FIELD(token, pack_kind_bin)}},

@@ -45,7 +45,7 @@ enum wire_type {
     WIRE_JOINED = 66,
     WIRE_NODE_DELTA = 67,
     WIRE_ACK = 68,
-    WIRE_POINT = 69,
+    WIRE_SYNC_POINT = 69,
     WIRE_NEW_EPOCH = 70,
     WIRE_ERROR = 71,
     WIRE_PONG = 72,
@@ -124,12 +124,12 @@ struct wire_message {
     bool has_state;            // PRESENCE
     bool all;                  // NODE_PRESENCE
     struct weft_epoch epoch;   // JOIN, ORPHANS, JOINED, NEW_EPOCH
-    struct weft_digest digest; // POINT
+    struct weft_digest digest; // SYNC_POINT
     struct wire_limits limits; // NODE_HELLO
     struct span name;          // HELLO client, NODE_HELLO node, JOIN and ORPHANS document
-    struct span vector;        // JOIN, SYNC, JOINED, POINT, NEW_EPOCH: version vector
-    struct span token;         // JOIN, JOINED, POINT
-    struct span receipt;       // POINT
+    struct span vector;        // JOIN, SYNC, JOINED, SYNC_POINT, NEW_EPOCH: version vector
+    struct span token;         // JOIN, JOINED, SYNC_POINT
+    struct span receipt;       // SYNC_POINT
     struct span reason;        // ERROR
     struct span detail;        // ERROR
     struct span secret;        // HELLO

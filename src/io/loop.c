@@ -107,7 +107,7 @@ void loop_step(struct loop *loop, const struct node_event *event)
     struct peer_message message;
     assert(!loop->stepping); // ports must not call the node
     if (event->kind == NODE_PEER_MESSAGE && peer_decode(&message, event->bytes) == WEFT_OK &&
-        message.type == PEER_FRESH)
+        message.type == PEER_ENTRIES)
         loop_note_editor(loop, LOOP_OTHER_NODES);
     loop->stepping = true;
     loop->stepped = true;

@@ -79,8 +79,8 @@ static void succeed(struct node *node)
     waiting_ack(node, sequence, batch->fenced);
     acks_flush(node); // now, because checkpointing and the edits that waited may take long
     request_batch_committed(node, sequence, batch->fenced);
-    gossip_fresh(node, &batch->fresh, urgent,
-                 !list_is_empty(&node->clients.awaiting) || node->requests.awaiting);
+    gossip_send_entries(node, &batch->own_entries, urgent,
+                        !list_is_empty(&node->clients.awaiting) || node->requests.awaiting);
     for (uint32_t i = 0; i < node->rooms.inflight.count; i++)
         checkpoint_room(node, node->rooms.inflight.items[i], false);
     stage_end(node);

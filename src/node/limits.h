@@ -69,7 +69,7 @@
 #define ROOM_REST_MS 2000U
 // If nothing of the new text arrives for this long, the room continues with what there is.
 #define ROOM_TEXT_MS 10000U
-#define ROOM_QUIET_MS 1000U    // without changes, then the room gets a POINT
+#define ROOM_QUIET_MS 1000U    // without changes, then the room gets a SYNC_POINT
 #define ROOM_RING_FRAMES 1024U // per room; more frames than this are small ones
 // A document is checkpointed when its uncheckpointed journal has at least this size, and half of
 // the size that checkpointing writes.
@@ -128,12 +128,12 @@
 #define MEMBERS_LOST_MS 60000U // without a connection
 #define HEARTBEAT_MS 1000U
 #define HEARTBEATS_MISSED_MAX 3U
-#define HEARTBEAT_HASTE_MS 50U      // between early heartbeats after a new connection
-#define SYNCED_MS 10U               // between SYNCED messages
-#define FRESH_BYTES_MAX (60U << 10) // of one bus message; larger entries are pulled
-#define FRESH_MESSAGES_MAX 8U       // per turn; the other nodes pull the rest
+#define HEARTBEAT_HASTE_MS 50U                // between early heartbeats after a new connection
+#define SYNCED_MS 10U                         // between SYNCED messages
+#define ENTRIES_MESSAGE_BYTES_MAX (60U << 10) // of one bus message; larger entries are pulled
+#define ENTRIES_MESSAGES_MAX 8U               // per turn; the other nodes pull the rest
 // Enough for all of those.
-#define OWN_ENTRIES_BYTES_RETAINED (2U * FRESH_MESSAGES_MAX * FRESH_BYTES_MAX)
+#define OWN_ENTRIES_BYTES_RETAINED (2U * ENTRIES_MESSAGES_MAX * ENTRIES_MESSAGE_BYTES_MAX)
 #define PULL_BYTES (256U << 10)  // entries in one page
 #define PULL_SCAN_ENTRIES 16384U // journal records read for one page
 // If documents use too much memory, a page ends after this many entries, and the next one is asked

@@ -77,8 +77,8 @@ struct node_metrics {
     uint64_t commits_failed;
     uint64_t committed_entries;
     uint64_t committed_bytes;
-    uint64_t gossip_fresh_sent;
-    uint64_t gossip_fresh_received;
+    uint64_t gossip_entries_sent;
+    uint64_t gossip_entries_received;
     uint64_t gossip_heartbeats_sent;
     uint64_t gossip_heartbeats_received;
     uint64_t gossip_synced_sent;

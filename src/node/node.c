@@ -248,7 +248,7 @@ bool node_drained(const struct node *node)
         return node->draining; // nothing more can reach the disk
     return node->draining && !node->storage.inflight && node->storage.gather.count == 0 &&
            node->storage.deferred.count == 0 && commit_is_idle(node) && journal_is_empty(node) &&
-           node->cluster.fresh.size == 0;
+           node->cluster.own_entries.size == 0;
 }
 
 const char *node_name(const struct node *node)

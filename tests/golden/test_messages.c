@@ -40,7 +40,7 @@ static const struct shape wire_shapes[] = {
     {WIRE_JOINED, "JOINED", "rmeV?Pq"},
     {WIRE_NODE_DELTA, "DELTA", "mD"},
     {WIRE_ACK, "ACK", "ml#"},
-    {WIRE_POINT, "SYNC_POINT", "mVgp?"},
+    {WIRE_SYNC_POINT, "SYNC_POINT", "mVgp?"},
     {WIRE_NEW_EPOCH, "EPOCH", "meV"},
     {WIRE_ERROR, "ERROR", "mr#kst"},
     {WIRE_PONG, "PONG", "n"},
@@ -245,7 +245,7 @@ Test(golden, messages_between_clients_and_nodes)
 // ------------------------------------------------------------------------------------------ nodes
 
 static const struct shape peer_shapes[] = {
-    {PEER_FRESH, "FRESH", "Swb"},
+    {PEER_ENTRIES, "ENTRIES", "Swb"},
     {PEER_HEARTBEAT, "HEARTBEAT", "Sfngpcmhdzv"},
     {PEER_SYNCED, "SYNCED", "ih"},
     {PEER_PRESENCE, "PRESENCE", "iDfP"},

@@ -209,7 +209,7 @@ static void on_ack(struct sim_room *room, const struct wire_message *message, ui
     }
 }
 
-/// At a POINT the replica holds all that the node held; equal versions are equal digests.
+/// At a SYNC_POINT the replica holds all that the node held; equal versions are equal digests.
 static void on_point(struct sim_room *room, const struct wire_message *message, uint64_t sent_us)
 {
     struct world *world = world_of(room);
@@ -219,7 +219,7 @@ static void on_point(struct sim_room *room, const struct wire_message *message, 
         set_buffer(room, &room->token_version, message->vector);
     struct span vector = span_of_buffer(&room->token_version);
     if (compare(room, span_of_buffer(&room->node_version), vector) > WEFT_ORDER_BEFORE)
-        world_fail(world, "client %u document %u: the version of a POINT went backwards",
+        world_fail(world, "client %u document %u: the version of a SYNC_POINT went backwards",
                    room->client->index, room->document);
     weft_buffer_init(&version, NULL);
     sim_room_version(room, &version);
@@ -234,7 +234,7 @@ static void on_point(struct sim_room *room, const struct wire_message *message, 
         return;
     }
     if (order == WEFT_ORDER_BEFORE || order == WEFT_ORDER_CONCURRENT)
-        world_fail(world, "client %u document %u: a POINT came before what it names",
+        world_fail(world, "client %u document %u: a SYNC_POINT came before what it names",
                    room->client->index, room->document);
     else if (equal != (order == WEFT_ORDER_EQUAL))
         world_fail(world, "client %u document %u: %s versions, %s digests", room->client->index,
@@ -382,7 +382,7 @@ void sim_room_message(struct sim_room *room, const struct wire_message *message,
         on_delta(room, message, sent_us);
     else if (message->type == WIRE_ACK)
         on_ack(room, message, sent_us);
-    else if (message->type == WIRE_POINT)
+    else if (message->type == WIRE_SYNC_POINT)
         on_point(room, message, sent_us);
     else if (message->type == WIRE_NEW_EPOCH)
         on_epoch(room, &message->epoch, message->vector);

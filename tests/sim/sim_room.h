@@ -58,7 +58,7 @@ struct sim_room {
     uint32_t number_of_room;
     uint32_t number;   // of the last DELTA
     uint64_t sent_end; // own seqs below this were sent on this connection
-    bool refused;      // a DELTA was refused: SYNC, then push what POINT's version lacks
+    bool refused;      // a DELTA was refused: SYNC, then push what SYNC_POINT's version lacks
     bool asked;        // that SYNC is under way
     uint64_t acked_end[LEDGER_LEVELS_MAX]; // by level, on this connection
     uint32_t acked_number[LEDGER_LEVELS_MAX];
@@ -70,9 +70,9 @@ struct sim_room {
     uint32_t sent_count;
     uint32_t sent_capacity;
     struct marker_list mirror;
-    struct weft_buffer node_version; // of the last JOINED or POINT on this connection
+    struct weft_buffer node_version; // of the last JOINED or SYNC_POINT on this connection
     struct weft_buffer token;
-    struct weft_buffer token_version; // what the node held at the POINT that the token is of
+    struct weft_buffer token_version; // what the node held at the SYNC_POINT that the token is of
     bool synced;                      // it may show so
     uint32_t epochs_lost;             // how often
     uint64_t shown_us;                // while applying: when what comes was sent; 0 for own edits

@@ -223,8 +223,9 @@ static void write_cluster(struct page *page, const struct admin_sample *sample)
     gauge(page, "weft_peer_lag_ops", node->lag_entries,
           "Journal entries that other nodes have and this node still has to fetch.");
     head(page, gossip, "counter", "Gossip messages.");
-    print(page, "%s{kind=\"fresh\",dir=\"out\"} %" PRIu64 "\n", gossip, node->gossip_fresh_sent);
-    print(page, "%s{kind=\"fresh\",dir=\"in\"} %" PRIu64 "\n", gossip, node->gossip_fresh_received);
+    print(page, "%s{kind=\"fresh\",dir=\"out\"} %" PRIu64 "\n", gossip, node->gossip_entries_sent);
+    print(page, "%s{kind=\"fresh\",dir=\"in\"} %" PRIu64 "\n", gossip,
+          node->gossip_entries_received);
     print(page, "%s{kind=\"heartbeat\",dir=\"out\"} %" PRIu64 "\n", gossip,
           node->gossip_heartbeats_sent);
     print(page, "%s{kind=\"heartbeat\",dir=\"in\"} %" PRIu64 "\n", gossip,

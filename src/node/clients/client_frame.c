@@ -162,7 +162,7 @@ static void welcome_back(struct node *node, struct client_id id,
                                        .presence = client_find(node, id)->who,
                                        .right = node->guard ? subscription->right : 0});
     client_send(node, id,
-                &(struct wire_message){.type = WIRE_POINT,
+                &(struct wire_message){.type = WIRE_SYNC_POINT,
                                        .room = subscription->room_number,
                                        .digest = *digest,
                                        .token = {token, sizeof(token)}});

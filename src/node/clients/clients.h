@@ -98,7 +98,7 @@ struct client_list {
 /// What to send to a client next.
 enum subscription_mode {
     SUBSCRIPTION_JOINING, // operations that it lacks, from a reader
-    SUBSCRIPTION_JOINED,  // a POINT: it has received everything it lacked
+    SUBSCRIPTION_JOINED,  // a SYNC_POINT: it has received everything it lacked
     SUBSCRIPTION_LIVE,    // the frame at its cursor in the ring
     SUBSCRIPTION_BEHIND,  // RESYNC: its cursor is no longer in the ring
     SUBSCRIPTION_LOST,    // nothing: RESYNC was sent, and its SYNC has not come yet

@@ -139,23 +139,23 @@ void fanout_tell_quiet(struct node *node)
         documents_remember(node, room->document);
         epoch_erase_copies(node, room); // including one that was being written
         catalog_update(node, room);
-        struct frame *point = room->subscription_count ? fanout_point(node, room) : NULL;
-        if (point)
-            push_frame(node, room, frame_retain(point));
+        struct frame *sync_point = room->subscription_count ? fanout_sync_point(node, room) : NULL;
+        if (sync_point)
+            push_frame(node, room, frame_retain(sync_point));
     }
 }
 
 // ------------------------------------------------------------------------------------------ points
 
-struct frame *fanout_point(struct node *node, struct room *room)
+struct frame *fanout_sync_point(struct node *node, struct room *room)
 {
     struct wire_message message;
     uint8_t token[TOKEN_BYTES];
     assert(room->doc && room_clean(room));
-    if (room->point)
-        return room->point;
+    if (room->sync_point)
+        return room->sync_point;
     memset(&message, 0, offsetof(struct wire_message, deltas));
-    message.type = WIRE_POINT;
+    message.type = WIRE_SYNC_POINT;
     message.room = room->number;
     node->version.size = 0;
     if (weft_doc_version(&node->version, room->doc) || weft_doc_digest(&message.digest, room->doc))
@@ -164,8 +164,8 @@ struct frame *fanout_point(struct node *node, struct room *room)
         message.vector = span_of_buffer(&node->version);
     room_token(node, room, &message.digest, token);
     message.token = (struct span){token, sizeof(token)};
-    room->point = frame_of(node, &message);
-    return room->point;
+    room->sync_point = frame_of(node, &message);
+    return room->sync_point;
 }
 
 // ------------------------------------------------------------------------------------------ epochs

@@ -8,10 +8,10 @@
 
 /// Packs deltas into frames and sends them.
 void fanout_flush(struct node *node, struct room *room, struct weft_buffer *deltas);
-/// Returns the POINT of the current state, borrowed. The room must be clean.
+/// Returns the SYNC_POINT of the current state, borrowed. The room must be clean.
 /// @return NULL if memory runs out.
-struct frame *fanout_point(struct node *node, struct room *room);
-/// Sends a POINT to the subscribers of rooms that have been quiet for a while.
+struct frame *fanout_sync_point(struct node *node, struct room *room);
+/// Sends a SYNC_POINT to the subscribers of rooms that have been quiet for a while.
 void fanout_tell_quiet(struct node *node);
 
 /// Tells the subscribers that the last epoch ended, and ends their subscriptions.

@@ -223,10 +223,10 @@ void subscription_flush(struct node *node, struct subscription *subscription)
     subscription_follow(node, subscription);
     if (subscription->mode == SUBSCRIPTION_JOINED && !client->blocked && room->doc &&
         room_clean(room) && room->unpublished.size == 0 && room->held.size == 0) {
-        struct frame *point = fanout_point(node, room);
-        if (point) {
+        struct frame *sync_point = fanout_sync_point(node, room);
+        if (sync_point) {
             subscription->mode = SUBSCRIPTION_LIVE;
-            client_push(node, subscription->slot, point);
+            client_push(node, subscription->slot, sync_point);
         }
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A subscription is one client in one room, from JOIN to LEAVE. Private to node/.
 //
-//   JOINING --all sent--> JOINED --POINT--> LIVE --too slow for the ring--> BEHIND --RESYNC--> LOST
+//   JOINING --all sent--> JOINED --SYNC_POINT--> LIVE --too slow for the ring--> BEHIND --RESYNC--> LOST
 //      ^                                                                                        |
 //      +----------------------------------------- SYNC -----------------------------------------+
 //
@@ -20,7 +20,7 @@ struct subscription *subscription_find(const struct client *client, uint32_t roo
 struct client_id subscription_client(const struct node *node,
                                      const struct subscription *subscription);
 
-/// Starts to send everything that `version` lacks, followed by a POINT.
+/// Starts to send everything that `version` lacks, followed by a SYNC_POINT.
 /// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status
 subscription_sync(struct node *node, struct subscription *subscription, struct span version);
@@ -28,7 +28,7 @@ subscription_sync(struct node *node, struct subscription *subscription, struct s
 /// disk.
 void subscription_lose(struct node *node, struct subscription *subscription);
 /// Sends everything that is due, as far as the client accepts it: RESYNC, acks, missing operations,
-/// frames, POINT.
+/// frames, SYNC_POINT.
 void subscription_flush(struct node *node, struct subscription *subscription);
 /// Sends the next frames of the ring to a subscriber that follows them.
 void subscription_follow(struct node *node, struct subscription *subscription);

@@ -169,9 +169,9 @@ struct cluster {
     uint32_t seed_capacity;
     uint64_t seeds_ms; // when they were last dialed
 
-    struct weft_buffer fresh; // own entries to broadcast: u32 size, journal value, ...
-    uint64_t fresh_ms;        // when some were last sent
-    uint64_t beat_ms;         // last heartbeat sent
+    struct weft_buffer own_entries; // own entries to broadcast: u32 size, journal value, ...
+    uint64_t entries_sent_ms;       // when some were last sent
+    uint64_t beat_ms;               // last heartbeat sent
     bool beat_soon;
     bool synced_due;      // somebody waits to hear what is on this disk
     uint64_t synced_ms;   // last SYNCED sent

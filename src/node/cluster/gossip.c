@@ -44,22 +44,22 @@ static size_t measure(const struct weft_buffer *entries, size_t at, uint32_t *co
     while (at < entries->size) {
         size_t next = at;
         size_t size = span_next(entries, &next).size;
-        if (bytes + size > FRESH_BYTES_MAX && *count_out > 0)
+        if (bytes + size > ENTRIES_MESSAGE_BYTES_MAX && *count_out > 0)
             break;
         bytes += size;
         ++*count_out;
         at = next;
-        if (bytes > FRESH_BYTES_MAX)
+        if (bytes > ENTRIES_MESSAGE_BYTES_MAX)
             break; // a single large entry
     }
     return at;
 }
 
-static bool send_fresh(struct node *node, const struct weft_buffer *entries, size_t at,
-                       uint32_t count, bool wants_synced)
+static bool send_entries(struct node *node, const struct weft_buffer *entries, size_t at,
+                         uint32_t count, bool wants_synced)
 {
     struct peer_message message = {
-        .type = PEER_FRESH, .self = self_of(node), .wants_synced = wants_synced};
+        .type = PEER_ENTRIES, .self = self_of(node), .wants_synced = wants_synced};
     struct pack_writer writer = node_begin_message(node, &message);
     pack_array(&writer, count);
     for (uint32_t i = 0; i < count; i++)
@@ -69,31 +69,31 @@ static bool send_fresh(struct node *node, const struct weft_buffer *entries, siz
 
 static void send_waiting(struct node *node, bool wants_synced)
 {
-    struct weft_buffer *entries = &node->cluster.fresh;
+    struct weft_buffer *entries = &node->cluster.own_entries;
     size_t at = 0;
-    for (uint32_t i = 0; i < FRESH_MESSAGES_MAX && at < entries->size; i++) {
+    for (uint32_t i = 0; i < ENTRIES_MESSAGES_MAX && at < entries->size; i++) {
         uint32_t count;
         size_t end = measure(entries, at, &count);
-        if (end - at <= FRESH_BYTES_MAX + 4096 &&
-            send_fresh(node, entries, at, count, wants_synced))
-            node->metrics.gossip_fresh_sent++;
+        if (end - at <= ENTRIES_MESSAGE_BYTES_MAX + 4096 &&
+            send_entries(node, entries, at, count, wants_synced))
+            node->metrics.gossip_entries_sent++;
         at = end;
     }
     entries->size = 0;
-    node->cluster.fresh_ms = node->now_ms;
+    node->cluster.entries_sent_ms = node->now_ms;
 }
 
 void gossip_flush(struct node *node, bool now)
 {
-    if (node->cluster.fresh.size > 0 &&
-        (now || node->now_ms - node->cluster.fresh_ms >= FOREIGN_MS))
+    if (node->cluster.own_entries.size > 0 &&
+        (now || node->now_ms - node->cluster.entries_sent_ms >= FOREIGN_MS))
         send_waiting(node, false);
 }
 
-void gossip_fresh(struct node *node, const struct weft_buffer *entries, bool urgent,
-                  bool wants_synced)
+void gossip_send_entries(struct node *node, const struct weft_buffer *entries, bool urgent,
+                         bool wants_synced)
 {
-    struct weft_buffer *waiting = &node->cluster.fresh;
+    struct weft_buffer *waiting = &node->cluster.own_entries;
     if (!members_any(node))
         return;
     if (waiting->size + entries->size > OWN_ENTRIES_BYTES_RETAINED)
@@ -108,12 +108,12 @@ void gossip_fresh(struct node *node, const struct weft_buffer *entries, bool urg
 
 void gossip_init(struct node *node)
 {
-    weft_buffer_init(&node->cluster.fresh, &node->allocator);
+    weft_buffer_init(&node->cluster.own_entries, &node->allocator);
 }
 
 void gossip_finish(struct node *node)
 {
-    weft_buffer_finish(&node->cluster.fresh);
+    weft_buffer_finish(&node->cluster.own_entries);
 }
 
 static void put_members(struct node *node, struct pack_writer *writer)
@@ -180,12 +180,12 @@ void gossip_synced(struct node *node)
 
 // --------------------------------------------------------------------------------------- receiving
 
-static void take_fresh(struct node *node, const struct peer_message *message)
+static void receive_entries(struct node *node, const struct peer_message *message)
 {
     struct peer_list entries = message->entries;
     struct member *member = members_find(node, message->self.incarnation);
     struct span value;
-    node->metrics.gossip_fresh_received++;
+    node->metrics.gossip_entries_received++;
     node->cluster.synced_due |= message->wants_synced;
     while (peer_next_bytes(&value, &entries)) {
         enum edit_admission admission = edit_admit(node, &message->self, value);
@@ -270,8 +270,8 @@ bool gossip_message(struct node *node, struct pipe_id pipe, struct span bytes,
         return false; // a seed is this node's own address
     }
     switch (message.type) {
-    case PEER_FRESH:
-        take_fresh(node, &message);
+    case PEER_ENTRIES:
+        receive_entries(node, &message);
         break;
     case PEER_HEARTBEAT:
         take_heartbeat(node, &message);

@@ -98,8 +98,8 @@ static struct weft_doc *release_document(struct node *node, struct room *room)
     struct weft_doc *doc = room->doc;
     while (room->readers)
         room_read_end(room->readers);
-    frame_release(room->point);
-    room->point = NULL;
+    frame_release(room->sync_point);
+    room->sync_point = NULL;
     room->patches.size = 0;
     room->patches_lost = !list_is_empty(&room->watchers);
     if (room->epoch_notice) {
@@ -337,8 +337,8 @@ void room_finish_all(struct node *node)
 
 void room_changed(struct node *node, struct room *room)
 {
-    frame_release(room->point);
-    room->point = NULL;
+    frame_release(room->sync_point);
+    room->sync_point = NULL;
     room->changed_ms = node->now_ms;
     list_remove(&node->rooms.quiet, &room->quiet);
     list_append(&node->rooms.quiet, &room->quiet);

@@ -39,7 +39,7 @@ void room_init_all(struct node *node);
 /// Evicts all rooms that can be evicted and frees the others, at the end of the node.
 void room_finish_all(struct node *node);
 
-/// Notes that the document changed: its POINT is outdated, and the wait for quiet starts over.
+/// Notes that the document changed: its SYNC_POINT is outdated, and the wait for quiet starts over.
 void room_changed(struct node *node, struct room *room);
 /// Takes the next room without recent changes from the list of changed ones. It returns to the list
 /// if some of its edits are not on disk.

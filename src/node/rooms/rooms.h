@@ -112,9 +112,9 @@ struct room {
     struct subscription **subscriptions;
     uint32_t subscription_count;
     uint32_t subscription_capacity;
-    struct frame *point;    // the POINT of the current state; NULL: not created yet
-    bool epoch_notice;      // an epoch began, and subscribers of the old one must be notified
-    uint32_t number_before; // the number they know
+    struct frame *sync_point; // the SYNC_POINT of the current state; NULL: not created yet
+    bool epoch_notice;        // an epoch began, and subscribers of the old one must be notified
+    uint32_t number_before;   // the number they know
     struct weft_epoch epoch_before;
     struct weft_doc *former;      // what they are still in; NULL: notify them at once (renewal.h)
     struct weft_buffer next_from; // the version whose text the new epoch began with

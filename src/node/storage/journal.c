@@ -14,7 +14,7 @@
 void journal_init(struct node *node)
 {
     for (int i = 0; i < 2; i++)
-        weft_buffer_init(&node->storage.batches[i].fresh, &node->allocator);
+        weft_buffer_init(&node->storage.batches[i].own_entries, &node->allocator);
     node->storage.pending = &node->storage.batches[0];
     queue_init(&node->storage.gather, &node->allocator);
     queue_init(&node->storage.deferred, &node->allocator);
@@ -34,7 +34,7 @@ void journal_finish(struct node *node)
         struct batch *batch = &node->storage.batches[i];
         node_free(node, batch->feeds, batch->feed_capacity * sizeof(*batch->feeds));
         node_free(node, batch->pruned, batch->pruned_capacity * sizeof(struct document *));
-        weft_buffer_finish(&batch->fresh);
+        weft_buffer_finish(&batch->own_entries);
     }
     queue_finish(&node->storage.gather);
     queue_finish(&node->storage.deferred);
@@ -141,17 +141,17 @@ enum weft_status journal_put_own(struct node *node, struct document *document, s
                                  uint64_t *number_out)
 {
     struct batch *batch = node->storage.pending;
-    struct weft_buffer *fresh = &batch->fresh;
+    struct weft_buffer *own_entries = &batch->own_entries;
     struct feed *own = feeds_own(node);
     uint32_t size = (uint32_t)value.size;
-    bool sent = fresh->size < OWN_ENTRIES_BYTES_RETAINED; // the other nodes pull the rest
-    if ((sent && weft_buffer_reserve(fresh, sizeof(size) + size)) ||
+    bool sent = own_entries->size < OWN_ENTRIES_BYTES_RETAINED; // the other nodes pull the rest
+    if ((sent && weft_buffer_reserve(own_entries, sizeof(size) + size)) ||
         journal_put(node, document, value, number_out))
         return WEFT_NO_MEMORY;
     if (sent) {
-        memcpy(fresh->data + fresh->size, &size, sizeof(size));
-        memcpy(fresh->data + fresh->size + sizeof(size), value.data, size);
-        fresh->size += sizeof(size) + size;
+        memcpy(own_entries->data + own_entries->size, &size, sizeof(size));
+        memcpy(own_entries->data + own_entries->size + sizeof(size), value.data, size);
+        own_entries->size += sizeof(size) + size;
     }
     feeds_advance(node, own, *number_out);
     batch->own_sequence = own->prefix;

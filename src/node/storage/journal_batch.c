@@ -89,7 +89,7 @@ static void clear(struct node *node, struct batch *batch)
     batch->pruned_count = 0;
     batch->pruned_bytes = 0;
     batch->pruned_entries = 0;
-    batch->fresh.size = 0;
+    batch->own_entries.size = 0;
     batch->failed = false;
     batch->fenced = false;
 }

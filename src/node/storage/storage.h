@@ -107,8 +107,8 @@ struct batch {
     uint32_t pruned_capacity;
     uint64_t pruned_bytes;
     uint32_t pruned_entries;
-    struct weft_buffer fresh; // own entries to broadcast: u32 size, journal value, ...
-    bool failed;              // staging failed, so its commit must fail too
+    struct weft_buffer own_entries; // own entries to broadcast: u32 size, journal value, ...
+    bool failed;                    // staging failed, so its commit must fail too
     bool fenced; // some entries are from a fenced incarnation and have no current sequence
 };
 

@@ -127,7 +127,7 @@ const struct wire_message *rig_sign_in(struct rig *rig, uint32_t slot, const cha
 void rig_greet(struct rig *rig, uint32_t slot, uint32_t replicas);
 /// Its socket takes frames again.
 void rig_unblock(struct rig *rig, uint32_t slot);
-/// Joins, holding nothing, and takes all up to the POINT.
+/// Joins, holding nothing, and takes all up to the SYNC_POINT.
 /// @return The room's number.
 uint32_t rig_join(struct rig *rig, uint32_t slot, const char *name);
 /// The next frame that the client got, whatever it is; fails when there is none.

@@ -93,7 +93,7 @@ uint32_t rig_join(struct rig *rig, uint32_t slot, const char *name)
     const struct wire_message *joined = rig_find(rig, slot, WIRE_JOINED);
     cr_assert_not_null(joined);
     uint32_t room = joined->room;
-    cr_assert_not_null(rig_find(rig, slot, WIRE_POINT));
+    cr_assert_not_null(rig_find(rig, slot, WIRE_SYNC_POINT));
     return room;
 }
 

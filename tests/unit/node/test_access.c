@@ -84,7 +84,7 @@ Test(access, a_correct_resume_token_does_not_open_a_forbidden_document)
     cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
     rig_sign_in(rig, 0, "ada read:notes");
     join(rig, 0, document);
-    struct span given = rig_find(rig, 0, WIRE_POINT)->token;
+    struct span given = rig_find(rig, 0, WIRE_SYNC_POINT)->token;
     cr_assert(given.size > 0 && given.size <= sizeof token);
     message.has_epoch = true;
     message.token = (struct span){memcpy(token, given.data, given.size), given.size};

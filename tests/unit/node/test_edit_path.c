@@ -46,7 +46,7 @@ static void add_sent(void)
         add("", line);
     }
     for (; bus_seen < traced->bus.count; bus_seen++)
-        add("", "-> the other nodes: FRESH");
+        add("", "-> the other nodes: ENTRIES");
 }
 
 static void enter(const char *floor, const char *function)
@@ -94,7 +94,7 @@ TRACED_VOID("clients", fanout_flush,
             (node, room, deltas))
 TRACED_VOID("clients", waiting_ack, (struct node * node, uint64_t sequence, bool fenced),
             (node, sequence, fenced))
-TRACED_VOID("cluster", gossip_fresh,
+TRACED_VOID("cluster", gossip_send_entries,
             (struct node * node, const struct weft_buffer *entries, bool urgent, bool wants_synced),
             (node, entries, urgent, wants_synced))
 TRACED("cluster", bool, gossip_message,

@@ -206,7 +206,7 @@ Test(hostile, peer_messages, .timeout = 60)
     rig_wait(a, 1000);
     listen(&said, a);
     struct rig *c = rig_start("c", NULL, NULL);
-    for (enum peer_type type = PEER_FRESH; type <= PEER_SYNCED; type++) {
+    for (enum peer_type type = PEER_ENTRIES; type <= PEER_SYNCED; type++) {
         cr_assert_gt(said.bus[type].size, 0, "no message of type %d was said", type);
         struct span bytes = {said.bus[type].data, said.bus[type].size};
         mangle(bytes, give_message, c);
@@ -226,7 +226,7 @@ static void claim_epoch(struct rig *rig, uint64_t incarnation, uint64_t counter)
                                  .sequence = 1,
                                  .epoch = {.counter = counter},
                                  .document = rig_text(document)};
-    struct peer_message fresh = {.type = PEER_FRESH,
+    struct peer_message fresh = {.type = PEER_ENTRIES,
                                  .self = {.incarnation = incarnation, .prefix = 1}};
     struct weft_buffer value;
     struct weft_buffer bytes;

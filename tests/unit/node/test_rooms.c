@@ -150,9 +150,9 @@ Test(rooms, a_point_with_the_current_digest_follows_a_second_of_quiet)
     author_type(&author, rig, 0, room, "text");
     rig_settle(rig);
     rig_wait(rig, ROOM_QUIET_MS - 1);
-    cr_assert_null(rig_find(rig, 0, WIRE_POINT));
+    cr_assert_null(rig_find(rig, 0, WIRE_SYNC_POINT));
     rig_wait(rig, 1);
-    const struct wire_message *point = rig_find(rig, 0, WIRE_POINT);
+    const struct wire_message *point = rig_find(rig, 0, WIRE_SYNC_POINT);
     cr_assert_not_null(point);
     cr_assert_eq(weft_doc_digest(&digest, author.doc), WEFT_OK);
     cr_assert_eq(memcmp(&digest, &point->digest, sizeof(digest)), 0);
@@ -357,7 +357,7 @@ Test(rooms, rejoining_with_a_token_sends_no_version_however_many_agents_there_ar
                                     .delta_count = 1});
     rig_settle(rig);
     rig_wait(rig, ROOM_QUIET_MS);
-    const struct wire_message *point = rig_find(rig, 0, WIRE_POINT);
+    const struct wire_message *point = rig_find(rig, 0, WIRE_SYNC_POINT);
     cr_assert_not_null(point);
     cr_assert_gt(point->vector.size, 9 * AGENTS);
     uint8_t token[TOKEN_BYTES];
@@ -380,7 +380,7 @@ Test(rooms, rejoining_with_a_token_sends_no_version_however_many_agents_there_ar
     cr_assert_eq(joined->type, WIRE_JOINED);
     cr_assert(joined->vector.size == 0 && joined->token.size == sizeof(token));
     point = rig_take(rig, 1);
-    cr_assert_eq(point->type, WIRE_POINT);
+    cr_assert_eq(point->type, WIRE_SYNC_POINT);
     cr_assert(point->vector.size == 0 && point->token.size == sizeof(token) &&
               memcmp(&point->digest, &digest, sizeof(digest)) == 0);
     cr_assert_eq(untaken(rig, 1), 0);
@@ -393,7 +393,7 @@ Test(rooms, rejoining_with_a_token_sends_no_version_however_many_agents_there_ar
     rig_wait(rig, ROOM_QUIET_MS);
     cr_assert_eq(rig_take(rig, 1)->type, WIRE_NODE_DELTA);
     point = rig_take(rig, 1);
-    cr_assert(point->type == WIRE_POINT && point->vector.size > 9 * AGENTS);
+    cr_assert(point->type == WIRE_SYNC_POINT && point->vector.size > 9 * AGENTS);
     rig_greet(rig, 2, 0); // the token is of the past now, and says nothing
     rig_send(rig, 2, &join);
     rig_settle(rig);
