@@ -35,7 +35,7 @@ struct loop_delays {
 
 /// Somebody who edited.
 struct loop_editor {
-    uint32_t who; // the number of an owner (clients/owners.h), or LOOP_OTHER_NODES; 0: nobody
+    uint32_t who; // the number of an owner (clients/quota.h), or LOOP_OTHER_NODES; 0: nobody
     uint64_t at_ms;
 };
 

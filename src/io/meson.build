@@ -16,7 +16,7 @@ io_sources = files(
   'clients/accept_queue.c',
   'clients/leave.c',
   'clients/listener.c',
-  'clients/owners.c',
+  'clients/quota.c',
   'clients/client_ip.c',
   'clients/ready.c',
   'clients/share.c',

@@ -7,7 +7,7 @@
 
 #define MS UINT64_C(1000000)
 
-#define TURN_NS (10 * MS)       // of work, before anybody rests
+#define TURN_NS (10 * MS)       // of work, before anybody is throttled
 #define TURN_SHARED_NS (1 * MS) // the same while others edit
 #define WORK_BYTE_NS 50U        // a message may be handled later, so its size counts as work
 
@@ -16,8 +16,8 @@
 #define STALL_UNIT_NS (MS / 20) // so a request of 5 ms is a burden of 200 ms
 #define BURDEN_BYTE_NS 1000U
 #define BURDEN_RUN_NS 30000U
-#define BURDEN_FREE_NS (1000 * MS) // a large paste or download now and then costs no rest
-#define REST_NS_MAX (1000 * MS)    // others may share the address
+#define BURDEN_FREE_NS (1000 * MS)  // a large paste or download now and then costs no rest
+#define THROTTLE_NS_MAX (1000 * MS) // others may share the address
 
 static uint64_t least(uint64_t a, uint64_t b)
 {
@@ -64,23 +64,23 @@ struct cost budget_measure_message(struct loop *loop, const struct owner *owner,
 /// would stop the typing of everybody at that address.
 static uint64_t burden_of(const struct cost *cost)
 {
-    uint64_t long_ns = cost->is_request ? least(cost->spent_ns, REST_NS_MAX) : 0;
+    uint64_t long_ns = cost->is_request ? least(cost->spent_ns, THROTTLE_NS_MAX) : 0;
     uint64_t more_runs = cost->edit_runs - least(cost->edit_runs, 1);
     return (long_ns - least(long_ns, STALL_NS)) * long_ns / STALL_UNIT_NS +
            cost->edit_bytes * BURDEN_BYTE_NS + more_runs * BURDEN_RUN_NS;
 }
 
 bool budget_charge(struct budget *budget, struct owner *owner, struct cost cost,
-                   uint64_t *rest_ms_out)
+                   uint64_t *throttle_ms_out)
 {
     uint64_t passed_ns = cost.turn_ns - budget->turn_ns;
     uint64_t work_ns = cost.spent_ns + cost.bytes * WORK_BYTE_NS;
-    uint64_t burden_ns = cost.others_edit ? least(burden_of(&cost), REST_NS_MAX) : 0;
+    uint64_t burden_ns = cost.others_edit ? least(burden_of(&cost), THROTTLE_NS_MAX) : 0;
     budget->turn_ns = cost.turn_ns;
     budget->work_ns += work_ns - least(passed_ns, budget->work_ns);
-    budget->work_ns = least(budget->work_ns, REST_NS_MAX);
+    budget->work_ns = least(budget->work_ns, THROTTLE_NS_MAX);
     budget->burden_ns += burden_ns - least(passed_ns, budget->burden_ns);
-    budget->burden_ns = least(budget->burden_ns, BURDEN_FREE_NS + REST_NS_MAX);
+    budget->burden_ns = least(budget->burden_ns, BURDEN_FREE_NS + THROTTLE_NS_MAX);
     owner->spent_ns += work_ns + burden_ns;
     if (owner->spent_ns > budget->most_ns)
         budget->most_ns = owner->spent_ns;
@@ -88,24 +88,24 @@ bool budget_charge(struct budget *budget, struct owner *owner, struct cost cost,
         return false;
 
     if (budget->burden_ns > BURDEN_FREE_NS)
-        *rest_ms_out = (budget->burden_ns - BURDEN_FREE_NS + MS - 1) / MS;
+        *throttle_ms_out = (budget->burden_ns - BURDEN_FREE_NS + MS - 1) / MS;
     else if (budget->work_ns >= (cost.others_edit ? TURN_SHARED_NS : TURN_NS))
-        *rest_ms_out = budget->work_ns > 2 * TURN_NS ? budget->work_ns / MS : 0;
+        *throttle_ms_out = budget->work_ns > 2 * TURN_NS ? budget->work_ns / MS : 0;
     else
         return false;
     owner->paused = true;
     return true;
 }
 
-void budget_rest(uv_timer_t *timer, uv_timer_cb end, uint64_t rest_ms)
+void budget_throttle(uv_timer_t *timer, uv_timer_cb end, uint64_t throttle_ms)
 {
     if (!uv_is_active((uv_handle_t *)timer)) // or one owner after the other could prolong it
-        uv_timer_start(timer, end, rest_ms, 0);
+        uv_timer_start(timer, end, throttle_ms, 0);
 }
 
-void budget_forget(struct budget *budget, struct owners *owners)
+void budget_forget(struct budget *budget, struct quota *quota)
 {
     budget->most_ns /= 2;
-    for (uint32_t i = 0; i < OWNERS_MAX; i++)
-        owners->owners[i].spent_ns /= 2;
+    for (uint32_t i = 0; i < QUOTA_OWNERS_MAX; i++)
+        quota->by_hash[i].spent_ns /= 2;
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
-// Shares the node's time among the owners of connections (owners.h).
+// Shares the node's time among the owners of connections (quota.h).
 //
 // Each message adds to two sums, which both shrink as time passes. While one is too high, the
-// owners that used the most recently (within a factor of two) rest, and everybody else goes on.
+// owners that used the most recently (within a factor of two) are throttled, and everybody else
+// goes on.
 //
 //   work     the processor time of messages. Keeps turns short, so that others get theirs.
 //   burden   what short turns do not protect others from: requests that take long, and large edits,
@@ -10,11 +11,11 @@
 //
 // So an owner with many cheap messages, such as an office, gets all the time that others leave.
 // See docs/decisions/0027-expensive-work-yields-to-typing.md. May include: io/loop.h,
-// io/clients/owners.h.
+// io/clients/quota.h.
 #ifndef WEFT_IO_CLIENTS_BUDGET_H
 #define WEFT_IO_CLIENTS_BUDGET_H
 
-#include "io/clients/owners.h"
+#include "io/clients/quota.h"
 #include "io/loop.h"
 
 /// All zero at first.
@@ -44,14 +45,14 @@ struct cost budget_measure_request(struct loop *loop, const struct owner *owner,
 struct cost budget_measure_message(struct loop *loop, const struct owner *owner, uint64_t began_ns,
                                    struct span bytes);
 /// Counts a cost.
-/// @param rest_ms_out How long the owner has to rest, from the start of this turn; 0: until the
-/// next turn.
-/// @return whether its rest begins now; it is `paused` then.
+/// @param throttle_ms_out How long the owner is throttled, from the start of this turn; 0: until
+/// the next turn.
+/// @return whether it is throttled from now on; it is `paused` then.
 bool budget_charge(struct budget *budget, struct owner *owner, struct cost cost,
-                   uint64_t *rest_ms_out);
-/// Starts the timer that ends the rest of all owners, unless it is running already.
-void budget_rest(uv_timer_t *timer, uv_timer_cb end, uint64_t rest_ms);
+                   uint64_t *throttle_ms_out);
+/// Starts the timer that ends the throttling of all owners, unless it is running already.
+void budget_throttle(uv_timer_t *timer, uv_timer_cb end, uint64_t throttle_ms);
 /// Forgets half of the time that each owner has used. Call it once or twice a second.
-void budget_forget(struct budget *budget, struct owners *owners);
+void budget_forget(struct budget *budget, struct quota *quota);
 
 #endif

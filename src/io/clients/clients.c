@@ -46,8 +46,8 @@ enum weft_status clients_open(struct clients **clients_out, const struct clients
     clients->config = *config;
     // HTTP needs some connections, too, unless others handle it.
     uint32_t most = config->connections_max - config->connections_max / (config->http ? 8 : 64);
-    owners_init(&clients->places, config->clients_max < most ? config->clients_max : most);
-    owners_init(&clients->partials, CLIENTS_PARTIAL_BYTES_MAX);
+    quota_init(&clients->places, config->clients_max < most ? config->clients_max : most);
+    quota_init(&clients->partials, CLIENTS_PARTIAL_BYTES_MAX);
     struct listener_config listener = {.loop = config->loop,
                                        .listen = config->listen,
                                        .tls = config->tls,

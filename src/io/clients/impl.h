@@ -13,7 +13,7 @@
 #include "io/clients/budget.h"
 #include "io/clients/clients.h"
 #include "io/clients/listener.h"
-#include "io/clients/owners.h"
+#include "io/clients/quota.h"
 
 #define CLIENTS_NO_SLOT UINT32_MAX
 #define WEBSOCKET_KEY_DIGITS 24 // base64 of 16 bytes
@@ -24,10 +24,10 @@ struct ws_conn {
     uint8_t *partial; // the beginning of an incomplete message
     uint32_t partial_size;
     uint32_t partial_capacity;
-    struct holding holding; // in clients->partials
-    struct holding place;   // in clients->places
-    uint32_t slot;          // CLIENTS_NO_SLOT: unknown to the node
-    bool open;              // between ESTABLISHED and CLOSED
+    struct usage usage;    // in clients->partials
+    struct usage place;    // in clients->places
+    uint32_t slot;         // CLIENTS_NO_SLOT: unknown to the node
+    bool open;             // between ESTABLISHED and CLOSED
     bool ending;           // a close frame was sent or received, so nothing more is sent either way
     bool shut;             // our side of the connection is closed
     bool blocked;          // the node was told that it can take no more
@@ -101,10 +101,10 @@ struct clients {
     struct accept_queue accept_queue;
     struct ready ready;
     struct budget budget;
-    uint64_t charged_ns;    // the connection being served has been charged up to this time
-    uv_timer_t resume;      // active while addresses are paused
-    struct owners places;   // WebSocket connections that the node knows
-    struct owners partials; // bytes of messages that arrived in part
+    uint64_t charged_ns;   // the connection being served has been charged up to this time
+    uv_timer_t resume;     // active while addresses are paused
+    struct quota places;   // WebSocket connections that the node knows
+    struct quota partials; // bytes of messages that arrived in part
     struct clients_counts counts;
     uint32_t wsis; // known to lws, including closing ones
     uv_timer_t scan;

@@ -44,7 +44,7 @@ static void cut(struct ws_conn *conn)
 
 static void drop_partial(struct clients *clients, struct ws_conn *conn)
 {
-    owners_set(&clients->partials, &conn->holding, 0);
+    quota_set(&clients->partials, &conn->usage, 0);
     free(conn->partial);
     conn->partial = NULL;
     conn->partial_size = 0;
@@ -125,11 +125,11 @@ static void refuse_message(struct clients *clients, struct ws_conn *conn, enum w
 /// @return false if this one is among them.
 static bool hold_partial(struct clients *clients, struct ws_conn *conn, size_t capacity)
 {
-    struct holding *excess;
-    owners_set(&clients->partials, &conn->holding, capacity);
-    while ((excess = owners_excess(&clients->partials)) && excess != &conn->holding) {
+    struct usage *excess;
+    quota_set(&clients->partials, &conn->usage, capacity);
+    while ((excess = quota_excess(&clients->partials)) && excess != &conn->usage) {
         refuse_message(clients,
-                       (struct ws_conn *)((char *)excess - offsetof(struct ws_conn, holding)),
+                       (struct ws_conn *)((char *)excess - offsetof(struct ws_conn, usage)),
                        WIRE_TOO_MANY);
     }
     return !excess;
@@ -184,14 +184,14 @@ static void receive(struct clients *clients, struct ws_conn *conn, const uint8_t
     } else if (due > clients->config.frame_bytes_max) {
         refuse_message(clients, conn, WIRE_TOO_LARGE);
     } else if (conn->partial_size == 0 && lws_is_final_fragment(wsi)) {
-        owners_renew(&conn->place);
+        quota_renew(&conn->place);
         take_message(clients, conn, (struct span){bytes, size});
     } else if (!save_partial(clients, conn, bytes, size)) {
         refuse_message(clients, conn, WIRE_TOO_MANY);
     } else if (lws_is_final_fragment(wsi)) {
         uint8_t *partial = conn->partial;
         struct span message = {partial, conn->partial_size};
-        owners_set(&clients->partials, &conn->holding, 0);
+        quota_set(&clients->partials, &conn->usage, 0);
         conn->partial = NULL;
         conn->partial_size = 0;
         conn->partial_capacity = 0;
@@ -208,7 +208,7 @@ static void leave(struct clients *clients, struct ws_conn *conn)
     if (conn->slot == CLIENTS_NO_SLOT)
         return;
     struct client_slot *slot = &clients->slots[conn->slot];
-    owners_set(&clients->places, &conn->place, 0);
+    quota_set(&clients->places, &conn->place, 0);
     slot->conn = NULL;
     clients->counts.clients--;
     if (!clients->closed)
@@ -223,13 +223,13 @@ static void leave(struct clients *clients, struct ws_conn *conn)
 /// linger.
 static void take_place(struct clients *clients, struct ws_conn *conn)
 {
-    struct holding *excess;
-    owners_set(&clients->places, &conn->place, 1);
-    while ((excess = owners_excess(&clients->places))) {
+    struct usage *excess;
+    quota_set(&clients->places, &conn->place, 1);
+    while ((excess = quota_excess(&clients->places))) {
         struct ws_conn *other =
             (struct ws_conn *)((char *)excess - offsetof(struct ws_conn, place));
         hang_up(clients, other, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
-        owners_set(&clients->places, excess, 0);
+        quota_set(&clients->places, excess, 0);
         leave(clients, other);
     }
 }
@@ -240,15 +240,15 @@ static void established(struct clients *clients, struct ws_conn *conn, struct lw
     conn->open = true;
     conn->slot = CLIENTS_NO_SLOT;
     struct client_ip peer = client_ip_of(lws_get_socket_fd(wsi));
-    conn->holding.owner = owners_at(&clients->partials, &peer);
-    conn->place.owner = owners_at(&clients->places, &peer);
+    conn->usage.owner = quota_owner_of(&clients->partials, &peer);
+    conn->place.owner = quota_owner_of(&clients->places, &peer);
     take_place(clients, conn);
     if (!clients_ready_watch(clients, conn)) {
         begin_ending(clients, conn);
         cut(conn);
     }
     if (conn->ending || !clients_slot_take(clients, conn)) {
-        owners_set(&clients->places, &conn->place, 0);
+        quota_set(&clients->places, &conn->place, 0);
         hang_up(clients, conn, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
         return;
     }

@@ -91,7 +91,7 @@ static void leave(struct client_behind *client)
     uint32_t index = client->here.slot - edges->config.first_slot;
     client->left = true;
     edges_drop_waiting(client);
-    owners_set(&edges->places, &client->place, 0);
+    quota_set(&edges->places, &client->place, 0);
     edges->slots[index].client = NULL;
     edges->counts.clients--;
     edges_tell(client, NODE_CLIENT_CLOSED, (struct span){NULL, 0});
@@ -103,15 +103,15 @@ static void leave(struct client_behind *client)
 /// that has been silent for the longest time.
 static void take_place(struct edges *edges, struct client_behind *client)
 {
-    struct holding *excess;
-    client->place.owner = owners_at(&edges->places, &client->ip);
-    client->queued.owner = edges->queued.owners + (client->place.owner - edges->places.owners);
-    owners_set(&edges->places, &client->place, 1);
-    while ((excess = owners_excess(&edges->places))) {
+    struct usage *excess;
+    client->place.owner = quota_owner_of(&edges->places, &client->ip);
+    client->queued.owner = edges->queued.by_hash + (client->place.owner - edges->places.by_hash);
+    quota_set(&edges->places, &client->place, 1);
+    while ((excess = quota_excess(&edges->places))) {
         struct client_behind *other = CLIENT_OF(excess, place);
         edges_end(other, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
         if (other == client)
-            owners_set(&edges->places, excess, 0);
+            quota_set(&edges->places, excess, 0);
         else
             leave(other);
     }
@@ -142,7 +142,7 @@ static bool opened(struct edge *edge, const struct edge_message *message)
     take_place(edges, client);
     if (client->ending || !take_slot(edges, client)) {
         edges_end(client, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
-        owners_set(&edges->places, &client->place, 0);
+        quota_set(&edges->places, &client->place, 0);
         client->left = true;
         return true;
     }
@@ -284,8 +284,8 @@ enum weft_status edges_open(struct edges **edges_out, const struct edges_config 
         return WEFT_NO_MEMORY;
     }
     edges->config = *config;
-    owners_init(&edges->places, config->clients_max);
-    owners_init(&edges->queued, QUEUED_BYTES_MAX);
+    quota_init(&edges->places, config->clients_max);
+    quota_init(&edges->queued, QUEUED_BYTES_MAX);
     weft_buffer_init(&edges->settings, NULL);
     struct listener_config listener = {.loop = config->loop,
                                        .listen = EDGE_SOCKET,

@@ -27,8 +27,8 @@ struct client_behind {
     struct client_id id;   // as the edge knows it
     struct client_id here; // as the node knows it
     struct client_ip ip;
-    struct holding place;
-    struct holding queued;   // bytes of `waiting`
+    struct usage place;
+    struct usage queued;     // bytes of `waiting`
     struct waiting *waiting; // oldest first; only if its address has to wait
     struct waiting *last_waiting;
     bool blocked; // it reads slowly
@@ -38,8 +38,8 @@ struct client_behind {
 };
 
 /// Returns the client with a holding in its field `member`.
-#define CLIENT_OF(holding, member)                                                                 \
-    ((struct client_behind *)((char *)(holding)-offsetof(struct client_behind, member)))
+#define CLIENT_OF(usage, member)                                                                   \
+    ((struct client_behind *)((char *)(usage)-offsetof(struct client_behind, member)))
 
 /// A connected edge.
 struct edge {
@@ -63,8 +63,8 @@ struct edges {
     struct slot *slots;
     uint32_t slot_count;
     uint32_t first_free;
-    struct owners places;
-    struct owners queued; // bytes of messages that wait
+    struct quota places;
+    struct quota queued; // bytes of messages that wait
     struct budget budget;
     uv_timer_t resume; // active while some addresses wait
     struct edges_counts counts;

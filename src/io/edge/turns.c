@@ -17,9 +17,9 @@ static void handle(struct client_behind *client, struct span bytes)
     uint64_t began_ns = uv_hrtime();
     edges_tell(client, NODE_CLIENT_FRAME, bytes);
     struct cost cost = budget_measure_message(edges->config.loop, owner, began_ns, bytes);
-    uint64_t rest_ms;
-    if (budget_charge(&edges->budget, owner, cost, &rest_ms))
-        budget_rest(&edges->resume, edges_resume, 1 + rest_ms); // 0 ms would be this turn
+    uint64_t throttle_ms;
+    if (budget_charge(&edges->budget, owner, cost, &throttle_ms))
+        budget_throttle(&edges->resume, edges_resume, 1 + throttle_ms); // 0 ms would be this turn
 }
 
 static void pause_client(const struct client_behind *client, bool paused)
@@ -33,8 +33,8 @@ static void drop_first(struct client_behind *client)
 {
     struct waiting *first = client->waiting;
     client->waiting = first->next;
-    owners_set(&client->edge->edges->queued, &client->queued,
-               client->queued.amount - sizeof(*first) - first->size);
+    quota_set(&client->edge->edges->queued, &client->queued,
+              client->queued.amount - sizeof(*first) - first->size);
     free(first);
 }
 
@@ -47,8 +47,8 @@ void edges_drop_waiting(struct client_behind *client)
 /// Keeps a message until its address may go on. The edge sends only what it has read already.
 static void enqueue(struct client_behind *client, struct span bytes)
 {
-    struct owners *queued = &client->edge->edges->queued;
-    struct holding *excess;
+    struct quota *queued = &client->edge->edges->queued;
+    struct usage *excess;
     struct waiting *last = malloc(sizeof(*last) + bytes.size);
     if (!last) {
         edges_end(client, WIRE_INTERNAL, wire_code_reason(WIRE_INTERNAL));
@@ -64,8 +64,8 @@ static void enqueue(struct client_behind *client, struct span bytes)
         client->last_waiting->next = last;
     }
     client->last_waiting = last;
-    owners_set(queued, &client->queued, client->queued.amount + sizeof(*last) + bytes.size);
-    while ((excess = owners_excess(queued))) {
+    quota_set(queued, &client->queued, client->queued.amount + sizeof(*last) + bytes.size);
+    while ((excess = quota_excess(queued))) {
         struct client_behind *other = CLIENT_OF(excess, queued);
         edges_end(other, WIRE_TOO_MANY, wire_code_reason(WIRE_TOO_MANY));
         edges_drop_waiting(other);
@@ -76,17 +76,17 @@ static void enqueue(struct client_behind *client, struct span bytes)
 /// clients take turns.
 static void go_on(struct edges *edges, uint32_t index)
 {
-    struct owner *owner = &edges->places.owners[index];
-    struct holding *first;
+    struct owner *owner = &edges->places.by_hash[index];
+    struct usage *first;
     owner->paused = false;
-    while (!owner->paused && (first = owners_oldest(&edges->queued.owners[index]))) {
+    while (!owner->paused && (first = quota_oldest(&edges->queued.by_hash[index]))) {
         struct client_behind *client = CLIENT_OF(first, queued);
         if (!client->ending)
             handle(client, (struct span){client->waiting->bytes, client->waiting->size});
         drop_first(client);
         if (!client->waiting)
             pause_client(client, false);
-        owners_renew(&client->queued);
+        quota_renew(&client->queued);
     }
 }
 
@@ -94,14 +94,14 @@ void edges_resume(uv_timer_t *timer)
 {
     struct edges *edges = timer->data;
     edges->budget.work_ns = 0; // they have a share of their own, before anything new is read
-    for (uint32_t i = 0; i < OWNERS_MAX; i++)
-        if (edges->places.owners[i].paused)
+    for (uint32_t i = 0; i < QUOTA_OWNERS_MAX; i++)
+        if (edges->places.by_hash[i].paused)
             go_on(edges, i);
 }
 
 void edges_take_frame(struct client_behind *client, struct span bytes)
 {
-    owners_renew(&client->place);
+    quota_renew(&client->place);
     if (client->place.owner->paused)
         enqueue(client, bytes);
     else

@@ -69,8 +69,8 @@ struct http_connection {
     struct http_bytes body;
     struct http_bytes ahead; // received after this request
     size_t held_bytes;       // in these three, and in answers that the client has not read
-    struct holding place;    // in http->places
-    struct holding holding;  // in http->holdings: held_bytes, unless they are few
+    struct usage place;      // in http->places
+    struct usage usage;      // in http->holdings: held_bytes, unless they are few
     uv_shutdown_t shutdown;
 };
 
@@ -89,9 +89,9 @@ struct http {
     uint64_t spent_ns;    // time spent on requests in this iteration
     struct budget budget;
     struct http_counts counts;
-    struct owners places;   // connections, except closing ones
-    struct owners holdings; // bytes
-    struct http_queue queues[OWNERS_MAX];
+    struct quota places; // connections, except closing ones
+    struct quota usages; // bytes
+    struct http_queue queues[QUOTA_OWNERS_MAX];
     uv_timer_t scan;
     uv_timer_t rest;
     uv_idle_t resume;

@@ -90,25 +90,25 @@ void http_let_go(struct http_connection *connection, size_t size)
     http->counts.held_bytes -= size;
     connection->held_bytes -= size;
     if (connection->state != HTTP_CLOSING)
-        owners_set(&http->holdings, &connection->holding, countable(connection));
+        quota_set(&http->usages, &connection->usage, countable(connection));
 }
 
 bool http_hold(struct http_connection *connection, size_t size)
 {
     struct http *http = connection->http;
-    struct holding *excess;
+    struct usage *excess;
     if (connection->state == HTTP_CLOSING)
         return false;
     http->counts.held_bytes += size;
     connection->held_bytes += size;
-    owners_set(&http->holdings, &connection->holding, countable(connection));
-    while ((excess = owners_excess(&http->holdings))) {
-        if (excess == &connection->holding) {
+    quota_set(&http->usages, &connection->usage, countable(connection));
+    while ((excess = quota_excess(&http->usages))) {
+        if (excess == &connection->usage) {
             http_let_go(connection, size);
             return false;
         }
         http->counts.dropped++;
-        http_close(CONNECTION_OF(excess, holding));
+        http_close(CONNECTION_OF(excess, usage));
     }
     return true;
 }
@@ -185,8 +185,8 @@ void http_close(struct http_connection *connection)
             connection->responded = true; // nobody has seen its request
     }
     connection->state = HTTP_CLOSING;
-    owners_set(&connection->http->places, &connection->place, 0);
-    owners_set(&connection->http->holdings, &connection->holding, 0);
+    quota_set(&connection->http->places, &connection->place, 0);
+    quota_set(&connection->http->usages, &connection->usage, 0);
     uv_close((uv_handle_t *)&connection->tcp, connection_closed);
 }
 
@@ -244,8 +244,8 @@ void http_read_on(struct http_connection *connection)
 static void rested(uv_timer_t *timer)
 {
     struct http *http = timer->data;
-    for (uint32_t i = 0; i < OWNERS_MAX; i++)
-        http->places.owners[i].paused = false;
+    for (uint32_t i = 0; i < QUOTA_OWNERS_MAX; i++)
+        http->places.by_hash[i].paused = false;
     uv_idle_start(&http->resume, go_on);
 }
 
@@ -256,16 +256,16 @@ static void serve(struct http_connection *connection)
     struct owner *owner = connection->place.owner;
     struct span body = {connection->body.data, connection->body.size};
     uint64_t began_ns = uv_hrtime();
-    uint64_t rest_ms;
+    uint64_t throttle_ms;
     if (connection->state == HTTP_DOWNLOADING)
         http->config.writable(http->config.context, connection);
     else
         http->config.received(http->config.context, connection, &connection->head, body);
     struct cost cost = budget_measure_request(http->config.loop, owner, began_ns, body.size);
     http->spent_ns += uv_hrtime() - began_ns;
-    if (budget_charge(&http->budget, owner, cost, &rest_ms)) {
+    if (budget_charge(&http->budget, owner, cost, &throttle_ms)) {
         uv_update_time(&http->config.loop->uv); // after a long request, others get as much time
-        budget_rest(&http->rest, rested, rest_ms);
+        budget_throttle(&http->rest, rested, throttle_ms);
     }
 }
 
@@ -345,12 +345,12 @@ static void change_owner(struct http_connection *connection)
     (void)uv_fileno((const uv_handle_t *)&connection->tcp, &fd);
     if (!client_ip_read_forwarded(fd, connection->head.fields[HTTP_FORWARDED_FOR]))
         return;
-    owners_set(&http->places, &connection->place, 0);
-    owners_set(&http->holdings, &connection->holding, 0);
-    owners_find(&http->places, &connection->place, fd);
-    owners_find(&http->holdings, &connection->holding, fd);
-    owners_set(&http->places, &connection->place, 1);
-    owners_set(&http->holdings, &connection->holding, countable(connection));
+    quota_set(&http->places, &connection->place, 0);
+    quota_set(&http->usages, &connection->usage, 0);
+    quota_attach(&http->places, &connection->place, fd);
+    quota_attach(&http->usages, &connection->usage, fd);
+    quota_set(&http->places, &connection->place, 1);
+    quota_set(&http->usages, &connection->usage, countable(connection));
 }
 
 /// Handles a complete head: asks the owner, and prepares for a body.
@@ -482,7 +482,7 @@ void http_next_request(struct http_connection *connection)
     connection->in.size = 0;
     http_bytes_free(connection, &connection->body);
     connection->deadline_ms = loop_now_ms(http->config.loop) + HTTP_IDLE_MS;
-    owners_renew(&connection->place);
+    quota_renew(&connection->place);
     if (connection->ahead.size > 0) {
         if (!is_resuming(connection)) {
             list_append(&http->resuming, &connection->resume);
@@ -554,11 +554,11 @@ static void close_overdue(uv_timer_t *timer)
 static void take_place(struct http_connection *connection, int fd)
 {
     struct http *http = connection->http;
-    struct holding *excess;
-    owners_find(&http->places, &connection->place, fd);
-    owners_find(&http->holdings, &connection->holding, fd);
-    owners_set(&http->places, &connection->place, 1);
-    while ((excess = owners_excess(&http->places))) {
+    struct usage *excess;
+    quota_attach(&http->places, &connection->place, fd);
+    quota_attach(&http->usages, &connection->usage, fd);
+    quota_set(&http->places, &connection->place, 1);
+    while ((excess = quota_excess(&http->places))) {
         http->counts.dropped++;
         http_close(CONNECTION_OF(excess, place));
     }
@@ -608,8 +608,8 @@ enum weft_status http_create(struct http **http_out, const struct http_config *c
     if (!http)
         return WEFT_NO_MEMORY;
     http->config = *config;
-    owners_init(&http->places, config->connections_max);
-    owners_init(&http->holdings, config->held_bytes_max);
+    quota_init(&http->places, config->connections_max);
+    quota_init(&http->usages, config->held_bytes_max);
     uv_timer_init(&config->loop->uv, &http->scan);
     uv_timer_init(&config->loop->uv, &http->rest);
     uv_idle_init(&config->loop->uv, &http->resume);

@@ -96,7 +96,7 @@ void http_destroy(struct http *http);
 
 /// Takes a connected, non-blocking socket. If there are more than connections_max, the owner with
 /// the most connections loses the one that has been idle or incomplete for the longest time
-/// (io/clients/owners.h).
+/// (io/clients/quota.h).
 /// @param trusted It came through the control socket.
 void http_adopt(struct http *http, int fd, bool trusted);
 bool http_is_trusted(const struct http_connection *connection);

@@ -360,7 +360,7 @@ static void continue_download(struct http_connection *connection, struct span pi
     assert(piece.size <= connection->unsent);
     connection->unsent -= piece.size;
     connection->queue_seen = 0; // it has read the last piece
-    owners_renew(&connection->place);
+    quota_renew(&connection->place);
     write_all(connection, &buffer, 1, NULL);
     if (connection->state == HTTP_DOWNLOADING && is_drained(connection))
         http_enqueue(connection);
@@ -392,7 +392,7 @@ bool http_stream(struct http_connection *connection, struct span piece)
         connection->comment_ms = loop_now_ms(connection->http->config.loop) + HTTP_COMMENT_MS;
     }
     if (is_drained(connection))
-        owners_renew(&connection->place); // it reads, so it is useful
+        quota_renew(&connection->place); // it reads, so it is useful
     connection->blocked = connection->state != HTTP_STREAMING || !is_drained(connection);
     return !connection->blocked;
 }

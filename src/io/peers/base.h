@@ -28,7 +28,7 @@
 #define PEERS_PATIENCE_MS 4000
 /// Between attempts a dialer rests for a quarter of the time since the peer was lost, up to this. A
 /// network failure may last for hours, and all nodes should be connected soon afterwards.
-#define PEERS_REST_MS_MAX 5000
+#define PEERS_BACKOFF_MS_MAX 5000
 /// After this time a dialer tries only once before it rests, and all such dialers take turns. Even
 /// with hundreds of nodes that are gone for good, each is tried every few minutes.
 #define PEERS_LOST_MS 20000

@@ -91,10 +91,10 @@ void dialings_remove(struct dialings *dialings, struct span text)
 }
 
 /// Returns how long a dialer rests after it could not connect.
-static uint64_t rest_ms(const struct dialing *dialing, uint64_t now)
+static uint64_t backoff_ms(const struct dialing *dialing, uint64_t now)
 {
     uint64_t rest = (now - dialing->lost_ms) / 4;
-    return rest < PEERS_REST_MS_MAX ? rest : PEERS_REST_MS_MAX;
+    return rest < PEERS_BACKOFF_MS_MAX ? rest : PEERS_BACKOFF_MS_MAX;
 }
 
 void dialings_tick(struct dialings *dialings)
@@ -110,7 +110,7 @@ void dialings_tick(struct dialings *dialings)
         if (dialing->dialed && passed >= PEERS_PATIENCE_MS) {
             end_dialing(dialings, dialing);
             dialing->since_ms = now;
-        } else if (!dialing->dialed && passed >= rest_ms(dialing, now) &&
+        } else if (!dialing->dialed && passed >= backoff_ms(dialing, now) &&
                    (!is_long_lost(dialing, now) ||
                     now - dialings->lost_dialed_ms >= PEERS_LOST_PAUSE_MS)) {
             if (is_long_lost(dialing, now))

@@ -6,7 +6,7 @@
 //     | or plain HTTP  |               | a request      | or TLS_LINGER_MS after the node did
 //
 // Sockets are edge-triggered. Each call of tls_conn_work() continues until both directions are
-// blocked, or returns that there is more to do. May include: io/tls/, io/clients/owners.h, OpenSSL,
+// blocked, or returns that there is more to do. May include: io/tls/, io/clients/quota.h, OpenSSL,
 // POSIX.
 #ifndef WEFT_IO_TLS_CONN_H
 #define WEFT_IO_TLS_CONN_H
@@ -18,7 +18,7 @@
 #include <openssl/ssl.h>
 
 #include "base/list.h"
-#include "io/clients/owners.h"
+#include "io/clients/quota.h"
 #include "io/tls/tls.h"
 
 enum tls_conn_state { CONN_HELLO, CONN_HANDSHAKE, CONN_HEAD, CONN_OPEN, CONN_GONE };
@@ -39,7 +39,7 @@ struct tls_conn {
     int inner; // our end of the socket pair; -1 before it is handed over
     SSL *ssl;
     struct client_ip ip;
-    struct holding place; // among those that wait to be handed over
+    struct usage place;   // among those that wait to be handed over
     struct tls_rest up;   // to the node; before OPEN, the bytes to hand over
     struct tls_rest down; // to the peer
     bool peer_ended;      // sends no more; the node has been told

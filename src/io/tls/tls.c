@@ -26,7 +26,7 @@
 struct tls {
     struct tls_config config;
     struct tls_conn_owner owner; // with the current keys
-    struct owners waiting;       // connections that have not been handed over yet
+    struct quota waiting;        // connections that have not been handed over yet
     struct list all;             // connections, newest first
     struct tls_conn *again;      // have more to do, or are gone
     uint32_t count;
@@ -94,7 +94,7 @@ static bool watch(struct tls *tls, int fd, void *what)
 static bool hand_over(void *context, struct tls_conn *conn, int fd)
 {
     struct tls *tls = context;
-    owners_set(&tls->waiting, &conn->place, 0);
+    quota_set(&tls->waiting, &conn->place, 0);
     conn->end_ms = 0;
     bool ok = watch(tls, conn->inner, conn) && write(tls->queue[1], &fd, sizeof(fd)) == sizeof(fd);
     if (!ok)
@@ -129,7 +129,7 @@ static void cut(struct tls *tls, struct tls_conn *conn)
 static void forget(struct tls *tls, struct tls_conn *conn)
 {
     list_remove(&tls->all, &conn->all);
-    owners_set(&tls->waiting, &conn->place, 0);
+    quota_set(&tls->waiting, &conn->place, 0);
     tls_conn_finish(conn);
     free(conn);
     tls->count--;
@@ -156,13 +156,13 @@ static void work_again(struct tls *tls)
 /// loses the oldest one.
 static void begin_wait(struct tls *tls, struct tls_conn *conn)
 {
-    struct holding *excess;
-    conn->place.owner = owners_at(&tls->waiting, &conn->ip);
-    owners_set(&tls->waiting, &conn->place, 1);
-    while ((excess = owners_excess(&tls->waiting))) {
+    struct usage *excess;
+    conn->place.owner = quota_owner_of(&tls->waiting, &conn->ip);
+    quota_set(&tls->waiting, &conn->place, 1);
+    while ((excess = quota_excess(&tls->waiting))) {
         struct tls_conn *other =
             (struct tls_conn *)((char *)excess - offsetof(struct tls_conn, place));
-        owners_set(&tls->waiting, excess, 0);
+        quota_set(&tls->waiting, excess, 0);
         cut(tls, other);
     }
 }
@@ -283,7 +283,7 @@ enum weft_status tls_create(struct tls **tls_out, const struct tls_config *confi
     }
     tls->owner.hand_over = hand_over;
     tls->owner.context = tls;
-    owners_init(&tls->waiting, TLS_WAITING_MAX);
+    quota_init(&tls->waiting, TLS_WAITING_MAX);
     *tls_out = tls;
     return WEFT_OK;
 }

@@ -273,7 +273,7 @@ static void tell(struct node *node, struct room *room)
     for (uint32_t i = 0; i < room->subscription_count; i++)
         presence_flush(node, room->subscriptions[i]);
     room->presence.told = room->presence.changes;
-    room->presence.rests_ms =
+    room->presence.throttled_until_ms =
         node->now_ms + PRESENCE_MS + (node->clients.presence_sent - before) / PRESENCE_SENT_PER_MS;
     if (!presence_say(node, room))
         people_schedule(node, room); // later
@@ -305,7 +305,7 @@ void presence_turn(struct node *node)
         node->clients.presence_said_bytes = 0;
         for (struct room *room = NULL; room != last;) {
             room = next_room(node);
-            if (node->now_ms >= room->presence.rests_ms) {
+            if (node->now_ms >= room->presence.throttled_until_ms) {
                 tell(node, room);
                 room_settle(node, room);
             } else {

@@ -25,7 +25,7 @@ struct presence {
     uint64_t changes;   // so far
     uint64_t told;      // every active reader has been told up to this change
     uint64_t forgotten; // last change of people who left; clients behind it get the whole list
-    uint64_t rests_ms;  // no updates are sent before this time
+    uint64_t throttled_until_ms; // no updates are sent before this time
     // Other nodes.
     uint64_t elsewhere_ms; // when another node last said that it has clients here; 0: never
     uint64_t said;         // other nodes know the people connected here up to this change

@@ -13,10 +13,10 @@
 #define SECOND (1000 * MS)
 
 static struct budget budget;
-static struct owners owners;
+static struct quota quota;
 static uint64_t now_ns = SECOND;
-static struct owner *const heavy = &owners.owners[0];
-static struct owner *const light = &owners.owners[1];
+static struct owner *const heavy = &quota.by_hash[0];
+static struct owner *const light = &quota.by_hash[1];
 
 /// Sends the same message as often as the budget allows.
 /// @return How often in that time.
@@ -24,22 +24,22 @@ static uint64_t repeat(struct owner *owner, struct cost cost, uint64_t time_ns)
 {
     uint64_t count = 0;
     for (uint64_t end_ns = now_ns + time_ns; now_ns < end_ns; owner->paused = false) {
-        uint64_t rest_ms;
+        uint64_t throttle_ms;
         cost.turn_ns = now_ns;
         do {
             now_ns += cost.spent_ns;
             count++;
-        } while (!budget_charge(&budget, owner, cost, &rest_ms));
-        if (now_ns < cost.turn_ns + rest_ms * MS)
-            now_ns = cost.turn_ns + rest_ms * MS;
+        } while (!budget_charge(&budget, owner, cost, &throttle_ms));
+        if (now_ns < cost.turn_ns + throttle_ms * MS)
+            now_ns = cost.turn_ns + throttle_ms * MS;
     }
     return count;
 }
 
-static bool must_rest(struct owner *owner, struct cost cost, uint64_t *rest_ms_out)
+static bool must_rest(struct owner *owner, struct cost cost, uint64_t *throttle_ms_out)
 {
     cost.turn_ns = now_ns;
-    return budget_charge(&budget, owner, cost, rest_ms_out);
+    return budget_charge(&budget, owner, cost, throttle_ms_out);
 }
 
 Test(budget, an_office_can_type_30000_keys_a_second_while_others_edit)
@@ -76,11 +76,11 @@ Test(budget, large_edits_are_limited_by_bytes_and_by_runs_while_others_edit)
 
 Test(budget, one_large_download_costs_no_rest_beyond_its_turn)
 {
-    uint64_t rest_ms;
+    uint64_t throttle_ms;
     cr_assert(must_rest(heavy,
                         (struct cost){.spent_ns = 15 * MS, .is_request = true, .others_edit = true},
-                        &rest_ms));
-    cr_expect_eq(rest_ms, 0);
+                        &throttle_ms));
+    cr_expect_eq(throttle_ms, 0);
 }
 
 Test(budget, light_owners_never_rest_for_heavy_ones_and_no_rest_is_long)
@@ -88,15 +88,15 @@ Test(budget, light_owners_never_rest_for_heavy_ones_and_no_rest_is_long)
     struct cost key = {.spent_ns = 10 * US, .bytes = 25, .edit_bytes = 25, .others_edit = true};
     struct cost huge = {
         .spent_ns = 300 * MS, .bytes = 60000000, .edit_bytes = 60000000, .others_edit = true};
-    uint64_t rest_ms;
+    uint64_t throttle_ms;
     for (int i = 0; i < 5; i++, heavy->paused = false) {
-        cr_assert(must_rest(heavy, huge, &rest_ms));
-        cr_expect_leq(rest_ms, 1000);
-        cr_expect_not(must_rest(light, key, &rest_ms));
+        cr_assert(must_rest(heavy, huge, &throttle_ms));
+        cr_expect_leq(throttle_ms, 1000);
+        cr_expect_not(must_rest(light, key, &throttle_ms));
     }
     for (int i = 0; i < 30; i++, now_ns += SECOND)
-        budget_forget(&budget, &owners);
-    cr_expect_not(must_rest(heavy, key, &rest_ms));
+        budget_forget(&budget, &quota);
+    cr_expect_not(must_rest(heavy, key, &throttle_ms));
 }
 
 Test(budget, only_edits_of_another_owner_count_as_others_editing)
@@ -105,7 +105,7 @@ Test(budget, only_edits_of_another_owner_count_as_others_editing)
     struct weft_doc *doc;
     struct weft_buffer delta;
     struct weft_buffer edit;
-    owners_init(&owners, 1);
+    quota_init(&quota, 1);
     cr_assert(loop_init(&loop, NULL, NULL));
     cr_assert_eq(weft_doc_create(&doc, &(struct weft_doc_options){0}), WEFT_OK);
     cr_assert_eq(weft_doc_set_agent(doc, 7), WEFT_OK);
