@@ -45,11 +45,11 @@ static int resolve(struct sockaddr_in *address_out, const char *url)
     if (rest.size > 0 && rest.data[rest.size - 1] == '/')
         rest.size--;
     if (!ok || !address_parse(&address, rest, 9338))
-        return complain(EXIT_USAGE,
-                        "\"%s\" is not the URL of a node; it must look like http://HOST:PORT", url);
+        return print_error(
+            EXIT_USAGE, "\"%s\" is not the URL of a node; it must look like http://HOST:PORT", url);
     int code = getaddrinfo(address.host, NULL, &hints, &found);
     if (code != 0)
-        return complain(EXIT_UNREACHABLE, "%s: %s", address.host, gai_strerror(code));
+        return print_error(EXIT_UNREACHABLE, "%s: %s", address.host, gai_strerror(code));
     memcpy(address_out, found->ai_addr, sizeof(*address_out));
     address_out->sin_port = htons(address.port);
     freeaddrinfo(found);
@@ -89,11 +89,11 @@ static int run_scenarios(struct scenarios *scenarios, const struct arguments *ar
 {
     for (int i = 0; i < arguments->positional_count; i++)
         if (!find_scenario(arguments_word(arguments, i)))
-            return complain(EXIT_USAGE, "there is no scenario \"%s\"; see --help",
-                            arguments_word(arguments, i));
+            return print_error(EXIT_USAGE, "there is no scenario \"%s\"; see --help",
+                               arguments_word(arguments, i));
     const char *error = server_place_open(&scenarios->place, arguments_value(arguments, "peers"));
     if (error)
-        return complain(EXIT_REFUSED, "%s: %s", scenarios->place.data, error);
+        return print_error(EXIT_REFUSED, "%s: %s", scenarios->place.data, error);
     for (int i = 0; i < arguments->positional_count; i++)
         scenario_run(scenarios, find_scenario(arguments_word(arguments, i)));
     for (int i = 0; arguments->positional_count == 0 && scenarios_all[i].name; i++)
@@ -109,7 +109,7 @@ static int show_figures(const struct scenarios *scenarios, const struct argument
     const char *plot = arguments_value(arguments, "plot");
     struct output output;
     if (plot && !figures_draw(scenarios->figures, plot))
-        return complain(EXIT_REFUSED, "%s: %s", plot, strerror(errno));
+        return print_error(EXIT_REFUSED, "%s: %s", plot, strerror(errno));
     if (arguments->format == FORMAT_TABLE) {
         figures_print(scenarios->figures);
         return EXIT_FINE;
@@ -141,6 +141,6 @@ int run_bench_serve(const struct arguments *arguments)
     if (code == EXIT_FINE)
         code = show_figures(&scenarios, arguments);
     if (code == EXIT_FINE && interrupted())
-        return complain(EXIT_REFUSED, "interrupted; these are the figures so far");
+        return print_error(EXIT_REFUSED, "interrupted; these are the figures so far");
     return code == EXIT_FINE && scenarios.faults > 0 ? EXIT_REFUSED : code;
 }

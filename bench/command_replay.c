@@ -63,7 +63,7 @@ static int create_client(struct client **client_out, struct client_options *opti
     char *copy = strdup(urls);
     char *rest = NULL;
     if (!copy)
-        return complain(EXIT_REFUSED, "out of memory");
+        return print_error(EXIT_REFUSED, "out of memory");
     options->url_count = 0;
     for (char *url = strtok_r(copy, ",", &rest); url && options->url_count < CLIENT_URLS_MAX;
          url = strtok_r(NULL, ",", &rest))
@@ -73,21 +73,21 @@ static int create_client(struct client **client_out, struct client_options *opti
     options->document = span_of_text(name);
     if (options->url_count == 0) {
         free(copy);
-        return complain(EXIT_USAGE, "\"%s\" names no node", urls);
+        return print_error(EXIT_USAGE, "\"%s\" names no node", urls);
     }
     enum weft_status status = client_create(client_out, options, error);
     free(copy);
     if (status == WEFT_OK)
         return EXIT_FINE;
-    return complain(status == WEFT_INVALID ? EXIT_USAGE : EXIT_REFUSED, "%s", error);
+    return print_error(status == WEFT_INVALID ? EXIT_USAGE : EXIT_REFUSED, "%s", error);
 }
 
 /// Prints why a client ended, and returns the exit code for it.
 static int report_end(const struct client *client)
 {
     uint32_t code = client_error_code(client);
-    return complain(code == WIRE_NO_DOCUMENT ? EXIT_DIFFERENT : EXIT_REFUSED, "%s",
-                    client_error(client));
+    return print_error(code == WIRE_NO_DOCUMENT ? EXIT_DIFFERENT : EXIT_REFUSED, "%s",
+                       client_error(client));
 }
 
 // ---------------------------------------------------------------------------------------- progress
@@ -150,12 +150,12 @@ static int step(struct playing *playing, uint32_t timeout_ms)
         playing->edits_quiet = playing->edits;
     show_replayed(playing, false);
     if (interrupted())
-        return complain(EXIT_REFUSED,
-                        "interrupted after %" PRIu64 " edits; %" PRIu64 " of them are on a disk",
-                        playing->edits, count_durable(playing));
+        return print_error(EXIT_REFUSED,
+                           "interrupted after %" PRIu64 " edits; %" PRIu64 " of them are on a disk",
+                           playing->edits, count_durable(playing));
     if (clock_monotonic_ms() - playing->heard_ms > STALL_MS)
-        return complain(EXIT_UNREACHABLE, "no ack for %d s; last tried %s", STALL_MS / 1000,
-                        client_url(playing->client));
+        return print_error(EXIT_UNREACHABLE, "no ack for %d s; last tried %s", STALL_MS / 1000,
+                           client_url(playing->client));
     return EXIT_FINE;
 }
 
@@ -168,7 +168,7 @@ static int join(struct playing *playing)
         if (code != EXIT_FINE)
             return code;
         if (clock_monotonic_ms() > until_ms)
-            return complain(EXIT_UNREACHABLE, "%s: no answer", client_url(playing->client));
+            return print_error(EXIT_UNREACHABLE, "%s: no answer", client_url(playing->client));
     }
     // The first sync point also means that the node's text, if any, has arrived.
     while (!client_synced(playing->client)) {
@@ -178,7 +178,7 @@ static int join(struct playing *playing)
     }
     if (!playing->trace.concurrent &&
         weft_doc_length(client_doc(playing->client), WEFT_SCALARS) > 0)
-        return complain(EXIT_REFUSED, "the document is not empty; replay needs a new one");
+        return print_error(EXIT_REFUSED, "the document is not empty; replay needs a new one");
     return EXIT_FINE;
 }
 
@@ -239,8 +239,8 @@ static int play_txn(struct playing *playing, uint32_t index)
     }
     playing->edits += txn->patch_count;
     if (status != WEFT_OK)
-        return complain(EXIT_REFUSED, "edit %" PRIu64 ": %s", playing->edits,
-                        weft_status_text(status));
+        return print_error(EXIT_REFUSED, "edit %" PRIu64 ": %s", playing->edits,
+                           weft_status_text(status));
     return EXIT_FINE;
 }
 
@@ -287,7 +287,7 @@ static int conclude(struct playing *playing)
     uint64_t took_ms = clock_monotonic_ms() - playing->begin_ms;
     show_replayed(playing, true);
     if (weft_doc_digest(&digest, client_doc(playing->client)) != WEFT_OK)
-        return complain(EXIT_REFUSED, "out of memory");
+        return print_error(EXIT_REFUSED, "out of memory");
     hex_format(hex, digest.bytes, sizeof(digest.bytes));
     bool right = text_is_right(playing);
     uint64_t rate = playing->edits * 1000 / (took_ms > 0 ? took_ms : 1);
@@ -303,7 +303,8 @@ static int conclude(struct playing *playing)
         "text_equal", (int)right, "digest", hex);
     int code = output_object(playing->arguments, result);
     if (code == EXIT_FINE && !right && !playing->trace.concurrent)
-        code = complain(EXIT_DIFFERENT, "the text differs from the end of the trace: somebody else "
+        code =
+            print_error(EXIT_DIFFERENT, "the text differs from the end of the trace: somebody else "
                                         "is editing this document, or this is a bug");
     return code;
 }
@@ -315,12 +316,12 @@ static int load(struct playing *playing, const char *path)
     char error[TRACE_ERROR_SIZE];
     enum weft_status status = trace_load(&playing->trace, path, error);
     if (status != WEFT_OK)
-        return complain_about(status == WEFT_MALFORMED ? EXIT_DAMAGED : EXIT_USAGE, path, error);
+        return print_error_about(status == WEFT_MALFORMED ? EXIT_DAMAGED : EXIT_USAGE, path, error);
     if (!playing->trace.concurrent)
         return EXIT_FINE;
     status = replay_run(&playing->merged, &playing->trace, NULL);
     if (status != WEFT_OK)
-        return complain(EXIT_REFUSED, "%s: merging it: %s", path, weft_status_text(status));
+        return print_error(EXIT_REFUSED, "%s: merging it: %s", path, weft_status_text(status));
     return EXIT_FINE;
 }
 
@@ -329,7 +330,7 @@ static int open_client(struct playing *playing, const char *urls, const char *na
     struct client_options options = {
         .program = "weft replay", .notice = on_notice, .context = playing};
     if (getrandom(&playing->agent, sizeof(playing->agent), 0) != (ssize_t)sizeof(playing->agent))
-        return complain(EXIT_REFUSED, "the system provides no random numbers");
+        return print_error(EXIT_REFUSED, "the system provides no random numbers");
     playing->agent = (playing->agent & ~WEFT_AGENT_RESERVED_BIT) | 1; // never 0
     options.agent = playing->agent;
     return create_client(&playing->client, &options, urls, name);
@@ -343,7 +344,7 @@ int run_replay(const struct arguments *arguments)
     playing.verbose = arguments_has(arguments, "verbose");
     playing.shows_progress = isatty(STDERR_FILENO) == 1 && !playing.verbose;
     if (!name || !urls)
-        return complain(EXIT_USAGE, "usage: weft replay %s", arguments->command->arguments);
+        return print_error(EXIT_USAGE, "usage: weft replay %s", arguments->command->arguments);
     int code = arguments_number(&playing.switch_every, arguments, "switch-every", CONFIG_COUNT, 1,
                                 UINT64_MAX);
     if (code == EXIT_FINE)

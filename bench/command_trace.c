@@ -25,11 +25,12 @@ int run_trace_generate(const struct arguments *arguments)
     if (path && strcmp(path, "-") == 0)
         path = NULL;
     if (!path && isatty(STDOUT_FILENO) == 1)
-        return complain(EXIT_USAGE, "a trace is binary data: name a FILE, or redirect the output");
+        return print_error(EXIT_USAGE,
+                           "a trace is binary data: name a FILE, or redirect the output");
     if (trace_generate(&trace, edits, authors, seed, error) != WEFT_OK)
-        return complain(EXIT_REFUSED, "%s", error);
+        return print_error(EXIT_REFUSED, "%s", error);
     if (trace_write(&trace, path, error) != WEFT_OK)
-        code = complain(EXIT_REFUSED, "%s", error);
+        code = print_error(EXIT_REFUSED, "%s", error);
     trace_finish(&trace);
     return code;
 }

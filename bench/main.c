@@ -22,6 +22,6 @@ int main(int argc, char **argv)
         if (words > 0)
             return command_run(&command, argc - words, argv + words);
     }
-    return complain(EXIT_USAGE, "weft-bench is a part of weft; run weft bench, weft trace or "
-                                "weft replay instead");
+    return print_error(EXIT_USAGE, "weft-bench is a part of weft; run weft bench, weft trace or "
+                                   "weft replay instead");
 }

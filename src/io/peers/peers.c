@@ -50,8 +50,8 @@ static enum weft_status peers_status(int failed)
     }
 }
 
-static enum weft_status peers_complain(enum weft_status status, char *error, size_t error_size,
-                                       const char *what, const char *address, const char *why)
+static enum weft_status peers_log_error(enum weft_status status, char *error, size_t error_size,
+                                        const char *what, const char *address, const char *why)
 {
     snprintf(error, error_size, "%s address %s: %s", what, address, why);
     return status;
@@ -65,17 +65,17 @@ static enum weft_status check_address(struct peers_address *address_out, const c
 {
     struct peers_address address;
     if (!peers_address_parse(&address, span_of_text(text))) {
-        return peers_complain(WEFT_MALFORMED, error, error_size, what, text,
-                              "must be tcp://HOST:PORT");
+        return peers_log_error(WEFT_MALFORMED, error, error_size, what, text,
+                               "must be tcp://HOST:PORT");
     }
     if (dialed && peers_address_is_wildcard(&address)) {
-        return peers_complain(WEFT_MALFORMED, error, error_size, what, text,
-                              "other nodes must be able to connect to it, so it must be a name or "
-                              "address of this machine, or --announce must name one");
+        return peers_log_error(WEFT_MALFORMED, error, error_size, what, text,
+                               "other nodes must be able to connect to it, so it must be a name or "
+                               "address of this machine, or --announce must name one");
     }
     if (!keyed && !peers_address_is_loopback(&address)) {
-        return peers_complain(WEFT_LIMIT, error, error_size, what, text,
-                              "nodes on other machines need a cluster key (--cluster-key)");
+        return peers_log_error(WEFT_LIMIT, error, error_size, what, text,
+                               "nodes on other machines need a cluster key (--cluster-key)");
     }
     *address_out = address;
     return WEFT_OK;
@@ -108,8 +108,8 @@ static enum weft_status check_addresses(struct peers_addresses *out,
     }
     uint16_t port = out->gossip.port;
     if (port > UINT16_MAX - 2) {
-        return peers_complain(WEFT_MALFORMED, error, error_size, "gossip", config->gossip_address,
-                              "the port for pull would be above 65535; set --pull");
+        return peers_log_error(WEFT_MALFORMED, error, error_size, "gossip", config->gossip_address,
+                               "the port for pull would be above 65535; set --pull");
     }
     out->pull = peers_address_with_port(&out->gossip, port == 0 ? 0 : (uint16_t)(port + 2));
     return WEFT_OK;
@@ -139,14 +139,14 @@ static enum weft_status listen_on_both(struct peers *peers, char *error, size_t 
     struct peers_address asked = peers->gossip_address;
     int failed = peers_bus_open(&peers->bus, &peers->base, &peers->gossip_address);
     if (failed != 0) {
-        return peers_complain(peers_status(failed), error, error_size, "gossip", asked.text,
-                              peers_explain(failed));
+        return peers_log_error(peers_status(failed), error, error_size, "gossip", asked.text,
+                               peers_explain(failed));
     }
     asked = peers->pull_address;
     failed = pull_answer_open(&peers->answer, &peers->base, &peers->pull_address);
     if (failed != 0) {
-        return peers_complain(peers_status(failed), error, error_size, "pull", asked.text,
-                              peers_explain(failed));
+        return peers_log_error(peers_status(failed), error, error_size, "pull", asked.text,
+                               peers_explain(failed));
     }
     return WEFT_OK;
 }

@@ -76,9 +76,9 @@ static int say_unknown(const struct option_list *list, const char *given)
     name[strcspn(name, "=")] = '\0';
     const char *nearest = config_nearest(name, names, list->count);
     if (!nearest)
-        return complain(EXIT_USAGE, "unknown option %.80s", given);
-    return complain(EXIT_USAGE, "unknown option %.*s; did you mean --%s?", (int)strcspn(given, "="),
-                    given, nearest);
+        return print_error(EXIT_USAGE, "unknown option %.80s", given);
+    return print_error(EXIT_USAGE, "unknown option %.*s; did you mean --%s?",
+                       (int)strcspn(given, "="), given, nearest);
 }
 
 static int take_format(struct arguments *arguments, const char *value)
@@ -91,7 +91,7 @@ static int take_format(struct arguments *arguments, const char *value)
             return EXIT_FINE;
         }
     }
-    return complain(EXIT_USAGE, "--output must be table, json or ndjson, not \"%.40s\"", value);
+    return print_error(EXIT_USAGE, "--output must be table, json or ndjson, not \"%.40s\"", value);
 }
 
 static int take_option(struct arguments *arguments, const struct command *command,
@@ -108,7 +108,7 @@ static int take_option(struct arguments *arguments, const struct command *comman
         return EXIT_FINE;
     }
     if (arguments->given_count == ARGUMENTS_GIVEN_MAX)
-        return complain(EXIT_USAGE, "too many options");
+        return print_error(EXIT_USAGE, "too many options");
     // The list is on the caller's stack, so take the name from a table that stays.
     const char *name = NULL;
     const struct config_option *configured = config_find(list->options[index].name);
@@ -169,9 +169,9 @@ static int parse_options(struct arguments *arguments, const struct option_list *
         if (found == -1)
             return EXIT_FINE;
         if (found == ':')
-            return complain(EXIT_USAGE, "%.80s needs a value", argv[optind - 1]);
+            return print_error(EXIT_USAGE, "%.80s needs a value", argv[optind - 1]);
         if (found == '?' && optopt > 0 && optopt < 256)
-            return complain(EXIT_USAGE, "unknown option -%c", optopt);
+            return print_error(EXIT_USAGE, "unknown option -%c", optopt);
         if (found == '?')
             return say_unknown(list, argv[optind - 1]);
         size_t index = index_of(list, found);
@@ -204,11 +204,11 @@ int arguments_parse(struct arguments *arguments_out, const struct command *comma
     arguments_out->positionals = (const char *const *)argv + optind;
     arguments_out->positional_count = argc - optind;
     if (arguments_out->positional_count < command->positional_min)
-        return complain(EXIT_USAGE, "usage: weft %s %s", command->name, command->arguments);
+        return print_error(EXIT_USAGE, "usage: weft %s %s", command->name, command->arguments);
     if (arguments_out->positional_count > command->positional_max)
-        return complain(EXIT_USAGE, "unexpected argument \"%.80s\"; usage: weft %s %s",
-                        arguments_out->positionals[command->positional_max], command->name,
-                        command->arguments);
+        return print_error(EXIT_USAGE, "unexpected argument \"%.80s\"; usage: weft %s %s",
+                           arguments_out->positionals[command->positional_max], command->name,
+                           command->arguments);
     return takes_token(command) ? credential_read(arguments_out->token_path) : EXIT_FINE;
 }
 
@@ -241,7 +241,7 @@ int arguments_number(uint64_t *number_out, const struct arguments *arguments, co
         .name = dashed, .kind = kind, .minimum = minimum, .maximum = maximum};
     if (config_value_parse(number_out, &option, value, error))
         return EXIT_FINE;
-    return complain(EXIT_USAGE, "%s", error);
+    return print_error(EXIT_USAGE, "%s", error);
 }
 
 const char *arguments_word(const struct arguments *arguments, int index)

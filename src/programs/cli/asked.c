@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "programs/cli/place.h"
+#include "programs/cli/source.h"
 #include "programs/cli/versions.h"
 
 /// Writes the vector in hex. An epoch other than the first follows it.
@@ -52,7 +52,7 @@ static int find(struct asked *asked, const struct arguments *arguments, const ch
     weft_buffer_init(&asked->now, NULL);
     weft_buffer_init(&vector, NULL);
     times_init(&times, NULL);
-    int code = place_fetch_times(&doc, &times, arguments);
+    int code = source_fetch_times(&doc, &times, arguments);
     if (code == EXIT_FINE)
         code = version_read(&vector, doc, &times, arguments_word(arguments, 1), option,
                             arguments_value(arguments, option), TIME_LAST);
@@ -65,7 +65,7 @@ static int find(struct asked *asked, const struct arguments *arguments, const ch
         enum weft_status status = put_words(&asked->version, &epoch, &vector);
         if (status == WEFT_OK)
             status = note_present(asked, doc, &epoch, &vector);
-        code = complain_status(status);
+        code = print_status_error(status);
     }
     times_finish(&times);
     weft_buffer_finish(&vector);

@@ -72,9 +72,9 @@ static int say_no_command(int argc, char **argv, bool asks_help)
     }
     const char *nearest = given[0] != '-' ? config_nearest(given, names, count) : NULL;
     if (!nearest)
-        return complain(EXIT_USAGE, "unknown command \"%s\"; weft --help lists all commands",
-                        given);
-    return complain(EXIT_USAGE, "unknown command \"%s\"; did you mean \"%s\"?", given, nearest);
+        return print_error(EXIT_USAGE, "unknown command \"%s\"; weft --help lists all commands",
+                           given);
+    return print_error(EXIT_USAGE, "unknown command \"%s\"; did you mean \"%s\"?", given, nearest);
 }
 
 /// Replaces this process with weft-bench, which gets the same command line.
@@ -88,9 +88,9 @@ static int exec_bench(const struct command *command, char **argv)
     int error = errno;
     set_command_name(command->name);
     if (error == ENOENT)
-        return complain(EXIT_REFUSED, "this command needs the program weft-bench, which is "
-                                      "neither next to weft nor on the PATH");
-    return complain(EXIT_REFUSED, "%s: %s", path, strerror(error));
+        return print_error(EXIT_REFUSED, "this command needs the program weft-bench, which is "
+                                         "neither next to weft nor on the PATH");
+    return print_error(EXIT_REFUSED, "%s: %s", path, strerror(error));
 }
 
 int cli_run(int argc, char **argv)

@@ -17,7 +17,7 @@ void set_command_name(const char *name)
     running = name;
 }
 
-int complain(enum exit_code code, const char *format, ...)
+int print_error(enum exit_code code, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
@@ -29,16 +29,17 @@ int complain(enum exit_code code, const char *format, ...)
     return code;
 }
 
-int complain_about(enum exit_code code, const char *path, const char *error)
+int print_error_about(enum exit_code code, const char *path, const char *error)
 {
     if (strstr(error, path))
-        return complain(code, "%s", error);
-    return complain(code, "%s: %s", path, error);
+        return print_error(code, "%s", error);
+    return print_error(code, "%s: %s", path, error);
 }
 
-int complain_status(enum weft_status status)
+int print_status_error(enum weft_status status)
 {
-    return status == WEFT_OK ? EXIT_FINE : complain(EXIT_REFUSED, "%s", weft_status_text(status));
+    return status == WEFT_OK ? EXIT_FINE
+                             : print_error(EXIT_REFUSED, "%s", weft_status_text(status));
 }
 
 void remark(const char *format, ...)
@@ -72,6 +73,6 @@ int command_run(const struct command *command, int argc, char **argv)
     else if (code == EXIT_FINE)
         code = command->run(&arguments);
     if (fflush(stdout) != 0 || ferror(stdout))
-        code = complain(EXIT_REFUSED, "cannot write to standard output");
+        code = print_error(EXIT_REFUSED, "cannot write to standard output");
     return code;
 }

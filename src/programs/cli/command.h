@@ -58,15 +58,15 @@ int command_run(const struct command *command, int argc, char **argv);
 
 /// Prints an error as one line on stderr: "weft COMMAND: ...".
 /// @return `code`.
-int complain(enum exit_code code, const char *format, ...) __attribute__((format(printf, 2, 3)));
+int print_error(enum exit_code code, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /// The same for an error about a file. Adds the path unless `error` already names it.
-int complain_about(enum exit_code code, const char *path, const char *error);
+int print_error_about(enum exit_code code, const char *path, const char *error);
 /// Prints a status unless it is WEFT_OK.
 /// @return EXIT_FINE or EXIT_REFUSED.
-int complain_status(enum weft_status status);
+int print_status_error(enum weft_status status);
 /// Prints a line on stderr that is not an error.
 void remark(const char *format, ...) __attribute__((format(printf, 1, 2)));
-/// Sets the command's name for complain().
+/// Sets the command's name for print_error().
 void set_command_name(const char *name);
 
 // One file for each command, or for two related ones.

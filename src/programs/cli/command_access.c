@@ -38,7 +38,7 @@ static int check_right(const char *name)
     enum right right;
     if (claims_right_of(&right, name))
         return EXIT_FINE;
-    return complain(EXIT_USAGE, "\"%.40s\" is not a right: view, read, write or manage", name);
+    return print_error(EXIT_USAGE, "\"%.40s\" is not a right: view, read, write or manage", name);
 }
 
 /// Posts JSON to the node that the first word names.
@@ -50,7 +50,7 @@ static int post(json_t **answer_out, const struct arguments *arguments, const ch
     char *text = json_dumps(body, JSON_COMPACT);
     json_decref(body);
     if (!text)
-        return complain(EXIT_USAGE, "names must be UTF-8");
+        return print_error(EXIT_USAGE, "names must be UTF-8");
     struct remote_ask ask = {
         .method = "POST", .path = {path}, .subject = subject, .body = span_of_text(text)};
     int code = remote_once(arguments_word(arguments, 0), &ask, answer_out);
@@ -68,7 +68,7 @@ static int run_link(const struct arguments *arguments)
     if (code != EXIT_FINE)
         return code;
     if (document && !right)
-        return complain(EXIT_USAGE, "add what the link allows: view, read, write or manage");
+        return print_error(EXIT_USAGE, "add what the link allows: view, read, write or manage");
     if (right && check_right(right) != EXIT_FINE)
         return EXIT_USAGE;
     json_t *body =
@@ -183,7 +183,7 @@ static int run_revoke(const struct arguments *arguments)
     const char *who = arguments_word(arguments, 1);
     const char *links = arguments_value(arguments, "links");
     if ((!who) == (!links))
-        return complain(EXIT_USAGE, "give either a person or --links DOC|PATTERN");
+        return print_error(EXIT_USAGE, "give either a person or --links DOC|PATTERN");
     return change_access(arguments, "/v1/access/revoke",
                          who ? json_pack("{s:s}", "who", who)
                              : json_pack("{s:s}", "pattern", links));
@@ -218,10 +218,10 @@ static json_t *read_grants(const struct arguments *arguments)
         const char *equals = strrchr(word, '=');
         enum right right;
         if (!equals || equals == word || !claims_right_of(&right, equals + 1)) {
-            complain(EXIT_USAGE,
-                     "%.200s: must look like notes/7=write, with view, read, write or "
-                     "manage",
-                     word);
+            print_error(EXIT_USAGE,
+                        "%.200s: must look like notes/7=write, with view, read, write or "
+                        "manage",
+                        word);
             json_decref(grants);
             return NULL;
         }
@@ -234,7 +234,7 @@ static int read_secret(struct jwk_set *set_out, const char *path)
 {
     char error[ACCESS_ERROR_BYTES];
     enum weft_status status = access_read_secret(set_out, path, error);
-    return status == WEFT_OK ? EXIT_FINE : complain(EXIT_USAGE, "--secret: %s", error);
+    return status == WEFT_OK ? EXIT_FINE : print_error(EXIT_USAGE, "--secret: %s", error);
 }
 
 static int run_make(const struct arguments *arguments)
@@ -245,7 +245,7 @@ static int run_make(const struct arguments *arguments)
     struct jwk_set set;
     int code = read_duration(&seconds, arguments);
     if (code == EXIT_FINE && (!secret || !subject))
-        code = complain(EXIT_USAGE, "needs --secret FILE and --sub ID");
+        code = print_error(EXIT_USAGE, "needs --secret FILE and --sub ID");
     json_t *grants = code == EXIT_FINE ? read_grants(arguments) : NULL;
     if (!grants)
         return EXIT_USAGE;
@@ -262,7 +262,7 @@ static int run_make(const struct arguments *arguments)
     if (token)
         printf("%s\n", token);
     else
-        code = complain(EXIT_USAGE, "names must be UTF-8");
+        code = print_error(EXIT_USAGE, "names must be UTF-8");
     free(token);
     json_decref(claims);
     jwk_set_finish(&set);
@@ -294,7 +294,7 @@ static int print_claims(struct span token)
     struct jwt jwt;
     const char *why;
     if (!jwt_read(&jwt, token, &why))
-        return complain(EXIT_DIFFERENT, "%s", why);
+        return print_error(EXIT_DIFFERENT, "%s", why);
     char *header = json_dumps(jwt.header, JSON_COMPACT);
     char *claims = json_dumps(jwt.claims, JSON_INDENT(2));
     printf("%s\n%s\n", header ? header : "", claims ? claims : "");
@@ -323,9 +323,9 @@ static int run_read(const struct arguments *arguments)
     if (code != EXIT_FINE || !jwt_read(&jwt, credential(), &why))
         return code;
     if (secret && jwt_check(&jwt, &set) != JWT_SIGNED)
-        code = complain(EXIT_DIFFERENT, "nodes refuse it: it is not signed with %.200s", secret);
+        code = print_error(EXIT_DIFFERENT, "nodes refuse it: it is not signed with %.200s", secret);
     else if (claims_read(&claims, &lists, jwt.claims, &rules, &why) != VERDICT_VALID)
-        code = complain(EXIT_DIFFERENT, "nodes refuse it: %s", why);
+        code = print_error(EXIT_DIFFERENT, "nodes refuse it: %s", why);
     else
         remark(secret ? "Nodes with this secret accept it."
                       : "Its claims are fine. Its signature was not checked.");

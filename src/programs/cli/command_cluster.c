@@ -54,11 +54,11 @@ const struct command members_command = {
 
 static int run_leave(const struct arguments *arguments)
 {
-    const char *place = arguments_word(arguments, 0);
+    const char *source = arguments_word(arguments, 0);
     struct remote_ask ask = {.method = "POST", .path = {"/v1/cluster/leave"}, .subject = "leaving"};
-    int code = remote_once(place, &ask, NULL);
+    int code = remote_once(source, &ask, NULL);
     if (code == EXIT_FINE)
-        remark("%s is leaving the cluster and shutting down", place);
+        remark("%s is leaving the cluster and shutting down", source);
     return code;
 }
 

@@ -5,8 +5,8 @@
 
 #include "node/basics/epoch_hex.h"
 #include "programs/cli/history.h"
-#include "programs/cli/place.h"
 #include "programs/cli/runs.h"
+#include "programs/cli/source.h"
 #include "programs/cli/versions.h"
 
 /// Returns the version, in the form that other commands take or as an object.
@@ -84,7 +84,7 @@ static int dump(const struct arguments *arguments, struct weft_doc *doc)
 static int run_dump(const struct arguments *arguments)
 {
     struct weft_doc *doc;
-    int code = place_fetch(&doc, arguments);
+    int code = source_fetch(&doc, arguments);
     if (code != EXIT_FINE)
         return code;
     code = dump(arguments, doc);

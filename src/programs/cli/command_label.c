@@ -9,7 +9,7 @@
 #include "programs/cli/asked.h"
 #include "programs/cli/ids.h"
 #include "programs/cli/people.h"
-#include "programs/cli/place.h"
+#include "programs/cli/source.h"
 #include "programs/cli/versions.h"
 
 // ----------------------------------------------------------------------------------------- listing
@@ -41,7 +41,7 @@ static int list_labels(const struct arguments *arguments)
 {
     static const char *const columns[] = {"label", "time", "author", "version", NULL};
     struct listing listing = {.doc = NULL};
-    int code = place_fetch(&listing.doc, arguments);
+    int code = source_fetch(&listing.doc, arguments);
     if (code != EXIT_FINE)
         return code;
     enum weft_status status = people_init(&listing.people, listing.doc);
@@ -50,7 +50,7 @@ static int list_labels(const struct arguments *arguments)
         status = weft_doc_visit_labels(listing.doc, show_label, &listing);
     people_finish(&listing.people);
     weft_doc_destroy(listing.doc);
-    return output_end(&listing.output, complain_status(status));
+    return output_end(&listing.output, print_status_error(status));
 }
 
 // ----------------------------------------------------------------------------------------- setting
@@ -76,13 +76,13 @@ static int check_label(const char *label)
 {
     uint64_t time;
     if (!weft_name_is_valid((const uint8_t *)label, strlen(label)))
-        return complain(EXIT_USAGE,
-                        "a label must have 1 to %d bytes of UTF-8 without control characters",
-                        WEFT_NAME_BYTES_MAX);
+        return print_error(EXIT_USAGE,
+                           "a label must have 1 to %d bytes of UTF-8 without control characters",
+                           WEFT_NAME_BYTES_MAX);
     if (version_is_spelled(label))
-        return complain(EXIT_USAGE, "\"%s\" looks like a version; choose another label", label);
+        return print_error(EXIT_USAGE, "\"%s\" looks like a version; choose another label", label);
     if (time_parse(&time, label, TIME_LAST))
-        return complain(EXIT_USAGE, "\"%s\" looks like a time; choose another label", label);
+        return print_error(EXIT_USAGE, "\"%s\" looks like a time; choose another label", label);
     return EXIT_FINE;
 }
 
@@ -92,11 +92,11 @@ static int run_label(const struct arguments *arguments)
     const char *label = arguments_word(arguments, 2);
     bool deletes = arguments_has(arguments, "delete");
     if (!label && (deletes || arguments_has(arguments, "at")))
-        return complain(EXIT_USAGE, "name the label: weft label URL DOC NAME");
+        return print_error(EXIT_USAGE, "name the label: weft label URL DOC NAME");
     if (!label)
         return list_labels(arguments);
     if (deletes && arguments_has(arguments, "at"))
-        return complain(EXIT_USAGE, "--at and --delete cannot be used together");
+        return print_error(EXIT_USAGE, "--at and --delete cannot be used together");
     int code = check_label(label);
     if (code == EXIT_FINE && arguments_has(arguments, "at"))
         code = asked_init(&asked, arguments, "at");

@@ -8,8 +8,8 @@
 #include "codec/version.h"
 #include "programs/cli/history.h"
 #include "programs/cli/people.h"
-#include "programs/cli/place.h"
 #include "programs/cli/runs.h"
+#include "programs/cli/source.h"
 #include "programs/cli/versions.h"
 
 struct log {
@@ -99,7 +99,7 @@ static int print_log(struct log *log, const struct arguments *arguments, uint64_
             status = show_edit(log, &log->history.runs[i]);
     }
     int code = output_end(&log->output, EXIT_FINE);
-    return status == WEFT_OK ? code : complain(EXIT_REFUSED, "out of memory");
+    return status == WEFT_OK ? code : print_error(EXIT_REFUSED, "out of memory");
 }
 
 static int run_log(const struct arguments *arguments)
@@ -109,7 +109,7 @@ static int run_log(const struct arguments *arguments)
     times_init(&log.times, NULL);
     int code = arguments_number(&last, arguments, "last", CONFIG_COUNT, 0, UINT64_MAX);
     if (code == EXIT_FINE)
-        code = place_fetch_times(&log.doc, &log.times, arguments);
+        code = source_fetch_times(&log.doc, &log.times, arguments);
     if (code != EXIT_FINE) {
         times_finish(&log.times);
         return code;
@@ -117,7 +117,7 @@ static int run_log(const struct arguments *arguments)
     weft_buffer_init(&log.passed, NULL);
     enum weft_status status = people_init(&log.people, log.doc);
     if (history_init(&log.history, log.doc) != WEFT_OK || status != WEFT_OK)
-        code = complain(EXIT_REFUSED, "out of memory");
+        code = print_error(EXIT_REFUSED, "out of memory");
     else
         code = print_log(&log, arguments, last);
     history_finish(&log.history);

@@ -13,8 +13,8 @@
 #include "programs/cli/diff_text.h"
 #include "programs/cli/ids.h"
 #include "programs/cli/people.h"
-#include "programs/cli/place.h"
 #include "programs/cli/runs.h"
+#include "programs/cli/source.h"
 #include "programs/cli/versions.h"
 
 /// The parts of a document that a command reads.
@@ -35,7 +35,7 @@ static int look_open(struct look *look, const struct arguments *arguments, const
     *look = (struct look){.arguments = arguments, .name = arguments_word(arguments, 1)};
     weft_buffer_init(&look->version, NULL);
     times_init(&look->times, NULL);
-    int code = place_fetch_times(&look->doc, &look->times, arguments);
+    int code = source_fetch_times(&look->doc, &look->times, arguments);
     return code == EXIT_FINE ? version_read(&look->version, look->doc, &look->times, look->name,
                                             option, arguments_value(arguments, option), end)
                              : code;
@@ -75,8 +75,8 @@ static int look_at(struct look *look, struct weft_buffer *text, const struct arg
     if (code == EXIT_FINE)
         code = version_check_begun(look->doc, &look->version, look->name, "at",
                                    arguments_value(arguments, "at"));
-    return code == EXIT_FINE ? complain_status(weft_doc_text_at(text, look->doc, look->version.data,
-                                                                look->version.size))
+    return code == EXIT_FINE ? print_status_error(weft_doc_text_at(
+                                   text, look->doc, look->version.data, look->version.size))
                              : code;
 }
 
@@ -155,7 +155,7 @@ static int blame(const struct look *look, const struct weft_buffer *text)
         status = weft_doc_visit_blame_at(look->doc, look->version.data, look->version.size,
                                          WEFT_UTF8, 0, text->size, show_run, &blame);
     people_finish(&blame.people);
-    return output_end(&blame.output, complain_status(status));
+    return output_end(&blame.output, print_status_error(status));
 }
 
 static int run_blame(const struct arguments *arguments)
@@ -225,13 +225,13 @@ static int diff(const struct look *look, const struct weft_buffer *after)
                                            .colour = *output_colour(COLOUR_NONE) != '\0'});
     else
         output_begin(&diff.output, look->arguments, NULL);
-    int code = complain_status(weft_doc_visit_diff(look->doc, WEFT_SCALARS, look->version.data,
-                                                   look->version.size, after->data, after->size,
-                                                   show_span, &diff));
+    int code = print_status_error(weft_doc_visit_diff(look->doc, WEFT_SCALARS, look->version.data,
+                                                      look->version.size, after->data, after->size,
+                                                      show_span, &diff));
     if (!diff.table)
         code = output_end(&diff.output, code);
     else if (!diff_text_finish(&diff.text))
-        code = complain(EXIT_REFUSED, "out of memory");
+        code = print_error(EXIT_REFUSED, "out of memory");
     return code == EXIT_FINE && diff.different ? EXIT_DIFFERENT : code;
 }
 
@@ -240,7 +240,7 @@ static int run_diff(const struct arguments *arguments)
     struct look look;
     struct weft_buffer after;
     if (!arguments_has(arguments, "from"))
-        return complain(EXIT_USAGE, "--from is missing. " VERSION_HELP);
+        return print_error(EXIT_USAGE, "--from is missing. " VERSION_HELP);
     weft_buffer_init(&after, NULL);
     int code = look_open(&look, arguments, "from", TIME_BEFORE);
     if (code == EXIT_FINE)

@@ -9,13 +9,13 @@
 
 #include "base/moment.h"
 #include "programs/cli/output.h"
-#include "programs/cli/place.h"
+#include "programs/cli/source.h"
 
 #define FILE_BYTES_MAX (1ULL << 30) // of a text to upload; a node's own limit is lower
 
 // ---------------------------------------------------------------------------------------------- ls
 
-static void list_row(void *context, const struct place_document *document)
+static void list_row(void *context, const struct source_document *document)
 {
     json_t *row;
     if (document->damaged)
@@ -31,15 +31,15 @@ static int run_ls(const struct arguments *arguments)
 {
     static const char *const columns[] = {"document", "length", "digest", NULL};
     const char *prefix = arguments_value(arguments, "prefix");
-    struct place place;
+    struct source source;
     struct output output;
-    int code = place_open(&place, arguments_word(arguments, 0));
+    int code = source_open(&source, arguments_word(arguments, 0));
     if (code == EXIT_FINE) {
         output_begin(&output, arguments, columns);
-        code = place_list(&place, prefix ? prefix : "", list_row, &output);
+        code = source_list(&source, prefix ? prefix : "", list_row, &output);
         code = output_end(&output, code);
     }
-    place_close(&place);
+    source_close(&source);
     return code;
 }
 
@@ -64,15 +64,15 @@ const struct command ls_command = {
 
 static int run_cat(const struct arguments *arguments)
 {
-    struct place place;
+    struct source source;
     struct weft_buffer text;
     weft_buffer_init(&text, NULL);
-    int code = place_open(&place, arguments_word(arguments, 0));
+    int code = source_open(&source, arguments_word(arguments, 0));
     if (code == EXIT_FINE)
-        code = place_text(&place, arguments_word(arguments, 1), &text);
+        code = source_text(&source, arguments_word(arguments, 1), &text);
     if (code == EXIT_FINE)
         print_text(&text);
-    place_close(&place);
+    source_close(&source);
     weft_buffer_finish(&text);
     return code;
 }
@@ -96,13 +96,13 @@ static int read_file(struct weft_buffer *text, const char *path)
     char piece[1 << 16];
     size_t size;
     if (!file)
-        return complain(EXIT_USAGE, "%s: %s", path, strerror(errno));
+        return print_error(EXIT_USAGE, "%s: %s", path, strerror(errno));
     int code = EXIT_FINE;
     while (code == EXIT_FINE && (size = fread(piece, 1, sizeof(piece), file)) > 0)
         if (text->size + size > FILE_BYTES_MAX || weft_buffer_append(text, piece, size) != WEFT_OK)
-            code = complain(EXIT_REFUSED, "%s: too large", standard ? "stdin" : path);
+            code = print_error(EXIT_REFUSED, "%s: too large", standard ? "stdin" : path);
     if (code == EXIT_FINE && ferror(file))
-        code = complain(EXIT_REFUSED, "%s: %s", standard ? "stdin" : path, strerror(errno));
+        code = print_error(EXIT_REFUSED, "%s: %s", standard ? "stdin" : path, strerror(errno));
     if (!standard)
         fclose(file);
     return code;
@@ -167,9 +167,9 @@ static int run_put(const struct arguments *arguments)
     if (code != EXIT_FINE)
         return code;
     if (arguments_has(arguments, "create") && arguments_has(arguments, "if-match"))
-        return complain(EXIT_USAGE, "--create and --if-match cannot be used together");
+        return print_error(EXIT_USAGE, "--create and --if-match cannot be used together");
     if (arguments_word(arguments, 1)[0] == '\0')
-        return complain(EXIT_USAGE, "a document's name cannot be empty");
+        return print_error(EXIT_USAGE, "a document's name cannot be empty");
     weft_buffer_init(&text, NULL);
     code = remote_init(&remote, arguments_word(arguments, 0));
     if (code == EXIT_FINE)
@@ -208,7 +208,7 @@ static int run_rm(const struct arguments *arguments)
     const char *name = arguments_word(arguments, 1);
     struct remote_ask ask = {.method = "DELETE", .path = {"/v1/docs/", name}};
     if (name[0] == '\0')
-        return complain(EXIT_USAGE, "a document's name cannot be empty");
+        return print_error(EXIT_USAGE, "a document's name cannot be empty");
     int code = remote_once(arguments_word(arguments, 0), &ask, NULL);
     if (code == EXIT_FINE)
         remark("%s: deleted; weft recovery ls lists the copy that was kept", name);
@@ -231,7 +231,7 @@ const struct command rm_command = {
 
 // ---------------------------------------------------------------------------------------- recovery
 
-static void recovery_row(void *context, const struct place_recovery *recovery)
+static void recovery_row(void *context, const struct source_recovery *recovery)
 {
     char time[TIME_BYTES];
     time_format(time, recovery->wall_ms);
@@ -244,15 +244,15 @@ static void recovery_row(void *context, const struct place_recovery *recovery)
 static int run_recovery_ls(const struct arguments *arguments)
 {
     static const char *const columns[] = {"document", "time", "epoch", "parts", "bytes", NULL};
-    struct place place;
+    struct source source;
     struct output output;
-    int code = place_open(&place, arguments_word(arguments, 0));
+    int code = source_open(&source, arguments_word(arguments, 0));
     if (code == EXIT_FINE) {
         output_begin(&output, arguments, columns);
-        code = place_recoveries(&place, arguments_word(arguments, 1), recovery_row, &output);
+        code = source_recoveries(&source, arguments_word(arguments, 1), recovery_row, &output);
         code = output_end(&output, code);
     }
-    place_close(&place);
+    source_close(&source);
     return code;
 }
 
@@ -276,18 +276,18 @@ struct epochs {
     size_t count;
 };
 
-static void add_epoch(void *context, const struct place_recovery *recovery)
+static void add_epoch(void *context, const struct source_recovery *recovery)
 {
     struct epochs *epochs = context;
     if (epochs->count < EPOCHS_MAX)
         memcpy(epochs->epochs[epochs->count++], recovery->epoch, HEX_EPOCH_BYTES);
 }
 
-static int cat_recovery(struct place *place, const char *name, const char *epoch)
+static int cat_recovery(struct source *source, const char *name, const char *epoch)
 {
     struct weft_buffer text;
     weft_buffer_init(&text, NULL);
-    int code = place_recovery_text(place, name, epoch, &text);
+    int code = source_recovery_text(source, name, epoch, &text);
     if (code == EXIT_FINE)
         print_text(&text);
     weft_buffer_finish(&text);
@@ -299,22 +299,23 @@ static int run_recovery_cat(const struct arguments *arguments)
     const char *name = arguments_word(arguments, 1);
     const char *epoch = arguments_word(arguments, 2);
     struct epochs epochs = {.count = 0};
-    struct place place;
-    int code = place_open(&place, arguments_word(arguments, 0));
+    struct source source;
+    int code = source_open(&source, arguments_word(arguments, 0));
     if (code == EXIT_FINE && epoch) {
-        code = cat_recovery(&place, name, epoch);
+        code = cat_recovery(&source, name, epoch);
     } else if (code == EXIT_FINE) {
-        code = place_recoveries(&place, name, add_epoch, &epochs);
+        code = source_recoveries(&source, name, add_epoch, &epochs);
         if (code == EXIT_FINE && epochs.count == 0)
-            code = complain(EXIT_DIFFERENT, "%s: \"%s\" has no recovery copy", place.text, name);
+            code =
+                print_error(EXIT_DIFFERENT, "%s: \"%s\" has no recovery copy", source.text, name);
         if (epochs.count > 1)
             remark("these are %zu copies, one after the other; weft recovery ls lists them, add an "
                    "EPOCH to choose one",
                    epochs.count);
         for (size_t i = 0; code == EXIT_FINE && i < epochs.count; i++)
-            code = cat_recovery(&place, name, epochs.epochs[i]);
+            code = cat_recovery(&source, name, epochs.epochs[i]);
     }
-    place_close(&place);
+    source_close(&source);
     return code;
 }
 
@@ -339,7 +340,7 @@ static int run_recovery_restore(const struct arguments *arguments)
     int code = arguments_number(&replicas, arguments, "replicas", CONFIG_COUNT, 1, 64);
     if (code != EXIT_FINE)
         return code;
-    if (place_check_epoch(epoch) != EXIT_FINE)
+    if (source_check_epoch(epoch) != EXIT_FINE)
         return EXIT_USAGE;
     snprintf(subject, sizeof(subject), "recovery copy %s", epoch);
     struct remote_ask ask = {.method = "POST",

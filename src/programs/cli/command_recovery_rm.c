@@ -6,17 +6,17 @@
 
 #include "base/moment.h"
 #include "programs/cli/output.h"
-#include "programs/cli/place.h"
 #include "programs/cli/remote.h"
+#include "programs/cli/source.h"
 
 /// Recovery copies to remove.
 struct old_copies {
-    struct weft_buffer copies; // struct place_recovery
+    struct weft_buffer copies; // struct source_recovery
     uint64_t last_ms;          // later copies stay
     enum weft_status status;
 };
 
-static void add_old_copy(void *context, const struct place_recovery *recovery)
+static void add_old_copy(void *context, const struct source_recovery *recovery)
 {
     struct old_copies *old = context;
     if (recovery->wall_ms <= old->last_ms && old->status == WEFT_OK)
@@ -25,7 +25,7 @@ static void add_old_copy(void *context, const struct place_recovery *recovery)
 
 /// Asks the node to remove several copies at once.
 /// @param removed Increased by the number of removed copies.
-static int remove_batch(const struct arguments *arguments, const struct place_recovery *copies,
+static int remove_batch(const struct arguments *arguments, const struct source_recovery *copies,
                         size_t count, size_t *removed)
 {
     struct weft_buffer body;
@@ -42,18 +42,18 @@ static int remove_batch(const struct arguments *arguments, const struct place_re
                              .subject = "recovery copies",
                              .body = span_of_buffer(&body)};
     int code = status == WEFT_OK ? remote_once(arguments_word(arguments, 0), &ask, &answer)
-                                 : complain(EXIT_REFUSED, "out of memory");
+                                 : print_error(EXIT_REFUSED, "out of memory");
     weft_buffer_finish(&body);
     *removed += (size_t)json_integer_value(json_object_get(answer, "removed"));
     json_int_t refused = json_integer_value(json_object_get(answer, "refused"));
     const json_t *problem = json_object_get(answer, "problem");
     const char *why = json_string_value(json_object_get(problem, "detail"));
     if (refused > 0)
-        code =
-            complain(json_integer_value(json_object_get(problem, "status")) == 404 ? EXIT_DIFFERENT
-                                                                                   : EXIT_REFUSED,
-                     "%lld recovery cop%s not removed: %.200s", (long long)refused,
-                     refused == 1 ? "y was" : "ies were", why ? why : "no reason given");
+        code = print_error(json_integer_value(json_object_get(problem, "status")) == 404
+                               ? EXIT_DIFFERENT
+                               : EXIT_REFUSED,
+                           "%lld recovery cop%s not removed: %.200s", (long long)refused,
+                           refused == 1 ? "y was" : "ies were", why ? why : "no reason given");
     json_decref(answer);
     return code;
 }
@@ -62,16 +62,16 @@ static int remove_old(const struct arguments *arguments, const char *name, uint6
 {
     const size_t batch = 500;
     struct old_copies old = {.last_ms = last_ms};
-    struct place place;
+    struct source source;
     weft_buffer_init(&old.copies, NULL);
-    int code = place_open(&place, arguments_word(arguments, 0));
-    code = code == EXIT_FINE ? place_recoveries(&place, name, add_old_copy, &old) : code;
-    const struct place_recovery *copies = (const void *)old.copies.data;
+    int code = source_open(&source, arguments_word(arguments, 0));
+    code = code == EXIT_FINE ? source_recoveries(&source, name, add_old_copy, &old) : code;
+    const struct source_recovery *copies = (const void *)old.copies.data;
     size_t found = old.copies.size / sizeof(*copies);
     if (code == EXIT_FINE && old.status != WEFT_OK)
-        code = complain(EXIT_REFUSED, "out of memory");
+        code = print_error(EXIT_REFUSED, "out of memory");
     if (code == EXIT_FINE && found == 0 && last_ms == UINT64_MAX)
-        code = complain(EXIT_DIFFERENT, "%s: no such recovery copy", place.text);
+        code = print_error(EXIT_DIFFERENT, "%s: no such recovery copy", source.text);
     size_t removed = 0;
     for (size_t i = 0; i < found; i += batch) {
         size_t count = found - i < batch ? found - i : batch;
@@ -79,17 +79,17 @@ static int remove_old(const struct arguments *arguments, const char *name, uint6
         code = code != EXIT_FINE ? code : one; // continue with the others
     }
     if (removed > 0 || code == EXIT_FINE)
-        remark("%s: %zu recovery cop%s removed", place.text, removed, removed == 1 ? "y" : "ies");
-    place_close(&place);
+        remark("%s: %zu recovery cop%s removed", source.text, removed, removed == 1 ? "y" : "ies");
+    source_close(&source);
     weft_buffer_finish(&old.copies);
     return code;
 }
 
 static int remove_one(const struct arguments *arguments, const char *name, const char *epoch)
 {
-    struct place_recovery copy;
+    struct source_recovery copy;
     size_t removed = 0;
-    int code = place_check_epoch(epoch);
+    int code = source_check_epoch(epoch);
     if (code != EXIT_FINE)
         return code;
     snprintf(copy.document, sizeof(copy.document), "%s", name);
@@ -104,13 +104,13 @@ static int run_recovery_rm(const struct arguments *arguments)
     uint64_t last_ms = UINT64_MAX;
     const char *epoch = arguments_word(arguments, 2);
     if ((!name && !before) || (epoch && before))
-        return complain(EXIT_USAGE, "name a document, or give --before with a time");
+        return print_error(EXIT_USAGE, "name a document, or give --before with a time");
     if (epoch)
         return remove_one(arguments, name, epoch);
     if (before && !time_parse(&last_ms, before, TIME_BEFORE))
-        return complain(EXIT_USAGE,
-                        "--before: \"%.60s\" is not a time; write it like 2026-11-25T10:00Z",
-                        before);
+        return print_error(EXIT_USAGE,
+                           "--before: \"%.60s\" is not a time; write it like 2026-11-25T10:00Z",
+                           before);
     return remove_old(arguments, name, last_ms);
 }
 

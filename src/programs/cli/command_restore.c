@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // weft restore, weft renew, weft erase: restore a version, or discard a document's past.
 #include "programs/cli/asked.h"
-#include "programs/cli/place.h"
 #include "programs/cli/restore.h"
+#include "programs/cli/source.h"
 #include "programs/cli/versions.h"
 
 #define TRIES 8       // while others keep editing
@@ -49,7 +49,8 @@ static int restore_one(const struct arguments *arguments)
         return code;
     code = restore_document(&remote, &asked, arguments);
     if (code == EXIT_FINE && !asked.begun)
-        code = complain(EXIT_USAGE,
+        code =
+            print_error(EXIT_USAGE,
                         "--at %.80s: \"%.200s\" did not exist then; times are UTC unless they say "
                         "otherwise",
                         arguments_value(arguments, "at"), name);
@@ -67,9 +68,9 @@ static int run_restore(const struct arguments *arguments)
 {
     bool all = arguments_has(arguments, "all");
     if (!arguments_has(arguments, "at"))
-        return complain(EXIT_USAGE, "--at is missing. " VERSION_HELP);
+        return print_error(EXIT_USAGE, "--at is missing. " VERSION_HELP);
     if ((!arguments_word(arguments, 1)) != all)
-        return complain(EXIT_USAGE, "name a document, or give --all");
+        return print_error(EXIT_USAGE, "name a document, or give --all");
     return all ? restore_all(arguments) : restore_one(arguments);
 }
 

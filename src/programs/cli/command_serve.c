@@ -40,7 +40,7 @@ static int configure(struct config **config_out, const struct arguments *argumen
     struct config *config = config_create();
     char error[CONFIG_ERROR_BYTES] = "out of memory";
     if (!config)
-        return complain(EXIT_REFUSED, "%s", error);
+        return print_error(EXIT_REFUSED, "%s", error);
     const char *path = arguments_value(arguments, "config");
     if (!path)
         path = config_file_of_environment(environ);
@@ -51,7 +51,7 @@ static int configure(struct config **config_out, const struct arguments *argumen
         code = EXIT_USAGE;
     if (code != EXIT_FINE) {
         config_destroy(config);
-        return complain((enum exit_code)code, "%s", error);
+        return print_error((enum exit_code)code, "%s", error);
     }
     *config_out = config;
     return EXIT_FINE;
@@ -139,7 +139,7 @@ static int run_config_check(const struct arguments *arguments)
     code = serve_check(&serve, error);
     config_destroy(config);
     if (code != SERVE_DONE)
-        return complain((enum exit_code)code, "%s", error);
+        return print_error((enum exit_code)code, "%s", error);
     remark("the configuration is valid");
     return EXIT_FINE;
 }

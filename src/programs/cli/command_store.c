@@ -13,12 +13,12 @@
 
 #include "base/endian.h"
 #include "programs/cli/output.h"
-#include "programs/cli/place.h"
+#include "programs/cli/source.h"
 
 // ------------------------------------------------------------------------------------------- check
 
 struct checking {
-    struct place *place;
+    struct source *source;
     uint64_t documents;
     uint64_t damaged;
 };
@@ -34,7 +34,7 @@ static void tell_cuts(struct checking *checking, struct span name)
 {
     struct weft_buffer cuts;
     weft_buffer_init(&cuts, NULL);
-    if (doc_store_cuts(&cuts, &checking->place->doc_store, name) == WEFT_OK && cuts.size > 0)
+    if (doc_store_cuts(&cuts, &checking->source->doc_store, name) == WEFT_OK && cuts.size > 0)
         printf("document \"%.*s\": forked, %zu id%s closed, the first is %016" PRIx64
                " from %" PRIu64 " on; see weft recovery ls\n",
                (int)name.size, (const char *)name.data, cuts.size / WEFT_CUT_SIZE,
@@ -44,7 +44,7 @@ static void tell_cuts(struct checking *checking, struct span name)
 }
 
 /// Loads a document like a node does, and checks all invariants.
-static void check_document(void *context, const struct place_document *document)
+static void check_document(void *context, const struct source_document *document)
 {
     struct checking *checking = context;
     struct doc_store_head head;
@@ -53,7 +53,7 @@ static void check_document(void *context, const struct place_document *document)
     char hex[HEX_DIGEST_BYTES] = "";
     struct span name = span_of_text(document->name);
     checking->documents++;
-    enum weft_status status = doc_store_load(&doc, &head, &checking->place->doc_store, name,
+    enum weft_status status = doc_store_load(&doc, &head, &checking->source->doc_store, name,
                                              document->numbers, document->number_count, NULL);
     const char *wrong = status != WEFT_OK ? weft_status_text(status) : weft_doc_check(doc);
     if (!wrong && weft_doc_digest(&digest, doc) == WEFT_OK) {
@@ -71,12 +71,12 @@ static void check_document(void *context, const struct place_document *document)
 
 static int check_documents(const char *path, struct checking *checking)
 {
-    struct place place;
-    int code = place_open(&place, path);
-    checking->place = &place;
+    struct source source;
+    int code = source_open(&source, path);
+    checking->source = &source;
     if (code == EXIT_FINE)
-        code = place_list(&place, "", check_document, checking);
-    place_close(&place);
+        code = source_list(&source, "", check_document, checking);
+    source_close(&source);
     return code;
 }
 
@@ -87,31 +87,31 @@ static int run_check(const struct arguments *arguments)
     struct store_lmdb_report report;
     struct checking checking = {0};
     char error[STORE_LMDB_ERROR_BYTES] = "";
-    if (place_is_url(path))
-        return complain(EXIT_USAGE,
-                        "%s is not a directory; to compare running nodes, use weft verify", path);
+    if (source_is_url(path))
+        return print_error(
+            EXIT_USAGE, "%s is not a directory; to compare running nodes, use weft verify", path);
     memset(&report, 0, sizeof(report));
     enum weft_status status = store_lmdb_verify(path, &visitor, &report, error);
     if (status != WEFT_OK && status != WEFT_MALFORMED)
-        return complain_about(status == WEFT_NOT_FOUND ? EXIT_REFUSED : place_code(status), path,
-                              error[0] != '\0' ? error : weft_status_text(status));
+        return print_error_about(status == WEFT_NOT_FOUND ? EXIT_REFUSED : source_code(status),
+                                 path, error[0] != '\0' ? error : weft_status_text(status));
     if (report.damages == 0 && report.pages > 0) {
         int code = check_documents(path, &checking);
         if (code != EXIT_FINE)
             return code;
     }
     if (report.damages > 0)
-        return complain(EXIT_DAMAGED,
-                        "%s: %" PRIu64 " errors in the structure, %" PRIu64
-                        " damaged records; so its documents were not checked",
-                        path, report.damages, report.records_bad);
+        return print_error(EXIT_DAMAGED,
+                           "%s: %" PRIu64 " errors in the structure, %" PRIu64
+                           " damaged records; so its documents were not checked",
+                           path, report.damages, report.records_bad);
     if (status != WEFT_OK && report.records_bad == 0)
-        return complain_about(EXIT_DAMAGED, path, error);
+        return print_error_about(EXIT_DAMAGED, path, error);
     if (status != WEFT_OK || checking.damaged > 0)
-        return complain(EXIT_DAMAGED,
-                        "%s: %" PRIu64 " damaged records, %" PRIu64 " of %" PRIu64
-                        " documents damaged",
-                        path, report.records_bad, checking.damaged, checking.documents);
+        return print_error(EXIT_DAMAGED,
+                           "%s: %" PRIu64 " damaged records, %" PRIu64 " of %" PRIu64
+                           " documents damaged",
+                           path, report.records_bad, checking.damaged, checking.documents);
     printf("%s: format %" PRIu64 ", %" PRIu64 " pages, %" PRIu64
            " documents, all checksums and invariants hold\n",
            path, report.format, report.pages, checking.documents);
@@ -155,11 +155,11 @@ static int backup_directory(const char *from, const char *to)
 {
     struct backup_end end = {PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER, false, WEFT_OK,
                              ""};
-    struct place place;
+    struct source source;
     char error[STORE_LMDB_ERROR_BYTES] = "";
-    int code = place_open(&place, from);
+    int code = source_open(&source, from);
     if (code == EXIT_FINE) {
-        enum weft_status status = store_lmdb_backup(place.store, to, backup_done, &end, error);
+        enum weft_status status = store_lmdb_backup(source.store, to, backup_done, &end, error);
         if (status == WEFT_OK) {
             pthread_mutex_lock(&end.mutex);
             while (!end.done)
@@ -169,9 +169,9 @@ static int backup_directory(const char *from, const char *to)
             snprintf(error, sizeof(error), "%s", end.text);
         }
         if (status != WEFT_OK)
-            code = complain(EXIT_REFUSED, "%s", error);
+            code = print_error(EXIT_REFUSED, "%s", error);
     }
-    place_close(&place);
+    source_close(&source);
     return code;
 }
 
@@ -181,7 +181,7 @@ static int backup_node(const char *url, const char *to)
     char here[PATH_MAX] = "";
     char whole[2 * PATH_MAX];
     if (to[0] != '/' && !getcwd(here, sizeof(here)))
-        return complain(EXIT_REFUSED, "%s", strerror(errno));
+        return print_error(EXIT_REFUSED, "%s", strerror(errno));
     snprintf(whole, sizeof(whole), "%s%s%s", here, here[0] != '\0' ? "/" : "", to);
     struct remote_ask ask = {
         .method = "POST", .path = {"/v1/backup?to=", whole}, .subject = "backup"};
@@ -192,7 +192,7 @@ static int run_backup(const struct arguments *arguments)
 {
     const char *from = arguments_word(arguments, 0);
     const char *to = arguments_word(arguments, 1);
-    int code = place_is_url(from) ? backup_node(from, to) : backup_directory(from, to);
+    int code = source_is_url(from) ? backup_node(from, to) : backup_directory(from, to);
     if (code == EXIT_FINE)
         remark("%s is a copy of %s; check it with weft check", to, from);
     return code;

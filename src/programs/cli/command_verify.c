@@ -11,14 +11,14 @@
 #include "io/system/clock.h"
 #include "programs/cli/history.h"
 #include "programs/cli/output.h"
-#include "programs/cli/place.h"
+#include "programs/cli/source.h"
 
 #define NODES_MAX 64
 #define WAIT_MS_DEFAULT 2000
 #define RETRY_MS 100
 
 struct verification {
-    struct place nodes[NODES_MAX];
+    struct source nodes[NODES_MAX];
     char *urls[NODES_MAX]; // owned
     size_t count;
     uint64_t wait_ms;
@@ -30,7 +30,7 @@ struct verification {
 
 /// Fetches a node's digest of a document. An empty digest means that the node does not have the
 /// document.
-static int fetch_digest(struct place *node, const char *name, char digest_out[HEX_DIGEST_BYTES])
+static int fetch_digest(struct source *node, const char *name, char digest_out[HEX_DIGEST_BYTES])
 {
     struct remote_ask ask = {.path = {"/v1/docs/", name, "/digest"}, .subject = name};
     int code = remote_call(&node->remote, &ask);
@@ -120,8 +120,8 @@ static void explain_difference(char *text_out, size_t room, struct weft_doc *a, 
 static int find_difference(struct verification *verification, const char *name, size_t odd,
                            bool has_first, bool has_odd, char *text_out, size_t room)
 {
-    struct place *first = &verification->nodes[0];
-    struct place *other = &verification->nodes[odd];
+    struct source *first = &verification->nodes[0];
+    struct source *other = &verification->nodes[odd];
     struct weft_doc *a = NULL;
     struct weft_doc *b = NULL;
     if (!has_first || !has_odd) {
@@ -129,9 +129,9 @@ static int find_difference(struct verification *verification, const char *name, 
                  has_first ? verification->urls[odd] : verification->urls[0]);
         return EXIT_FINE;
     }
-    int code = place_doc(first, name, &a);
+    int code = source_doc(first, name, &a);
     if (code == EXIT_FINE)
-        code = place_doc(other, name, &b);
+        code = source_doc(other, name, &b);
     if (code == EXIT_FINE)
         explain_difference(text_out, room, a, b, verification->urls[0], verification->urls[odd]);
     weft_doc_destroy(a);
@@ -153,7 +153,7 @@ static int compare_texts(struct verification *verification, const char *name, co
     for (size_t i = 0; code == EXIT_FINE && i < verification->count && *odd_out == 0; i++) {
         struct weft_buffer *text = i == 0 ? &first : &other;
         text->size = 0;
-        code = place_text(&verification->nodes[i], name, text);
+        code = source_text(&verification->nodes[i], name, text);
         // It was edited in the meantime.
         if (strcmp(verification->nodes[i].remote.etag, digest) != 0)
             break;
@@ -176,7 +176,7 @@ static int verify_document(struct verification *verification, const char *name, 
     if (code != EXIT_FINE)
         return code;
     if (odd == 0 && digests[0][0] == '\0') {
-        return complain(EXIT_DIFFERENT, "none of these nodes has a document \"%s\"", name);
+        return print_error(EXIT_DIFFERENT, "none of these nodes has a document \"%s\"", name);
     } else if (odd != 0) {
         code = find_difference(verification, name, odd, digests[0][0] != '\0',
                                digests[odd][0] != '\0', difference, sizeof(difference));
@@ -204,7 +204,7 @@ struct said {
     enum weft_status status;
 };
 
-static void note_said(void *context, const struct place_document *document)
+static void note_said(void *context, const struct source_document *document)
 {
     struct said *said = context;
     said->count++;
@@ -238,7 +238,7 @@ static int verify_sorted(struct verification *verification, const struct said *s
     const char **names = calloc(said->count + 1, sizeof(*names));
     if (!names || said->status != WEFT_OK) {
         free(names);
-        return complain(EXIT_REFUSED, "out of memory");
+        return print_error(EXIT_REFUSED, "out of memory");
     }
     const char *at = (const char *)said->strings.data;
     for (size_t i = 0; i < said->count; i++) {
@@ -266,7 +266,7 @@ static int verify_all(struct verification *verification)
     int code = EXIT_FINE;
     weft_buffer_init(&said.strings, NULL);
     for (size_t i = 0; code == EXIT_FINE && i < verification->count; i++)
-        code = place_list(&verification->nodes[i], "", note_said, &said);
+        code = source_list(&verification->nodes[i], "", note_said, &said);
     // A list is also empty for someone who may read nothing. Asking for a document tells them so.
     for (size_t i = 0; code == EXIT_FINE && said.count == 0 && i < verification->count; i++) {
         char digest[HEX_DIGEST_BYTES];
@@ -286,22 +286,22 @@ static int open_nodes(struct verification *verification, const char *text)
         size_t size = strcspn(text, ",");
         if (size > 0) {
             if (verification->count == NODES_MAX)
-                return complain(EXIT_USAGE, "at most %d nodes can be compared", NODES_MAX);
+                return print_error(EXIT_USAGE, "at most %d nodes can be compared", NODES_MAX);
             char *url = strndup(text, size);
             if (!url)
-                return complain(EXIT_REFUSED, "out of memory");
+                return print_error(EXIT_REFUSED, "out of memory");
             size_t index = verification->count++;
             verification->urls[index] = url;
-            if (!place_is_url(url))
-                return complain(EXIT_USAGE, "%s: must look like http://HOST:PORT", url);
-            int code = place_open(&verification->nodes[index], url);
+            if (!source_is_url(url))
+                return print_error(EXIT_USAGE, "%s: must look like http://HOST:PORT", url);
+            int code = source_open(&verification->nodes[index], url);
             if (code != EXIT_FINE)
                 return code;
         }
         text += size + (text[size] != '\0');
     }
     if (verification->count < 2)
-        return complain(EXIT_USAGE, "--nodes needs at least two URLs, separated by commas");
+        return print_error(EXIT_USAGE, "--nodes needs at least two URLs, separated by commas");
     return EXIT_FINE;
 }
 
@@ -312,10 +312,10 @@ static int run_verify(const struct arguments *arguments)
     const char *nodes = arguments_value(arguments, "nodes");
     bool all = arguments_has(arguments, "all");
     if (!nodes || (!name) != all)
-        return complain(EXIT_USAGE, "usage: weft verify %s", arguments->command->arguments);
+        return print_error(EXIT_USAGE, "usage: weft verify %s", arguments->command->arguments);
     struct verification *verification = calloc(1, sizeof(*verification));
     if (!verification)
-        return complain(EXIT_REFUSED, "out of memory");
+        return print_error(EXIT_REFUSED, "out of memory");
     verification->wait_ms = WAIT_MS_DEFAULT;
     int code = arguments_number(&verification->wait_ms, arguments, "wait", CONFIG_TIME, 0, 3600000);
     if (code == EXIT_FINE)
@@ -328,7 +328,7 @@ static int run_verify(const struct arguments *arguments)
     if (code == EXIT_FINE && verification->different)
         code = EXIT_DIFFERENT;
     for (size_t i = 0; i < verification->count; i++) {
-        place_close(&verification->nodes[i]);
+        source_close(&verification->nodes[i]);
         free(verification->urls[i]);
     }
     free(verification);

@@ -252,12 +252,12 @@ static int follow_in_turn(struct watch *watch, struct remote *remotes, size_t co
         if (code != EXIT_FINE)
             return code;
         if (!is_done(watch) && is_unreachable(watch))
-            return complain(EXIT_UNREACHABLE, "%s: no answer", watch->url);
+            return print_error(EXIT_UNREACHABLE, "%s: no answer", watch->url);
         if (!is_done(watch) && i + 1 == count)
             usleep(RETRY_MS * 1000);
     }
     if (watch->failure)
-        return complain(EXIT_REFUSED, "%s: %s", watch->url, watch->failure);
+        return print_error(EXIT_REFUSED, "%s: %s", watch->url, watch->failure);
     return ferror(stdout) ? EXIT_REFUSED : EXIT_FINE;
 }
 
@@ -270,7 +270,7 @@ static int run_watch(const struct arguments *arguments)
     char *rest = NULL;
     char *urls = strdup(arguments_word(arguments, 0));
     if (!urls)
-        return complain(EXIT_REFUSED, "out of memory");
+        return print_error(EXIT_REFUSED, "out of memory");
     weft_buffer_init(&watch.line, NULL);
     weft_buffer_init(&watch.text, NULL);
     int code =
@@ -279,9 +279,9 @@ static int run_watch(const struct arguments *arguments)
          url = strtok_r(NULL, ",", &rest))
         code = remote_init(&remotes[count++], url);
     if (code == EXIT_FINE && count == 0)
-        code = complain(EXIT_USAGE, "\"%s\" names no node", arguments_word(arguments, 0));
+        code = print_error(EXIT_USAGE, "\"%s\" names no node", arguments_word(arguments, 0));
     if (code == EXIT_FINE && arguments_word(arguments, 1)[0] == '\0')
-        code = complain(EXIT_USAGE, "the name of the document is empty");
+        code = print_error(EXIT_USAGE, "the name of the document is empty");
     if (code == EXIT_FINE)
         code = follow_in_turn(&watch, remotes, count);
     while (count > 0)

@@ -9,8 +9,8 @@
 #include "base/moment.h"
 #include "programs/cli/ids.h"
 #include "programs/cli/people.h"
-#include "programs/cli/place.h"
 #include "programs/cli/runs.h"
+#include "programs/cli/source.h"
 #include "programs/cli/why.h"
 
 struct asked {
@@ -36,7 +36,8 @@ static int read_unit(struct asked *asked)
             return EXIT_FINE;
         }
     }
-    return complain(EXIT_USAGE, "--unit must be characters, utf16 or bytes, not \"%.40s\"", unit);
+    return print_error(EXIT_USAGE, "--unit must be characters, utf16 or bytes, not \"%.40s\"",
+                       unit);
 }
 
 static int find_position(struct weft_id *id_out, const struct asked *asked, const char *word)
@@ -45,11 +46,11 @@ static int find_position(struct weft_id *id_out, const struct asked *asked, cons
     uint64_t index = strtoull(word, NULL, 10);
     uint64_t length = weft_doc_length(asked->doc, asked->unit);
     if (errno != 0 || index >= length)
-        return complain(EXIT_REFUSED,
-                        "\"%s\" has %" PRIu64 " %s, counted from 0; --text looks for \"%s\"",
-                        asked->name, length, unit_names[asked->unit], word);
+        return print_error(EXIT_REFUSED,
+                           "\"%s\" has %" PRIu64 " %s, counted from 0; --text looks for \"%s\"",
+                           asked->name, length, unit_names[asked->unit], word);
     if (weft_doc_id_at(id_out, asked->doc, asked->unit, index) != WEFT_OK)
-        return complain(EXIT_REFUSED, "position %s is inside a character", word);
+        return print_error(EXIT_REFUSED, "position %s is inside a character", word);
     return EXIT_FINE;
 }
 
@@ -59,19 +60,19 @@ static int find_text(struct weft_id *id_out, const struct asked *asked, const ch
     weft_buffer_init(&text, NULL);
     int code = EXIT_FINE;
     if (weft_doc_text(&text, asked->doc) != WEFT_OK)
-        code = complain(EXIT_REFUSED, "out of memory");
+        code = print_error(EXIT_REFUSED, "out of memory");
     size_t size = strlen(word);
     const uint8_t *first =
         text.size > 0 && size > 0 ? memmem(text.data, text.size, word, size) : NULL;
     if (code == EXIT_FINE && !first)
-        code = complain(
+        code = print_error(
             EXIT_DIFFERENT,
             "\"%s\" does not contain \"%.80s\"; for deleted text, give the id that weft log "
             "shows",
             asked->name, word);
     if (code == EXIT_FINE &&
         weft_doc_id_at(id_out, asked->doc, WEFT_UTF8, (uint64_t)(first - text.data)) != WEFT_OK)
-        code = complain(EXIT_USAGE, "\"%.80s\" is not valid UTF-8", word);
+        code = print_error(EXIT_USAGE, "\"%.80s\" is not valid UTF-8", word);
     if (code == EXIT_FINE) {
         size_t rest = text.size - (size_t)(first - text.data) - 1;
         if (memmem(first + 1, rest, word, size))
@@ -350,12 +351,12 @@ static int follow_to_element(struct weft_id *id, const struct asked *asked)
         char target[ID_BYTES] = "";
         id_format(text, *id);
         if (!run)
-            return complain(EXIT_DIFFERENT, "\"%s\" has no operation %s", asked->name, text);
+            return print_error(EXIT_DIFFERENT, "\"%s\" has no operation %s", asked->name, text);
         if (run->kind == WEFT_RUN_INSERT)
             return EXIT_FINE;
         if (run->kind != WEFT_RUN_DELETE && run->kind != WEFT_RUN_UNDELETE)
-            return complain(EXIT_REFUSED, "%s is not a character: it is an operation of kind %s",
-                            text, history_kind(run->kind));
+            return print_error(EXIT_REFUSED, "%s is not a character: it is an operation of kind %s",
+                               text, history_kind(run->kind));
         *id = why_target(run, *id);
         id_format(target, *id);
         remark("%s is the %s of %s", text, history_kind(run->kind), target);
@@ -373,7 +374,7 @@ static int explain(const struct asked *asked, const char *word)
         return code;
     enum weft_status status = why_init(&why, &asked->history, asked->doc, id);
     if (status != WEFT_OK)
-        code = complain_status(status);
+        code = print_status_error(status);
     else if (asked->arguments->format == FORMAT_TABLE)
         say(asked, &why);
     else
@@ -388,14 +389,14 @@ static int run_why(const struct arguments *arguments)
     times_init(&asked.times, NULL);
     int code = read_unit(&asked);
     if (code == EXIT_FINE)
-        code = place_fetch_times(&asked.doc, &asked.times, arguments);
+        code = source_fetch_times(&asked.doc, &asked.times, arguments);
     if (code != EXIT_FINE) {
         times_finish(&asked.times);
         return code;
     }
     enum weft_status status = people_init(&asked.people, asked.doc);
     if (history_init(&asked.history, asked.doc) != WEFT_OK || status != WEFT_OK)
-        code = complain(EXIT_REFUSED, "out of memory");
+        code = print_error(EXIT_REFUSED, "out of memory");
     else
         code = explain(&asked, arguments_word(arguments, 2));
     history_finish(&asked.history);

@@ -15,7 +15,7 @@ static int read_file(const char *path)
 {
     FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
     if (!file)
-        return complain(EXIT_USAGE, "--token: %.200s: %s", path, strerror(errno));
+        return print_error(EXIT_USAGE, "--token: %.200s: %s", path, strerror(errno));
     size_t size = fread(text, 1, sizeof(text) - 1, file);
     if (file != stdin)
         fclose(file);
@@ -31,13 +31,13 @@ int credential_read(const char *path)
         snprintf(text, sizeof(text), "%s", variable);
     text[strcspn(text, "\r\n")] = '\0';
     if (code == EXIT_FINE && path && text[0] == '\0')
-        return complain(EXIT_USAGE, "--token: %.200s is empty", path);
+        return print_error(EXIT_USAGE, "--token: %.200s is empty", path);
     // Accepts a whole link: the key follows #k=.
     const char *key = strstr(text, "#k=");
     if (key)
         memmove(text, key + 3, strlen(key + 3) + 1);
     if (strlen(text) > CREDENTIAL_BYTES_MAX || strpbrk(text, " \t"))
-        return complain(EXIT_USAGE, "the token is not a token, a pass or a link");
+        return print_error(EXIT_USAGE, "the token is not a token, a pass or a link");
     return code;
 }
 

@@ -194,7 +194,7 @@ int output_end(struct output *output, int code)
     }
     json_decref(output->rows);
     output->rows = NULL;
-    int own = output->failed ? complain(EXIT_REFUSED, "cannot write the output") : EXIT_FINE;
+    int own = output->failed ? print_error(EXIT_REFUSED, "cannot write the output") : EXIT_FINE;
     return code != EXIT_FINE ? code : own;
 }
 
@@ -204,7 +204,7 @@ int output_object(const struct arguments *arguments, json_t *object)
     const char *key;
     json_t *value;
     if (!object)
-        return complain(EXIT_REFUSED, "out of memory");
+        return print_error(EXIT_REFUSED, "out of memory");
     if (arguments->format == FORMAT_TABLE) {
         int width = 12;
         json_object_foreach(object, key, value)
@@ -226,7 +226,7 @@ int output_object(const struct arguments *arguments, json_t *object)
         putchar('\n');
         if (failed) {
             json_decref(object);
-            return complain(EXIT_REFUSED, "cannot write the output");
+            return print_error(EXIT_REFUSED, "cannot write the output");
         }
     }
     json_decref(object);

@@ -18,37 +18,37 @@ static int find_socket(struct remote *remote, const char *directory)
     snprintf(remote->base, sizeof(remote->base), "%.200s", directory);
     if (!local_path(remote->socket, &remote->directory_fd, directory, "control") ||
         access(directory, F_OK) != 0)
-        return complain(EXIT_REFUSED, "%s: %s; a node's URL begins with http://", remote->base,
-                        strerror(errno));
+        return print_error(EXIT_REFUSED, "%s: %s; a node's URL begins with http://", remote->base,
+                           strerror(errno));
     if (access(remote->socket, F_OK) != 0)
-        return complain(EXIT_UNREACHABLE,
-                        "no node is running in %s; start it, or give another node's URL",
-                        remote->base);
+        return print_error(EXIT_UNREACHABLE,
+                           "no node is running in %s; start it, or give another node's URL",
+                           remote->base);
     remote->curl = curl_easy_init();
-    return remote->curl ? EXIT_FINE : complain(EXIT_REFUSED, NO_CURL);
+    return remote->curl ? EXIT_FINE : print_error(EXIT_REFUSED, NO_CURL);
 }
 
-int remote_init(struct remote *remote, const char *place)
+int remote_init(struct remote *remote, const char *source)
 {
-    const char *url = place;
+    const char *url = source;
     memset(remote, 0, sizeof(*remote));
     remote->directory_fd = -1;
     weft_buffer_init(&remote->body, NULL);
-    if (!strstr(place, "://"))
-        return find_socket(remote, place);
+    if (!strstr(source, "://"))
+        return find_socket(remote, source);
     if (strncmp(url, "http://", 7) != 0 && strncmp(url, "https://", 8) != 0)
-        return complain(EXIT_USAGE, "%.200s: must look like http://HOST:PORT", url);
+        return print_error(EXIT_USAGE, "%.200s: must look like http://HOST:PORT", url);
     size_t size = strlen(url);
     while (size > 0 && url[size - 1] == '/' && size > strlen("https://"))
         size--;
     if (size >= sizeof(remote->base))
-        return complain(EXIT_USAGE, "%.200s...: too long for a URL", url);
+        return print_error(EXIT_USAGE, "%.200s...: too long for a URL", url);
     memcpy(remote->base, url, size);
     const char *host = strstr(remote->base, "://") + 3;
     if (*host == '\0' || *host == ':' || *host == '/' || strpbrk(host, "?#"))
-        return complain(EXIT_USAGE, "%s: must look like http://HOST:PORT", url);
+        return print_error(EXIT_USAGE, "%s: must look like http://HOST:PORT", url);
     remote->curl = curl_easy_init();
-    return remote->curl ? EXIT_FINE : complain(EXIT_REFUSED, NO_CURL);
+    return remote->curl ? EXIT_FINE : print_error(EXIT_REFUSED, NO_CURL);
 }
 
 void remote_finish(struct remote *remote)
@@ -226,24 +226,26 @@ static CURLcode perform(struct remote *remote, const struct remote_ask *request,
 static int report_failure(const struct remote *remote, CURLcode code, const char *why)
 {
     if (code == CURLE_OUT_OF_MEMORY)
-        return complain(EXIT_REFUSED, "out of memory");
+        return print_error(EXIT_REFUSED, "out of memory");
     if (code == CURLE_URL_MALFORMAT)
-        return complain(EXIT_USAGE, "%s: must look like http://HOST:PORT (%s)", remote->base, why);
+        return print_error(EXIT_USAGE, "%s: must look like http://HOST:PORT (%s)", remote->base,
+                           why);
     if (code == CURLE_WRITE_ERROR)
-        return complain(EXIT_REFUSED, "%s: the answer is too large for the memory of this machine",
-                        remote->base);
+        return print_error(EXIT_REFUSED,
+                           "%s: the answer is too large for the memory of this machine",
+                           remote->base);
     if (code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_WEIRD_SERVER_REPLY)
-        return complain(EXIT_UNREACHABLE, "%s does not speak HTTP; is this a node's client port?",
-                        remote->base);
+        return print_error(EXIT_UNREACHABLE,
+                           "%s does not speak HTTP; is this a node's client port?", remote->base);
     if (code == CURLE_SSL_CONNECT_ERROR)
-        return complain(EXIT_UNREACHABLE, "%s does not speak TLS; use http:// for a node",
-                        remote->base);
+        return print_error(EXIT_UNREACHABLE, "%s does not speak TLS; use http:// for a node",
+                           remote->base);
     if (code == CURLE_SSL_CACERT_BADFILE)
-        return complain(EXIT_UNREACHABLE,
-                        "%s: no certificates to check it with (install ca-certificates); use "
-                        "http:// for a node",
-                        remote->base);
-    return complain(EXIT_UNREACHABLE, "%s: %s", remote->base, why);
+        return print_error(EXIT_UNREACHABLE,
+                           "%s: no certificates to check it with (install ca-certificates); use "
+                           "http:// for a node",
+                           remote->base);
+    return print_error(EXIT_UNREACHABLE, "%s: %s", remote->base, why);
 }
 
 int remote_call(struct remote *remote, const struct remote_ask *request)
@@ -294,17 +296,17 @@ int remote_refusal(const struct remote *remote, const struct remote_ask *params)
     if (more && remote->status == 404 && strcmp(detail, "no such document") == 0)
         more = false; // the subject names the document
     if (remote->status == 404 && (!reason || strcmp(reason, "no_document") != 0)) {
-        complain(EXIT_REFUSED, "%s does not know this request; is this a node's client port?",
-                 remote->base);
+        print_error(EXIT_REFUSED, "%s does not know this request; is this a node's client port?",
+                    remote->base);
     } else if (remote->status == 404 && more) {
-        code = complain(EXIT_DIFFERENT, "%s: %s: %.200s", remote->base, subject, detail);
+        code = print_error(EXIT_DIFFERENT, "%s: %s: %.200s", remote->base, subject, detail);
     } else if (remote->status == 404) {
-        code = complain(EXIT_DIFFERENT, "%s: no %s", remote->base, subject);
+        code = print_error(EXIT_DIFFERENT, "%s: no %s", remote->base, subject);
     } else {
         if (remote->status == 502 || remote->status == 503 || remote->status == 504)
             code = EXIT_UNREACHABLE;
-        complain((enum exit_code)code, "%s: %s: %ld %s%s%.200s", remote->base, subject,
-                 remote->status, reason ? reason : "", more ? ": " : "", more ? detail : "");
+        print_error((enum exit_code)code, "%s: %s: %ld %s%s%.200s", remote->base, subject,
+                    remote->status, reason ? reason : "", more ? ": " : "", more ? detail : "");
     }
     json_decref(problem);
     return code;
@@ -326,16 +328,16 @@ int remote_json(struct remote *remote, json_t **json_out, const struct remote_as
         return code;
     json_t *json = json_loadb((const char *)remote->body.data, remote->body.size, 0, NULL);
     if (!json)
-        return complain(EXIT_REFUSED, "%s%s: the answer is not JSON; is this a weft node?",
-                        remote->base, params->path[0]);
+        return print_error(EXIT_REFUSED, "%s%s: the answer is not JSON; is this a weft node?",
+                           remote->base, params->path[0]);
     *json_out = json;
     return EXIT_FINE;
 }
 
-int remote_once(const char *place, const struct remote_ask *params, json_t **answer_out)
+int remote_once(const char *source, const struct remote_ask *params, json_t **answer_out)
 {
     struct remote remote;
-    int code = remote_init(&remote, place);
+    int code = remote_init(&remote, source);
     if (code == EXIT_FINE)
         code =
             answer_out ? remote_json(&remote, answer_out, params) : remote_expect(&remote, params);

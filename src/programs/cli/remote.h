@@ -57,10 +57,10 @@ struct remote_ask {
 };
 
 /// Prepares requests.
-/// @param place A node's URL, or the data directory of a running node.
+/// @param source A node's URL, or the data directory of a running node.
 /// @return EXIT_FINE, or another code after printing the reason. Always call remote_finish()
 /// afterwards.
-int remote_init(struct remote *remote, const char *place);
+int remote_init(struct remote *remote, const char *source);
 void remote_finish(struct remote *remote);
 
 /// Sends a request and waits for the answer.
@@ -72,9 +72,9 @@ int remote_expect(struct remote *remote, const struct remote_ask *ask);
 /// Like remote_expect(), for an answer in JSON.
 /// @param json_out Owned by the caller.
 int remote_json(struct remote *remote, json_t **json_out, const struct remote_ask *ask);
-/// Sends a single request to `place`.
+/// Sends a single request to `source`.
 /// @param answer_out As for remote_json(); NULL: not needed.
-int remote_once(const char *place, const struct remote_ask *ask, json_t **answer_out);
+int remote_once(const char *source, const struct remote_ask *ask, json_t **answer_out);
 /// Sends a request, and passes the body of a 200 response to `stream` as it arrives.
 /// @return EXIT_FINE once the connection has ended or failed: see `remote->status`, which is 0 if
 ///         there was no response. Another code, after printing the reason, if a retry cannot help.

@@ -9,19 +9,19 @@
 #include <time.h>
 
 #include "base/moment.h"
-#include "programs/cli/place.h"
 #include "programs/cli/restore.h"
+#include "programs/cli/source.h"
 
 struct copy {
-    struct place_recovery recovery;
+    struct source_recovery recovery;
     bool exists; // a document of that name
 };
 
 struct restoring {
     const struct arguments *arguments;
     uint64_t at_ms;
-    struct place place;
-    struct remote remote;      // changes documents while `place` lists them
+    struct source source;
+    struct remote remote;      // changes documents while `source` lists them
     struct weft_buffer copies; // struct copy, made since then; sorted by name and epoch
     struct output output;
     size_t changed, failed;
@@ -30,19 +30,19 @@ struct restoring {
 
 // ------------------------------------------------------------------------------------------ copies
 
-static void note_copy(void *context, const struct place_recovery *recovery)
+static void note_copy(void *context, const struct source_recovery *recovery)
 {
     struct restoring *all = context;
     const struct copy copy = {.recovery = *recovery};
     if (recovery->wall_ms > all->at_ms &&
         weft_buffer_append(&all->copies, &copy, sizeof(copy)) != WEFT_OK)
-        all->code = complain(EXIT_REFUSED, "out of memory");
+        all->code = print_error(EXIT_REFUSED, "out of memory");
 }
 
 static int compare_copies(const void *a, const void *b)
 {
-    const struct place_recovery *one = &((const struct copy *)a)->recovery;
-    const struct place_recovery *other = &((const struct copy *)b)->recovery;
+    const struct source_recovery *one = &((const struct copy *)a)->recovery;
+    const struct source_recovery *other = &((const struct copy *)b)->recovery;
     int order = strcmp(one->document, other->document);
     return order != 0 ? order : strcmp(one->epoch, other->epoch);
 }
@@ -64,7 +64,7 @@ static struct copy *find_copy(struct restoring *all, const char *name)
     return found ? &copies[from] : NULL;
 }
 
-static int restore_copy(struct restoring *all, const struct place_recovery *copy)
+static int restore_copy(struct restoring *all, const struct source_recovery *copy)
 {
     struct remote_ask ask = {.method = "POST",
                              .path = {"/v1/recovery/", copy->document, "?epoch=", copy->epoch},
@@ -144,7 +144,7 @@ static void restore_named(struct restoring *all, const char *name, const struct 
     output_row(&all->output, json_pack("{s:s, s:s}", "document", name, "result", result));
 }
 
-static void visit(void *context, const struct place_document *document)
+static void visit(void *context, const struct source_document *document)
 {
     struct restoring *all = context;
     struct copy *copy = find_copy(all, document->name);
@@ -183,17 +183,17 @@ static void end_second(char text_out[TIME_BYTES])
 int restore_all(const struct arguments *arguments)
 {
     static const char *const columns[] = {"document", "result", NULL};
-    const char *place = arguments_word(arguments, 0), *at = arguments_value(arguments, "at");
+    const char *source = arguments_word(arguments, 0), *at = arguments_value(arguments, "at");
     struct restoring all = {.arguments = arguments};
     char before[TIME_BYTES];
     if (!time_parse(&all.at_ms, at, TIME_LAST))
-        return complain(EXIT_USAGE, "--all needs a time, such as --at 2026-11-25T10:00Z");
+        return print_error(EXIT_USAGE, "--all needs a time, such as --at 2026-11-25T10:00Z");
     weft_buffer_init(&all.copies, NULL);
-    int code = place_open(&all.place, place);
-    int other = remote_init(&all.remote, place);
+    int code = source_open(&all.source, source);
+    int other = remote_init(&all.remote, source);
     code = code != EXIT_FINE ? code : other;
     if (code == EXIT_FINE)
-        code = place_recoveries(&all.place, NULL, note_copy, &all);
+        code = source_recoveries(&all.source, NULL, note_copy, &all);
     code = code != EXIT_FINE ? code : all.code;
     if (code == EXIT_FINE) {
         if (all.copies.size > 0)
@@ -201,7 +201,7 @@ int restore_all(const struct arguments *arguments)
                   compare_copies);
         end_second(before);
         output_begin(&all.output, arguments, columns);
-        code = place_list(&all.place, "", visit, &all);
+        code = source_list(&all.source, "", visit, &all);
         if (code == EXIT_FINE)
             restore_deleted(&all);
         code = output_end(&all.output, code != EXIT_FINE ? code : all.code);
@@ -209,7 +209,7 @@ int restore_all(const struct arguments *arguments)
                all.changed, all.changed == 1 ? "" : "s", all.failed, before);
     }
     remote_finish(&all.remote);
-    place_close(&all.place);
+    source_close(&all.source);
     weft_buffer_finish(&all.copies);
     return code;
 }

@@ -148,10 +148,11 @@ static int say_half(const struct candidate *candidate)
     char missing[ID_BYTES];
     id_format(have, candidate->have);
     id_format(missing, candidate->missing);
-    return complain(EXIT_REFUSED,
-                    "document \"%s\" was never at that version: %s builds on %s, which it lacks; "
-                    "give the whole version",
-                    candidate->name, have, missing);
+    return print_error(
+        EXIT_REFUSED,
+        "document \"%s\" was never at that version: %s builds on %s, which it lacks; "
+        "give the whole version",
+        candidate->name, have, missing);
 }
 
 static int refuse_unknown(const struct candidate *candidate)
@@ -159,7 +160,7 @@ static int refuse_unknown(const struct candidate *candidate)
     for (size_t i = 0; i < candidate->count; i++) {
         uint64_t have = weft_doc_next_seq(candidate->doc, candidate->entries[i].agent);
         if (candidate->entries[i].next > have)
-            return complain(
+            return print_error(
                 EXIT_REFUSED,
                 "document \"%s\" has %" PRIu64 " operations of %016" PRIx64 ", not %" PRIu64,
                 candidate->name, have, candidate->entries[i].agent, candidate->entries[i].next);
@@ -173,10 +174,10 @@ static int check_version(const struct weft_doc *doc, const char *name, struct sp
     struct candidate candidate = {.doc = doc, .name = name};
     struct version_reader reader;
     if (version_reader_init(&reader, vector) != WEFT_OK)
-        return complain(EXIT_USAGE, "%s", weft_status_text(WEFT_MALFORMED));
+        return print_error(EXIT_USAGE, "%s", weft_status_text(WEFT_MALFORMED));
     candidate.entries = malloc((reader.left + 1) * sizeof(*candidate.entries));
     if (!candidate.entries)
-        return complain(EXIT_REFUSED, "out of memory");
+        return print_error(EXIT_REFUSED, "out of memory");
     while (version_reader_next(&reader, &candidate.entries[candidate.count]) == WEFT_OK)
         candidate.count++;
     int code = refuse_unknown(&candidate);
@@ -198,10 +199,10 @@ static int check_epoch(const struct weft_doc *doc, const char *name, const struc
         return EXIT_FINE;
     epoch_hex(said, epoch);
     epoch_hex(is, &now);
-    return complain(EXIT_REFUSED,
-                    "that version is of epoch %s%s, document \"%s\" is in epoch %s: %s", said,
-                    epoch->counter == 0 ? " (the first; no @EPOCH was named)" : "", name, is,
-                    order < 0 ? "it was deleted or rebuilt since" : "this replica is behind");
+    return print_error(EXIT_REFUSED,
+                       "that version is of epoch %s%s, document \"%s\" is in epoch %s: %s", said,
+                       epoch->counter == 0 ? " (the first; no @EPOCH was named)" : "", name, is,
+                       order < 0 ? "it was deleted or rebuilt since" : "this replica is behind");
 }
 
 // ----------------------------------------------------------------------------------------- reading
@@ -239,10 +240,11 @@ int version_read(struct weft_buffer *out, const struct weft_doc *doc, const stru
     enum weft_status status;
     if (!text) {
         status = weft_doc_version(out, doc);
-        return status == WEFT_OK ? EXIT_FINE : complain(EXIT_REFUSED, "out of memory");
+        return status == WEFT_OK ? EXIT_FINE : print_error(EXIT_REFUSED, "out of memory");
     }
     if (time_lacks_day(text))
-        return complain(EXIT_USAGE, "--%s %s: a time needs its day; " VERSION_HELP, option, text);
+        return print_error(EXIT_USAGE, "--%s %s: a time needs its day; " VERSION_HELP, option,
+                           text);
     status = read_spelled(out, &epoch, text);
     bool spelled = status == WEFT_OK;
     if (status == WEFT_MALFORMED && time_parse(&wall_ms, text, end))
@@ -250,12 +252,12 @@ int version_read(struct weft_buffer *out, const struct weft_doc *doc, const stru
     else if (status == WEFT_MALFORMED)
         status = past_label(out, doc, span_of_text(text));
     if (status == WEFT_NOT_FOUND)
-        return complain(
+        return print_error(
             EXIT_USAGE,
             "--%s \"%.80s\" is not a version, a time or a label of \"%s\"; " VERSION_HELP, option,
             text, name);
     if (status != WEFT_OK)
-        return complain_status(status);
+        return print_status_error(status);
     bool empty = *text == '\0'; // the empty version is the same in every epoch
     int code = spelled && !empty ? check_epoch(doc, name, &epoch) : EXIT_FINE;
     if (code == EXIT_FINE && spelled)
@@ -268,8 +270,8 @@ int version_check_begun(const struct weft_doc *doc, const struct weft_buffer *ve
 {
     if (!text || *text == '\0' || vector->size > 1 || weft_doc_stats(doc).atoms == 0)
         return EXIT_FINE;
-    return complain(EXIT_USAGE,
-                    "--%s %.80s: \"%.200s\" did not exist then; times are UTC unless they say "
-                    "otherwise",
-                    option, text, name);
+    return print_error(EXIT_USAGE,
+                       "--%s %.80s: \"%.200s\" did not exist then; times are UTC unless they say "
+                       "otherwise",
+                       option, text, name);
 }

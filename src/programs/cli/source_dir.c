@@ -7,59 +7,59 @@
 #include <xxhash.h>
 
 #include "node/basics/epoch_hex.h"
-#include "programs/cli/place.h"
+#include "programs/cli/source.h"
 
-int place_dir_open(struct place *place)
+int source_dir_open(struct source *source)
 {
-    struct store_lmdb_options options = {.path = place->text, .read_only = true};
+    struct store_lmdb_options options = {.path = source->text, .read_only = true};
     char error[STORE_LMDB_ERROR_BYTES];
-    enum weft_status status = store_lmdb_open(&place->store, &options, error);
+    enum weft_status status = store_lmdb_open(&source->store, &options, error);
     if (status != WEFT_OK) {
-        enum exit_code code = status == WEFT_NOT_FOUND ? EXIT_REFUSED : place_code(status);
-        return complain_about(code, place->text, error);
+        enum exit_code code = status == WEFT_NOT_FOUND ? EXIT_REFUSED : source_code(status);
+        return print_error_about(code, source->text, error);
     }
-    place->doc_store.store = store_lmdb_port(place->store);
-    place->doc_store.allocator = weft_allocator_libc();
+    source->doc_store.store = store_lmdb_port(source->store);
+    source->doc_store.allocator = weft_allocator_libc();
     return EXIT_FINE;
 }
 
-static void release(struct place *place)
+static void release(struct source *source)
 {
-    place->doc_store.store->release(place->doc_store.store);
+    source->doc_store.store->release(source->doc_store.store);
 }
 
-static int load(struct place *place, const char *name, struct weft_doc **doc_out,
+static int load(struct source *source, const char *name, struct weft_doc **doc_out,
                 struct times *times)
 {
     struct doc_store_head head;
     enum weft_status status =
-        doc_store_load(doc_out, &head, &place->doc_store, span_of_text(name), NULL, 0, times);
+        doc_store_load(doc_out, &head, &source->doc_store, span_of_text(name), NULL, 0, times);
     if (status != WEFT_OK)
-        return complain(place_code(status), "%s: document \"%s\": %s", place->text, name,
-                        weft_status_text(status));
+        return print_error(source_code(status), "%s: document \"%s\": %s", source->text, name,
+                           weft_status_text(status));
     if (weft_doc_stats(*doc_out).atoms > 0)
         return EXIT_FINE;
     weft_doc_destroy(*doc_out);
     *doc_out = NULL;
-    return complain(EXIT_DIFFERENT, "%s: no document \"%s\"", place->text, name);
+    return print_error(EXIT_DIFFERENT, "%s: no document \"%s\"", source->text, name);
 }
 
-int place_dir_doc(struct place *place, const char *name, struct weft_doc **doc_out,
-                  struct times *times)
+int source_dir_doc(struct source *source, const char *name, struct weft_doc **doc_out,
+                   struct times *times)
 {
-    int code = load(place, name, doc_out, times);
-    release(place);
+    int code = load(source, name, doc_out, times);
+    release(source);
     return code;
 }
 
-int place_dir_text(struct place *place, const char *name, struct weft_buffer *text_out)
+int source_dir_text(struct source *source, const char *name, struct weft_buffer *text_out)
 {
     struct weft_doc *doc;
-    int code = place_dir_doc(place, name, &doc, NULL);
+    int code = source_dir_doc(source, name, &doc, NULL);
     if (code != EXIT_FINE)
         return code;
     if (weft_doc_text(text_out, doc) != WEFT_OK)
-        code = complain(EXIT_REFUSED, "out of memory");
+        code = print_error(EXIT_REFUSED, "out of memory");
     weft_doc_destroy(doc);
     return code;
 }
@@ -75,9 +75,9 @@ struct tail {
 
 /// One consistent view of a directory.
 struct listing {
-    struct place *place;
+    struct source *source;
     struct weft_buffer tails; // struct tail, sorted
-    void (*visit)(void *context, const struct place_document *document);
+    void (*visit)(void *context, const struct source_document *document);
     void *context;
     enum weft_status status;
 };
@@ -137,14 +137,14 @@ static size_t numbers_of(uint64_t **numbers_out, const struct listing *listing, 
 
 /// Loads a document to get its current state.
 /// @return whether it exists.
-static bool look_at(struct place_document *row, const struct listing *listing, struct span name,
+static bool look_at(struct source_document *row, const struct listing *listing, struct span name,
                     const uint64_t *numbers, size_t count)
 {
     struct doc_store_head head;
     struct weft_doc *doc;
     struct weft_digest digest;
     enum weft_status status =
-        doc_store_load(&doc, &head, &listing->place->doc_store, name, numbers, count, NULL);
+        doc_store_load(&doc, &head, &listing->source->doc_store, name, numbers, count, NULL);
     row->damaged = status != WEFT_OK;
     if (row->damaged)
         return true;
@@ -161,7 +161,7 @@ static bool look_at(struct place_document *row, const struct listing *listing, s
 static bool list_one(void *context, struct span name, const struct doc_store_head *head)
 {
     struct listing *listing = context;
-    struct place_document row = {.damaged = !head};
+    struct source_document row = {.damaged = !head};
     uint64_t *numbers;
     size_t count = numbers_of(&numbers, listing, name);
     if (count == SIZE_MAX) {
@@ -187,40 +187,40 @@ static bool list_one(void *context, struct span name, const struct doc_store_hea
     return true;
 }
 
-int place_dir_list(struct place *place, const char *prefix,
-                   void (*visit)(void *context, const struct place_document *document),
-                   void *context)
+int source_dir_list(struct source *source, const char *prefix,
+                    void (*visit)(void *context, const struct source_document *document),
+                    void *context)
 {
     struct listing listing = {
-        .place = place, .visit = visit, .context = context, .status = WEFT_OK};
+        .source = source, .visit = visit, .context = context, .status = WEFT_OK};
     weft_buffer_init(&listing.tails, NULL);
-    enum weft_status status = doc_store_journal(&place->doc_store, 0, add_tail, &listing);
+    enum weft_status status = doc_store_journal(&source->doc_store, 0, add_tail, &listing);
     if (status == WEFT_OK && listing.status == WEFT_OK) {
         if (listing.tails.size > 0)
             qsort(listing.tails.data, listing.tails.size / sizeof(struct tail), sizeof(struct tail),
                   compare_tails);
-        status = doc_store_list(&place->doc_store, (struct span){NULL, 0}, span_of_text(prefix),
+        status = doc_store_list(&source->doc_store, (struct span){NULL, 0}, span_of_text(prefix),
                                 list_one, &listing);
     }
-    release(place);
+    release(source);
     weft_buffer_finish(&listing.tails);
     status = status != WEFT_OK ? status : listing.status;
     if (status != WEFT_OK)
-        return complain(place_code(status), "%s: %s", place->text, weft_status_text(status));
+        return print_error(source_code(status), "%s: %s", source->text, weft_status_text(status));
     return EXIT_FINE;
 }
 
 // -------------------------------------------------------------------------------------- recoveries
 
 struct recovery_visit {
-    void (*visit)(void *context, const struct place_recovery *recovery);
+    void (*visit)(void *context, const struct source_recovery *recovery);
     void *context;
 };
 
 static bool visit_recovery(void *context, const struct doc_store_recovery *copy)
 {
     struct recovery_visit *visit = context;
-    struct place_recovery recovery = {
+    struct source_recovery recovery = {
         .parts = copy->parts, .bytes = copy->bytes, .wall_ms = copy->wall_ms};
     snprintf(recovery.document, sizeof(recovery.document), "%.*s", (int)copy->document.size,
              (const char *)copy->document.data);
@@ -229,30 +229,30 @@ static bool visit_recovery(void *context, const struct doc_store_recovery *copy)
     return true;
 }
 
-int place_dir_recoveries(struct place *place, const char *document,
-                         void (*visit)(void *context, const struct place_recovery *recovery),
-                         void *context)
+int source_dir_recoveries(struct source *source, const char *document,
+                          void (*visit)(void *context, const struct source_recovery *recovery),
+                          void *context)
 {
     struct recovery_visit wrapped = {visit, context};
     struct span name = document ? span_of_text(document) : (struct span){NULL, 0};
     enum weft_status status =
-        doc_store_recoveries(&place->doc_store, name, NULL, visit_recovery, &wrapped);
-    release(place);
+        doc_store_recoveries(&source->doc_store, name, NULL, visit_recovery, &wrapped);
+    release(source);
     if (status != WEFT_OK)
-        return complain(place_code(status), "%s: %s", place->text, weft_status_text(status));
+        return print_error(source_code(status), "%s: %s", source->text, weft_status_text(status));
     return EXIT_FINE;
 }
 
-int place_dir_recovery_text(struct place *place, const char *document, const char *epoch,
-                            struct weft_buffer *text_out)
+int source_dir_recovery_text(struct source *source, const char *document, const char *epoch,
+                             struct weft_buffer *text_out)
 {
     struct weft_epoch lost = {0};
-    (void)epoch_from_hex(&lost, span_of_text(epoch)); // place_recovery_text() has checked it
-    enum weft_status status = doc_store_recovery_text(text_out, &place->doc_store,
+    (void)epoch_from_hex(&lost, span_of_text(epoch)); // source_recovery_text() has checked it
+    enum weft_status status = doc_store_recovery_text(text_out, &source->doc_store,
                                                       span_of_text(document), &lost, UINT64_MAX);
-    release(place);
+    release(source);
     if (status != WEFT_OK)
-        return complain(place_code(status), "%s: recovery copy of \"%s\": %s", place->text,
-                        document, weft_status_text(status));
+        return print_error(source_code(status), "%s: recovery copy of \"%s\": %s", source->text,
+                           document, weft_status_text(status));
     return EXIT_FINE;
 }

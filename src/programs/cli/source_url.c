@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "node/basics/epoch_hex.h"
-#include "programs/cli/place.h"
+#include "programs/cli/source.h"
 
 static void copy_text(char *text_out, size_t room, const json_t *value)
 {
@@ -22,11 +22,11 @@ static uint64_t number_of(const json_t *object, const char *key)
 // ------------------------------------------------------------------------------------------- lists
 
 /// Fetches details that the node's list omits, because the node would have to load the document.
-static int complete(struct place *place, struct place_document *document)
+static int complete(struct source *source, struct source_document *document)
 {
     json_t *state = NULL;
     struct remote_ask ask = {.path = {"/v1/docs/", document->name, "/digest"}};
-    int code = remote_json(&place->remote, &state, &ask);
+    int code = remote_json(&source->remote, &state, &ask);
     if (code != EXIT_FINE)
         return code;
     copy_text(document->digest, sizeof(document->digest), json_object_get(state, "digest"));
@@ -36,21 +36,21 @@ static int complete(struct place *place, struct place_document *document)
     return EXIT_FINE;
 }
 
-static int list_page(struct place *place, const json_t *page,
-                     void (*visit)(void *context, const struct place_document *document),
+static int list_page(struct source *source, const json_t *page,
+                     void (*visit)(void *context, const struct source_document *document),
                      void *context)
 {
     const json_t *rows = json_object_get(page, "documents");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        struct place_document document = {.length = number_of(row, "length"),
-                                          .changed_ms = number_of(row, "changed_ms")};
+        struct source_document document = {.length = number_of(row, "length"),
+                                           .changed_ms = number_of(row, "changed_ms")};
         copy_text(document.name, sizeof(document.name), json_object_get(row, "name"));
         copy_text(document.epoch, sizeof(document.epoch), json_object_get(row, "epoch"));
         copy_text(document.digest, sizeof(document.digest), json_object_get(row, "digest"));
         document.damaged = json_is_true(json_object_get(row, "damaged"));
         if (document.digest[0] == '\0' && !document.damaged) {
-            int code = complete(place, &document);
+            int code = complete(source, &document);
             if (code == EXIT_DIFFERENT)
                 continue; // deleted in the meantime
             if (code != EXIT_FINE)
@@ -61,18 +61,18 @@ static int list_page(struct place *place, const json_t *page,
     return EXIT_FINE;
 }
 
-int place_url_list(struct place *place, const char *prefix,
-                   void (*visit)(void *context, const struct place_document *document),
-                   void *context)
+int source_url_list(struct source *source, const char *prefix,
+                    void (*visit)(void *context, const struct source_document *document),
+                    void *context)
 {
     char after[512] = "";
     for (;;) {
         struct remote_ask ask = {.path = {"/v1/docs?limit=500&prefix=", prefix, "&after=", after},
                                  .subject = "list of documents"};
         json_t *page = NULL;
-        int code = remote_json(&place->remote, &page, &ask);
+        int code = remote_json(&source->remote, &page, &ask);
         if (code == EXIT_FINE)
-            code = list_page(place, page, visit, context);
+            code = list_page(source, page, visit, context);
         copy_text(after, sizeof(after), json_object_get(page, "next"));
         json_decref(page);
         if (code != EXIT_FINE || after[0] == '\0')
@@ -85,60 +85,60 @@ int place_url_list(struct place *place, const char *prefix,
 static int append(struct weft_buffer *out, const struct weft_buffer *bytes)
 {
     if (weft_buffer_append(out, bytes->data, bytes->size) != WEFT_OK)
-        return complain(EXIT_REFUSED, "out of memory");
+        return print_error(EXIT_REFUSED, "out of memory");
     return EXIT_FINE;
 }
 
-int place_url_text(struct place *place, const char *name, struct weft_buffer *text_out)
+int source_url_text(struct source *source, const char *name, struct weft_buffer *text_out)
 {
     struct remote_ask ask = {.path = {"/v1/docs/", name}, .accept = "text/plain"};
-    int code = remote_expect(&place->remote, &ask);
-    return code == EXIT_FINE ? append(text_out, &place->remote.body) : code;
+    int code = remote_expect(&source->remote, &ask);
+    return code == EXIT_FINE ? append(text_out, &source->remote.body) : code;
 }
 
 /// Creates a document from the delta in the last answer.
 /// @return NULL after printing the error.
-static struct weft_doc *doc_of_delta(struct place *place, const char *name)
+static struct weft_doc *doc_of_delta(struct source *source, const char *name)
 {
     struct weft_doc_options options = {.name = (const uint8_t *)name, .name_size = strlen(name)};
     struct weft_doc *doc = NULL;
     struct weft_apply_result result = {0};
-    if (!epoch_from_hex(&options.epoch, span_of_text(place->remote.epoch))) {
-        complain(EXIT_REFUSED, "%s did not send the epoch of \"%s\"", place->text, name);
+    if (!epoch_from_hex(&options.epoch, span_of_text(source->remote.epoch))) {
+        print_error(EXIT_REFUSED, "%s did not send the epoch of \"%s\"", source->text, name);
         return NULL;
     }
     enum weft_status status = weft_doc_create(&doc, &options);
     if (status == WEFT_OK)
-        status = weft_doc_apply(&result, doc, WEFT_APPLY_STRICT, place->remote.body.data,
-                                place->remote.body.size);
+        status = weft_doc_apply(&result, doc, WEFT_APPLY_STRICT, source->remote.body.data,
+                                source->remote.body.size);
     if (status == WEFT_OK && result.runs_missing == 0 && result.runs_invalid == 0)
         return doc;
-    complain(EXIT_DAMAGED, "%s: the history of \"%s\" is incomplete: %s", place->text, name,
-             status != WEFT_OK ? weft_status_text(status) : "operations are missing or invalid");
+    print_error(EXIT_DAMAGED, "%s: the history of \"%s\" is incomplete: %s", source->text, name,
+                status != WEFT_OK ? weft_status_text(status) : "operations are missing or invalid");
     weft_doc_destroy(doc);
     return NULL;
 }
 
-int place_url_doc(struct place *place, const char *name, struct weft_doc **doc_out)
+int source_url_doc(struct source *source, const char *name, struct weft_doc **doc_out)
 {
     struct remote_ask ask = {.path = {"/v1/docs/", name}, .accept = "application/octet-stream"};
     char digest[HEX_DIGEST_BYTES];
     struct weft_digest own;
-    int code = remote_expect(&place->remote, &ask);
+    int code = remote_expect(&source->remote, &ask);
     if (code != EXIT_FINE)
         return code;
-    struct weft_doc *doc = doc_of_delta(place, name);
+    struct weft_doc *doc = doc_of_delta(source, name);
     if (!doc)
         return EXIT_DAMAGED;
     if (weft_doc_digest(&own, doc) != WEFT_OK) {
         weft_doc_destroy(doc);
-        return complain(EXIT_REFUSED, "out of memory");
+        return print_error(EXIT_REFUSED, "out of memory");
     }
     hex_format(digest, own.bytes, sizeof(own.bytes));
-    if (place->remote.etag[0] != '\0' && strcmp(digest, place->remote.etag) != 0) {
+    if (source->remote.etag[0] != '\0' && strcmp(digest, source->remote.etag) != 0) {
         weft_doc_destroy(doc);
-        return complain(EXIT_DAMAGED, "%s: the history of \"%s\" does not match its digest",
-                        place->text, name);
+        return print_error(EXIT_DAMAGED, "%s: the history of \"%s\" does not match its digest",
+                           source->text, name);
     }
     *doc_out = doc;
     return EXIT_FINE;
@@ -161,11 +161,11 @@ static enum weft_status note_steps(struct times *times, uint64_t agent, const js
     return status;
 }
 
-int place_url_times(struct place *place, const char *name, struct times *times)
+int source_url_times(struct source *source, const char *name, struct times *times)
 {
     struct remote_ask ask = {.path = {"/v1/docs/", name, "/times"}};
     json_t *answer = NULL;
-    int code = remote_json(&place->remote, &answer, &ask);
+    int code = remote_json(&source->remote, &answer, &ask);
     if (code != EXIT_FINE)
         return code;
     const char *agent;
@@ -177,21 +177,21 @@ int place_url_times(struct place *place, const char *name, struct times *times)
             status = note_steps(times, strtoull(agent, NULL, 16), steps);
     }
     json_decref(answer);
-    return status == WEFT_OK ? EXIT_FINE : complain(EXIT_REFUSED, "out of memory");
+    return status == WEFT_OK ? EXIT_FINE : print_error(EXIT_REFUSED, "out of memory");
 }
 
 // -------------------------------------------------------------------------------------- recoveries
 
 static void recovery_page(const json_t *page, const char *document,
-                          void (*visit)(void *context, const struct place_recovery *recovery),
+                          void (*visit)(void *context, const struct source_recovery *recovery),
                           void *context)
 {
     const json_t *rows = json_object_get(page, "recovery");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        struct place_recovery recovery = {.parts = number_of(row, "parts"),
-                                          .bytes = number_of(row, "bytes"),
-                                          .wall_ms = number_of(row, "wall_ms")};
+        struct source_recovery recovery = {.parts = number_of(row, "parts"),
+                                           .bytes = number_of(row, "bytes"),
+                                           .wall_ms = number_of(row, "wall_ms")};
         copy_text(recovery.document, sizeof(recovery.document), json_object_get(row, "document"));
         copy_text(recovery.epoch, sizeof(recovery.epoch), json_object_get(row, "epoch"));
         if (!document || strcmp(document, recovery.document) == 0)
@@ -199,16 +199,16 @@ static void recovery_page(const json_t *page, const char *document,
     }
 }
 
-int place_url_recoveries(struct place *place, const char *document,
-                         void (*visit)(void *context, const struct place_recovery *recovery),
-                         void *context)
+int source_url_recoveries(struct source *source, const char *document,
+                          void (*visit)(void *context, const struct source_recovery *recovery),
+                          void *context)
 {
     char after[512] = "";
     for (;;) {
         struct remote_ask ask = {.path = {"/v1/recovery?limit=500&after=", after},
                                  .subject = "list of recovery copies"};
         json_t *page = NULL;
-        int code = remote_json(&place->remote, &page, &ask);
+        int code = remote_json(&source->remote, &page, &ask);
         if (code == EXIT_FINE)
             recovery_page(page, document, visit, context);
         copy_text(after, sizeof(after), json_object_get(page, "next"));
@@ -218,14 +218,14 @@ int place_url_recoveries(struct place *place, const char *document,
     }
 }
 
-int place_url_recovery_text(struct place *place, const char *document, const char *epoch,
-                            struct weft_buffer *text_out)
+int source_url_recovery_text(struct source *source, const char *document, const char *epoch,
+                             struct weft_buffer *text_out)
 {
     char subject[300];
     snprintf(subject, sizeof(subject), "recovery copy of \"%.200s\"", document);
     struct remote_ask ask = {.path = {"/v1/recovery/", document, "?epoch=", epoch},
                              .subject = subject,
                              .accept = "text/plain"};
-    int code = remote_expect(&place->remote, &ask);
-    return code == EXIT_FINE ? append(text_out, &place->remote.body) : code;
+    int code = remote_expect(&source->remote, &ask);
+    return code == EXIT_FINE ? append(text_out, &source->remote.body) : code;
 }
