@@ -243,19 +243,19 @@ static void write_bin(struct pack_writer *writer, const void *value)
 
 static const struct pack_kind cuts = {read_cuts, write_bin};
 
-static void read_answer(struct pack_reader *reader, void *value)
+static void read_status(struct pack_reader *reader, void *value)
 {
-    uint32_t answer = pack_read_u32(reader);
-    reader->failed |= answer > PEER_ANSWER_LATER;
-    *(enum peer_answer *)value = (enum peer_answer)answer;
+    uint32_t response = pack_read_u32(reader);
+    reader->failed |= response > PEER_STATUS_LATER;
+    *(enum peer_status *)value = (enum peer_status)response;
 }
 
-static void write_answer(struct pack_writer *writer, const void *value)
+static void write_status(struct pack_writer *writer, const void *value)
 {
-    pack_u64(writer, *(const enum peer_answer *)value);
+    pack_u64(writer, *(const enum peer_status *)value);
 }
 
-static const struct pack_kind answer = {read_answer, write_answer};
+static const struct pack_kind response = {read_status, write_status};
 
 #define MESSAGE(member, kind) FIELD(message, member, kind)
 
@@ -303,20 +303,20 @@ static const struct layout {
       MESSAGE(version, pack_kind_bin), MESSAGE(entries, entries)}},
     {PEER_RANGE,
      4,
-     {MESSAGE(answer, answer), MESSAGE(more, pack_kind_bool), MESSAGE(entries, entries),
+     {MESSAGE(response, response), MESSAGE(more, pack_kind_bool), MESSAGE(entries, entries),
       MESSAGE(feeds, feeds)}},
     {PEER_CHANGED,
      6,
-     {MESSAGE(answer, answer), MESSAGE(checkpoint_incarnation, pack_kind_u64),
+     {MESSAGE(response, response), MESSAGE(checkpoint_incarnation, pack_kind_u64),
       MESSAGE(checkpoint, pack_kind_u64), MESSAGE(cursor, wire_kind_bin_or_nil),
       MESSAGE(digests, digests), MESSAGE(feeds, feeds)}},
     {PEER_DOCUMENT,
      4,
-     {MESSAGE(answer, answer), MESSAGE(more, pack_kind_bool), MESSAGE(epoch, wire_kind_epoch),
+     {MESSAGE(response, response), MESSAGE(more, pack_kind_bool), MESSAGE(epoch, wire_kind_epoch),
       MESSAGE(entries, entries), MESSAGE(times, pack_kind_later_bin)}},
     {PEER_CHAINS,
      4,
-     {MESSAGE(answer, answer), MESSAGE(epoch, wire_kind_epoch), MESSAGE(cuts, cuts),
+     {MESSAGE(response, response), MESSAGE(epoch, wire_kind_epoch), MESSAGE(cuts, cuts),
       MESSAGE(chains, chains)}},
 };
 

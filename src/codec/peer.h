@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Messages between nodes: notifications on the bus, and questions and answers on the pull port.
+// Messages between nodes: notifications on the bus, and requests and answers on the pull port.
 // docs/reference/wire-protocol.md is normative.
 //
 // Any input can be decoded safely, and decoding allocates nothing. Lists are checked completely
@@ -109,22 +109,22 @@ enum peer_heartbeat_flag {
 };
 
 enum peer_presence_flag {
-    PEER_PRESENCE_ALL = 1,  // people connected to the sender who are not mentioned have left
-    PEER_PRESENCE_ASKS = 2, // the sender wants a complete answer
+    PEER_PRESENCE_ALL = 1,     // people connected to the sender who are not mentioned have left
+    PEER_PRESENCE_REQUEST = 2, // the sender wants a complete answer
 };
 
-enum peer_answer {
-    PEER_ANSWER_OK = 0,
+enum peer_status {
+    PEER_STATUS_OK = 0,
     // RANGE: the journal no longer has the needed entries, so compare documents.
-    PEER_ANSWER_GONE = 1,
-    PEER_ANSWER_LATER = 2, // not now: too busy, or the document is damaged here
+    PEER_STATUS_GONE = 1,
+    PEER_STATUS_LATER = 2, // not now: too busy, or the document is damaged here
 };
 
 /// A message. Which fields are used depends on `type`; see the tables in
 /// docs/reference/wire-protocol.md.
 struct peer_message {
     enum peer_type type;
-    // ENTRIES, HEARTBEAT: the sender's own feed; questions: only its incarnation.
+    // ENTRIES, HEARTBEAT: the sender's own feed; requests: only its incarnation.
     struct peer_feed self;
     bool wants_synced;          // ENTRIES
     uint32_t flags;             // HEARTBEAT, PRESENCE
@@ -144,14 +144,14 @@ struct peer_message {
     uint32_t bytes_max;         // PULL_RANGE, PULL_DOCUMENT
     uint32_t count_max;         // PULL_CHANGED
     uint64_t checkpoint_incarnation; // PULL_CHANGED, CHANGED
-    uint64_t checkpoint;     // PULL_CHANGED, CHANGED: a journal number of the answering node
-    struct span cursor;      // PULL_CHANGED; CHANGED: of the next page; nil at the end
-    struct span document;    // PULL_DOCUMENT, PULL_CHAINS, PRESENCE
-    struct weft_epoch epoch; // PULL_DOCUMENT, DOCUMENT, PULL_CHAINS, CHAINS, PULL_ACCESS
-    struct span version;     // PULL_DOCUMENT, PULL_ACCESS; PULL_CHAINS: where each chain ends
-    struct span cuts;        // PULL_CHAINS, CHAINS (weft/fork.h)
-    enum peer_answer answer; // RANGE, CHANGED, DOCUMENT, CHAINS
-    bool more;               // RANGE, DOCUMENT: there is more, ask again
+    uint64_t checkpoint;       // PULL_CHANGED, CHANGED: a journal number of the answering node
+    struct span cursor;        // PULL_CHANGED; CHANGED: of the next page; nil at the end
+    struct span document;      // PULL_DOCUMENT, PULL_CHAINS, PRESENCE
+    struct weft_epoch epoch;   // PULL_DOCUMENT, DOCUMENT, PULL_CHAINS, CHAINS, PULL_ACCESS
+    struct span version;       // PULL_DOCUMENT, PULL_ACCESS; PULL_CHAINS: where each chain ends
+    struct span cuts;          // PULL_CHAINS, CHAINS (weft/fork.h)
+    enum peer_status response; // RANGE, CHANGED, DOCUMENT, CHAINS
+    bool more;                 // RANGE, DOCUMENT: there is more, ask again
 };
 
 /// Decodes a message.

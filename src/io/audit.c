@@ -27,7 +27,7 @@ struct audit {
     struct weft_buffer line; // reused for each line
 
     pthread_mutex_t mutex;
-    pthread_cond_t asked;
+    pthread_cond_t requested;
     pthread_cond_t answered;
     struct weft_buffer waiting; // lines to write
     uint32_t count;             // number of those lines
@@ -100,7 +100,7 @@ static void *run(void *context)
     pthread_mutex_lock(&audit->mutex);
     while (audit->waiting.size > 0 || audit->reopen || !audit->ending) {
         if (audit->waiting.size == 0 && !audit->reopen) {
-            pthread_cond_wait(&audit->asked, &audit->mutex);
+            pthread_cond_wait(&audit->requested, &audit->mutex);
             continue;
         }
         struct weft_buffer taken = audit->waiting;
@@ -139,7 +139,7 @@ static bool hand_over(struct audit *audit)
     until.tv_nsec += AUDIT_WAIT_MS * 1000000L;
     until.tv_sec += until.tv_nsec / 1000000000;
     until.tv_nsec %= 1000000000;
-    pthread_cond_signal(&audit->asked);
+    pthread_cond_signal(&audit->requested);
     while (!audit->late && (audit->busy || audit->reopen || audit->waiting.size > 0))
         audit->late = pthread_cond_timedwait(&audit->answered, &audit->mutex, &until) != 0;
     return !audit->late && !audit->failed;
@@ -205,7 +205,7 @@ enum weft_status audit_open(struct audit **audit_out, const char *path, char *er
     weft_buffer_init(&audit->line, NULL);
     weft_buffer_init(&audit->waiting, NULL);
     pthread_mutex_init(&audit->mutex, NULL);
-    pthread_cond_init(&audit->asked, NULL);
+    pthread_cond_init(&audit->requested, NULL);
     pthread_cond_init(&audit->answered, NULL);
     pthread_t thread;
     int code = pthread_create(&thread, NULL, run, audit);
@@ -236,6 +236,6 @@ void audit_close(struct audit *audit)
     pthread_mutex_lock(&audit->mutex);
     (void)hand_over(audit); // what waits
     audit->ending = true;
-    pthread_cond_signal(&audit->asked);
+    pthread_cond_signal(&audit->requested);
     pthread_mutex_unlock(&audit->mutex);
 }

@@ -88,9 +88,9 @@ struct node_metrics {
     uint64_t gossip_malformed;
     uint64_t gaps_detected;
     uint64_t stalls; // entries that had to wait for earlier ones
-    uint64_t pulls_asked;
+    uint64_t pulls_sent;
     uint64_t pulls_failed;
-    uint64_t pulls_answered;
+    uint64_t pulls_served;
     uint64_t comparisons; // of documents, started
     uint64_t comparisons_done;
     uint64_t documents_fetched;

@@ -36,10 +36,10 @@
 
 // ----------------------------------------------------------------------------------------- opening
 
-static void set_limits(struct node *node, const struct node_limits *asked)
+static void set_limits(struct node *node, const struct node_limits *requested)
 {
     struct node_limits *limits = &node->limits;
-    *limits = *asked;
+    *limits = *requested;
 #define DEFAULT(field, value) limits->field = limits->field ? limits->field : (value)
     DEFAULT(frame_bytes_max, LIMIT_FRAME_BYTES);
     DEFAULT(document_name_bytes_max, LIMIT_NAME_BYTES);

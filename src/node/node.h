@@ -105,8 +105,8 @@ enum node_event_kind {
     NODE_PEER_UP,          // pipe
     NODE_PEER_MESSAGE,     // pipe, bytes
     NODE_PEER_DOWN,        // pipe
-    NODE_PULL_ASKED,       // answer, bytes
-    NODE_PULL_REPLY,       // ticket, status, bytes
+    NODE_PULL_REQUEST,     // answer, bytes
+    NODE_PULL_RESPONSE,    // ticket, status, bytes
     NODE_COMMITTED,        // batch, status
     NODE_TURN,             // every event that was ready has been handled
     NODE_TICK,             // about every 100 ms; late_ms
@@ -180,7 +180,7 @@ struct node_event {
     struct client_id client;
     struct request_id request;
     struct pipe_id pipe;
-    struct answer_id answer;
+    struct pull_id pull;
     struct span bytes; // borrowed for the step
     const struct request_params *params;
     uint64_t ticket;

@@ -136,7 +136,7 @@ struct client_id {
     uint32_t generation;
 };
 
-/// An HTTP request or event stream that waits for its answer.
+/// An HTTP request or event stream that waits for its response.
 struct request_id {
     uint64_t value;
 };
@@ -147,14 +147,14 @@ struct pipe_id {
 };
 
 /// A peer's pull request that waits for this node's answer.
-struct answer_id {
+struct pull_id {
     uint64_t value;
 };
 
 /// Bytes for many receivers: encoded once, shared and reference-counted. See basics/frame.h.
 struct frame;
 
-/// The answer to a request, in HTTP terms.
+/// The response to a request, in HTTP terms.
 struct node_response {
     uint16_t status;          // 200, 404, ...
     const char *content_type; // static storage
@@ -197,12 +197,11 @@ struct transport {
     void (*hang_up)(struct transport *self, struct span address);
     /// Closes a pipe, whichever side opened it. Dialed addresses are dialed again until hang_up().
     void (*drop)(struct transport *self, struct pipe_id pipe);
-    /// Sends a question to the pull port at `address`. NODE_PULL_REPLY with `ticket` always
-    /// follows, with an error if nothing has arrived for a while. A slow answer is no error.
-    void (*pull)(struct transport *self, uint64_t ticket, struct span address,
-                 struct span question);
-    /// Answers a NODE_PULL_ASKED. Every question needs an answer, even if it is empty.
-    void (*answer)(struct transport *self, struct answer_id answer, struct span reply);
+    /// Sends a request to the pull port at `address`. NODE_PULL_RESPONSE with `ticket` always
+    /// follows, with an error if nothing has arrived for a while. A slow response is no error.
+    void (*pull)(struct transport *self, uint64_t ticket, struct span address, struct span request);
+    /// Answers a NODE_PULL_REQUEST. Every request needs a response, even if it is empty.
+    void (*respond_to_pull)(struct transport *self, struct pull_id response, struct span reply);
 };
 
 // ------------------------------------------------------------------------------------------- guard

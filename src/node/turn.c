@@ -164,8 +164,8 @@ static void work_off(struct node *node, bool gathered)
     struct span bytes;
     const struct queue *queue = journal_take_queue(node, gathered);
     for (size_t at = 0; queue_next(queue, &at, &item, &bytes);) {
-        if (item.kind == QUEUE_QUESTION)
-            pull_deferred(node, item.answer, bytes);
+        if (item.kind == QUEUE_PULL)
+            pull_deferred(node, item.pull, bytes);
         else if (item.kind == QUEUE_REQUEST)
             request_deferred(node, item.request);
         else if (item.room)
@@ -270,10 +270,10 @@ void node_step(struct node *node, const struct node_event *event)
     case NODE_PEER_DOWN:
         members_pipe_down(node, event->pipe);
         break;
-    case NODE_PULL_ASKED:
-        pull_asked(node, event->answer, event->bytes);
+    case NODE_PULL_REQUEST:
+        pull_serve(node, event->pull, event->bytes);
         break;
-    case NODE_PULL_REPLY:
+    case NODE_PULL_RESPONSE:
         pull_reply(node, event->ticket, event->status, event->bytes);
         break;
     case NODE_COMMITTED:

@@ -378,7 +378,7 @@ static void say_peer_field(struct golden *golden, char field, const struct peer_
         golden_say_hex(golden, "cuts", message->cuts);
         break;
     case 'a':
-        golden_say(golden, "answer %u", (unsigned)message->answer);
+        golden_say(golden, "answer %u", (unsigned)message->response);
         break;
     case 'o':
         golden_say(golden, "more %d", message->more);

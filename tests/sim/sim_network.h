@@ -72,7 +72,7 @@ void sim_bus_finish(struct sim_network *network);
 
 void sim_pull_ask(struct sim_node *node, uint64_t ticket, struct span address,
                   struct span question);
-void sim_pull_answer(struct sim_node *node, struct answer_id answer, struct span reply);
+void sim_pull_answer(struct sim_node *node, struct pull_id answer, struct span reply);
 void sim_pull_finish(struct sim_network *network);
 
 #endif

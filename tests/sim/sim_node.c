@@ -92,7 +92,7 @@ static void links_pull(struct transport *self, uint64_t ticket, struct span addr
     sim_pull_ask(node_of(self), ticket, address, question);
 }
 
-static void links_answer(struct transport *self, struct answer_id answer, struct span reply)
+static void links_answer(struct transport *self, struct pull_id answer, struct span reply)
 {
     sim_pull_answer(node_of(self), answer, reply);
 }
@@ -108,7 +108,7 @@ static const struct transport links_port = {
     .hang_up = links_hang_up,
     .drop = links_drop,
     .pull = links_pull,
-    .answer = links_answer,
+    .respond_to_pull = links_answer,
 };
 
 /// Counts what the process holds; the size stands before each piece, so that wrong sizes show.

@@ -49,7 +49,7 @@ static void step_reply(struct pull *pull, enum weft_status status, struct span b
                (double)world->now_us / 1e6, pull->asker->slot, (unsigned long long)pull->ticket,
                weft_status_text(status), bytes.size, bytes.size > 1 ? bytes.data[1] : 0);
     pull->done = true;
-    sim_node_step(pull->asker, &(struct node_event){.kind = NODE_PULL_REPLY,
+    sim_node_step(pull->asker, &(struct node_event){.kind = NODE_PULL_RESPONSE,
                                                     .ticket = pull->ticket,
                                                     .status = status,
                                                     .bytes = bytes});
@@ -102,8 +102,8 @@ static void deliver_question(void *context, uint64_t boot, uint64_t b, void *own
         pull->asked->owed, pull, pull->asked, boot, id, network->cluster->world.now_us};
     pull->asked->owed = owed;
     sim_node_step(pull->asked,
-                  &(struct node_event){.kind = NODE_PULL_ASKED,
-                                       .answer = {id},
+                  &(struct node_event){.kind = NODE_PULL_REQUEST,
+                                       .pull = {id},
                                        .bytes = {pull->question, pull->question_size}});
 }
 
@@ -143,7 +143,7 @@ void sim_pull_ask(struct sim_node *node, uint64_t ticket, struct span address, s
         world_after(world, sim_network_delay(network) * 2, deliver_question, pull, boot, 0, NULL);
 }
 
-void sim_pull_answer(struct sim_node *node, struct answer_id answer, struct span reply)
+void sim_pull_answer(struct sim_node *node, struct pull_id answer, struct span reply)
 {
     struct world *world = &node->cluster->world;
     struct sim_network *network = &node->cluster->network;

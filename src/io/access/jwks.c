@@ -121,9 +121,9 @@ static bool discover(struct jwks *jwks, struct weft_buffer *body, char url_out[U
     snprintf(url, sizeof(url), "%.*s/.well-known/openid-configuration", (int)size, issuer);
     if (!fetch(jwks, body, url, why))
         return false;
-    json_t *answer = json_loadb((const char *)body->data, body->size, 0, NULL);
-    const char *name = json_string_value(json_object_get(answer, "issuer"));
-    const char *keys = json_string_value(json_object_get(answer, "jwks_uri"));
+    json_t *response = json_loadb((const char *)body->data, body->size, 0, NULL);
+    const char *name = json_string_value(json_object_get(response, "issuer"));
+    const char *keys = json_string_value(json_object_get(response, "jwks_uri"));
     bool found = false;
     if (!name || !keys || strlen(keys) >= URL_BYTES) {
         snprintf(why, DETAILS_BYTES, "%.300s: not the configuration of an OpenID issuer", url);
@@ -135,7 +135,7 @@ static bool discover(struct jwks *jwks, struct weft_buffer *body, char url_out[U
         found = strstr(keys, "://") != NULL;
         snprintf(why, DETAILS_BYTES, "%.300s: its jwks_uri is not a URL", url);
     }
-    json_decref(answer);
+    json_decref(response);
     return found;
 }
 

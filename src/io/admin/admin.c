@@ -23,7 +23,7 @@ struct admin {
 
 // ----------------------------------------------------------------------------------------- answers
 
-static void answer_health(struct admin *admin, struct http_connection *connection)
+static void serve_health(struct admin *admin, struct http_connection *connection)
 {
     static const char good[] = "ok\n";
     static const char bad[] = "the loop is late\n";
@@ -76,7 +76,7 @@ static bool write_ready(struct json *json, const struct admin_sample *sample)
     return ready;
 }
 
-static void answer_ready(struct admin *admin, struct http_connection *connection)
+static void serve_ready(struct admin *admin, struct http_connection *connection)
 {
     struct admin_sample sample;
     struct weft_buffer body;
@@ -95,7 +95,7 @@ static void answer_ready(struct admin *admin, struct http_connection *connection
     weft_buffer_finish(&body);
 }
 
-static void answer_metrics(struct admin *admin, struct http_connection *connection)
+static void serve_metrics(struct admin *admin, struct http_connection *connection)
 {
     struct admin_sample sample;
     struct weft_buffer page;
@@ -130,11 +130,11 @@ static void received(void *context, struct http_connection *connection,
     struct admin *admin = context;
     (void)body;
     if (span_equal(head->path, span_of_text("/healthz")))
-        answer_health(admin, connection);
+        serve_health(admin, connection);
     else if (span_equal(head->path, span_of_text("/readyz")))
-        answer_ready(admin, connection);
+        serve_ready(admin, connection);
     else if (span_equal(head->path, span_of_text("/metrics")))
-        answer_metrics(admin, connection);
+        serve_metrics(admin, connection);
     else
         http_problem(connection, 404, WIRE_BAD_REQUEST, "no such path", NULL);
 }

@@ -252,9 +252,9 @@ static void write_cluster(struct page *page, const struct admin_sample *sample)
             "Times entries of another node were missing and had to be fetched.");
     counter(page, "weft_stalls_total", node->stalls, "Edits that had to wait for earlier ones.");
     head(page, pulls, "counter", "Requests to other nodes and from them.");
-    labelled(page, pulls, "kind", "asked", node->pulls_asked);
+    labelled(page, pulls, "kind", "asked", node->pulls_sent);
     labelled(page, pulls, "kind", "failed", node->pulls_failed);
-    labelled(page, pulls, "kind", "answered", node->pulls_answered);
+    labelled(page, pulls, "kind", "answered", node->pulls_served);
     counter(page, "weft_comparisons_total", node->comparisons,
             "Comparisons of all documents with another node.");
     counter(page, "weft_documents_fetched_total", node->documents_fetched,

@@ -120,7 +120,7 @@ struct client_ip client_ip_from_sockaddr(const struct sockaddr_storage *address)
 
 /// Asks the kernel who connected.
 /// @param local_out Whether it is this process.
-static struct client_ip ask_kernel(int fd, bool *local_out)
+static struct client_ip query_kernel(int fd, bool *local_out)
 {
     struct sockaddr_storage peer = {.ss_family = AF_UNSPEC}; // in case the peer is already gone
     socklen_t size = sizeof(peer);
@@ -133,7 +133,7 @@ static struct client_ip hop_of(int fd, bool *local_out)
 {
     const struct entry *entry = find(fd);
     *local_out = false;
-    return entry ? entry->hop : ask_kernel(fd, local_out);
+    return entry ? entry->hop : query_kernel(fd, local_out);
 }
 
 /// Stores who is connected. Without memory, the proxy counts as the client.
@@ -173,7 +173,7 @@ struct client_ip client_ip_of(int fd)
 {
     bool local;
     const struct entry *entry = find(fd);
-    return entry ? entry->client : ask_kernel(fd, &local);
+    return entry ? entry->client : query_kernel(fd, &local);
 }
 
 // ----------------------------------------------------------------------------------------- headers

@@ -47,7 +47,7 @@ void edge_conn_close(struct edge_conn *conn);
 
 void edge_conn_put(struct edge_conn *conn, const struct edge_message *message);
 /// Sends a frame to a client.
-/// @param kind EDGE_SEND or EDGE_ASK.
+/// @param kind EDGE_SEND or EDGE_WANTS_WRITABLE.
 void edge_conn_send(struct edge_conn *conn, enum edge_kind kind, struct client_id client,
                     struct frame *frame);
 /// Passes a connection that is no WebSocket, and closes it here.

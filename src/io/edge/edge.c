@@ -64,7 +64,7 @@ static void send_all(struct edge *edge, const struct edge_message *message)
         if (i == 0 && message->rest.size > 0)
             memcpy(frame_payload(frame), message->rest.data, message->rest.size);
         sent = clients_send(edge->clients, client, frame);
-        if (!sent || message->kind == EDGE_ASK) {
+        if (!sent || message->kind == EDGE_WANTS_WRITABLE) {
             edge_conn_put(edge->conn,
                           &(struct edge_message){.kind = sent ? EDGE_WRITABLE : EDGE_BLOCKED,
                                                  .client = client});
@@ -94,7 +94,7 @@ static void node_said(void *context, const struct edge_message *message, int fd)
         settle(edge, message->rest);
         break;
     case EDGE_SEND:
-    case EDGE_ASK:
+    case EDGE_WANTS_WRITABLE:
         send_all(edge, message);
         break;
     case EDGE_CLOSE:

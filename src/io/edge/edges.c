@@ -153,9 +153,9 @@ static bool opened(struct edge *edge, const struct edge_message *message)
 
 static void writable(struct client_behind *client)
 {
-    bool asked = client->asked;
-    client->blocked = client->asked = false;
-    if (asked && !client->left)
+    bool requested = client->requested;
+    client->blocked = client->requested = false;
+    if (requested && !client->left)
         edges_tell(client, NODE_CLIENT_WRITABLE, (struct span){NULL, 0});
 }
 
@@ -379,10 +379,10 @@ bool edges_send(struct edges *edges, struct client_id client, struct frame *fram
     if (!found || found->ending)
         return false; // NODE_CLIENT_CLOSED follows
     struct edge_conn *conn = found->edge->conn;
-    found->asked =
+    found->requested =
         found->blocked || frame->size >= ASK_BYTES || edge_conn_waiting(conn) >= EDGE_BUSY_BYTES;
-    edge_conn_send(conn, found->asked ? EDGE_ASK : EDGE_SEND, found->id, frame);
-    return !found->asked;
+    edge_conn_send(conn, found->requested ? EDGE_WANTS_WRITABLE : EDGE_SEND, found->id, frame);
+    return !found->requested;
 }
 
 void edges_hang_up(struct edges *edges, struct client_id client, uint16_t code, const char *reason)

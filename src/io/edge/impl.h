@@ -31,10 +31,10 @@ struct client_behind {
     struct usage queued;     // bytes of `waiting`
     struct waiting *waiting; // oldest first; only if its address has to wait
     struct waiting *last_waiting;
-    bool blocked; // it reads slowly
-    bool asked;   // the node waits until it is writable
-    bool ending;  // it is being closed, so the node gets nothing more from it
-    bool left;    // the node knows that it is gone
+    bool blocked;   // it reads slowly
+    bool requested; // the node waits until it is writable
+    bool ending;    // it is being closed, so the node gets nothing more from it
+    bool left;      // the node knows that it is gone
 };
 
 /// Returns the client with a holding in its field `member`.

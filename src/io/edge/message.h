@@ -36,11 +36,11 @@ enum edge_kind {
     EDGE_CLOSED,     // client
     EDGE_HTTP,       // ip; a descriptor: a connection that is no WebSocket
     // From a node.
-    EDGE_SETTINGS, // rest: see settings.h
-    EDGE_SEND,     // number, clients, rest: a message for them
-    EDGE_ASK,      // the same; each must answer WRITABLE
-    EDGE_CLOSE,    // client, number: code; rest: reason
-    EDGE_PAUSE,    // client, number: 1: its messages wait at the node, so send no more; 0: go on
+    EDGE_SETTINGS,       // rest: see settings.h
+    EDGE_SEND,           // number, clients, rest: a message for them
+    EDGE_WANTS_WRITABLE, // the same; each must answer WRITABLE
+    EDGE_CLOSE,          // client, number: code; rest: reason
+    EDGE_PAUSE, // client, number: 1: its messages wait at the node, so send no more; 0: go on
     EDGE_KINDS
 };
 

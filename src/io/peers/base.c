@@ -103,19 +103,19 @@ bool peers_base_dial(struct peers_base *base, nng_dialer *dialer_out, uint16_t *
 }
 
 bool peers_base_open(struct peers_base *base, struct seal_opened *opened_out, enum seal_kind kind,
-                     struct span question, nng_msg *message)
+                     struct span request, nng_msg *message)
 {
     pthread_mutex_lock(&base->lock);
     struct seal_keys keys = base->keys;
     pthread_mutex_unlock(&base->lock);
     enum seal_verdict verdict =
-        seal_open(opened_out, &keys, kind, question, nng_msg_body(message), nng_msg_len(message));
+        seal_open(opened_out, &keys, kind, request, nng_msg_body(message), nng_msg_len(message));
     if (verdict != SEAL_OPENED)
         peers_base_refuse(base, nng_msg_get_pipe(message), verdict);
     return verdict == SEAL_OPENED;
 }
 
-nng_msg *peers_base_seal(struct peers_base *base, enum seal_kind kind, struct span question,
+nng_msg *peers_base_seal(struct peers_base *base, enum seal_kind kind, struct span request,
                          struct span body)
 {
     nng_msg *message;
@@ -124,6 +124,6 @@ nng_msg *peers_base_seal(struct peers_base *base, enum seal_kind kind, struct sp
     uint8_t *envelope = nng_msg_body(message);
     if (body.size > 0)
         memcpy(envelope + SEAL_HEADER_BYTES, body.data, body.size);
-    seal_close(&base->sealer, &base->keys, kind, question, envelope, body.size);
+    seal_close(&base->sealer, &base->keys, kind, request, envelope, body.size);
     return message;
 }

@@ -39,7 +39,7 @@
 struct peers_tally {
     atomic_uint_fast64_t bus_sent, bus_received, bus_coalesced, bus_dropped, bus_lost;
     atomic_uint_fast64_t bytes_sent, bytes_received, refused;
-    atomic_uint_fast64_t pulls_asked, pulls_failed, pulls_answered, redials;
+    atomic_uint_fast64_t pulls_sent, pulls_failed, pulls_served, redials;
     atomic_uint pipes;
 };
 
@@ -86,10 +86,10 @@ bool peers_base_dial(struct peers_base *base, nng_dialer *dialer_out, uint16_t *
                      nng_socket socket, const struct peers_address *address, int redial_ms);
 /// Decrypts a message in place. If it is not authentic, refuses it and closes its pipe. Any thread.
 bool peers_base_open(struct peers_base *base, struct seal_opened *opened_out, enum seal_kind kind,
-                     struct span question, nng_msg *message);
+                     struct span request, nng_msg *message);
 /// Encrypts `body` as a message.
 /// @return NULL if memory runs out.
-nng_msg *peers_base_seal(struct peers_base *base, enum seal_kind kind, struct span question,
+nng_msg *peers_base_seal(struct peers_base *base, enum seal_kind kind, struct span request,
                          struct span body);
 
 #endif

@@ -340,7 +340,7 @@ static void received(void *context)
 
 // ----------------------------------------------------------------------------------------- sending
 
-/// Tells each peer, or only one, which message was last heard from it. "Nothing yet" is an answer
+/// Tells each peer, or only one, which message was last heard from it. "Nothing yet" is a response
 /// too.
 static void say_heard(struct peers_bus *bus, struct bus_pipe *only)
 {

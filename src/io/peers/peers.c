@@ -9,14 +9,14 @@
 
 #include "io/peers/base.h"
 #include "io/peers/bus.h"
-#include "io/peers/pull_answer.h"
-#include "io/peers/pull_ask.h"
+#include "io/peers/pull_client.h"
+#include "io/peers/pull_server.h"
 
 struct peers {
     struct peers_base base;
     struct peers_bus bus;
-    struct pull_ask ask;
-    struct pull_answer answer;
+    struct pull_client client;
+    struct pull_server server;
     struct peers_address gossip_address;
     struct peers_address pull_address;
     uv_timer_t tick;
@@ -27,8 +27,8 @@ static void peers_ticked(uv_timer_t *timer)
 {
     struct peers *peers = timer->data;
     peers_bus_tick(&peers->bus);
-    pull_ask_tick(&peers->ask);
-    pull_answer_tick(&peers->answer);
+    pull_client_tick(&peers->client);
+    pull_server_tick(&peers->server);
     peers_base_tell_refusals(&peers->base);
 }
 
@@ -136,16 +136,16 @@ static const char *peers_explain(int failed)
 /// Listens on both addresses. On failure, returns a status and a text with the address concerned.
 static enum weft_status listen_on_both(struct peers *peers, char *error, size_t error_size)
 {
-    struct peers_address asked = peers->gossip_address;
+    struct peers_address requested = peers->gossip_address;
     int failed = peers_bus_open(&peers->bus, &peers->base, &peers->gossip_address);
     if (failed != 0) {
-        return peers_log_error(peers_status(failed), error, error_size, "gossip", asked.text,
+        return peers_log_error(peers_status(failed), error, error_size, "gossip", requested.text,
                                peers_explain(failed));
     }
-    asked = peers->pull_address;
-    failed = pull_answer_open(&peers->answer, &peers->base, &peers->pull_address);
+    requested = peers->pull_address;
+    failed = pull_server_open(&peers->server, &peers->base, &peers->pull_address);
     if (failed != 0) {
-        return peers_log_error(peers_status(failed), error, error_size, "pull", asked.text,
+        return peers_log_error(peers_status(failed), error, error_size, "pull", requested.text,
                                peers_explain(failed));
     }
     return WEFT_OK;
@@ -184,7 +184,7 @@ enum weft_status peers_open(struct peers **peers_out, const struct peers_config 
     pthread_mutex_init(&base->refusals.lock, NULL);
     pthread_mutex_init(&base->lock, NULL);
     seal_begin(&base->sealer);
-    pull_ask_init(&peers->ask, base);
+    pull_client_init(&peers->client, base);
     uv_timer_init(config->loop, &peers->tick);
     peers->tick.data = peers;
     peers->gossip_address = addresses.gossip;
@@ -223,13 +223,13 @@ void peers_close(struct peers *peers)
     if (!peers)
         return;
     peers_bus_close(&peers->bus);
-    if (peers->answer.base)
-        pull_answer_close(&peers->answer);
-    pull_ask_close(&peers->ask);
+    if (peers->server.base)
+        pull_server_close(&peers->server);
+    pull_client_close(&peers->client);
     peers_relay_destroy(peers->base.relay);
     mailbox_discard(&peers->base.mailbox);
     peers_bus_finish(&peers->bus);
-    pull_ask_finish(&peers->ask);
+    pull_client_finish(&peers->client);
     peers->handles = 3;
     peers->bus.outbox.pace.data = peers->base.mailbox.async.data = peers; // for handle_closed()
     uv_close((uv_handle_t *)&peers->tick, handle_closed);
@@ -269,9 +269,9 @@ struct peers_counts peers_count(const struct peers *peers)
         .bytes_sent = tally->bytes_sent,
         .bytes_received = tally->bytes_received,
         .refused = tally->refused,
-        .pulls_asked = tally->pulls_asked,
+        .pulls_sent = tally->pulls_sent,
         .pulls_failed = tally->pulls_failed,
-        .pulls_answered = tally->pulls_answered,
+        .pulls_served = tally->pulls_served,
         .redials = tally->redials,
         .pipes = tally->pipes,
     };
@@ -302,12 +302,12 @@ void peers_drop(struct peers *peers, struct pipe_id pipe)
     peers_bus_drop(&peers->bus, pipe);
 }
 
-void peers_pull(struct peers *peers, uint64_t ticket, struct span address, struct span question)
+void peers_pull(struct peers *peers, uint64_t ticket, struct span address, struct span request)
 {
-    pull_ask_send(&peers->ask, ticket, address, question);
+    pull_client_send(&peers->client, ticket, address, request);
 }
 
-void peers_answer(struct peers *peers, struct answer_id answer, struct span reply)
+void peers_respond(struct peers *peers, struct pull_id response, struct span reply)
 {
-    pull_answer_send(&peers->answer, answer, reply);
+    pull_server_send(&peers->server, response, reply);
 }

@@ -36,18 +36,18 @@
 #include "node/node.h"
 #include "node/ports.h"
 
-#define PEERS_MESSAGE_BYTES_MAX (1U << 20)   // one broadcast()
-#define PEERS_QUESTION_BYTES_MAX (16U << 20) // one pull(); a version with 1,000,000 agents fits
-#define PEERS_REPLY_BYTES_MAX (24U << 20) // one answer(): a page, even if all these agents edited
+#define PEERS_MESSAGE_BYTES_MAX (1U << 20)  // one broadcast()
+#define PEERS_REQUEST_BYTES_MAX (16U << 20) // one pull(); a version with 1,000,000 agents fits
+#define PEERS_REPLY_BYTES_MAX (24U << 20) // one response(): a page, even if all these agents edited
 #define PEERS_PIPES_MAX 256               // of the bus, in both directions
 #define PEERS_ADDRESSES_MAX 256           // dialed at the same time
 #define PEERS_PULLS_MAX 64                // in progress at the same time
-#define PEERS_ANSWERS_MAX 32 // questions of peers at the same time, and answers that wait
-#define PEERS_ANSWERS_BYTES_MAX (192U << 20) // for peers that receive them slowly
-#define PEERS_BURST 12                       // bus messages sent at once; a pipe of nng holds 16
-#define PEERS_PACE_MS 2                      // then another one each
-#define PEERS_WAITING_BYTES_MAX (4U << 20)   // bus messages that wait to be sent
-#define PEERS_PULL_TIMEOUT_MS 5000           // without any data
+#define PEERS_RESPONSES_MAX 32 // requests of peers at the same time, and answers that wait
+#define PEERS_RESPONSES_BYTES_MAX (192U << 20) // for peers that receive them slowly
+#define PEERS_BURST 12                         // bus messages sent at once; a pipe of nng holds 16
+#define PEERS_PACE_MS 2                        // then another one each
+#define PEERS_WAITING_BYTES_MAX (4U << 20)     // bus messages that wait to be sent
+#define PEERS_PULL_TIMEOUT_MS 5000             // without any data
 #define PEERS_STALE_MS 15000 // a peer that answers to no message of this time is gone
 
 struct peers;
@@ -64,7 +64,7 @@ struct peers_config {
     uint32_t stale_ms;            // at most PEERS_STALE_MS; 0 selects that
     uint32_t bus_loss_permille;   // for tests only: drops this share of incoming bus messages
     /// Called for each event on the loop's thread, never inside a peers_*() call. Kinds:
-    /// NODE_PEER_UP, _MESSAGE, _DOWN, NODE_PULL_ASKED, NODE_PULL_REPLY. Bytes are borrowed.
+    /// NODE_PEER_UP, _MESSAGE, _DOWN, NODE_PULL_REQUEST, NODE_PULL_RESPONSE. Bytes are borrowed.
     void (*event)(void *context, const struct node_event *event);
     /// Like node_config.log. May be NULL.
     void (*log)(void *context, int level, const char *event, const char *details);
@@ -79,12 +79,12 @@ struct peers_counts {
     uint64_t bus_lost;      // dropped by bus_loss_permille
     uint64_t bytes_sent;
     uint64_t bytes_received;
-    uint64_t refused;     // messages that were not authentic; their pipes were closed
-    uint64_t pulls_asked; // by this node
+    uint64_t refused;    // messages that were not authentic; their pipes were closed
+    uint64_t pulls_sent; // by this node
     uint64_t pulls_failed;
-    uint64_t pulls_answered; // for others
-    uint64_t redials;        // dialers replaced because they did not connect in time
-    uint32_t pipes;          // of the bus, currently
+    uint64_t pulls_served; // for others
+    uint64_t redials;      // dialers replaced because they did not connect in time
+    uint32_t pipes;        // of the bus, currently
 };
 
 /// Checks whether peers_open() accepts the addresses and the key in `config`.
@@ -118,10 +118,10 @@ void peers_broadcast(struct peers *peers, struct span message);
 void peers_dial(struct peers *peers, struct span address);
 void peers_hang_up(struct peers *peers, struct span address);
 void peers_drop(struct peers *peers, struct pipe_id pipe);
-/// NODE_PULL_REPLY has the status WEFT_OK, WEFT_NOT_FOUND (nothing arrived in time, or the address
-/// is unusable), WEFT_MALFORMED (the reply was not authentic), WEFT_LIMIT (too many or too large)
-/// or WEFT_NO_MEMORY.
-void peers_pull(struct peers *peers, uint64_t ticket, struct span address, struct span question);
-void peers_answer(struct peers *peers, struct answer_id answer, struct span reply);
+/// NODE_PULL_RESPONSE has the status WEFT_OK, WEFT_NOT_FOUND (nothing arrived in time, or the
+/// address is unusable), WEFT_MALFORMED (the reply was not authentic), WEFT_LIMIT (too many or too
+/// large) or WEFT_NO_MEMORY.
+void peers_pull(struct peers *peers, uint64_t ticket, struct span address, struct span request);
+void peers_respond(struct peers *peers, struct pull_id response, struct span reply);
 
 #endif

@@ -19,7 +19,7 @@
 #include "io/peers/relay_connect.h"
 
 #define BACKLOG 1024
-/// Acknowledged bytes that count as progress. The kernel also acknowledges small questions for a
+/// Acknowledged bytes that count as progress. The kernel also acknowledges small requests for a
 /// process that hangs.
 #define PROGRESS_STEP_BYTES 4096U
 

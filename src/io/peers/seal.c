@@ -143,15 +143,15 @@ static struct derived derive(const uint8_t *key)
 }
 
 /// Collects the data that is authenticated but not encrypted: the header, and for a reply the
-/// header of its question.
+/// header of its request.
 static size_t associate(uint8_t associated[ASSOCIATED_BYTES_MAX], const uint8_t *header,
-                        enum seal_kind kind, struct span question)
+                        enum seal_kind kind, struct span request)
 {
     memcpy(associated, header, SEAL_HEADER_BYTES);
     if (kind != SEAL_REPLY)
         return SEAL_HEADER_BYTES;
-    assert(question.size >= SEAL_HEADER_BYTES);
-    memcpy(associated + SEAL_HEADER_BYTES, question.data, SEAL_HEADER_BYTES);
+    assert(request.size >= SEAL_HEADER_BYTES);
+    memcpy(associated + SEAL_HEADER_BYTES, request.data, SEAL_HEADER_BYTES);
     return ASSOCIATED_BYTES_MAX;
 }
 
@@ -181,7 +181,7 @@ static void draw_nonce(uint8_t *nonce, const struct derived *derived, struct spa
 }
 
 void seal_close(struct sealer *sealer, const struct seal_keys *keys, enum seal_kind kind,
-                struct span question, uint8_t *envelope, size_t body_size)
+                struct span request, uint8_t *envelope, size_t body_size)
 {
     bool sealed = keys->count > 0;
     sealer->number++;
@@ -192,7 +192,7 @@ void seal_close(struct sealer *sealer, const struct seal_keys *keys, enum seal_k
     if (!sealed)
         return;
     uint8_t associated[ASSOCIATED_BYTES_MAX];
-    size_t associated_size = associate(associated, envelope, kind, question);
+    size_t associated_size = associate(associated, envelope, kind, request);
     struct derived derived = derive(keys->bytes[0]);
     uint8_t *body = envelope + SEAL_HEADER_BYTES;
     uint8_t *id = body + body_size, *nonce = id + SEAL_ID_BYTES, *tag = nonce + SEAL_NONCE_BYTES;
@@ -243,7 +243,7 @@ static enum seal_verdict unseal(const struct seal_keys *keys, struct span associ
 }
 
 enum seal_verdict seal_open(struct seal_opened *opened_out, const struct seal_keys *keys,
-                            enum seal_kind kind, struct span question, uint8_t *envelope,
+                            enum seal_kind kind, struct span request, uint8_t *envelope,
                             size_t size)
 {
     enum seal_verdict verdict = inspect(keys, kind, envelope, size);
@@ -253,7 +253,7 @@ enum seal_verdict seal_open(struct seal_opened *opened_out, const struct seal_ke
     size_t body_size = size - SEAL_HEADER_BYTES;
     if (keys->count > 0) {
         uint8_t associated[ASSOCIATED_BYTES_MAX];
-        size_t associated_size = associate(associated, envelope, kind, question);
+        size_t associated_size = associate(associated, envelope, kind, request);
         body_size -= SEAL_TRAILER_BYTES;
         verdict = unseal(keys, (struct span){associated, associated_size}, body, body_size);
         if (verdict != SEAL_OPENED)

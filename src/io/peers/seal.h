@@ -10,13 +10,13 @@
 // XChaCha20-Poly1305 is a keyed hash of 16 random bytes and the whole message. So even two copies
 // of a running machine, with the same random generator, use a nonce twice only for the same
 // message, which reveals nothing. The header is authenticated with the body. A reply also
-// authenticates the header of its question, so it cannot answer another one. Without a key, the
+// authenticates the header of its request, so it cannot answer another one. Without a key, the
 // same header is sent with a plain body, on loopback only.
 //
 // Opening takes one pass over bytes that are already in memory (less than 1 ms per MiB) and
 // allocates nothing. It does not prevent that somebody records an authentic message and sends it
 // again. For this reason, numbers only increase on a pipe, and the bus counts a pipe only while its
-// peer answers to current messages (io/peers/bus.h). Replies are bound to questions, and all
+// peer answers to current messages (io/peers/bus.h). Replies are bound to requests, and all
 // messages between nodes are idempotent.
 //
 // Threads: a struct sealer belongs to one thread.
@@ -44,7 +44,7 @@
 /// The purpose of a message. A message never opens as another kind.
 enum seal_kind {
     SEAL_BUS,
-    SEAL_QUESTION,
+    SEAL_REQUEST,
     SEAL_REPLY,
 };
 
@@ -70,7 +70,7 @@ enum seal_verdict {
     SEAL_UNSEALED,  // not encrypted, but we have a key
     SEAL_KEYLESS,   // encrypted, but we have no key
     SEAL_STRANGE,   // encrypted with a key that we do not have
-    SEAL_FORGED,    // an altered message, or a reply to another question
+    SEAL_FORGED,    // an altered message, or a reply to another request
     SEAL_REPEATED,  // reported by the bus: authentic, but its number did not increase
 };
 #define SEAL_VERDICT_COUNT (SEAL_REPEATED + 1)
@@ -100,15 +100,15 @@ void seal_begin(struct sealer *sealer);
 size_t seal_size(const struct seal_keys *keys, size_t body_size);
 /// Completes `envelope`, which has seal_size() bytes and already contains the body at
 /// SEAL_HEADER_BYTES.
-/// @param question For SEAL_REPLY: the envelope that it answers, at least its header; otherwise
+/// @param request For SEAL_REPLY: the envelope that it answers, at least its header; otherwise
 /// empty.
 void seal_close(struct sealer *sealer, const struct seal_keys *keys, enum seal_kind kind,
-                struct span question, uint8_t *envelope, size_t body_size);
+                struct span request, uint8_t *envelope, size_t body_size);
 /// Opens an envelope in place. Unless the result is SEAL_OPENED, `envelope` may be overwritten and
 /// `opened_out` is unchanged.
 WEFT_MUST_USE enum seal_verdict seal_open(struct seal_opened *opened_out,
                                           const struct seal_keys *keys, enum seal_kind kind,
-                                          struct span question, uint8_t *envelope, size_t size);
+                                          struct span request, uint8_t *envelope, size_t size);
 /// Returns an English phrase for logs. Static.
 const char *seal_verdict_text(enum seal_verdict verdict);
 

@@ -64,27 +64,27 @@ static enum step judge(const struct tls_conn *conn, int result)
 // --------------------------------------------------------------------------------------- beginning
 
 /// Answers plain HTTP, because somebody left out the s of https://. Tells browsers where to go.
-static void answer_plain(const struct tls_conn *conn, struct tls_conn_owner *owner)
+static void serve_plain(const struct tls_conn *conn, struct tls_conn_owner *owner)
 {
     struct http_head head;
-    char answer[2 * HTTP_HEAD_BYTES_MAX];
+    char response[2 * HTTP_HEAD_BYTES_MAX];
     ssize_t size = recv(conn->outer, owner->scratch, HTTP_HEAD_BYTES_MAX, MSG_DONTWAIT);
     struct span bytes = {owner->scratch, size > 0 ? (size_t)size : 0};
     int length;
     if (http_head_parse(&head, bytes) == HTTP_HEAD_WHOLE && head.fields[HTTP_HOST].size > 0) {
         struct span host = head.fields[HTTP_HOST];
-        length = snprintf(answer, sizeof(answer),
+        length = snprintf(response, sizeof(response),
                           "HTTP/1.1 308 Permanent Redirect\r\nLocation: https://%.*s%.*s%s%.*s\r\n"
                           "Content-Length: 0\r\nConnection: close\r\n\r\n",
                           (int)host.size, (const char *)host.data, (int)head.path.size,
                           (const char *)head.path.data, head.query.size > 0 ? "?" : "",
                           (int)head.query.size, (const char *)head.query.data);
     } else {
-        length = snprintf(answer, sizeof(answer),
+        length = snprintf(response, sizeof(response),
                           "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\n"
                           "Connection: close\r\n\r\nThis address needs https://\n");
     }
-    (void)send(conn->outer, answer, (size_t)length, MSG_NOSIGNAL | MSG_DONTWAIT);
+    (void)send(conn->outer, response, (size_t)length, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
 /// Reads the first bytes. A trusted proxy names its client, then TLS begins.
@@ -104,7 +104,7 @@ static enum step begin(struct tls_conn *conn, struct tls_conn_owner *owner)
         }
     }
     if (owner->scratch[0] != CLIENT_HELLO) {
-        answer_plain(conn, owner);
+        serve_plain(conn, owner);
         return STEP_FAILED;
     }
     conn->ssl = SSL_new(owner->keys);

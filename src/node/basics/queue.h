@@ -22,7 +22,7 @@
 struct room;
 struct request;
 
-enum queue_kind { QUEUE_CLIENT, QUEUE_REQUEST, QUEUE_QUESTION };
+enum queue_kind { QUEUE_CLIENT, QUEUE_REQUEST, QUEUE_PULL };
 
 struct queue_item {
     enum queue_kind kind;
@@ -32,7 +32,7 @@ struct queue_item {
     uint32_t number;         // of the edit
     uint64_t subscription;   // serial of the subscription that sent it
     struct request *request; // QUEUE_REQUEST: taken
-    struct answer_id answer; // QUEUE_QUESTION
+    struct pull_id pull;     // QUEUE_PULL
     uint64_t arrived_ms;
     size_t size; // bytes that follow
 };

@@ -99,7 +99,7 @@ static void hello(struct node *node, struct client_id id, const struct wire_mess
     client->replicas = message->replicas < 2                     ? 0
                        : message->replicas > CLIENT_REPLICAS_MAX ? CLIENT_REPLICAS_MAX
                                                                  : (uint8_t)message->replicas;
-    struct wire_message answer = {
+    struct wire_message response = {
         .type = WIRE_NODE_HELLO,
         .version = WIRE_VERSION,
         .name = span_of_text(node->name),
@@ -115,10 +115,10 @@ static void hello(struct node *node, struct client_id id, const struct wire_mess
         .cluster = node->cluster.identity.ids,
     };
     if (client->principal && !client->principal->all) {
-        answer.person = (struct span){client->principal->person, PERSON_BYTES};
-        answer.person_name = principal_claims(client->principal).name;
+        response.person = (struct span){client->principal->person, PERSON_BYTES};
+        response.person_name = principal_claims(client->principal).name;
     }
-    client_send(node, id, &answer);
+    client_send(node, id, &response);
 }
 
 // -------------------------------------------------------------------------------------------- JOIN
@@ -313,10 +313,10 @@ static void sync_room(struct node *node, struct client_id id, const struct wire_
 
 static void pong(struct node *node, struct client_id id, const struct wire_message *message)
 {
-    struct wire_message answer = {.type = WIRE_PONG, .n = message->n};
+    struct wire_message response = {.type = WIRE_PONG, .n = message->n};
     const struct client *client = client_find(node, id);
     if (!client->blocked)
-        client_send(node, id, &answer); // a client that reads nothing needs no answer
+        client_send(node, id, &response); // a client that reads nothing needs no answer
 }
 
 // ------------------------------------------------------------------------------------------ frames

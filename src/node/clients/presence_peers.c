@@ -85,7 +85,7 @@ void presence_attend(struct node *node, struct room *room)
         return;
     list_append(&node->clients.attended, &room->attended);
     room->presence.said_ms = node->now_ms;
-    room->presence.due = PEER_PRESENCE_ALL | PEER_PRESENCE_ASKS;
+    room->presence.due = PEER_PRESENCE_ALL | PEER_PRESENCE_REQUEST;
     people_schedule(node, room);
 }
 
@@ -188,7 +188,7 @@ void presence_heard(struct node *node, const struct peer_message *message)
     bool wanted = presence_elsewhere(node, room);
     room->presence.elsewhere_ms = node->now_ms;
     // The peer does not know the people here.
-    if (!wanted || (message->flags & PEER_PRESENCE_ASKS)) {
+    if (!wanted || (message->flags & PEER_PRESENCE_REQUEST)) {
         room->presence.due |= PEER_PRESENCE_ALL;
         people_schedule(node, room);
     }

@@ -10,7 +10,7 @@
 #include "node/basics/basics.h"
 #include "node/rooms/heal.h"
 
-#define PAGE_AGENTS 4096U // in one question; the answer has 48 bytes for each
+#define PAGE_AGENTS 4096U // in one request; the response has 48 bytes for each
 
 static uint32_t search_count(const struct fetch *fetch)
 {
@@ -92,8 +92,8 @@ static enum weft_status put_page(struct node *node, const struct page *page)
                   : weft_buffer_append(&node->version, page->entries.data, page->entries.size);
 }
 
-enum weft_status chains_ask(struct node *node, struct fetch *fetch, struct room *room,
-                            struct peer_message *question)
+enum weft_status chains_request(struct node *node, struct fetch *fetch, struct room *room,
+                                struct peer_message *request)
 {
     struct page page = {.count = 0};
     bool begins = fetch->after == 0 && fetch->forks.size == 0;
@@ -113,16 +113,16 @@ enum weft_status chains_ask(struct node *node, struct fetch *fetch, struct room 
         // Text created by weft_doc_insert_initial() has no other agents.
         fetch->after = page.count > 0 ? page.last : UINT64_MAX;
     }
-    question->type = PEER_PULL_CHAINS;
-    question->epoch = room->head.epoch;
-    question->version = span_of_buffer(&node->version);
-    question->cuts = span_of_buffer(&room->cuts);
+    request->type = PEER_PULL_CHAINS;
+    request->epoch = room->head.epoch;
+    request->version = span_of_buffer(&node->version);
+    request->cuts = span_of_buffer(&room->cuts);
     return WEFT_OK;
 }
 
 // --------------------------------------------------------------------------------------- answering
 
-struct answering {
+struct chains_response {
     struct room *room;
     struct pack_writer *writer; // NULL: only counting
     uint32_t count;
@@ -130,30 +130,30 @@ struct answering {
 
 static bool put_chain(void *context, uint64_t agent, uint64_t next)
 {
-    struct answering *answering = context;
-    uint64_t here = weft_doc_next_seq(answering->room->doc, agent);
+    struct chains_response *chains_response = context;
+    uint64_t here = weft_doc_next_seq(chains_response->room->doc, agent);
     struct peer_chain item = {.agent = agent, .next = next < here ? next : here};
-    if (item.next == 0 || answering->count == PAGE_AGENTS)
+    if (item.next == 0 || chains_response->count == PAGE_AGENTS)
         return true;
-    answering->count++;
-    if (!answering->writer)
+    chains_response->count++;
+    if (!chains_response->writer)
         return true;
-    if (chain_near(&item.next, item.chain, answering->room, agent))
+    if (chain_near(&item.next, item.chain, chains_response->room, agent))
         item = (struct peer_chain){.agent = agent}; // says nothing
-    peer_put_chain(answering->writer, &item);
+    peer_put_chain(chains_response->writer, &item);
     return true;
 }
 
 void chains_put(struct room *room, struct pack_writer *writer, struct span version)
 {
-    struct answering counting = {room, NULL, 0};
-    struct answering answering = {room, writer, 0};
+    struct chains_response counting = {room, NULL, 0};
+    struct chains_response chains_response = {room, writer, 0};
     if (!room || weft_version_visit(version.data, version.size, put_chain, &counting)) {
         pack_array(writer, 0);
         return;
     }
     pack_array(writer, counting.count);
-    (void)!weft_version_visit(version.data, version.size, put_chain, &answering);
+    (void)!weft_version_visit(version.data, version.size, put_chain, &chains_response);
 }
 
 // ------------------------------------------------------------------------------------------ taking

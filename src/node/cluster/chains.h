@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Compares the chains of a document with a member whose digest differs although neither lacks any
-// entry. Then an agent id has two different histories (weft/fork.h). Each question includes the
-// cuts known here, each answer those known there. Private to node/. May include: node/state.h.
+// entry. Then an agent id has two different histories (weft/fork.h). Each request includes the
+// cuts known here, each response those known there. Private to node/. May include: node/state.h.
 //
 //   all agents, as far as both have them     ->  which ones differ
 //   those agents, by repeated halving        ->  the first atom that differs
@@ -11,16 +11,16 @@
 
 #include "node/state.h"
 
-/// Writes the next question of a FETCH_CHAINS. The room must have its document.
-/// @return WEFT_OK: `question` is filled, its version is in node->version; WEFT_NOT_FOUND:
+/// Writes the next request of a FETCH_CHAINS. The room must have its document.
+/// @return WEFT_OK: `request` is filled, its version is in node->version; WEFT_NOT_FOUND:
 /// everything was compared; or an error.
-WEFT_MUST_USE enum weft_status chains_ask(struct node *node, struct fetch *fetch, struct room *room,
-                                          struct peer_message *question);
-/// Handles an answer.
-/// @return WEFT_OK: ask the next question; or an error.
+WEFT_MUST_USE enum weft_status chains_request(struct node *node, struct fetch *fetch,
+                                              struct room *room, struct peer_message *request);
+/// Handles a response.
+/// @return WEFT_OK: ask the next request; or an error.
 WEFT_MUST_USE enum weft_status chains_take(struct node *node, struct fetch *fetch,
                                            struct room *room, const struct peer_message *message);
-/// Appends the list of chains to an answer, for the node that asks.
+/// Appends the list of chains to a response, for the node that asks.
 void chains_put(struct room *room, struct pack_writer *writer, struct span version);
 
 #endif

@@ -97,9 +97,9 @@ enum fetch_reason { FETCH_COMPARE, FETCH_DIGEST, FETCH_BEHIND, FETCH_DAMAGED, FE
 struct fetch {
     struct fetch *next;
     enum fetch_reason reason;
-    uint64_t incarnation; // the member to ask; 0: any
-    bool asked;           // a pull is in progress
-    uint64_t asked_ms;    // since when
+    uint64_t incarnation;  // the member to ask; 0: any
+    bool inflight;         // a pull is in progress
+    uint64_t requested_ms; // since when
     uint32_t failures;
     uint32_t missing; // answers that lacked something that the own journal depends on
     uint64_t not_before_ms;
@@ -125,7 +125,7 @@ struct fork_search {
 /// A comparison with another node: document by document, finds what it has and this node lacks.
 struct comparison {
     uint64_t incarnation; // of the member; 0: unused
-    bool asked;           // a page was requested
+    bool inflight;        // a page was requested
     bool first_page;
     bool pages_done;
     uint32_t failures;

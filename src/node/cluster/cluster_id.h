@@ -6,7 +6,7 @@
 //      +--nobody to ask, or 5 s passed: the stored id, else a new one
 //
 // Browsers keep text under the id of its cluster and never send it to another one. If a node told
-// them a wrong id, even once, each of them would set its text aside. So the answer to HELLO waits
+// them a wrong id, even once, each of them would set its text aside. So the response to HELLO waits
 // while a node with an empty disk asks its members, and while two clusters that join tell each
 // other their ids; CLUSTER_WAIT_MS at most. May include: node/state.h.
 #ifndef WEFT_NODE_CLUSTER_ID_H

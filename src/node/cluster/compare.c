@@ -52,7 +52,7 @@ bool compare_any(const struct node *node)
 
 static void reset(struct node *node, struct comparison *comparison)
 {
-    comparison->asked = false;
+    comparison->inflight = false;
     comparison->cursor.size = 0;
     comparison->feeds.size = 0;
     for (uint32_t i = 0; i < PULLS_MAX; i++) {
@@ -99,20 +99,20 @@ static void give_up(struct node *node, struct comparison *comparison)
     reset(node, comparison);
 }
 
-static void ask_page(struct node *node, struct comparison *comparison, struct member *member)
+static void request_page(struct node *node, struct comparison *comparison, struct member *member)
 {
-    struct peer_message question = {
+    struct peer_message request = {
         .type = PEER_PULL_CHANGED,
         .checkpoint_incarnation = member->checkpoint_incarnation,
         .checkpoint = member->checkpoint,
         .cursor = span_of_buffer(&comparison->cursor),
         .count_max = PULL_PAGE_DOCUMENTS,
     };
-    question.self.incarnation = node->storage.incarnation;
-    struct pack_writer writer = node_begin_message(node, &question);
+    request.self.incarnation = node->storage.incarnation;
+    struct pack_writer writer = node_begin_message(node, &request);
     if (pack_writer_end(&writer) == WEFT_OK) {
-        comparison->asked =
-            pull_ask(node, PULL_CHANGED, member, NULL, span_of_buffer(&node->message));
+        comparison->inflight =
+            pull_send(node, PULL_CHANGED, member, NULL, span_of_buffer(&node->message));
     }
 }
 
@@ -141,7 +141,7 @@ static void finish(struct node *node, struct comparison *comparison, struct memb
     feeds_declare(node, list);
     feeds_read_list(node, list, NULL);
     for (uint32_t i = 0; i < node->storage.feed_count; i++)
-        feeds_adopt(node, node->storage.feeds[i], node->storage.feeds[i]->asked);
+        feeds_adopt(node, node->storage.feeds[i], node->storage.feeds[i]->peer_prefix);
     // A member that is sure names at least its own feed.
     member->unsure = comparison->feed_count == 0;
     if (node->cluster.unsure && (!member->unsure || nobody_is_sure(node))) {
@@ -175,10 +175,10 @@ static void go_on(struct node *node, struct comparison *comparison)
         give_up(node, comparison);
         return;
     }
-    if (comparison->asked || node->now_ms < comparison->retry_ms)
+    if (comparison->inflight || node->now_ms < comparison->retry_ms)
         return;
     if (!comparison->pages_done && comparison->fetches < PULL_PAGE_DOCUMENTS)
-        ask_page(node, comparison, member);
+        request_page(node, comparison, member);
     else if (comparison->pages_done && comparison->fetches == 0)
         finish(node, comparison, member);
 }
@@ -192,7 +192,7 @@ void compare_run(struct node *node)
 
 static void fail(struct node *node, struct comparison *comparison)
 {
-    comparison->asked = false;
+    comparison->inflight = false;
     comparison->failures++;
     comparison->retry_ms = node->now_ms + PULL_RETRY_MS;
 }
@@ -242,10 +242,10 @@ void compare_failed(struct node *node, uint64_t incarnation)
 void compare_page(struct node *node, uint64_t incarnation, const struct peer_message *message)
 {
     struct comparison *comparison = find(node, incarnation);
-    if (!comparison || !comparison->asked || comparison->failures > COMPARE_FAILURES_MAX)
+    if (!comparison || !comparison->inflight || comparison->failures > COMPARE_FAILURES_MAX)
         return; // given up, or about to be
-    comparison->asked = false;
-    if (message->answer != PEER_ANSWER_OK) {
+    comparison->inflight = false;
+    if (message->response != PEER_STATUS_OK) {
         fail(node, comparison);
         return;
     }

@@ -34,13 +34,14 @@ void compare_fetched(struct node *node, uint64_t incarnation, bool done);
 /// Collects a page for another node in node->scratch.
 /// @param cursor_out Of the next page; empty at the end.
 /// @param dirty_out Whether a document has edits that are not on disk: try again after the commit.
-WEFT_MUST_USE enum weft_status compare_collect(struct node *node, const struct peer_message *asked,
+WEFT_MUST_USE enum weft_status compare_collect(struct node *node,
+                                               const struct peer_message *request,
                                                uint32_t *count_out, struct weft_buffer *cursor_out,
                                                bool *dirty_out);
 /// Returns whether this node's journal ever reached that number during that incarnation.
 bool compare_knows(struct node *node, uint64_t incarnation, uint64_t number);
 /// Collects only the names of documents on disk: u32 size, name, ...
-WEFT_MUST_USE enum weft_status compare_names(struct node *node, const struct peer_message *asked,
+WEFT_MUST_USE enum weft_status compare_names(struct node *node, const struct peer_message *request,
                                              struct weft_buffer *names_out,
                                              struct weft_buffer *cursor_out);
 /// Reads one item of a page.

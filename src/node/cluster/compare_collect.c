@@ -189,20 +189,20 @@ static enum weft_status collect_changes(struct page *page, struct since since,
     return put_since(cursor_out, &since);
 }
 
-static enum weft_status collect_since(struct page *page, const struct peer_message *asked,
+static enum weft_status collect_since(struct page *page, const struct peer_message *request,
                                       struct weft_buffer *cursor_out)
 {
-    const uint8_t *cursor = asked->cursor.data;
-    struct since since = {asked->checkpoint, asked->checkpoint, journal_synced(page->node)};
+    const uint8_t *cursor = request->cursor.data;
+    struct since since = {request->checkpoint, request->checkpoint, journal_synced(page->node)};
     uint64_t low;
     enum weft_status status = journal_read_low(page->node, &low);
     if (status)
         return status;
-    if (asked->cursor.size > 0) {
+    if (request->cursor.size > 0) {
         since = (struct since){endian_get_u64(cursor + 1), endian_get_u64(cursor + 9),
                                endian_get_u64(cursor + 17)};
     }
-    bool begins = asked->cursor.size == 0;
+    bool begins = request->cursor.size == 0;
     if (since.journal + 1 < low && (begins || since.change == CHANGES_DONE)) {
         since.change = since.journal;
         since.journal = low - 1;
@@ -211,17 +211,18 @@ static enum weft_status collect_since(struct page *page, const struct peer_messa
                                         : collect_changes(page, since, cursor_out);
 }
 
-static enum weft_status collect(struct page *page, const struct peer_message *asked,
+static enum weft_status collect(struct page *page, const struct peer_message *request,
                                 struct weft_buffer *cursor_out)
 {
-    struct span cursor = asked->cursor;
-    bool valid = compare_knows(page->node, asked->checkpoint_incarnation, asked->checkpoint);
+    struct span cursor = request->cursor;
+    bool valid = compare_knows(page->node, request->checkpoint_incarnation, request->checkpoint);
     if (cursor.size > 0 && cursor.data[0] == 'N')
         return collect_names(page, (struct span){cursor.data + 1, cursor.size - 1}, cursor_out);
     if (cursor.size == 0 && !valid)
         return collect_names(page, (struct span){0}, cursor_out);
-    return valid && (cursor.size == 0 || cursor.size == 25) ? collect_since(page, asked, cursor_out)
-                                                            : WEFT_MALFORMED;
+    return valid && (cursor.size == 0 || cursor.size == 25)
+               ? collect_since(page, request, cursor_out)
+               : WEFT_MALFORMED;
 }
 
 // ----------------------------------------------------------------------------------------- digests
@@ -281,25 +282,25 @@ static uint32_t put_items(struct page *page, uint32_t *count_out, bool *dirty_ou
     return done;
 }
 
-enum weft_status compare_names(struct node *node, const struct peer_message *asked,
+enum weft_status compare_names(struct node *node, const struct peer_message *request,
                                struct weft_buffer *names_out, struct weft_buffer *cursor_out)
 {
     struct page page = {.node = node, .count_max = PULL_PAGE_DOCUMENTS, .names = *names_out};
-    enum weft_status status = collect(&page, asked, cursor_out);
+    enum weft_status status = collect(&page, request, cursor_out);
     *names_out = page.names;
     return status;
 }
 
-enum weft_status compare_collect(struct node *node, const struct peer_message *asked,
+enum weft_status compare_collect(struct node *node, const struct peer_message *request,
                                  uint32_t *count_out, struct weft_buffer *cursor_out,
                                  bool *dirty_out)
 {
-    struct page page = {.node = node, .count_max = asked->count_max};
+    struct page page = {.node = node, .count_max = request->count_max};
     if (page.count_max == 0 || page.count_max > PULL_PAGE_DOCUMENTS)
         page.count_max = PULL_PAGE_DOCUMENTS;
     weft_buffer_init(&page.names, &node->allocator);
     node->scratch.size = 0;
-    enum weft_status status = collect(&page, asked, cursor_out);
+    enum weft_status status = collect(&page, request, cursor_out);
     if (status == WEFT_OK) {
         uint32_t done = put_items(&page, count_out, dirty_out);
         status = page.status;
@@ -307,7 +308,7 @@ enum weft_status compare_collect(struct node *node, const struct peer_message *a
             // The page ends earlier, so collect it again to get the right cursor.
             page.names.size = cursor_out->size = 0;
             page = (struct page){.node = node, .names = page.names, .count_max = done};
-            status = collect(&page, asked, cursor_out);
+            status = collect(&page, request, cursor_out);
         }
     }
     weft_buffer_finish(&page.names);

@@ -90,7 +90,7 @@ static bool nothing_is_missing(const struct node *node)
 {
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
         const struct feed *feed = node->storage.feeds[i];
-        if (feed->asked != feed->prefix || feed->prefix != feed->synced)
+        if (feed->peer_prefix != feed->prefix || feed->prefix != feed->synced)
             return false;
     }
     return true;

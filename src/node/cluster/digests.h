@@ -16,8 +16,8 @@ WEFT_MUST_USE enum weft_status digests_of(struct node *node, struct span name,
 bool digests_equal(const struct peer_digest *a, const struct peer_digest *b);
 /// Appends the list of digests for a heartbeat.
 void digests_put(struct node *node, struct pack_writer *writer);
-/// Compares the digests that a member sent, unless one of the two nodes lacks entries. feed->asked
-/// must say what the member holds.
+/// Compares the digests that a member sent, unless one of the two nodes lacks entries.
+/// feed->peer_prefix must say what the member holds.
 void digests_check(struct node *node, struct member *member, struct peer_list digests);
 /// Notes that a document that differed was fetched.
 void digests_fetched(struct node *node, struct span name, const struct weft_digest *digest);

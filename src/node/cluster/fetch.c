@@ -171,12 +171,12 @@ static enum weft_status read_version(struct node *node, struct fetch *fetch,
     return weft_doc_version(&node->version, room->doc);
 }
 
-static enum weft_status ask_chains(struct node *node, struct fetch *fetch,
-                                   struct peer_message *question)
+static enum weft_status request_chains(struct node *node, struct fetch *fetch,
+                                       struct peer_message *request)
 {
     struct room *room;
     enum weft_status status = room_open(node, name_of(fetch), &room);
-    status = status ? status : chains_ask(node, fetch, room, question);
+    status = status ? status : chains_request(node, fetch, room, request);
     if (status == WEFT_NOT_FOUND) {
         // The histories agree, so the other node lacks something. It will hear of this digest.
         documents_remember(node, room->document);
@@ -186,12 +186,12 @@ static enum weft_status ask_chains(struct node *node, struct fetch *fetch,
     return status;
 }
 
-static void ask(struct node *node, struct fetch *fetch, struct member *member)
+static void send_request(struct node *node, struct fetch *fetch, struct member *member)
 {
-    struct peer_message question = {.type = PEER_PULL_DOCUMENT, .bytes_max = PULL_BYTES};
+    struct peer_message request = {.type = PEER_PULL_DOCUMENT, .bytes_max = PULL_BYTES};
     enum weft_status status = fetch->reason == FETCH_CHAINS
-                                  ? ask_chains(node, fetch, &question)
-                                  : read_version(node, fetch, &question.epoch);
+                                  ? request_chains(node, fetch, &request)
+                                  : read_version(node, fetch, &request.epoch);
     if (status == WEFT_NOT_FOUND) {
         end(node, fetch, true);
         return;
@@ -200,14 +200,15 @@ static void ask(struct node *node, struct fetch *fetch, struct member *member)
         fetch_failed(node, fetch);
         return;
     }
-    question.self.incarnation = node->storage.incarnation;
-    question.document = name_of(fetch);
-    question.version = span_of_buffer(&node->version);
-    struct pack_writer writer = node_begin_message(node, &question);
+    request.self.incarnation = node->storage.incarnation;
+    request.document = name_of(fetch);
+    request.version = span_of_buffer(&node->version);
+    struct pack_writer writer = node_begin_message(node, &request);
     if (pack_writer_end(&writer) == WEFT_OK) {
-        fetch->asked = pull_ask(node, PULL_FETCH, member, fetch, span_of_buffer(&node->message));
-        fetch->asked_ms = node->now_ms;
-        member->fetches += fetch->asked;
+        fetch->inflight =
+            pull_send(node, PULL_FETCH, member, fetch, span_of_buffer(&node->message));
+        fetch->requested_ms = node->now_ms;
+        member->fetches += fetch->inflight;
     }
 }
 
@@ -232,8 +233,8 @@ static bool is_coming(const struct node *node, const struct fetch *fetch)
     if (fetch->reason != FETCH_COMPARE)
         return false;
     for (const struct fetch *other = node->cluster.fetches; other; other = other->next)
-        if (other->asked && other->reason == FETCH_COMPARE &&
-            node->now_ms - other->asked_ms < FETCH_PATIENCE_MS &&
+        if (other->inflight && other->reason == FETCH_COMPARE &&
+            node->now_ms - other->requested_ms < FETCH_PATIENCE_MS &&
             span_equal(name_of(other), name_of(fetch)))
             return true;
     return false;
@@ -248,14 +249,14 @@ static bool has_come(struct node *node, const struct fetch *fetch)
 }
 
 /// Asks for a document unless it has to wait.
-static void ask_in_turn(struct node *node, struct fetch *fetch, struct member *member)
+static void request_in_turn(struct node *node, struct fetch *fetch, struct member *member)
 {
     if (member->fetches >= FETCHES_MAX || is_coming(node, fetch))
         return;
     if (has_come(node, fetch))
         end(node, fetch, true);
     else
-        ask(node, fetch, member);
+        send_request(node, fetch, member);
 }
 
 void fetch_run(struct node *node)
@@ -263,10 +264,10 @@ void fetch_run(struct node *node)
     count_fetches(node);
     for (struct fetch *fetch = node->cluster.fetches; fetch;) {
         struct fetch *next = fetch->next;
-        if (!fetch->asked && node->now_ms >= fetch->not_before_ms) {
+        if (!fetch->inflight && node->now_ms >= fetch->not_before_ms) {
             struct member *member = choose(node, fetch);
             if (member)
-                ask_in_turn(node, fetch, member); // may remove the fetch
+                request_in_turn(node, fetch, member); // may remove the fetch
             else if (fetch->incarnation)
                 end(node, fetch, false);
             else if (fetch->reason == FETCH_BEHIND)
@@ -282,7 +283,7 @@ void fetch_failed(struct node *node, struct fetch *fetch)
 {
     if (!fetch)
         return;
-    fetch->asked = false;
+    fetch->inflight = false;
     fetch->failures++;
     fetch->not_before_ms = node->now_ms + PULL_RETRY_MS;
     if (fetch->reason == FETCH_DAMAGED)
@@ -353,7 +354,7 @@ static void take_chains(struct node *node, struct fetch *fetch, const struct pee
     else if (status)
         fetch_failed(node, fetch);
     else
-        pull_soon(node); // asks the next question
+        pull_soon(node); // asks the next request
 }
 
 void fetch_reply(struct node *node, struct fetch *fetch, const struct peer_message *message)
@@ -361,8 +362,8 @@ void fetch_reply(struct node *node, struct fetch *fetch, const struct peer_messa
     struct room *room;
     if (!fetch)
         return;
-    fetch->asked = false;
-    if (message->answer != PEER_ANSWER_OK ||
+    fetch->inflight = false;
+    if (message->response != PEER_STATUS_OK ||
         (message->type == PEER_CHAINS) != (fetch->reason == FETCH_CHAINS)) {
         fetch_failed(node, fetch);
         return;

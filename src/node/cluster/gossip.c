@@ -209,12 +209,12 @@ static void take_list(struct node *node, struct member *member, struct peer_list
     feeds_read_list(node, list, &unknown);
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
         const struct feed *feed = node->storage.feeds[i];
-        lag += feed->asked > feed->prefix ? feed->asked - feed->prefix : 0;
+        lag += feed->peer_prefix > feed->prefix ? feed->peer_prefix - feed->prefix : 0;
     }
     member->lag = lag + unknown;
     member->lag_ms = member->lag == 0 ? 0 : member->lag_ms > 0 ? member->lag_ms : node->now_ms;
     member->behind = member->lag > 0;
-    member->own_synced = feeds_own(node)->asked;
+    member->own_synced = feeds_own(node)->peer_prefix;
     node->metrics.lag_entries = 0;
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
         if (node->cluster.members[i]->lag > node->metrics.lag_entries)

@@ -81,17 +81,17 @@ static void dial_seeds(struct node *node)
 /// Logs once that this node should join others but has never met any.
 static void note_alone(struct node *node)
 {
-    const char *asked = NULL;
-    for (uint32_t i = 0; i < node->cluster.seed_count && !asked; i++) {
+    const char *requested = NULL;
+    for (uint32_t i = 0; i < node->cluster.seed_count && !requested; i++) {
         bool own = strcmp(node->cluster.seeds[i].address, node->gossip_address) == 0;
-        asked = own ? NULL : node->cluster.seeds[i].address;
+        requested = own ? NULL : node->cluster.seeds[i].address;
     }
     bool alone =
-        asked && node->cluster.member_count == 0 && node->now_ms - node->started_ms >= ALONE_MS;
+        requested && node->cluster.member_count == 0 && node->now_ms - node->started_ms >= ALONE_MS;
     if (alone && !node->metrics.alone) {
         node_log(node, NODE_LOG_WARNING, "join_unanswered",
                  "address=%s reason=\"nobody of this cluster was met there; it is tried again\"",
-                 asked);
+                 requested);
     }
     node->metrics.alone = alone;
 }

@@ -10,7 +10,7 @@ node_sources += files(
   'members.c',
   'members_dial.c',
   'pull.c',
-  'pull_answer.c',
+  'pull_serve.c',
   'rebuild.c',
   'replicas.c',
   'spread.c',

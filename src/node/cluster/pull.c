@@ -21,17 +21,17 @@ void pull_soon(struct node *node)
     node->cluster.pull_due = true;
 }
 
-bool pull_ask(struct node *node, enum pull_kind kind, struct member *member, struct fetch *fetch,
-              struct span question)
+bool pull_send(struct node *node, enum pull_kind kind, struct member *member, struct fetch *fetch,
+               struct span request)
 {
     for (uint32_t i = 0; i < PULLS_MAX; i++) {
         struct pull *pull = &node->cluster.pulls[i];
         if (pull->ticket == 0) {
             *pull = (struct pull){++node->cluster.next_ticket, kind, member->incarnation, fetch,
                                   node->access.edits};
-            node->metrics.pulls_asked++;
+            node->metrics.pulls_sent++;
             node->transport->pull(node->transport, pull->ticket, span_of_text(member->pull_address),
-                                  question);
+                                  request);
             return true;
         }
     }
@@ -39,21 +39,21 @@ bool pull_ask(struct node *node, enum pull_kind kind, struct member *member, str
     return false;
 }
 
-static void ask_range(struct node *node, struct member *member)
+static void request_range(struct node *node, struct member *member)
 {
-    struct peer_message question = {.type = PEER_PULL_RANGE, .bytes_max = PULL_BYTES};
-    question.self.incarnation = node->storage.incarnation;
-    struct pack_writer writer = node_begin_message(node, &question);
+    struct peer_message request = {.type = PEER_PULL_RANGE, .bytes_max = PULL_BYTES};
+    request.self.incarnation = node->storage.incarnation;
+    struct pack_writer writer = node_begin_message(node, &request);
     feeds_put_list(node, &writer, false, FEEDS_NEEDED);
     if (pack_writer_end(&writer) == WEFT_OK &&
-        pull_ask(node, PULL_RANGE, member, NULL, span_of_buffer(&node->message))) {
+        pull_send(node, PULL_RANGE, member, NULL, span_of_buffer(&node->message))) {
         member->pulling = true;
         node->cluster.range_pulls++;
         node->cluster.range_ms = node->now_ms;
     }
 }
 
-static bool may_ask(const struct node *node, const struct member *member)
+static bool may_request(const struct node *node, const struct member *member)
 {
     return member->state == MEMBER_HERE && member->pull_address[0] && !member->pulling &&
            node->now_ms >= member->pull_after_ms;
@@ -66,13 +66,13 @@ void pull_schedule(struct node *node)
         return;
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         struct member *member = node->cluster.members[i];
-        if (member->must_compare && may_ask(node, member))
+        if (member->must_compare && may_request(node, member))
             compare_begin(node, member);
         bool room = node->cluster.range_pulls == 0 ||
                     (node->cluster.range_pulls < RANGE_PULLS_MAX &&
                      node->now_ms - node->cluster.range_ms >= RANGE_PATIENCE_MS);
-        if (member->behind && !member->must_compare && room && may_ask(node, member))
-            ask_range(node, member);
+        if (member->behind && !member->must_compare && room && may_request(node, member))
+            request_range(node, member);
     }
     compare_run(node);
     fetch_run(node);
@@ -123,7 +123,7 @@ static bool still_behind(struct node *node, struct peer_list feeds)
 {
     feeds_read_list(node, feeds, NULL);
     for (uint32_t i = 0; i < node->storage.feed_count; i++)
-        if (node->storage.feeds[i]->asked > node->storage.feeds[i]->prefix)
+        if (node->storage.feeds[i]->peer_prefix > node->storage.feeds[i]->prefix)
             return true;
     return false;
 }
@@ -131,11 +131,11 @@ static bool still_behind(struct node *node, struct peer_list feeds)
 static void take_range(struct node *node, struct member *member, const struct peer_message *message)
 {
     bool stuck;
-    if (message->answer == PEER_ANSWER_GONE) {
+    if (message->response == PEER_STATUS_GONE) {
         member->must_compare = true;
         return;
     }
-    if (message->answer != PEER_ANSWER_OK) {
+    if (message->response != PEER_STATUS_OK) {
         member->pull_after_ms = node->now_ms + PULL_RETRY_MS;
         return;
     }

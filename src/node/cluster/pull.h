@@ -11,23 +11,23 @@
 void pull_soon(struct node *node);
 /// Starts the pulls and comparisons that are due.
 void pull_schedule(struct node *node);
-/// Sends a question to a member.
+/// Sends a request to a member.
 /// @return Whether a pull is in progress now.
-bool pull_ask(struct node *node, enum pull_kind kind, struct member *member, struct fetch *fetch,
-              struct span question);
-/// Handles NODE_PULL_REPLY.
+bool pull_send(struct node *node, enum pull_kind kind, struct member *member, struct fetch *fetch,
+               struct span request);
+/// Handles NODE_PULL_RESPONSE.
 void pull_reply(struct node *node, uint64_t ticket, enum weft_status status, struct span bytes);
 /// Ends this incarnation and starts a new one, because another process uses the same one.
 void pull_fence(struct node *node);
 
-/// Handles NODE_PULL_ASKED; in pull_answer.c.
-void pull_asked(struct node *node, struct answer_id answer, struct span bytes);
+/// Handles NODE_PULL_REQUEST; in pull_serve.c.
+void pull_serve(struct node *node, struct pull_id response, struct span bytes);
 /// Finds where the journal starts to have entries that a list of feeds lacks. Call
 /// feeds_read_list() first.
 /// @param number_out UINT64_MAX: the list lacks nothing.
 /// @return false if some of them have left the journal.
-bool pull_range_start(struct node *node, struct peer_list asked, uint64_t *number_out);
-/// Handles a question that waited for a commit.
-void pull_deferred(struct node *node, struct answer_id answer, struct span bytes);
+bool pull_range_start(struct node *node, struct peer_list request, uint64_t *number_out);
+/// Handles a request that waited for a commit.
+void pull_deferred(struct node *node, struct pull_id response, struct span bytes);
 
 #endif

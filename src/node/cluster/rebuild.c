@@ -16,7 +16,7 @@
 
 #define PATIENCE 8U // answers, within about 20 s, before edits that no peer has are given up
 
-/// Counts an answer that lacks something. Failures of this node and missing answers do not count.
+/// Counts a response that lacks something. Failures of this node and missing answers do not count.
 /// @return Whether there have been enough.
 static bool count_missing(struct fetch *fetch)
 {

@@ -49,7 +49,7 @@ void replicas_note(struct node *node, const struct member *member)
         for (uint32_t k = 0; k < barrier->covered && covers; k++)
             covers = barrier->covered_by[k] != member->incarnation;
         for (uint32_t k = 0; k < barrier->feed_count && covers; k++)
-            covers = barrier->feeds[k].feed->asked >= barrier->feeds[k].prefix;
+            covers = barrier->feeds[k].feed->peer_prefix >= barrier->feeds[k].prefix;
         if (covers)
             barrier->covered_by[barrier->covered++] = member->incarnation;
     }

@@ -17,7 +17,7 @@ void replicas_retain(struct node *node, uint64_t *barrier);
 /// Counts the disks that have the own feed up to `sequence` and everything in `barrier` (0: none).
 /// Two members count as one disk if one continues the other.
 uint32_t replicas_count(const struct node *node, uint64_t sequence, uint64_t barrier);
-/// Notes which barriers a member's disk covers. feed->asked must say what it has.
+/// Notes which barriers a member's disk covers. feed->peer_prefix must say what it has.
 void replicas_note(struct node *node, const struct member *member);
 /// Adapts the barriers when the own feed ends: staged entries have no place in the next one.
 void replicas_fence(struct node *node);

@@ -52,7 +52,7 @@ void spread_failed(struct node *node, struct member *member)
 void spread_reply(struct node *node, struct member *member, const struct peer_message *message,
                   uint64_t edits)
 {
-    if (message->answer != PEER_ANSWER_OK ||
+    if (message->response != PEER_STATUS_OK ||
         !spread_take(node, &message->epoch, message->entries)) {
         spread_failed(node, member);
         return;

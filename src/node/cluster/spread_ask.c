@@ -6,9 +6,9 @@
 #include "node/rooms/room.h"
 
 /// Writes the whole list as one message.
-static enum weft_status write_question(struct node *node, struct room *room)
+static enum weft_status write_request(struct node *node, struct room *room)
 {
-    struct peer_message question = {.type = PEER_PULL_ACCESS, .epoch = room->head.epoch};
+    struct peer_message request = {.type = PEER_PULL_ACCESS, .epoch = room->head.epoch};
     node->version.size = 0;
     node->scratch.size = 0;
     enum weft_status status = room_load(node, room);
@@ -18,9 +18,9 @@ static enum weft_status write_question(struct node *node, struct room *room)
     if (status)
         return status;
     bool is_empty = weft_doc_stats(room->doc).atoms == 0;
-    question.self.incarnation = node->storage.incarnation;
-    question.version = span_of_buffer(&node->version);
-    struct pack_writer writer = node_begin_message(node, &question);
+    request.self.incarnation = node->storage.incarnation;
+    request.version = span_of_buffer(&node->version);
+    struct pack_writer writer = node_begin_message(node, &request);
     pack_array(&writer, !is_empty);
     if (!is_empty)
         pack_bin(&writer, span_of_buffer(&node->scratch));
@@ -39,9 +39,10 @@ void spread_run(struct node *node)
         if (member->told || member->telling || !spread_reaches(node, member) ||
             node->now_ms < member->tell_ms)
             continue;
-        if (!room_clean(room) || (!written && write_question(node, room)))
+        if (!room_clean(room) || (!written && write_request(node, room)))
             return; // only edits on disk are sent
         written = true;
-        member->telling = pull_ask(node, PULL_ACCESS, member, NULL, span_of_buffer(&node->message));
+        member->telling =
+            pull_send(node, PULL_ACCESS, member, NULL, span_of_buffer(&node->message));
     }
 }

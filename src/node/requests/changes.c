@@ -31,7 +31,7 @@ struct changes_place {
 static void put_place(struct node *node, struct json *json, uint64_t number)
 {
     struct peer_message place = {.type = PEER_CHANGED,
-                                 .answer = PEER_ANSWER_OK,
+                                 .response = PEER_STATUS_OK,
                                  .checkpoint_incarnation = node->storage.incarnation,
                                  .checkpoint = number};
     struct pack_writer writer = node_begin_message(node, &place);

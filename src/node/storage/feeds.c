@@ -204,13 +204,13 @@ void feeds_replay(struct node *node, uint64_t incarnation, uint64_t sequence, ui
         return;
     // After a comparison the feed may be ahead of the journal. Its entries in the journal then
     // start here.
-    bool follows = feed->first != 0 && sequence == feed->asked + 1;
+    bool follows = feed->first != 0 && sequence == feed->peer_prefix + 1;
     if (!follows) {
         feed->first = sequence;
         feed->index_first = 0;
         feed->index_count = 0;
     }
-    feed->asked = sequence;
+    feed->peer_prefix = sequence;
     add_to_index(node, feed, sequence, number);
 }
 
@@ -313,25 +313,25 @@ void feeds_failed(struct node *node, const struct batch *batch)
 
 // ------------------------------------------------------------------------------------------- lists
 
-/// Sets `asked` of each feed to where the feeds that continue it start; UINT64_MAX: none does.
+/// Sets `requested` of each feed to where the feeds that continue it start; UINT64_MAX: none does.
 static void note_successors(struct node *node)
 {
     for (uint32_t i = 0; i < node->storage.feed_count; i++)
-        node->storage.feeds[i]->asked = UINT64_MAX;
+        node->storage.feeds[i]->peer_prefix = UINT64_MAX;
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
         struct feed *before = node->storage.feeds[i]->continues
                                   ? feeds_find(node, node->storage.feeds[i]->continues)
                                   : NULL;
         uint64_t to = node->storage.feeds[i]->continued_to;
-        if (before && (before->asked == UINT64_MAX || before->asked < to))
-            before->asked = to;
+        if (before && (before->peer_prefix == UINT64_MAX || before->peer_prefix < to))
+            before->peer_prefix = to;
     }
 }
 
 static bool is_put(const struct feed *feed, bool synced, enum feeds_named named)
 {
-    return feed->asked != (synced ? feed->synced : feed->prefix) || !feed_is_told(feed) ||
-           named == FEEDS_ALL || (named == FEEDS_ASKED && feed->listed);
+    return feed->peer_prefix != (synced ? feed->synced : feed->prefix) || !feed_is_told(feed) ||
+           named == FEEDS_ALL || (named == FEEDS_REQUESTED && feed->listed);
 }
 
 void feeds_put_list(struct node *node, struct pack_writer *writer, bool synced,
@@ -362,9 +362,9 @@ static uint64_t imply(struct node *node, uint64_t incarnation, uint64_t to)
 {
     for (uint32_t depth = 0; depth < FEEDS_MAX && incarnation; depth++) {
         struct feed *feed = feeds_find(node, incarnation);
-        if (!feed || feed->listed || (feed->asked >= to && feed->asked > 0))
+        if (!feed || feed->listed || (feed->peer_prefix >= to && feed->peer_prefix > 0))
             return 0;
-        feed->asked = to;
+        feed->peer_prefix = to;
         if (!feed_is_told(feed))
             return 1;
         incarnation = feed->continues;
@@ -389,13 +389,13 @@ void feeds_read_list(struct node *node, struct peer_list list, uint64_t *unknown
     struct peer_feed item;
     uint64_t unknown = 0;
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
-        node->storage.feeds[i]->asked = 0;
+        node->storage.feeds[i]->peer_prefix = 0;
         node->storage.feeds[i]->listed = false;
     }
     while (peer_next_feed(&item, &list)) {
         struct feed *feed = feeds_find(node, item.incarnation);
         if (feed) {
-            feed->asked = item.prefix;
+            feed->peer_prefix = item.prefix;
             feed->listed = true;
         } else {
             unknown += count_missing(node, item.incarnation, item.prefix);

@@ -65,14 +65,15 @@ void feeds_replay(struct node *node, uint64_t incarnation, uint64_t sequence, ui
 /// continues it says.
 enum feeds_named {
     FEEDS_NEEDED, // only feeds for which that is not true
-    FEEDS_ASKED,  // also those in the list read last, whose sender may not know what they continue
-    FEEDS_ALL,    // all, for a receiver that may know none
+    // Also those in the list read last, whose sender may not know what they continue.
+    FEEDS_REQUESTED,
+    FEEDS_ALL, // all, for a receiver that may know none
 };
 /// Appends the list of feeds (array head and elements): how far each was applied, or with `synced`,
 /// how far it is on disk.
 void feeds_put_list(struct node *node, struct pack_writer *writer, bool synced,
                     enum feeds_named named);
-/// Sets `asked` of all feeds to what a list says, including feeds that it omits.
+/// Sets `requested` of all feeds to what a list says, including feeds that it omits.
 /// @param unknown_out How many entries it names of feeds that are unknown here; may be NULL.
 void feeds_read_list(struct node *node, struct peer_list list, uint64_t *unknown_out);
 

@@ -68,9 +68,9 @@ struct feed {
     uint32_t index_first;
     uint32_t index_count; // from index_first on
     uint32_t index_capacity;
-    uint64_t announced; // the most that another node said it has of it
-    uint64_t asked;     // temporary: how much another node has of it
-    bool listed;        // temporary: a list names it
+    uint64_t announced;   // the most that another node said it has of it
+    uint64_t peer_prefix; // temporary: how much another node has of it
+    bool listed;          // temporary: a list names it
 };
 
 /// With `continues` 0: this node does not know what the feed continues.

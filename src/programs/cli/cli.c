@@ -39,17 +39,17 @@ static bool is_group(const char *word)
 }
 
 /// Lists the commands of a group: on stdout when the user asked for it, otherwise as an error.
-static int say_group(const char *word, bool asked)
+static int say_group(const char *word, bool requested)
 {
     size_t size = strlen(word);
-    FILE *stream = asked ? stdout : stderr;
+    FILE *stream = requested ? stdout : stderr;
     for (size_t i = 0; commands[i]; i++) {
         const struct command *command = commands[i];
         if (strncmp(command->name, word, size) == 0 && command->name[size] == ' ')
             fprintf(stream, "usage: weft %s %s\n           %s\n", command->name, command->arguments,
                     command->summary);
     }
-    return asked ? EXIT_FINE : EXIT_USAGE;
+    return requested ? EXIT_FINE : EXIT_USAGE;
 }
 
 static bool is_help(const char *word)
@@ -57,14 +57,14 @@ static bool is_help(const char *word)
     return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0 || strcmp(word, "help") == 0;
 }
 
-static int say_no_command(int argc, char **argv, bool asks_help)
+static int say_no_command(int argc, char **argv, bool wants_help)
 {
     const char *names[NAMES_MAX];
     char given[80];
     size_t count = 0;
     bool group = is_group(argv[1]);
     if (group && (argc < 3 || is_help(argv[2])))
-        return say_group(argv[1], asks_help || argc > 2);
+        return say_group(argv[1], wants_help || argc > 2);
     snprintf(given, sizeof(given), group ? "%s %.40s" : "%.40s", argv[1], group ? argv[2] : "");
     while (commands[count] && count < NAMES_MAX) {
         names[count] = commands[count]->name;
@@ -95,17 +95,17 @@ static int exec_bench(const struct command *command, char **argv)
 
 int cli_run(int argc, char **argv)
 {
-    bool asks_help = argc >= 2 && is_help(argv[1]);
-    if (argc < 2 || (asks_help && argc == 2)) {
-        print_overview(asks_help ? stdout : stderr);
-        return asks_help ? EXIT_FINE : EXIT_USAGE;
+    bool wants_help = argc >= 2 && is_help(argv[1]);
+    if (argc < 2 || (wants_help && argc == 2)) {
+        print_overview(wants_help ? stdout : stderr);
+        return wants_help ? EXIT_FINE : EXIT_USAGE;
     }
     if (strcmp(argv[1], "--version") == 0) {
         char name[] = "version";
         argv[1] = name;
         return cli_run(argc, argv);
     }
-    if (asks_help) {
+    if (wants_help) {
         argv++;
         argc--;
     }
@@ -114,7 +114,7 @@ int cli_run(int argc, char **argv)
         int words = command_match(command, argc, argv);
         if (words == 0)
             continue;
-        if (asks_help) {
+        if (wants_help) {
             arguments_help(command);
             return EXIT_FINE;
         }
@@ -122,5 +122,5 @@ int cli_run(int argc, char **argv)
             return exec_bench(command, argv);
         return command_run(command, argc - words, argv + words);
     }
-    return say_no_command(argc, argv, asks_help);
+    return say_no_command(argc, argv, wants_help);
 }

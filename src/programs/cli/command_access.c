@@ -43,17 +43,17 @@ static int check_right(const char *name)
 
 /// Posts JSON to the node that the first word names.
 /// @param body Taken.
-/// @param answer_out Owned by the caller.
-static int post(json_t **answer_out, const struct arguments *arguments, const char *path,
+/// @param response_out Owned by the caller.
+static int post(json_t **response_out, const struct arguments *arguments, const char *path,
                 const char *subject, json_t *body)
 {
     char *text = json_dumps(body, JSON_COMPACT);
     json_decref(body);
     if (!text)
         return print_error(EXIT_USAGE, "names must be UTF-8");
-    struct remote_ask ask = {
+    struct remote_request request = {
         .method = "POST", .path = {path}, .subject = subject, .body = span_of_text(text)};
-    int code = remote_once(arguments_word(arguments, 0), &ask, answer_out);
+    int code = remote_once(arguments_word(arguments, 0), &request, response_out);
     free(text);
     return code;
 }
@@ -63,7 +63,7 @@ static int run_link(const struct arguments *arguments)
     const char *document = arguments_word(arguments, 1);
     const char *right = arguments_word(arguments, 2);
     uint64_t seconds = 0;
-    json_t *answer = NULL;
+    json_t *response = NULL;
     int code = read_duration(&seconds, arguments);
     if (code != EXIT_FINE)
         return code;
@@ -76,14 +76,14 @@ static int run_link(const struct arguments *arguments)
                   : json_pack("{s:s, s:s, s:s*, s:o*}", "document", document, "right", right,
                               "name", arguments_value(arguments, "name"), "for",
                               seconds > 0 ? json_integer((json_int_t)seconds) : NULL);
-    code = post(&answer, arguments, "/v1/links", "link", body);
-    const char *url = json_string_value(json_object_get(answer, "url"));
+    code = post(&response, arguments, "/v1/links", "link", body);
+    const char *url = json_string_value(json_object_get(response, "url"));
     if (code == EXIT_FINE)
         printf("%s\n", url ? url : "");
     if (code == EXIT_FINE && !document)
         remark("Open it within %u minutes. It makes you the manager in that browser.",
                ACCESS_OPEN_S / 60);
-    json_decref(answer);
+    json_decref(response);
     return code;
 }
 
@@ -113,18 +113,18 @@ static int run_access_ls(const struct arguments *arguments)
 {
     static const char *const columns[] = {"line", NULL};
     struct output output;
-    json_t *answer = NULL;
-    int code = remote_once(arguments_word(arguments, 0),
-                           &(struct remote_ask){.path = {"/v1/access"}, .subject = "access list"},
-                           &answer);
+    json_t *response = NULL;
+    int code = remote_once(
+        arguments_word(arguments, 0),
+        &(struct remote_request){.path = {"/v1/access"}, .subject = "access list"}, &response);
     if (code == EXIT_FINE) {
-        const json_t *lines = json_object_get(answer, "lines");
+        const json_t *lines = json_object_get(response, "lines");
         output_begin(&output, arguments, columns);
         for (size_t i = 0; i < json_array_size(lines); i++)
             output_row(&output, json_pack("{s:O}", "line", json_array_get(lines, i)));
         code = output_end(&output, EXIT_FINE);
     }
-    json_decref(answer);
+    json_decref(response);
     return code;
 }
 
@@ -144,15 +144,15 @@ const struct command access_ls_command = {
 /// @param body Taken.
 static int change_access(const struct arguments *arguments, const char *path, json_t *body)
 {
-    json_t *answer = NULL;
-    int code = post(&answer, arguments, path, "access list", body);
+    json_t *response = NULL;
+    int code = post(&response, arguments, path, "access list", body);
     if (code == EXIT_FINE) {
-        long long reached = json_integer_value(json_object_get(answer, "in_force"));
-        long long all = json_integer_value(json_object_get(answer, "of"));
+        long long reached = json_integer_value(json_object_get(response, "in_force"));
+        long long all = json_integer_value(json_object_get(response, "of"));
         printf("in force on %lld of %lld nodes\n", reached, all);
         code = reached < all ? EXIT_DIFFERENT : EXIT_FINE;
     }
-    json_decref(answer);
+    json_decref(response);
     return code;
 }
 

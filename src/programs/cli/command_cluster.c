@@ -18,12 +18,12 @@ static int run_members(const struct arguments *arguments)
 {
     static const char *const columns[] = {"name",   "state",       "lag",     "client",
                                           "gossip", "incarnation", "version", NULL};
-    struct remote_ask ask = {.path = {"/v1/cluster/members"}, .subject = "list of members"};
+    struct remote_request request = {.path = {"/v1/cluster/members"}, .subject = "list of members"};
     struct output output;
-    json_t *answer = NULL;
-    int code = remote_once(arguments_word(arguments, 0), &ask, &answer);
+    json_t *response = NULL;
+    int code = remote_once(arguments_word(arguments, 0), &request, &response);
     if (code == EXIT_FINE) {
-        const json_t *members = json_object_get(answer, "members");
+        const json_t *members = json_object_get(response, "members");
         output_begin(&output, arguments, columns);
         for (size_t i = 0; i < json_array_size(members); i++) {
             json_t *row = json_copy(json_array_get(members, i));
@@ -33,7 +33,7 @@ static int run_members(const struct arguments *arguments)
         }
         code = output_end(&output, EXIT_FINE);
     }
-    json_decref(answer);
+    json_decref(response);
     return code;
 }
 
@@ -55,8 +55,9 @@ const struct command members_command = {
 static int run_leave(const struct arguments *arguments)
 {
     const char *source = arguments_word(arguments, 0);
-    struct remote_ask ask = {.method = "POST", .path = {"/v1/cluster/leave"}, .subject = "leaving"};
-    int code = remote_once(source, &ask, NULL);
+    struct remote_request request = {
+        .method = "POST", .path = {"/v1/cluster/leave"}, .subject = "leaving"};
+    int code = remote_once(source, &request, NULL);
     if (code == EXIT_FINE)
         remark("%s is leaving the cluster and shutting down", source);
     return code;
@@ -77,17 +78,17 @@ static int run_forget(const struct arguments *arguments)
     const char *name = arguments_word(arguments, 1);
     char subject[200];
     snprintf(subject, sizeof(subject), "other member \"%.100s\"", name);
-    struct remote_ask ask = {
+    struct remote_request request = {
         .method = "POST", .path = {"/v1/cluster/forget?node=", name}, .subject = subject};
-    json_t *answer = NULL;
-    int code = remote_once(arguments_word(arguments, 0), &ask, &answer);
-    if (code == EXIT_FINE && json_is_true(json_object_get(answer, "up")))
+    json_t *response = NULL;
+    int code = remote_once(arguments_word(arguments, 0), &request, &response);
+    if (code == EXIT_FINE && json_is_true(json_object_get(response, "up")))
         remark("%s is forgotten, but it was up a moment ago. It will rejoin as soon as it is heard "
                "from; to stop a running node, use weft cluster leave",
                name);
     else if (code == EXIT_FINE)
         remark("%s is forgotten", name);
-    json_decref(answer);
+    json_decref(response);
     return code;
 }
 

@@ -6,10 +6,10 @@
 #include <weft/labels.h>
 
 #include "base/moment.h"
-#include "programs/cli/asked.h"
 #include "programs/cli/ids.h"
 #include "programs/cli/people.h"
 #include "programs/cli/source.h"
+#include "programs/cli/version_option.h"
 #include "programs/cli/versions.h"
 
 // ----------------------------------------------------------------------------------------- listing
@@ -63,13 +63,13 @@ static int send_label(const struct arguments *arguments, const struct weft_buffe
     char subject[400];
     snprintf(subject, sizeof(subject), "%s \"%.100s\" of document \"%.200s\"",
              deletes ? "no label" : "label", label, name);
-    struct remote_ask ask = {.method = deletes ? "DELETE" : "POST",
-                             .path = {"/v1/docs/", name, "/versions?label=", label},
-                             .subject = subject,
-                             .author = arguments_value(arguments, "author"),
-                             .fields = {"Content-Type: text/plain"},
-                             .body = span_of_buffer(version)};
-    return remote_once(arguments_word(arguments, 0), &ask, NULL);
+    struct remote_request request = {.method = deletes ? "DELETE" : "POST",
+                                     .path = {"/v1/docs/", name, "/versions?label=", label},
+                                     .subject = subject,
+                                     .author = arguments_value(arguments, "author"),
+                                     .fields = {"Content-Type: text/plain"},
+                                     .body = span_of_buffer(version)};
+    return remote_once(arguments_word(arguments, 0), &request, NULL);
 }
 
 static int check_label(const char *label)
@@ -88,7 +88,8 @@ static int check_label(const char *label)
 
 static int run_label(const struct arguments *arguments)
 {
-    struct asked asked = {.if_match = ""}; // without --at: the version at that time
+    struct version_option version_option = {.if_match =
+                                                ""}; // without --at: the version at that time
     const char *label = arguments_word(arguments, 2);
     bool deletes = arguments_has(arguments, "delete");
     if (!label && (deletes || arguments_has(arguments, "at")))
@@ -99,10 +100,10 @@ static int run_label(const struct arguments *arguments)
         return print_error(EXIT_USAGE, "--at and --delete cannot be used together");
     int code = check_label(label);
     if (code == EXIT_FINE && arguments_has(arguments, "at"))
-        code = asked_init(&asked, arguments, "at");
+        code = version_option_init(&version_option, arguments, "at");
     if (code == EXIT_FINE)
-        code = send_label(arguments, &asked.version);
-    asked_finish(&asked);
+        code = send_label(arguments, &version_option.version);
+    version_option_finish(&version_option);
     return code;
 }
 

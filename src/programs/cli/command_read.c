@@ -141,18 +141,18 @@ static int put(const struct arguments *arguments, struct remote *remote,
     const char *name = arguments_word(arguments, 1);
     const char *match = arguments_value(arguments, "if-match");
     char match_field[120];
-    struct remote_ask ask = {.method = "PUT",
-                             .path = {"/v1/docs/", name},
-                             .author = arguments_value(arguments, "author"),
-                             .replicas = replicas,
-                             .fields = {"Content-Type: text/plain; charset=utf-8"},
-                             .body = span_of_buffer(text)};
+    struct remote_request request = {.method = "PUT",
+                                     .path = {"/v1/docs/", name},
+                                     .author = arguments_value(arguments, "author"),
+                                     .replicas = replicas,
+                                     .fields = {"Content-Type: text/plain; charset=utf-8"},
+                                     .body = span_of_buffer(text)};
     snprintf(match_field, sizeof(match_field), "If-Match: \"%.80s\"", match ? match : "");
     if (match)
-        ask.fields[1] = match_field;
+        request.fields[1] = match_field;
     else if (arguments_has(arguments, "create"))
-        ask.fields[1] = "If-None-Match: *";
-    int code = remote_expect(remote, &ask);
+        request.fields[1] = "If-None-Match: *";
+    int code = remote_expect(remote, &request);
     if (code == EXIT_FINE)
         code = remark_state(remote, name, replicas);
     return code;
@@ -206,10 +206,10 @@ const struct command put_command = {
 static int run_rm(const struct arguments *arguments)
 {
     const char *name = arguments_word(arguments, 1);
-    struct remote_ask ask = {.method = "DELETE", .path = {"/v1/docs/", name}};
+    struct remote_request request = {.method = "DELETE", .path = {"/v1/docs/", name}};
     if (name[0] == '\0')
         return print_error(EXIT_USAGE, "a document's name cannot be empty");
-    int code = remote_once(arguments_word(arguments, 0), &ask, NULL);
+    int code = remote_once(arguments_word(arguments, 0), &request, NULL);
     if (code == EXIT_FINE)
         remark("%s: deleted; weft recovery ls lists the copy that was kept", name);
     return code;
@@ -343,12 +343,12 @@ static int run_recovery_restore(const struct arguments *arguments)
     if (source_check_epoch(epoch) != EXIT_FINE)
         return EXIT_USAGE;
     snprintf(subject, sizeof(subject), "recovery copy %s", epoch);
-    struct remote_ask ask = {.method = "POST",
-                             .path = {"/v1/recovery/", name, "?epoch=", epoch},
-                             .subject = subject,
-                             .replicas = replicas};
+    struct remote_request request = {.method = "POST",
+                                     .path = {"/v1/recovery/", name, "?epoch=", epoch},
+                                     .subject = subject,
+                                     .replicas = replicas};
     code = remote_init(&remote, arguments_word(arguments, 0));
-    code = code == EXIT_FINE ? remote_expect(&remote, &ask) : code;
+    code = code == EXIT_FINE ? remote_expect(&remote, &request) : code;
     code = code == EXIT_FINE ? remark_state(&remote, name, replicas) : code;
     remote_finish(&remote);
     return code;

@@ -29,7 +29,7 @@ static int remove_batch(const struct arguments *arguments, const struct source_r
                         size_t count, size_t *removed)
 {
     struct weft_buffer body;
-    json_t *answer = NULL;
+    json_t *response = NULL;
     weft_buffer_init(&body, NULL);
     enum weft_status status = WEFT_OK;
     for (size_t i = 0; i < count && status == WEFT_OK; i++) {
@@ -37,16 +37,16 @@ static int remove_batch(const struct arguments *arguments, const struct source_r
         for (size_t k = 0; k < 4 && status == WEFT_OK; k++)
             status = weft_buffer_append(&body, parts[k], strlen(parts[k]));
     }
-    struct remote_ask ask = {.method = "POST",
-                             .path = {"/v1/recoveries/remove"},
-                             .subject = "recovery copies",
-                             .body = span_of_buffer(&body)};
-    int code = status == WEFT_OK ? remote_once(arguments_word(arguments, 0), &ask, &answer)
+    struct remote_request request = {.method = "POST",
+                                     .path = {"/v1/recoveries/remove"},
+                                     .subject = "recovery copies",
+                                     .body = span_of_buffer(&body)};
+    int code = status == WEFT_OK ? remote_once(arguments_word(arguments, 0), &request, &response)
                                  : print_error(EXIT_REFUSED, "out of memory");
     weft_buffer_finish(&body);
-    *removed += (size_t)json_integer_value(json_object_get(answer, "removed"));
-    json_int_t refused = json_integer_value(json_object_get(answer, "refused"));
-    const json_t *problem = json_object_get(answer, "problem");
+    *removed += (size_t)json_integer_value(json_object_get(response, "removed"));
+    json_int_t refused = json_integer_value(json_object_get(response, "refused"));
+    const json_t *problem = json_object_get(response, "problem");
     const char *why = json_string_value(json_object_get(problem, "detail"));
     if (refused > 0)
         code = print_error(json_integer_value(json_object_get(problem, "status")) == 404
@@ -54,7 +54,7 @@ static int remove_batch(const struct arguments *arguments, const struct source_r
                                : EXIT_REFUSED,
                            "%lld recovery cop%s not removed: %.200s", (long long)refused,
                            refused == 1 ? "y was" : "ies were", why ? why : "no reason given");
-    json_decref(answer);
+    json_decref(response);
     return code;
 }
 

@@ -1,38 +1,38 @@
 // SPDX-License-Identifier: MIT
 // weft restore, weft renew, weft erase: restore a version, or discard a document's past.
-#include "programs/cli/asked.h"
 #include "programs/cli/restore.h"
 #include "programs/cli/source.h"
+#include "programs/cli/version_option.h"
 #include "programs/cli/versions.h"
 
 #define TRIES 8       // while others keep editing
 #define WORDS_MAX 400 // longest version to print; weft log --versions prints those of many agents
 
 /// Returns a POST request to a document's resource.
-static struct remote_ask ask_of(const struct arguments *arguments, const char *suffix)
+static struct remote_request request_of(const struct arguments *arguments, const char *suffix)
 {
-    return (struct remote_ask){.method = "POST",
-                               .path = {"/v1/docs/", arguments_word(arguments, 1), suffix},
-                               .author = arguments_value(arguments, "author"),
-                               .fields = {"Content-Type: text/plain"}};
+    return (struct remote_request){.method = "POST",
+                                   .path = {"/v1/docs/", arguments_word(arguments, 1), suffix},
+                                   .author = arguments_value(arguments, "author"),
+                                   .fields = {"Content-Type: text/plain"}};
 }
 
 // ----------------------------------------------------------------------------------------- restore
 
-int restore_document(struct remote *remote, struct asked *asked_out,
+int restore_document(struct remote *remote, struct version_option *version_out,
                      const struct arguments *arguments)
 {
     // Others may have edited the document after its version was read. Then this tries again.
     for (int i = 1;; i++) {
-        struct remote_ask params = ask_of(arguments, "/restore");
-        int code = asked_find(asked_out, arguments, "at");
-        if (code != EXIT_FINE || !asked_out->begun)
+        struct remote_request params = request_of(arguments, "/restore");
+        int code = version_option_find(version_out, arguments, "at");
+        if (code != EXIT_FINE || !version_out->begun)
             return code;
-        params.body = span_of_buffer(&asked_out->version);
-        params.fields[1] = asked_out->if_match;
+        params.body = span_of_buffer(&version_out->version);
+        params.fields[1] = version_out->if_match;
         code = remote_call(remote, &params);
         if (code == EXIT_FINE && remote->status == 412 && i < TRIES) {
-            asked_finish(asked_out);
+            version_option_finish(version_out);
             continue;
         }
         return code == EXIT_FINE && remote->status >= 300 ? remote_refusal(remote, &params) : code;
@@ -42,24 +42,24 @@ int restore_document(struct remote *remote, struct asked *asked_out,
 static int restore_one(const struct arguments *arguments)
 {
     const char *name = arguments_word(arguments, 1);
-    struct asked asked;
+    struct version_option version_option;
     struct remote remote;
     int code = remote_init(&remote, arguments_word(arguments, 0));
     if (code != EXIT_FINE)
         return code;
-    code = restore_document(&remote, &asked, arguments);
-    if (code == EXIT_FINE && !asked.begun)
+    code = restore_document(&remote, &version_option, arguments);
+    if (code == EXIT_FINE && !version_option.begun)
         code =
             print_error(EXIT_USAGE,
                         "--at %.80s: \"%.200s\" did not exist then; times are UTC unless they say "
                         "otherwise",
                         arguments_value(arguments, "at"), name);
-    else if (code == EXIT_FINE && asked.now.size > WORDS_MAX)
+    else if (code == EXIT_FINE && version_option.now.size > WORDS_MAX)
         remark("%s: restored; weft log --versions lists the version before", name);
     else if (code == EXIT_FINE)
-        remark("%s: restored; to undo this, restore --at %.*s", name, (int)asked.now.size,
-               (const char *)asked.now.data);
-    asked_finish(&asked);
+        remark("%s: restored; to undo this, restore --at %.*s", name, (int)version_option.now.size,
+               (const char *)version_option.now.data);
+    version_option_finish(&version_option);
     remote_finish(&remote);
     return code;
 }
@@ -101,7 +101,7 @@ const struct command restore_command = {
 static int run_renew(const struct arguments *arguments)
 {
     struct remote remote;
-    struct remote_ask params = ask_of(arguments, "/renew");
+    struct remote_request params = request_of(arguments, "/renew");
     int code = remote_init(&remote, arguments_word(arguments, 0));
     if (code != EXIT_FINE)
         return code;
@@ -138,7 +138,7 @@ const struct command renew_command = {
 static int run_erase(const struct arguments *arguments)
 {
     const char *name = arguments_word(arguments, 1);
-    struct remote_ask params = ask_of(arguments, "/erase");
+    struct remote_request params = request_of(arguments, "/erase");
     int code = remote_once(arguments_word(arguments, 0), &params, NULL);
     if (code == EXIT_FINE)
         remark("%s: erased here; nodes that are away erase it when they return", name);

@@ -183,9 +183,9 @@ static int backup_node(const char *url, const char *to)
     if (to[0] != '/' && !getcwd(here, sizeof(here)))
         return print_error(EXIT_REFUSED, "%s", strerror(errno));
     snprintf(whole, sizeof(whole), "%s%s%s", here, here[0] != '\0' ? "/" : "", to);
-    struct remote_ask ask = {
+    struct remote_request request = {
         .method = "POST", .path = {"/v1/backup?to=", whole}, .subject = "backup"};
-    return remote_once(url, &ask, NULL);
+    return remote_once(url, &request, NULL);
 }
 
 static int run_backup(const struct arguments *arguments)

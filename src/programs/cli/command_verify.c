@@ -32,15 +32,15 @@ struct verification {
 /// document.
 static int fetch_digest(struct source *node, const char *name, char digest_out[HEX_DIGEST_BYTES])
 {
-    struct remote_ask ask = {.path = {"/v1/docs/", name, "/digest"}, .subject = name};
-    int code = remote_call(&node->remote, &ask);
+    struct remote_request request = {.path = {"/v1/docs/", name, "/digest"}, .subject = name};
+    int code = remote_call(&node->remote, &request);
     if (code != EXIT_FINE)
         return code;
     digest_out[0] = '\0';
     if (node->remote.status == 404)
         return EXIT_FINE;
     if (node->remote.status != 200)
-        return remote_refusal(&node->remote, &ask);
+        return remote_refusal(&node->remote, &request);
     json_t *state =
         json_loadb((const char *)node->remote.body.data, node->remote.body.size, 0, NULL);
     const char *digest = json_string_value(json_object_get(state, "digest"));

@@ -222,7 +222,7 @@ static bool on_poll(void *context)
 static int follow(struct watch *watch, struct remote *remote)
 {
     struct remote_stream stream = {.receive = on_bytes, .poll = on_poll, .context = watch};
-    struct remote_ask request = {
+    struct remote_request request = {
         .path = {"/v1/docs/", arguments_word(watch->arguments, 1), "/changes"},
         .accept = "text/event-stream"};
     watch->url = remote->base;

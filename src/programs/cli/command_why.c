@@ -13,7 +13,7 @@
 #include "programs/cli/source.h"
 #include "programs/cli/why.h"
 
-struct asked {
+struct query {
     const struct arguments *arguments;
     const char *name;
     struct weft_doc *doc;
@@ -27,12 +27,12 @@ struct asked {
 
 static const char *const unit_names[] = {"characters", "utf16", "bytes"};
 
-static int read_unit(struct asked *asked)
+static int read_unit(struct query *query)
 {
-    const char *unit = arguments_value(asked->arguments, "unit");
+    const char *unit = arguments_value(query->arguments, "unit");
     for (int i = 0; i < 3; i++) {
         if (!unit || strcmp(unit, unit_names[i]) == 0) {
-            asked->unit = (enum weft_unit)i;
+            query->unit = (enum weft_unit)i;
             return EXIT_FINE;
         }
     }
@@ -40,26 +40,26 @@ static int read_unit(struct asked *asked)
                        unit);
 }
 
-static int find_position(struct weft_id *id_out, const struct asked *asked, const char *word)
+static int find_position(struct weft_id *id_out, const struct query *query, const char *word)
 {
     errno = 0;
     uint64_t index = strtoull(word, NULL, 10);
-    uint64_t length = weft_doc_length(asked->doc, asked->unit);
+    uint64_t length = weft_doc_length(query->doc, query->unit);
     if (errno != 0 || index >= length)
         return print_error(EXIT_REFUSED,
                            "\"%s\" has %" PRIu64 " %s, counted from 0; --text looks for \"%s\"",
-                           asked->name, length, unit_names[asked->unit], word);
-    if (weft_doc_id_at(id_out, asked->doc, asked->unit, index) != WEFT_OK)
+                           query->name, length, unit_names[query->unit], word);
+    if (weft_doc_id_at(id_out, query->doc, query->unit, index) != WEFT_OK)
         return print_error(EXIT_REFUSED, "position %s is inside a character", word);
     return EXIT_FINE;
 }
 
-static int find_text(struct weft_id *id_out, const struct asked *asked, const char *word)
+static int find_text(struct weft_id *id_out, const struct query *query, const char *word)
 {
     struct weft_buffer text;
     weft_buffer_init(&text, NULL);
     int code = EXIT_FINE;
-    if (weft_doc_text(&text, asked->doc) != WEFT_OK)
+    if (weft_doc_text(&text, query->doc) != WEFT_OK)
         code = print_error(EXIT_REFUSED, "out of memory");
     size_t size = strlen(word);
     const uint8_t *first =
@@ -69,9 +69,9 @@ static int find_text(struct weft_id *id_out, const struct asked *asked, const ch
             EXIT_DIFFERENT,
             "\"%s\" does not contain \"%.80s\"; for deleted text, give the id that weft log "
             "shows",
-            asked->name, word);
+            query->name, word);
     if (code == EXIT_FINE &&
-        weft_doc_id_at(id_out, asked->doc, WEFT_UTF8, (uint64_t)(first - text.data)) != WEFT_OK)
+        weft_doc_id_at(id_out, query->doc, WEFT_UTF8, (uint64_t)(first - text.data)) != WEFT_OK)
         code = print_error(EXIT_USAGE, "\"%.80s\" is not valid UTF-8", word);
     if (code == EXIT_FINE) {
         size_t rest = text.size - (size_t)(first - text.data) - 1;
@@ -84,23 +84,23 @@ static int find_text(struct weft_id *id_out, const struct asked *asked, const ch
 
 /// Finds the element that a word stands for: a position, an id, or otherwise some text of the
 /// document. With --text it is always text.
-static int find_asked(struct weft_id *id_out, const struct asked *asked, const char *word)
+static int find_queried(struct weft_id *id_out, const struct query *query, const char *word)
 {
     bool digits = *word != '\0' && strspn(word, "0123456789") == strlen(word);
-    if (arguments_has(asked->arguments, "text"))
-        return find_text(id_out, asked, word);
+    if (arguments_has(query->arguments, "text"))
+        return find_text(id_out, query, word);
     if (digits)
-        return find_position(id_out, asked, word);
+        return find_position(id_out, query, word);
     if (id_parse(id_out, word))
         return EXIT_FINE;
-    return find_text(id_out, asked, word);
+    return find_text(id_out, query, word);
 }
 
 // --------------------------------------------------------------------------------------- sentences
 
-static void say_name(const struct asked *asked, uint64_t agent)
+static void say_name(const struct query *query, uint64_t agent)
 {
-    const char *name = people_name(&asked->people, agent);
+    const char *name = people_name(&query->people, agent);
     if (name)
         print_tame(name);
     else
@@ -108,17 +108,17 @@ static void say_name(const struct asked *asked, uint64_t agent)
 }
 
 /// Returns when an operation arrived, if known.
-static const char *time_of(char text_out[TIME_BYTES], const struct asked *asked, struct weft_id id)
+static const char *time_of(char text_out[TIME_BYTES], const struct query *query, struct weft_id id)
 {
-    time_format(text_out, 1000 * times_of(&asked->times, id.agent, id.seq));
+    time_format(text_out, 1000 * times_of(&query->times, id.agent, id.seq));
     return text_out;
 }
 
-static void say_time(const struct asked *asked, struct weft_id id)
+static void say_time(const struct query *query, struct weft_id id)
 {
     char text[TIME_BYTES];
-    if (times_of(&asked->times, id.agent, id.seq) > 0)
-        printf(" at %s", time_of(text, asked, id));
+    if (times_of(&query->times, id.agent, id.seq) > 0)
+        printf(" at %s", time_of(text, query, id));
 }
 
 static void say_id(struct weft_id id)
@@ -139,7 +139,7 @@ static void say_character(const struct why_element *element)
     putchar(')');
 }
 
-static void say_what(const struct asked *asked, const struct why *why)
+static void say_what(const struct query *query, const struct why *why)
 {
     const struct why_element *element = &why->element;
     say_character(element);
@@ -147,17 +147,17 @@ static void say_what(const struct asked *asked, const struct why *why)
         printf(" is character %" PRIu64 " of \"", why->index);
     else
         printf(" is deleted; it stood before character %" PRIu64 " of \"", why->index);
-    print_tame(asked->name);
+    print_tame(query->name);
     printf("\".\n\n");
 }
 
-static void say_insert(const struct asked *asked, const struct why *why)
+static void say_insert(const struct query *query, const struct why *why)
 {
     const struct why_element *element = &why->element;
     const struct history_run *run = element->run;
     printf("Inserted by ");
-    say_name(asked, run->agent);
-    say_time(asked, element->id);
+    say_name(query, run->agent);
+    say_time(query, element->id);
     printf(" with Lamport time %" PRIu64, element->lamport);
     if (run->length > 1) {
         printf(", as number %" PRIu64 " of %" PRIu64 " characters of one insert, ",
@@ -172,7 +172,7 @@ static void say_insert(const struct asked *asked, const struct why *why)
     printf("It was put %s ", why->left ? "before (to the left of)" : "after (to the right of)");
     say_character(&why->parent);
     printf(", by ");
-    say_name(asked, why->parent.id.agent);
+    say_name(query, why->parent.id.agent);
     printf("%s.\n", element->offset > 0 ? ", the character typed just before it" : "");
 }
 
@@ -184,7 +184,7 @@ static void say_key(const struct why_element *element)
         printf("(%" PRIu64 ", %016" PRIx64 ")", element->lamport, element->id.agent);
 }
 
-static void say_siblings(const struct asked *asked, const struct why *why)
+static void say_siblings(const struct query *query, const struct why *why)
 {
     const struct why_element *siblings = (const void *)why->siblings.data;
     size_t count = why->siblings.size / sizeof(*siblings);
@@ -203,7 +203,7 @@ static void say_siblings(const struct asked *asked, const struct why *why)
         printf("  ");
         say_character(&siblings[i]);
         printf(" by ");
-        say_name(asked, siblings[i].id.agent);
+        say_name(query, siblings[i].id.agent);
         printf(" stands %s it: ", greater == why->left ? "behind" : "before");
         if (siblings[i].outer != why->element.outer) {
             printf("text keeps its line when someone else begins a new one.\n");
@@ -214,7 +214,7 @@ static void say_siblings(const struct asked *asked, const struct why *why)
     }
 }
 
-static void say_deletes(const struct asked *asked, const struct why *why)
+static void say_deletes(const struct query *query, const struct why *why)
 {
     const struct why_atom *deletes = (const void *)why->deletes.data;
     const struct why_atom *undeletes = (const void *)why->undeletes.data;
@@ -224,8 +224,8 @@ static void say_deletes(const struct asked *asked, const struct why *why)
         printf("Nobody deleted it.\n");
     for (size_t i = 0; i < count; i++) {
         printf("Deleted by ");
-        say_name(asked, deletes[i].id.agent);
-        say_time(asked, deletes[i].id);
+        say_name(query, deletes[i].id.agent);
+        say_time(query, deletes[i].id);
         printf(" (");
         say_id(deletes[i].id);
         printf(", Lamport time %" PRIu64 ")", deletes[i].lamport);
@@ -234,8 +234,8 @@ static void say_deletes(const struct asked *asked, const struct why *why)
                 undeletes[j].target.seq != deletes[i].id.seq)
                 continue;
             printf("; cancelled by ");
-            say_name(asked, undeletes[j].id.agent);
-            say_time(asked, undeletes[j].id);
+            say_name(query, undeletes[j].id.agent);
+            say_time(query, undeletes[j].id);
             printf(" (");
             say_id(undeletes[j].id);
             putchar(')');
@@ -256,12 +256,12 @@ static void say_beside(const char *where, bool there, const struct why_element *
         fputs("nothing", stdout);
 }
 
-static void say(const struct asked *asked, const struct why *why)
+static void say(const struct query *query, const struct why *why)
 {
-    say_what(asked, why);
-    say_insert(asked, why);
-    say_siblings(asked, why);
-    say_deletes(asked, why);
+    say_what(query, why);
+    say_insert(query, why);
+    say_siblings(query, why);
+    say_deletes(query, why);
     say_beside("\nBefore", why->has_before, &why->before);
     say_beside("; behind", why->has_after, &why->after);
     printf(" (deleted characters count here).\n");
@@ -269,30 +269,30 @@ static void say(const struct asked *asked, const struct why *why)
 
 // -------------------------------------------------------------------------------------------- JSON
 
-static json_t *atom_object(const struct asked *asked, struct weft_id id, uint64_t lamport)
+static json_t *atom_object(const struct query *query, struct weft_id id, uint64_t lamport)
 {
     char text[ID_BYTES];
     char time[TIME_BYTES];
     id_format(text, id);
-    return json_pack("{s:s, s:s, s:s?, s:I}", "id", text, "time", time_of(time, asked, id),
-                     "author", people_name(&asked->people, id.agent), "lamport",
+    return json_pack("{s:s, s:s, s:s?, s:I}", "id", text, "time", time_of(time, query, id),
+                     "author", people_name(&query->people, id.agent), "lamport",
                      (json_int_t)lamport);
 }
 
-static json_t *element_object(const struct asked *asked, const struct why_element *element)
+static json_t *element_object(const struct query *query, const struct why_element *element)
 {
-    json_t *object = atom_object(asked, element->id, element->lamport);
+    json_t *object = atom_object(query, element->id, element->lamport);
     json_object_set_new(object, "text",
                         element->text.size > 0 ? output_text(element->text) : json_null());
     return object;
 }
 
-static json_t *siblings_array(const struct asked *asked, const struct why *why)
+static json_t *siblings_array(const struct query *query, const struct why *why)
 {
     const struct why_element *siblings = (const void *)why->siblings.data;
     json_t *array = json_array();
     for (size_t i = 0; i < why->siblings.size / sizeof(*siblings); i++) {
-        json_t *object = element_object(asked, &siblings[i]);
+        json_t *object = element_object(query, &siblings[i]);
         bool behind = why_greater(&siblings[i], &why->element) == why->left;
         json_object_set_new(object, "stands", json_string(behind ? "behind" : "before"));
         json_array_append_new(array, object);
@@ -300,19 +300,19 @@ static json_t *siblings_array(const struct asked *asked, const struct why *why)
     return array;
 }
 
-static json_t *deletes_array(const struct asked *asked, const struct why *why)
+static json_t *deletes_array(const struct query *query, const struct why *why)
 {
     const struct why_atom *deletes = (const void *)why->deletes.data;
     const struct why_atom *undeletes = (const void *)why->undeletes.data;
     json_t *array = json_array();
     for (size_t i = 0; i < why->deletes.size / sizeof(*deletes); i++) {
-        json_t *object = atom_object(asked, deletes[i].id, deletes[i].lamport);
+        json_t *object = atom_object(query, deletes[i].id, deletes[i].lamport);
         json_t *cancelled = json_array();
         for (size_t j = 0; j < why->undeletes.size / sizeof(*undeletes); j++) {
             if (undeletes[j].target.agent == deletes[i].id.agent &&
                 undeletes[j].target.seq == deletes[i].id.seq)
                 json_array_append_new(cancelled,
-                                      atom_object(asked, undeletes[j].id, undeletes[j].lamport));
+                                      atom_object(query, undeletes[j].id, undeletes[j].lamport));
         }
         json_object_set_new(object, "cancelled_by", cancelled);
         json_array_append_new(array, object);
@@ -320,38 +320,38 @@ static json_t *deletes_array(const struct asked *asked, const struct why *why)
     return array;
 }
 
-static json_t *why_object(const struct asked *asked, const struct why *why)
+static json_t *why_object(const struct query *query, const struct why *why)
 {
     const struct why_element *element = &why->element;
-    json_t *object = element_object(asked, element);
-    json_object_set_new(object, "document", json_string(asked->name));
+    json_t *object = element_object(query, element);
+    json_object_set_new(object, "document", json_string(query->name));
     json_object_set_new(object, "index", json_integer((json_int_t)why->index));
     json_object_set_new(object, "visible", json_boolean(why->visible));
     json_object_set_new(object, "run", run_json(why->history, element->run));
     json_object_set_new(object, "parent",
-                        why->has_parent ? element_object(asked, &why->parent) : json_null());
+                        why->has_parent ? element_object(query, &why->parent) : json_null());
     json_object_set_new(object, "side", json_string(why->left ? "left" : "right"));
-    json_object_set_new(object, "siblings", siblings_array(asked, why));
-    json_object_set_new(object, "deletes", deletes_array(asked, why));
+    json_object_set_new(object, "siblings", siblings_array(query, why));
+    json_object_set_new(object, "deletes", deletes_array(query, why));
     json_object_set_new(object, "before",
-                        why->has_before ? element_object(asked, &why->before) : json_null());
+                        why->has_before ? element_object(query, &why->before) : json_null());
     json_object_set_new(object, "after",
-                        why->has_after ? element_object(asked, &why->after) : json_null());
+                        why->has_after ? element_object(query, &why->after) : json_null());
     return object;
 }
 
 // ----------------------------------------------------------------------------------------- running
 
 /// Follows an operation that is not an insert to the element that it affects, and prints the steps.
-static int follow_to_element(struct weft_id *id, const struct asked *asked)
+static int follow_to_element(struct weft_id *id, const struct query *query)
 {
     for (;;) {
-        const struct history_run *run = why_run(&asked->history, *id);
+        const struct history_run *run = why_run(&query->history, *id);
         char text[ID_BYTES];
         char target[ID_BYTES] = "";
         id_format(text, *id);
         if (!run)
-            return print_error(EXIT_DIFFERENT, "\"%s\" has no operation %s", asked->name, text);
+            return print_error(EXIT_DIFFERENT, "\"%s\" has no operation %s", query->name, text);
         if (run->kind == WEFT_RUN_INSERT)
             return EXIT_FINE;
         if (run->kind != WEFT_RUN_DELETE && run->kind != WEFT_RUN_UNDELETE)
@@ -363,46 +363,46 @@ static int follow_to_element(struct weft_id *id, const struct asked *asked)
     }
 }
 
-static int explain(const struct asked *asked, const char *word)
+static int explain(const struct query *query, const char *word)
 {
     struct weft_id id;
     struct why why;
-    int code = find_asked(&id, asked, word);
+    int code = find_queried(&id, query, word);
     if (code == EXIT_FINE)
-        code = follow_to_element(&id, asked);
+        code = follow_to_element(&id, query);
     if (code != EXIT_FINE)
         return code;
-    enum weft_status status = why_init(&why, &asked->history, asked->doc, id);
+    enum weft_status status = why_init(&why, &query->history, query->doc, id);
     if (status != WEFT_OK)
         code = print_status_error(status);
-    else if (asked->arguments->format == FORMAT_TABLE)
-        say(asked, &why);
+    else if (query->arguments->format == FORMAT_TABLE)
+        say(query, &why);
     else
-        code = output_object(asked->arguments, why_object(asked, &why));
+        code = output_object(query->arguments, why_object(query, &why));
     why_finish(&why);
     return code;
 }
 
 static int run_why(const struct arguments *arguments)
 {
-    struct asked asked = {.arguments = arguments, .name = arguments_word(arguments, 1)};
-    times_init(&asked.times, NULL);
-    int code = read_unit(&asked);
+    struct query query = {.arguments = arguments, .name = arguments_word(arguments, 1)};
+    times_init(&query.times, NULL);
+    int code = read_unit(&query);
     if (code == EXIT_FINE)
-        code = source_fetch_times(&asked.doc, &asked.times, arguments);
+        code = source_fetch_times(&query.doc, &query.times, arguments);
     if (code != EXIT_FINE) {
-        times_finish(&asked.times);
+        times_finish(&query.times);
         return code;
     }
-    enum weft_status status = people_init(&asked.people, asked.doc);
-    if (history_init(&asked.history, asked.doc) != WEFT_OK || status != WEFT_OK)
+    enum weft_status status = people_init(&query.people, query.doc);
+    if (history_init(&query.history, query.doc) != WEFT_OK || status != WEFT_OK)
         code = print_error(EXIT_REFUSED, "out of memory");
     else
-        code = explain(&asked, arguments_word(arguments, 2));
-    history_finish(&asked.history);
-    people_finish(&asked.people);
-    times_finish(&asked.times);
-    weft_doc_destroy(asked.doc);
+        code = explain(&query, arguments_word(arguments, 2));
+    history_finish(&query.history);
+    people_finish(&query.people);
+    times_finish(&query.times);
+    weft_doc_destroy(query.doc);
     return code;
 }
 

@@ -4,11 +4,11 @@
 #include <signal.h>
 #include <string.h>
 
-static volatile sig_atomic_t asked;
+static volatile sig_atomic_t requested;
 
 static void on_signal(int number)
 {
-    asked = number;
+    requested = number;
 }
 
 void interrupt_watch(void)
@@ -23,5 +23,5 @@ void interrupt_watch(void)
 
 bool interrupted(void)
 {
-    return asked != 0;
+    return requested != 0;
 }

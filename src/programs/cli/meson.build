@@ -4,7 +4,7 @@ cli_lib = static_library('weft_cli',
   build_h,
   files(
       'arguments.c',
-    'asked.c',
+    'version_option.c',
     'cli.c',
     'command.c',
     'command_access.c',

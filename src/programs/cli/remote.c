@@ -100,7 +100,7 @@ static size_t take_head(char *data, size_t size, size_t count, void *context)
 
 /// Appends the URL and a NUL.
 static enum weft_status put_url(struct weft_buffer *url, const struct remote *remote,
-                                const struct remote_ask *params)
+                                const struct remote_request *params)
 {
     const char *base = remote->socket[0] != '\0' ? "http://localhost" : remote->base;
     enum weft_status status = weft_buffer_append(url, base, strlen(base));
@@ -113,7 +113,7 @@ static enum weft_status put_url(struct weft_buffer *url, const struct remote *re
     return status == WEFT_OK ? weft_buffer_append(url, "", 1) : status;
 }
 
-static struct curl_slist *make_fields(const struct remote_ask *params)
+static struct curl_slist *make_fields(const struct remote_request *params)
 {
     char line[CREDENTIAL_BYTES_MAX + 64];
     struct span token = credential();
@@ -140,7 +140,7 @@ static struct curl_slist *make_fields(const struct remote_ask *params)
     return curl_slist_append(fields, "Expect:");
 }
 
-static void set_options(struct remote *remote, const struct remote_ask *params, const char *url)
+static void set_options(struct remote *remote, const struct remote_request *params, const char *url)
 {
     CURL *curl = remote->curl;
     const char *method = params->method ? params->method : "GET";
@@ -190,7 +190,7 @@ static int on_stream_progress(void *context, curl_off_t expected, curl_off_t rec
 
 /// Sends a request and receives the response.
 /// @param error_out Why that failed.
-static CURLcode perform(struct remote *remote, const struct remote_ask *request,
+static CURLcode perform(struct remote *remote, const struct remote_request *request,
                         char error_out[CURL_ERROR_SIZE])
 {
     struct weft_buffer url;
@@ -248,14 +248,14 @@ static int report_failure(const struct remote *remote, CURLcode code, const char
     return print_error(EXIT_UNREACHABLE, "%s: %s", remote->base, why);
 }
 
-int remote_call(struct remote *remote, const struct remote_ask *request)
+int remote_call(struct remote *remote, const struct remote_request *request)
 {
     char error[CURL_ERROR_SIZE];
     CURLcode code = perform(remote, request, error);
     return code == CURLE_OK ? EXIT_FINE : report_failure(remote, code, error);
 }
 
-int remote_follow(struct remote *remote, const struct remote_ask *request,
+int remote_follow(struct remote *remote, const struct remote_request *request,
                   struct remote_stream *stream)
 {
     remote->stream = stream;
@@ -281,7 +281,7 @@ int remote_follow(struct remote *remote, const struct remote_ask *request,
     }
 }
 
-int remote_refusal(const struct remote *remote, const struct remote_ask *params)
+int remote_refusal(const struct remote *remote, const struct remote_request *params)
 {
     char subject[300];
     json_t *problem = json_loadb((const char *)remote->body.data, remote->body.size, 0, NULL);
@@ -312,7 +312,7 @@ int remote_refusal(const struct remote *remote, const struct remote_ask *params)
     return code;
 }
 
-int remote_expect(struct remote *remote, const struct remote_ask *params)
+int remote_expect(struct remote *remote, const struct remote_request *params)
 {
     int code = remote_call(remote, params);
     if (code != EXIT_FINE)
@@ -321,7 +321,7 @@ int remote_expect(struct remote *remote, const struct remote_ask *params)
                                                          : remote_refusal(remote, params);
 }
 
-int remote_json(struct remote *remote, json_t **json_out, const struct remote_ask *params)
+int remote_json(struct remote *remote, json_t **json_out, const struct remote_request *params)
 {
     int code = remote_expect(remote, params);
     if (code != EXIT_FINE)
@@ -334,13 +334,13 @@ int remote_json(struct remote *remote, json_t **json_out, const struct remote_as
     return EXIT_FINE;
 }
 
-int remote_once(const char *source, const struct remote_ask *params, json_t **answer_out)
+int remote_once(const char *source, const struct remote_request *params, json_t **response_out)
 {
     struct remote remote;
     int code = remote_init(&remote, source);
     if (code == EXIT_FINE)
-        code =
-            answer_out ? remote_json(&remote, answer_out, params) : remote_expect(&remote, params);
+        code = response_out ? remote_json(&remote, response_out, params)
+                            : remote_expect(&remote, params);
     remote_finish(&remote);
     return code;
 }

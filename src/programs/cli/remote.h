@@ -45,7 +45,7 @@ struct remote_stream {
 };
 
 /// A request to a node. Every second part of the path is escaped: {"/v1/docs/", name, "/digest"}.
-struct remote_ask {
+struct remote_request {
     const char *method;    // NULL: GET
     const char *path[6];   // ends with NULL
     const char *subject;   // what the request is about, for errors; NULL: the document in path[1]
@@ -66,22 +66,22 @@ void remote_finish(struct remote *remote);
 /// Sends a request and waits for the answer.
 /// @return EXIT_FINE if there was an answer, whatever its status; EXIT_UNREACHABLE, EXIT_USAGE or
 /// EXIT_REFUSED after printing the reason.
-int remote_call(struct remote *remote, const struct remote_ask *ask);
+int remote_call(struct remote *remote, const struct remote_request *request);
 /// Like remote_call(), but a status other than 2xx is an error too.
-int remote_expect(struct remote *remote, const struct remote_ask *ask);
+int remote_expect(struct remote *remote, const struct remote_request *request);
 /// Like remote_expect(), for an answer in JSON.
 /// @param json_out Owned by the caller.
-int remote_json(struct remote *remote, json_t **json_out, const struct remote_ask *ask);
+int remote_json(struct remote *remote, json_t **json_out, const struct remote_request *request);
 /// Sends a single request to `source`.
-/// @param answer_out As for remote_json(); NULL: not needed.
-int remote_once(const char *source, const struct remote_ask *ask, json_t **answer_out);
+/// @param response_out As for remote_json(); NULL: not needed.
+int remote_once(const char *source, const struct remote_request *request, json_t **response_out);
 /// Sends a request, and passes the body of a 200 response to `stream` as it arrives.
 /// @return EXIT_FINE once the connection has ended or failed: see `remote->status`, which is 0 if
 ///         there was no response. Another code, after printing the reason, if a retry cannot help.
-int remote_follow(struct remote *remote, const struct remote_ask *request,
+int remote_follow(struct remote *remote, const struct remote_request *request,
                   struct remote_stream *stream);
 /// Prints why the last request was refused.
 /// @return the exit code for it.
-int remote_refusal(const struct remote *remote, const struct remote_ask *ask);
+int remote_refusal(const struct remote *remote, const struct remote_request *request);
 
 #endif

@@ -66,35 +66,36 @@ static struct copy *find_copy(struct restoring *all, const char *name)
 
 static int restore_copy(struct restoring *all, const struct source_recovery *copy)
 {
-    struct remote_ask ask = {.method = "POST",
-                             .path = {"/v1/recovery/", copy->document, "?epoch=", copy->epoch},
-                             .subject = copy->document,
-                             .author = arguments_value(all->arguments, "author")};
-    return remote_expect(&all->remote, &ask);
+    struct remote_request request = {
+        .method = "POST",
+        .path = {"/v1/recovery/", copy->document, "?epoch=", copy->epoch},
+        .subject = copy->document,
+        .author = arguments_value(all->arguments, "author")};
+    return remote_expect(&all->remote, &request);
 }
 
 /// Takes back restore_copy() for a document that was deleted.
 /// @param after Found it after that.
-static int delete_again(struct restoring *all, const char *name, const struct asked *after)
+static int delete_again(struct restoring *all, const char *name, const struct version_option *after)
 {
-    struct remote_ask ask = {.method = "DELETE",
-                             .path = {"/v1/docs/", name},
-                             .subject = name,
-                             .fields = {after->if_match}};
-    return remote_expect(&all->remote, &ask);
+    struct remote_request request = {.method = "DELETE",
+                                     .path = {"/v1/docs/", name},
+                                     .subject = name,
+                                     .fields = {after->if_match}};
+    return remote_expect(&all->remote, &request);
 }
 
 /// Takes back restore_copy() for a document that existed.
 /// @param before Found it before that.
-static int revert(struct restoring *all, const char *name, const struct asked *before,
-                  const struct asked *after)
+static int revert(struct restoring *all, const char *name, const struct version_option *before,
+                  const struct version_option *after)
 {
-    struct remote_ask ask = {.method = "POST",
-                             .path = {"/v1/docs/", name, "/restore"},
-                             .subject = name,
-                             .body = span_of_buffer(&before->present),
-                             .fields = {"Content-Type: text/plain", after->if_match}};
-    return remote_expect(&all->remote, &ask);
+    struct remote_request request = {.method = "POST",
+                                     .path = {"/v1/docs/", name, "/restore"},
+                                     .subject = name,
+                                     .body = span_of_buffer(&before->present),
+                                     .fields = {"Content-Type: text/plain", after->if_match}};
+    return remote_expect(&all->remote, &request);
 }
 
 // --------------------------------------------------------------------------------------- documents
@@ -105,40 +106,42 @@ static void restore_named(struct restoring *all, const char *name, const struct 
 {
     const char *words[] = {arguments_word(all->arguments, 0), name};
     struct arguments arguments = *all->arguments;
-    struct asked asked = {.begun = false};
+    struct version_option version_option = {.begun = false};
     const char *result = "restored", *digest = all->remote.etag;
     int code = EXIT_FINE;
     arguments.positionals = words;
     arguments.positional_count = 2;
     if (exists)
-        code = restore_document(&all->remote, &asked, &arguments);
-    if (code == EXIT_FINE && asked.begun && digest[0] != '\0' && strstr(asked.if_match, digest)) {
-        asked_finish(&asked);
+        code = restore_document(&all->remote, &version_option, &arguments);
+    if (code == EXIT_FINE && version_option.begun && digest[0] != '\0' &&
+        strstr(version_option.if_match, digest)) {
+        version_option_finish(&version_option);
         return; // nothing has changed since then
     }
-    if (code == EXIT_FINE && !asked.begun && copy) {
-        struct asked before = asked;
+    if (code == EXIT_FINE && !version_option.begun && copy) {
+        struct version_option before = version_option;
         bool existed = exists;
         result = "undeleted";
         code = restore_copy(all, &copy->recovery);
         exists = code == EXIT_FINE;
-        code = exists ? restore_document(&all->remote, &asked, &arguments) : code;
-        if (code == EXIT_FINE && !asked.begun) {
+        code = exists ? restore_document(&all->remote, &version_option, &arguments) : code;
+        if (code == EXIT_FINE && !version_option.begun) {
             result = "new since then"; // which only the restored history could tell
-            code = existed ? revert(all, name, &before, &asked) : delete_again(all, name, &asked);
+            code = existed ? revert(all, name, &before, &version_option)
+                           : delete_again(all, name, &version_option);
         }
         if (existed)
-            asked_finish(&before);
-    } else if (code == EXIT_FINE && !asked.begun) {
+            version_option_finish(&before);
+    } else if (code == EXIT_FINE && !version_option.begun) {
         result = "new since then";
     }
     if (exists)
-        asked_finish(&asked);
+        version_option_finish(&version_option);
     if (code != EXIT_FINE) {
         result = "failed";
         all->failed++;
         all->code = all->code != EXIT_FINE ? all->code : code;
-    } else if (asked.begun) {
+    } else if (version_option.begun) {
         all->changed++;
     }
     output_row(&all->output, json_pack("{s:s, s:s}", "document", name, "result", result));

@@ -25,8 +25,8 @@ static uint64_t number_of(const json_t *object, const char *key)
 static int complete(struct source *source, struct source_document *document)
 {
     json_t *state = NULL;
-    struct remote_ask ask = {.path = {"/v1/docs/", document->name, "/digest"}};
-    int code = remote_json(&source->remote, &state, &ask);
+    struct remote_request request = {.path = {"/v1/docs/", document->name, "/digest"}};
+    int code = remote_json(&source->remote, &state, &request);
     if (code != EXIT_FINE)
         return code;
     copy_text(document->digest, sizeof(document->digest), json_object_get(state, "digest"));
@@ -67,10 +67,11 @@ int source_url_list(struct source *source, const char *prefix,
 {
     char after[512] = "";
     for (;;) {
-        struct remote_ask ask = {.path = {"/v1/docs?limit=500&prefix=", prefix, "&after=", after},
-                                 .subject = "list of documents"};
+        struct remote_request request = {
+            .path = {"/v1/docs?limit=500&prefix=", prefix, "&after=", after},
+            .subject = "list of documents"};
         json_t *page = NULL;
-        int code = remote_json(&source->remote, &page, &ask);
+        int code = remote_json(&source->remote, &page, &request);
         if (code == EXIT_FINE)
             code = list_page(source, page, visit, context);
         copy_text(after, sizeof(after), json_object_get(page, "next"));
@@ -91,8 +92,8 @@ static int append(struct weft_buffer *out, const struct weft_buffer *bytes)
 
 int source_url_text(struct source *source, const char *name, struct weft_buffer *text_out)
 {
-    struct remote_ask ask = {.path = {"/v1/docs/", name}, .accept = "text/plain"};
-    int code = remote_expect(&source->remote, &ask);
+    struct remote_request request = {.path = {"/v1/docs/", name}, .accept = "text/plain"};
+    int code = remote_expect(&source->remote, &request);
     return code == EXIT_FINE ? append(text_out, &source->remote.body) : code;
 }
 
@@ -121,10 +122,11 @@ static struct weft_doc *doc_of_delta(struct source *source, const char *name)
 
 int source_url_doc(struct source *source, const char *name, struct weft_doc **doc_out)
 {
-    struct remote_ask ask = {.path = {"/v1/docs/", name}, .accept = "application/octet-stream"};
+    struct remote_request request = {.path = {"/v1/docs/", name},
+                                     .accept = "application/octet-stream"};
     char digest[HEX_DIGEST_BYTES];
     struct weft_digest own;
-    int code = remote_expect(&source->remote, &ask);
+    int code = remote_expect(&source->remote, &request);
     if (code != EXIT_FINE)
         return code;
     struct weft_doc *doc = doc_of_delta(source, name);
@@ -163,20 +165,20 @@ static enum weft_status note_steps(struct times *times, uint64_t agent, const js
 
 int source_url_times(struct source *source, const char *name, struct times *times)
 {
-    struct remote_ask ask = {.path = {"/v1/docs/", name, "/times"}};
-    json_t *answer = NULL;
-    int code = remote_json(&source->remote, &answer, &ask);
+    struct remote_request request = {.path = {"/v1/docs/", name, "/times"}};
+    json_t *response = NULL;
+    int code = remote_json(&source->remote, &response, &request);
     if (code != EXIT_FINE)
         return code;
     const char *agent;
     json_t *steps;
     enum weft_status status = WEFT_OK;
-    json_object_foreach(json_object_get(answer, "times"), agent, steps)
+    json_object_foreach(json_object_get(response, "times"), agent, steps)
     {
         if (status == WEFT_OK)
             status = note_steps(times, strtoull(agent, NULL, 16), steps);
     }
-    json_decref(answer);
+    json_decref(response);
     return status == WEFT_OK ? EXIT_FINE : print_error(EXIT_REFUSED, "out of memory");
 }
 
@@ -205,10 +207,10 @@ int source_url_recoveries(struct source *source, const char *document,
 {
     char after[512] = "";
     for (;;) {
-        struct remote_ask ask = {.path = {"/v1/recovery?limit=500&after=", after},
-                                 .subject = "list of recovery copies"};
+        struct remote_request request = {.path = {"/v1/recovery?limit=500&after=", after},
+                                         .subject = "list of recovery copies"};
         json_t *page = NULL;
-        int code = remote_json(&source->remote, &page, &ask);
+        int code = remote_json(&source->remote, &page, &request);
         if (code == EXIT_FINE)
             recovery_page(page, document, visit, context);
         copy_text(after, sizeof(after), json_object_get(page, "next"));
@@ -223,9 +225,9 @@ int source_url_recovery_text(struct source *source, const char *document, const 
 {
     char subject[300];
     snprintf(subject, sizeof(subject), "recovery copy of \"%.200s\"", document);
-    struct remote_ask ask = {.path = {"/v1/recovery/", document, "?epoch=", epoch},
-                             .subject = subject,
-                             .accept = "text/plain"};
-    int code = remote_expect(&source->remote, &ask);
+    struct remote_request request = {.path = {"/v1/recovery/", document, "?epoch=", epoch},
+                                     .subject = subject,
+                                     .accept = "text/plain"};
+    int code = remote_expect(&source->remote, &request);
     return code == EXIT_FINE ? append(text_out, &source->remote.body) : code;
 }

@@ -69,14 +69,14 @@ static void drop(struct transport *self, struct pipe_id pipe)
     peers_drop(serve_of(self)->peers, pipe);
 }
 
-static void pull(struct transport *self, uint64_t ticket, struct span address, struct span question)
+static void pull(struct transport *self, uint64_t ticket, struct span address, struct span request)
 {
-    peers_pull(serve_of(self)->peers, ticket, address, question);
+    peers_pull(serve_of(self)->peers, ticket, address, request);
 }
 
-static void answer(struct transport *self, struct answer_id answer_id, struct span reply)
+static void response(struct transport *self, struct pull_id pull_id, struct span reply)
 {
-    peers_answer(serve_of(self)->peers, answer_id, reply);
+    peers_respond(serve_of(self)->peers, pull_id, reply);
 }
 
 void serve_connect(struct serve *serve)
@@ -92,7 +92,7 @@ void serve_connect(struct serve *serve)
         .hang_up = hang_up,
         .drop = drop,
         .pull = pull,
-        .answer = answer,
+        .respond_to_pull = response,
     };
 }
 

@@ -60,12 +60,12 @@ static inline void told(void *context, const struct node_event *event)
             station->out_of_order = station->out_of_order || count != station->expected++;
         }
         break;
-    case NODE_PULL_ASKED:
+    case NODE_PULL_REQUEST:
         station->asked++;
         if (station->answer.data != NULL)
-            peers_answer(station->peers, event->answer, station->answer);
+            peers_respond(station->peers, event->pull, station->answer);
         break;
-    case NODE_PULL_REPLY:
+    case NODE_PULL_RESPONSE:
         station->replies++;
         station->status = event->status;
         station->ticket = event->ticket;

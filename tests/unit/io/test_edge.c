@@ -23,7 +23,7 @@ static const struct edge_message messages[] = {
      .number = 2,
      .clients = {(const uint8_t *)LIST, 16},
      .rest = {(const uint8_t *)"frame", 5}},
-    {.kind = EDGE_ASK, .number = 1, .clients = {(const uint8_t *)LIST, 8}},
+    {.kind = EDGE_WANTS_WRITABLE, .number = 1, .clients = {(const uint8_t *)LIST, 8}},
     {.kind = EDGE_CLOSE, .client = {3, 4}, .number = 4503, .rest = {(const uint8_t *)"why", 3}},
     {.kind = EDGE_PAUSE, .client = {3, 4}, .number = 1},
 };

@@ -113,7 +113,7 @@ static void a_question_gets_its_answer_whatever_its_size(void)
         peers_pull(s[0].peers, i, text(peers_pull_address(s[1].peers)), text("q"));
     check_reaches(s[0].replies, 5 + PEERS_PULLS_MAX);
     tap_check(peers_count(s[0].peers).pulls_failed == 0);
-    tap_check(peers_count(s[1].peers).pulls_answered == 5 + PEERS_PULLS_MAX);
+    tap_check(peers_count(s[1].peers).pulls_served == 5 + PEERS_PULLS_MAX);
     free(bytes);
     end(s, 2);
 }
@@ -127,7 +127,7 @@ static void a_question_that_nobody_answers_fails(void)
     open_with(&s[0], &hasty);
     open_station(&s[1], &key);
     struct span there = text(peers_pull_address(s[1].peers));
-    uint8_t *large = calloc(1, PEERS_QUESTION_BYTES_MAX + 1);
+    uint8_t *large = calloc(1, PEERS_REQUEST_BYTES_MAX + 1);
     const struct {
         const char *what;
         struct span address, question;
@@ -137,7 +137,7 @@ static void a_question_that_nobody_answers_fails(void)
         {"no such name", text("tcp://no-such-name.invalid:9341"), text("q"), WEFT_NOT_FOUND},
         {"no address", text("http://127.0.0.1:80"), text("q"), WEFT_NOT_FOUND},
         {"not a pull port", text(peers_gossip_address(s[1].peers)), text("q"), WEFT_NOT_FOUND},
-        {"too large", there, {large, PEERS_QUESTION_BYTES_MAX + 1}, WEFT_LIMIT},
+        {"too large", there, {large, PEERS_REQUEST_BYTES_MAX + 1}, WEFT_LIMIT},
         {"not answered", there, text("q"), WEFT_NOT_FOUND},
     };
     const uint32_t count = sizeof cases / sizeof *cases;
@@ -164,15 +164,15 @@ static void unanswered_questions_get_an_empty_reply_and_free_their_slots(void)
     silent.pull_timeout_ms = 150;
     open_with(&s[1], &silent);
     struct span there = text(peers_pull_address(s[1].peers));
-    for (uint32_t i = 0; i < PEERS_ANSWERS_MAX + 1; i++) // all slots are taken, and one waits
+    for (uint32_t i = 0; i < PEERS_RESPONSES_MAX + 1; i++) // all slots are taken, and one waits
         peers_pull(s[0].peers, i, there, text("q"));
-    check_reaches(s[0].replies, PEERS_ANSWERS_MAX + 1);
+    check_reaches(s[0].replies, PEERS_RESPONSES_MAX + 1);
     tap_check(s[0].status == WEFT_OK);
     tap_check(s[0].reply_size == 0);
     tap_check(peers_count(s[0].peers).pulls_failed == 0);
     s[1].answer = text("\xa5");
     peers_pull(s[0].peers, 99, there, text("q"));
-    check_reaches(s[0].replies, PEERS_ANSWERS_MAX + 2);
+    check_reaches(s[0].replies, PEERS_RESPONSES_MAX + 2);
     tap_check(s[0].reply_size == 1);
     end(s, 2);
 }

@@ -49,8 +49,8 @@ Test(seal, opens_only_with_the_same_key_kind_and_question)
     seal_begin(&sealer);
     uint8_t secret[128], question[128], other_question[128], reply[128], open[128];
     size_t secret_size = seal_words(&sealer, &key, SEAL_BUS, nothing, secret);
-    size_t question_size = seal_words(&sealer, &key, SEAL_QUESTION, nothing, question);
-    size_t other_size = seal_words(&sealer, &key, SEAL_QUESTION, nothing, other_question);
+    size_t question_size = seal_words(&sealer, &key, SEAL_REQUEST, nothing, question);
+    size_t other_size = seal_words(&sealer, &key, SEAL_REQUEST, nothing, other_question);
     struct span asked = {question, question_size}, asked_other = {other_question, other_size};
     size_t reply_size = seal_words(&sealer, &key, SEAL_REPLY, asked, reply);
     size_t open_size = seal_words(&sealer, &no_key, SEAL_BUS, nothing, open);
@@ -71,7 +71,7 @@ Test(seal, opens_only_with_the_same_key_kind_and_question)
         {"other key", &other_key, SEAL_BUS, nothing, secret, secret_size, SEAL_STRANGE},
         {"one of two keys", &both_keys, SEAL_BUS, nothing, secret, secret_size, SEAL_OPENED},
         {"no key", &no_key, SEAL_BUS, nothing, secret, secret_size, SEAL_KEYLESS},
-        {"other kind", &key, SEAL_QUESTION, nothing, secret, secret_size, SEAL_MISPLACED},
+        {"other kind", &key, SEAL_REQUEST, nothing, secret, secret_size, SEAL_MISPLACED},
         {"open for one with a key", &key, SEAL_BUS, nothing, open, open_size, SEAL_UNSEALED},
         {"open for one without", &no_key, SEAL_BUS, nothing, open, open_size, SEAL_OPENED},
         {"a reply to its question", &key, SEAL_REPLY, asked, reply, reply_size, SEAL_OPENED},

@@ -151,7 +151,7 @@ static void pull(struct transport *self, uint64_t ticket, struct span address, s
     copy_text(item->address, sizeof(item->address), address);
 }
 
-static void answer(struct transport *self, struct answer_id id, struct span reply)
+static void answer(struct transport *self, struct pull_id id, struct span reply)
 {
     keep(&RIG_OF(self, transport)->answers, reply.data, reply.size, id.value);
 }
@@ -166,7 +166,7 @@ static const struct transport links_in_memory = {.send = send_frame,
                                                  .hang_up = hang_up,
                                                  .drop = drop,
                                                  .pull = pull,
-                                                 .answer = answer};
+                                                 .respond_to_pull = answer};
 
 // -------------------------------------------------------------------------------------------- life
 
@@ -354,13 +354,13 @@ static void carry_pull(struct rig *rig, const struct rig_bytes *question)
 {
     struct rig *other = at_address(rig_text(question->address));
     struct node_event reply = {
-        .kind = NODE_PULL_REPLY, .ticket = question->tag, .status = WEFT_STORAGE};
+        .kind = NODE_PULL_RESPONSE, .ticket = question->tag, .status = WEFT_STORAGE};
     struct peer_message asked;
     cr_assert_eq(peer_decode(&asked, (struct span){question->data, question->size}), WEFT_OK);
     if (other && rig->linked[other->index] &&
         !(rig->spread_fails && asked.type == PEER_PULL_ACCESS)) {
-        rig_step(other, &(struct node_event){.kind = NODE_PULL_ASKED,
-                                             .answer = {question->tag},
+        rig_step(other, &(struct node_event){.kind = NODE_PULL_REQUEST,
+                                             .pull = {question->tag},
                                              .bytes = {question->data, question->size}});
         rig_settle(other);
         cr_assert_eq(other->answers.count, 1, "one answer to each question");
@@ -423,7 +423,7 @@ struct peer_message rig_page(struct rig *rig, struct peer_message question)
     peer_begin(&writer, &question);
     cr_assert_eq(pack_writer_end(&writer), WEFT_OK);
     rig_step(rig, &(struct node_event){
-                      .kind = NODE_PULL_ASKED, .answer = {1}, .bytes = {bytes.data, bytes.size}});
+                      .kind = NODE_PULL_REQUEST, .pull = {1}, .bytes = {bytes.data, bytes.size}});
     cr_assert_eq(rig->answers.count, 1);
     free(kept.data);
     kept = rig->answers.items[0];

@@ -68,7 +68,7 @@ Test(cluster, entries_lost_on_the_bus_are_pulled)
     rig_put(a, document, "lost and more");
     rig_mesh(1000);
     cr_assert_gt(node_metrics(b->node)->gaps_detected, 0);
-    cr_assert_gt(node_metrics(b->node)->pulls_asked, 0);
+    cr_assert_gt(node_metrics(b->node)->pulls_sent, 0);
     cr_assert(rig_shows(b, document, "lost and more"));
 }
 
@@ -91,10 +91,10 @@ Test(cluster, a_pull_that_cannot_be_deferred_gets_an_empty_answer)
                                                .bytes_max = 1000});
     cr_assert_eq(pack_writer_end(&writer), WEFT_OK);
     struct node_event asked = {
-        .kind = NODE_PULL_ASKED, .answer = {1}, .bytes = {bytes.data, bytes.size}};
+        .kind = NODE_PULL_REQUEST, .pull = {1}, .bytes = {bytes.data, bytes.size}};
     rig_step(a, &asked);
     cr_assert_eq(a->answers.count, 0, "it waits for the commit");
-    asked.answer.value = 2;
+    asked.pull.value = 2;
     rig_step(a, &asked);
     cr_assert_eq(a->answers.count, 1);
     cr_assert_eq(a->answers.items[0].tag, 2);

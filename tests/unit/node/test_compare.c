@@ -91,7 +91,7 @@ Test(compare, a_page_of_a_comparison_loads_few_documents)
         cr_assert_leq(pages, DOCUMENTS);
         struct peer_message page = rig_page(
             rig, (struct peer_message){.cursor = {cursor, size}, .count_max = PULL_PAGE_DOCUMENTS});
-        cr_assert_eq(page.answer, PEER_ANSWER_OK);
+        cr_assert_eq(page.response, PEER_STATUS_OK);
         cr_assert_leq(node_metrics(rig->node)->documents_loads, loads + PULL_PAGE_LOADS);
         seen += page.digests.count;
         size = page.cursor.size;
@@ -131,7 +131,7 @@ Test(compare, documents_leaving_the_journal_during_a_comparison_are_listed)
     for (int pages = 0; pages == 0 || question.cursor.size > 0; pages++) {
         cr_assert_leq(pages, 16);
         page = rig_page(rig, question);
-        cr_assert_eq(page.answer, PEER_ANSWER_OK);
+        cr_assert_eq(page.response, PEER_STATUS_OK);
         early |= page_lists(&page, "early");
         cr_assert_leq(page.cursor.size, sizeof(cursor));
         if (page.cursor.size > 0)
@@ -194,12 +194,12 @@ Test(compare, a_late_page_does_not_count_for_the_next_comparison)
     struct pack_writer writer = pack_writer_begin(&bytes);
     peer_begin(&writer, &question);
     cr_assert_eq(pack_writer_end(&writer), WEFT_OK);
-    rig_step(a, &(struct node_event){.kind = NODE_PULL_ASKED,
-                                     .answer = {ticket},
+    rig_step(a, &(struct node_event){.kind = NODE_PULL_REQUEST,
+                                     .pull = {ticket},
                                      .bytes = {bytes.data, bytes.size}});
     cr_assert_eq(a->answers.count, 1);
     rig_step(b,
-             &(struct node_event){.kind = NODE_PULL_REPLY,
+             &(struct node_event){.kind = NODE_PULL_RESPONSE,
                                   .ticket = ticket,
                                   .bytes = {a->answers.items[0].data, a->answers.items[0].size}});
     free(a->answers.items[0].data);
@@ -239,13 +239,13 @@ Test(compare, a_failed_fetch_leaves_the_comparison_incomplete)
     mesh_until_compared(c, 1);
     struct comparison *comparison = &c->node->cluster.comparisons[0];
     const struct rig_bytes *question = &c->pulls.items[0];
-    rig_step(a, &(struct node_event){.kind = NODE_PULL_ASKED,
-                                     .answer = {question->tag},
+    rig_step(a, &(struct node_event){.kind = NODE_PULL_REQUEST,
+                                     .pull = {question->tag},
                                      .bytes = {question->data, question->size}});
     comparison->fetches++;
     compare_fetched(c->node, comparison->incarnation, false);
     rig_step(c,
-             &(struct node_event){.kind = NODE_PULL_REPLY,
+             &(struct node_event){.kind = NODE_PULL_RESPONSE,
                                   .ticket = question->tag,
                                   .bytes = {a->answers.items[0].data, a->answers.items[0].size}});
     free(a->answers.items[0].data);
@@ -279,11 +279,11 @@ Test(compare, a_document_that_two_members_have_is_fetched_once)
     c->pulls.count = 0;
     mesh_until_compared(c, 2);
     c->pulls.items[c->pulls.count++] = late; // both are answered now
-    uint64_t before = node_metrics(c->node)->pulls_asked;
+    uint64_t before = node_metrics(c->node)->pulls_sent;
     rig_mesh(5000);
     cr_assert_eq(node_metrics(c->node)->comparisons_done, 2);
     cr_assert(rig_shows(c, name, "a text"));
-    uint64_t asked = node_metrics(c->node)->pulls_asked - before;
+    uint64_t asked = node_metrics(c->node)->pulls_sent - before;
     cr_assert_lt(asked, DOCUMENTS + 10, "%llu questions", (unsigned long long)asked);
 }
 

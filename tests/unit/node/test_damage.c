@@ -283,7 +283,7 @@ Test(damage, a_feed_with_a_damaged_last_entry_is_not_requested_forever)
     rig_mesh(20000);
     cr_assert(rig_shows(b, "other", "text"));
     cr_assert_eq(node_metrics(b->node)->lag_entries, 0);
-    cr_assert_lt(node_metrics(b->node)->pulls_asked, 40);
+    cr_assert_lt(node_metrics(b->node)->pulls_sent, 40);
 }
 
 Test(damage, a_node_with_a_damaged_entry_asks_its_peers_before_reporting_what_it_has)
@@ -430,7 +430,7 @@ static bool lists_since(struct rig *rig, struct peer_message question)
         cr_assert_leq(pages, 300);
         struct peer_message page = rig_page(rig, question);
         struct peer_digest item;
-        cr_assert_eq(page.answer, PEER_ANSWER_OK);
+        cr_assert_eq(page.response, PEER_STATUS_OK);
         while (peer_next_digest(&item, &page.digests))
             listed |= span_equal(item.document, rig_text(document));
         cr_assert_leq(page.cursor.size, sizeof(cursor));

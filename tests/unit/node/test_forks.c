@@ -68,13 +68,13 @@ Test(forks, chains_are_fetched_only_once_for_a_document_without_authors)
                                            .document = rig_text(document),
                                            .body = rig_text("text")});
     rig_mesh(2000);
-    uint64_t before = node_metrics(a->node)->pulls_asked;
+    uint64_t before = node_metrics(a->node)->pulls_sent;
     cr_assert_eq(
         fetch_add(a->node, FETCH_CHAINS, b->node->storage.incarnation, rig_text(document), NULL),
         FETCH_ADDED);
     rig_mesh(5000);
     cr_assert_eq(a->node->cluster.fetch_count, 0, "it asks for ever");
-    cr_assert_leq(node_metrics(a->node)->pulls_asked, before + 2);
+    cr_assert_leq(node_metrics(a->node)->pulls_sent, before + 2);
 }
 
 Test(forks, a_client_on_another_branch_is_notified_and_its_branch_is_saved)

@@ -158,7 +158,7 @@ static void give_message(void *context, struct span bytes)
 static void give_question(void *context, struct span bytes)
 {
     struct rig *rig = context;
-    rig_step(rig, &(struct node_event){.kind = NODE_PULL_ASKED, .answer = {5}, .bytes = bytes});
+    rig_step(rig, &(struct node_event){.kind = NODE_PULL_REQUEST, .pull = {5}, .bytes = bytes});
     rig_settle(rig);
     cr_assert_eq(rig->answers.count, 1, "every question is answered");
     free(rig->answers.items[0].data);

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
 // The version that an option names, in the form that the document's node expects. May include:
 // weft/, programs/cli.
-#ifndef WEFT_PROGRAMS_CLI_ASKED_H
-#define WEFT_PROGRAMS_CLI_ASKED_H
+#ifndef WEFT_PROGRAMS_CLI_VERSION_OPTION_H
+#define WEFT_PROGRAMS_CLI_VERSION_OPTION_H
 
 #include <weft/memory.h>
 
 #include "programs/cli/arguments.h"
 #include "programs/cli/output.h"
 
-struct asked {
+struct version_option {
     struct weft_buffer version; // in the form of the HTTP API
     struct weft_buffer present; // the document's current version, in the same form
     struct weft_buffer now;     // the same in the form of command lines
@@ -19,11 +19,13 @@ struct asked {
 };
 
 /// Fetches the document named by a command's first two words, and finds the version in it. Always
-/// call asked_finish() afterwards.
+/// call version_option_finish() afterwards.
 /// @return an exit code; errors have been printed.
-int asked_init(struct asked *asked, const struct arguments *arguments, const char *option);
+int version_option_init(struct version_option *version_option, const struct arguments *arguments,
+                        const char *option);
 /// The same, but a version before the document's first edit is no error; see `begun`.
-int asked_find(struct asked *asked, const struct arguments *arguments, const char *option);
-void asked_finish(struct asked *asked);
+int version_option_find(struct version_option *version_option, const struct arguments *arguments,
+                        const char *option);
+void version_option_finish(struct version_option *version_option);
 
 #endif

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Implements programs/cli/asked.h.
-#include "programs/cli/asked.h"
+// Implements programs/cli/version_option.h.
+#include "programs/cli/version_option.h"
 
 #include <stdio.h>
 
@@ -20,7 +20,7 @@ static enum weft_status put_words(struct weft_buffer *out, const struct weft_epo
 }
 
 /// Sets the current version and digest of the document.
-static enum weft_status note_present(struct asked *asked, struct weft_doc *doc,
+static enum weft_status note_present(struct version_option *version_option, struct weft_doc *doc,
                                      const struct weft_epoch *epoch, struct weft_buffer *vector)
 {
     struct weft_digest digest;
@@ -30,41 +30,42 @@ static enum weft_status note_present(struct asked *asked, struct weft_doc *doc,
     if (status == WEFT_OK)
         status = weft_doc_version(vector, doc);
     if (status == WEFT_OK)
-        status = put_words(&asked->present, epoch, vector);
+        status = put_words(&version_option->present, epoch, vector);
     if (status == WEFT_OK)
-        status = version_format(&asked->now, epoch, span_of_buffer(vector));
+        status = version_format(&version_option->now, epoch, span_of_buffer(vector));
     if (status == WEFT_OK) {
         hex_format(hex, digest.bytes, sizeof(digest.bytes));
-        snprintf(asked->if_match, sizeof(asked->if_match), "If-Match: \"%s\"", hex);
+        snprintf(version_option->if_match, sizeof(version_option->if_match), "If-Match: \"%s\"",
+                 hex);
     }
     return status;
 }
 
-static int find(struct asked *asked, const struct arguments *arguments, const char *option,
-                bool must_be_begun)
+static int find(struct version_option *version_option, const struct arguments *arguments,
+                const char *option, bool must_be_begun)
 {
     struct weft_doc *doc = NULL;
     struct weft_buffer vector;
     struct times times;
-    *asked = (struct asked){.if_match = ""};
-    weft_buffer_init(&asked->version, NULL);
-    weft_buffer_init(&asked->present, NULL);
-    weft_buffer_init(&asked->now, NULL);
+    *version_option = (struct version_option){.if_match = ""};
+    weft_buffer_init(&version_option->version, NULL);
+    weft_buffer_init(&version_option->present, NULL);
+    weft_buffer_init(&version_option->now, NULL);
     weft_buffer_init(&vector, NULL);
     times_init(&times, NULL);
     int code = source_fetch_times(&doc, &times, arguments);
     if (code == EXIT_FINE)
         code = version_read(&vector, doc, &times, arguments_word(arguments, 1), option,
                             arguments_value(arguments, option), TIME_LAST);
-    asked->begun = vector.size > 1;
+    version_option->begun = vector.size > 1;
     if (code == EXIT_FINE && must_be_begun)
         code = version_check_begun(doc, &vector, arguments_word(arguments, 1), option,
                                    arguments_value(arguments, option));
     if (code == EXIT_FINE) {
         struct weft_epoch epoch = weft_doc_epoch(doc);
-        enum weft_status status = put_words(&asked->version, &epoch, &vector);
+        enum weft_status status = put_words(&version_option->version, &epoch, &vector);
         if (status == WEFT_OK)
-            status = note_present(asked, doc, &epoch, &vector);
+            status = note_present(version_option, doc, &epoch, &vector);
         code = print_status_error(status);
     }
     times_finish(&times);
@@ -73,19 +74,21 @@ static int find(struct asked *asked, const struct arguments *arguments, const ch
     return code;
 }
 
-int asked_init(struct asked *asked, const struct arguments *arguments, const char *option)
+int version_option_init(struct version_option *version_option, const struct arguments *arguments,
+                        const char *option)
 {
-    return find(asked, arguments, option, true);
+    return find(version_option, arguments, option, true);
 }
 
-int asked_find(struct asked *asked, const struct arguments *arguments, const char *option)
+int version_option_find(struct version_option *version_option, const struct arguments *arguments,
+                        const char *option)
 {
-    return find(asked, arguments, option, false);
+    return find(version_option, arguments, option, false);
 }
 
-void asked_finish(struct asked *asked)
+void version_option_finish(struct version_option *version_option)
 {
-    weft_buffer_finish(&asked->version);
-    weft_buffer_finish(&asked->present);
-    weft_buffer_finish(&asked->now);
+    weft_buffer_finish(&version_option->version);
+    weft_buffer_finish(&version_option->present);
+    weft_buffer_finish(&version_option->now);
 }
