@@ -46,7 +46,7 @@ struct playing {
     uint64_t moves;
     uint64_t clamped;
     uint64_t begin_ms;
-    uint64_t heard_ms; // time of the last ack
+    uint64_t last_seen_ms; // time of the last ack
     uint64_t acked;
     uint64_t progress_ms; // when progress was last shown
     bool shows_progress;
@@ -144,7 +144,7 @@ static int step(struct playing *playing, uint32_t timeout_ms)
     if (stats.acked_durable + stats.connections != playing->acked ||
         !client_sending(playing->client)) {
         playing->acked = stats.acked_durable + stats.connections;
-        playing->heard_ms = clock_monotonic_ms();
+        playing->last_seen_ms = clock_monotonic_ms();
     }
     if (!client_sending(playing->client))
         playing->edits_quiet = playing->edits;
@@ -153,7 +153,7 @@ static int step(struct playing *playing, uint32_t timeout_ms)
         return print_error(EXIT_REFUSED,
                            "interrupted after %" PRIu64 " edits; %" PRIu64 " of them are on a disk",
                            playing->edits, count_durable(playing));
-    if (clock_monotonic_ms() - playing->heard_ms > STALL_MS)
+    if (clock_monotonic_ms() - playing->last_seen_ms > STALL_MS)
         return print_error(EXIT_UNREACHABLE, "no ack for %d s; last tried %s", STALL_MS / 1000,
                            client_url(playing->client));
     return EXIT_FINE;
@@ -162,7 +162,7 @@ static int step(struct playing *playing, uint32_t timeout_ms)
 static int join(struct playing *playing)
 {
     uint64_t until_ms = clock_monotonic_ms() + JOIN_MS;
-    playing->heard_ms = clock_monotonic_ms();
+    playing->last_seen_ms = clock_monotonic_ms();
     while (client_stats(playing->client).connections == 0) {
         int code = step(playing, WAIT_MS);
         if (code != EXIT_FINE)

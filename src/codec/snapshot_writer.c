@@ -119,7 +119,7 @@ static enum weft_status encode_row(struct encoder *encoder, uint32_t row, const 
     const struct op *op = oplog_at(&rga->log, row);
     uint32_t kind = op_kind(op);
     bool named = op_kind_names(kind);
-    bool told = !named || op_behind(op); // the kind follows the head byte
+    bool has_kind = !named || op_behind(op); // the kind follows the head byte
     bool root = kind == WEFT_RUN_INSERT && op->target_agent == AGENT_NONE;
     struct span payload = {NULL, 0};
     uint32_t target = OP_NONE;
@@ -140,11 +140,11 @@ static enum weft_status encode_row(struct encoder *encoder, uint32_t row, const 
     bool other = !before ? encoder->numbers[op->agent] != 0 : op->agent != before->agent;
     struct weft_buffer *out = &encoder->rows;
     out->data[out->size++] =
-        (uint8_t)((told ? ROW_KIND : kind) | (op_flag(op) ? ROW_FLAG : 0u) |
+        (uint8_t)((has_kind ? ROW_KIND : kind) | (op_flag(op) ? ROW_FLAG : 0u) |
                   (op_length(op) == 1 ? ROW_ONE : 0u) | (other ? ROW_AGENT : 0u) |
                   (op->lamport != lamport ? ROW_LAMPORT : 0u) | (root ? ROW_ROOT : 0u) |
                   (target != OP_NONE && from == 0 ? ROW_LIKELY : 0u));
-    if (told)
+    if (has_kind)
         put(out, kind);
     if (other)
         put(out, encoder->numbers[op->agent]);

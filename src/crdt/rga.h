@@ -326,7 +326,7 @@ static inline enum weft_status rga_delete(struct rga *rga, enum weft_unit unit, 
 }
 
 /// Returns whether somebody else's delete continues the last one.
-static inline bool rga_hear_delete(struct rga_strokes *strokes, const struct weft_run *run)
+static inline bool rga_notify_delete(struct rga_strokes *strokes, const struct weft_run *run)
 {
     uint32_t count = strokes->count;
     if (run->kind != WEFT_RUN_DELETE || run->target.agent != strokes->deleted.agent)
@@ -342,7 +342,7 @@ static inline bool rga_hear_delete(struct rga_strokes *strokes, const struct wef
 }
 
 /// The same for a character.
-static inline bool rga_hear_insert(struct rga_strokes *strokes, const struct weft_run *run)
+static inline bool rga_notify_insert(struct rga_strokes *strokes, const struct weft_run *run)
 {
     if (strokes->count >= strokes->room.hearing || run->kind != WEFT_RUN_INSERT || run->left ||
         run->behind || run->text_size != 1 || run->target.agent != run->agent ||
@@ -358,7 +358,7 @@ static inline enum rga_outcome rga_apply_alone(struct rga *rga, const struct wef
     struct rga_strokes *strokes = &rga->strokes;
     if (run->agent != strokes->next.agent || run->seq - strokes->next.seq != strokes->count ||
         run->lamport - strokes->lamport != strokes->count || run->length != 1 ||
-        !(rga_hear_insert(strokes, run) || (RGA_BUILDS && rga_hear_delete(strokes, run))))
+        !(rga_notify_insert(strokes, run) || (RGA_BUILDS && rga_notify_delete(strokes, run))))
         return rga_apply_alone_new(rga, run, atoms_out, missing_out);
     strokes->count++;
     *atoms_out = 1;

@@ -342,7 +342,7 @@ static void expect_deletes(struct rga *rga, const struct weft_run *run)
     strokes->deleted = run->target;
 }
 
-void rga_settle_heard_deletes(struct rga *rga)
+void rga_settle_observed_deletes(struct rga *rga)
 {
     const struct rga_strokes *strokes = &rga->strokes;
     bool upwards = strokes->room.hearing_before == 0;

@@ -82,7 +82,7 @@ void rga_expect_strokes(struct rga *rga, uint32_t first);
 /// Count noted characters, local deletes, or somebody else's deletes.
 void rga_settle_typing(struct rga *rga);
 void rga_settle_deletes(struct rga *rga);
-void rga_settle_heard_deletes(struct rga *rga);
+void rga_settle_observed_deletes(struct rga *rga);
 
 /// Checks the rules for a run that do not depend on earlier operations.
 /// @param text_known False if its text is not available. Runs of reserved agents then need

@@ -204,12 +204,12 @@ enum weft_status labels_rename(struct weft_buffer *out, const struct weft_run *r
 
 // Collects the payloads of all operations of one kind.
 struct gathering {
-    struct weft_buffer found; // struct weft_label, or struct said
+    struct weft_buffer found; // struct weft_label, or struct statement
     enum weft_status status;
 };
 
 // One statement about who an agent is.
-struct said {
+struct statement {
     struct weft_author author;
     uint64_t lamport;
     uint64_t by;
@@ -285,20 +285,20 @@ static bool gather_author(void *context, const struct weft_run *run)
         !weft_name_is_valid(run->text + AUTHOR_AGENT_BYTES, run->text_size - AUTHOR_AGENT_BYTES))
         return true;
     uint64_t agent = endian_get_u64(run->text);
-    struct said said = {
+    struct statement statement = {
         .author = {agent, run->text + AUTHOR_AGENT_BYTES, run->text_size - AUTHOR_AGENT_BYTES,
                    agent == run->agent},
         .lamport = run->lamport,
         .by = run->agent,
     };
-    gathering->status = weft_buffer_append(&gathering->found, &said, sizeof(said));
+    gathering->status = weft_buffer_append(&gathering->found, &statement, sizeof(statement));
     return gathering->status == WEFT_OK;
 }
 
-static int compare_said(const void *a, const void *b)
+static int compare_statements(const void *a, const void *b)
 {
-    const struct said *x = a;
-    const struct said *y = b;
+    const struct statement *x = a;
+    const struct statement *y = b;
     if (x->author.agent != y->author.agent)
         return x->author.agent < y->author.agent ? -1 : 1;
     if (x->author.own != y->author.own)
@@ -316,13 +316,13 @@ enum weft_status weft_doc_visit_authors(const struct weft_doc *doc,
     struct gathering gathering = {.status = WEFT_OK};
     weft_buffer_init(&gathering.found, &doc_rga(doc)->allocator);
     doc_visit_payloads(doc, WEFT_RUN_AUTHOR, gather_author, &gathering);
-    struct said *said = (void *)gathering.found.data;
-    size_t count = gathering.found.size / sizeof(*said);
+    struct statement *statement = (void *)gathering.found.data;
+    size_t count = gathering.found.size / sizeof(*statement);
     if (gathering.status == WEFT_OK && count > 0)
-        qsort(said, count, sizeof(*said), compare_said);
+        qsort(statement, count, sizeof(*statement), compare_statements);
     for (size_t i = 0; i < count && gathering.status == WEFT_OK; i++) {
-        bool first = i == 0 || said[i].author.agent != said[i - 1].author.agent;
-        if (first && !visit(context, &said[i].author))
+        bool first = i == 0 || statement[i].author.agent != statement[i - 1].author.agent;
+        if (first && !visit(context, &statement[i].author))
             break;
     }
     weft_buffer_finish(&gathering.found);

@@ -28,7 +28,7 @@ struct audit {
 
     pthread_mutex_t mutex;
     pthread_cond_t requested;
-    pthread_cond_t answered;
+    pthread_cond_t completed;
     struct weft_buffer waiting; // lines to write
     uint32_t count;             // number of those lines
     uint64_t lost;
@@ -119,7 +119,7 @@ static void *run(void *context)
         audit->lost += written ? 0 : count;
         audit->failed = !opened || !written;
         audit->busy = audit->late = false;
-        pthread_cond_signal(&audit->answered);
+        pthread_cond_signal(&audit->completed);
     }
     pthread_mutex_unlock(&audit->mutex);
     close(audit->fd);
@@ -141,7 +141,7 @@ static bool hand_over(struct audit *audit)
     until.tv_nsec %= 1000000000;
     pthread_cond_signal(&audit->requested);
     while (!audit->late && (audit->busy || audit->reopen || audit->waiting.size > 0))
-        audit->late = pthread_cond_timedwait(&audit->answered, &audit->mutex, &until) != 0;
+        audit->late = pthread_cond_timedwait(&audit->completed, &audit->mutex, &until) != 0;
     return !audit->late && !audit->failed;
 }
 
@@ -206,7 +206,7 @@ enum weft_status audit_open(struct audit **audit_out, const char *path, char *er
     weft_buffer_init(&audit->waiting, NULL);
     pthread_mutex_init(&audit->mutex, NULL);
     pthread_cond_init(&audit->requested, NULL);
-    pthread_cond_init(&audit->answered, NULL);
+    pthread_cond_init(&audit->completed, NULL);
     pthread_t thread;
     int code = pthread_create(&thread, NULL, run, audit);
     if (code != 0) {

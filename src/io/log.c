@@ -45,7 +45,7 @@ struct log {
     size_t first; // of `ring`: the oldest byte
     size_t size;
     uint64_t dropped;
-    uint64_t dropped_told;
+    uint64_t dropped_reported;
     char node[NODE_NAME_BYTES];
     struct repeat repeats[REPEATS_KINDS];
     char ring[LOG_RING_BYTES];
@@ -324,19 +324,19 @@ static bool hold_back(struct log *log, const char *event, uint32_t *held_out)
 }
 
 /// Logs how many lines were dropped, as soon as there is room. Requires the lock.
-static void tell_dropped(struct log *log)
+static void report_dropped(struct log *log)
 {
-    if (log->dropped == log->dropped_told)
+    if (log->dropped == log->dropped_reported)
         return;
     char details[64];
     struct line line;
     uint64_t before = log->dropped;
     snprintf(details, sizeof(details), "lines=%llu",
-             (unsigned long long)(log->dropped - log->dropped_told));
+             (unsigned long long)(log->dropped - log->dropped_reported));
     format_line(&line, log, NODE_LOG_WARNING, "log_dropped", details);
     put(log, &line);
     if (log->dropped == before)
-        log->dropped_told = before;
+        log->dropped_reported = before;
     else
         log->dropped = before;
 }
@@ -357,7 +357,7 @@ void log_write(void *context, int level, const char *event, const char *details)
                      !details ? "" : details);
             details = with_count;
         }
-        tell_dropped(log);
+        report_dropped(log);
         format_line(&line, log, level, event, details);
         put(log, &line);
     }
@@ -421,7 +421,7 @@ void log_close(struct log *log)
     clock_gettime(CLOCK_MONOTONIC, &until);
     until.tv_sec += LOG_FLUSH_MS / 1000;
     pthread_mutex_lock(&log->lock);
-    tell_dropped(log);
+    report_dropped(log);
     log->closing = true;
     pthread_cond_signal(&log->filled);
     int waited = 0;

@@ -110,7 +110,7 @@ static void take_back_rooms(struct node *node, const struct staged_rooms *staged
 
 /// Logs why the batch failed.
 /// @return The error code for people who edited.
-static uint32_t tell_failure(struct node *node, enum weft_status status)
+static uint32_t log_failure(struct node *node, enum weft_status status)
 {
     uint32_t code = WIRE_INTERNAL;
     char reason[STORE_PROBLEM_BYTES];
@@ -128,7 +128,7 @@ static uint32_t tell_failure(struct node *node, enum weft_status status)
 /// Handles the failure of the current batch. Everything staged after it is lost too.
 static void fail(struct node *node, enum weft_status status)
 {
-    uint32_t code = tell_failure(node, status);
+    uint32_t code = log_failure(node, status);
     // Their lost edits must not be replaced by different ones with the same numbers.
     authors_forget(node);
     uint64_t first = journal_take_back(node);

@@ -212,9 +212,9 @@ static void tick(struct node *node, uint64_t late_ms)
         if (node->now_ms - node->requests.reviewed_ms >= REQUEST_REVIEW_MS)
             request_review(node);
     }
-    acks_tell_received(node);
+    acks_send_received(node);
     request_tick(node);
-    fanout_tell_quiet(node);
+    fanout_notify_quiet(node);
     catalog_tick(node);
     room_evict(node);
     disk_tick(node);
@@ -265,7 +265,7 @@ void node_step(struct node *node, const struct node_event *event)
         break;
     case NODE_PEER_MESSAGE:
         if (node->opened && gossip_message(node, event->pipe, event->bytes, &presence))
-            presence_heard(node, &presence);
+            presence_from_peer(node, &presence);
         break;
     case NODE_PEER_DOWN:
         members_pipe_down(node, event->pipe);

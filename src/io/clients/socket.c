@@ -27,8 +27,8 @@
 #define OPCODE_BINARY 0x82
 #define OPCODE_CLOSE 0x88
 
-static void tell(struct clients *clients, const struct ws_conn *conn, enum node_event_kind kind,
-                 struct span bytes)
+static void notify(struct clients *clients, const struct ws_conn *conn, enum node_event_kind kind,
+                   struct span bytes)
 {
     loop_step(clients->config.loop, &(struct node_event){.kind = kind,
                                                          .client = clients_slot_id(clients, conn),
@@ -165,7 +165,7 @@ static bool must_wait(const struct ws_conn *conn)
 
 static void take_message(struct clients *clients, struct ws_conn *conn, struct span message)
 {
-    tell(clients, conn, NODE_CLIENT_FRAME, message);
+    notify(clients, conn, NODE_CLIENT_FRAME, message);
     if (conn->ending)
         return;
     clients_share_charge(clients, conn, message);
@@ -212,7 +212,7 @@ static void leave(struct clients *clients, struct ws_conn *conn)
     slot->conn = NULL;
     clients->counts.clients--;
     if (!clients->closed)
-        tell(clients, conn, NODE_CLIENT_CLOSED, (struct span){NULL, 0});
+        notify(clients, conn, NODE_CLIENT_CLOSED, (struct span){NULL, 0});
     slot->next_free = clients->first_free;
     clients->first_free = conn->slot;
     conn->slot = CLIENTS_NO_SLOT;
@@ -253,7 +253,7 @@ static void established(struct clients *clients, struct ws_conn *conn, struct lw
         return;
     }
     clients->counts.clients++;
-    tell(clients, conn, NODE_CLIENT_OPENED, (struct span){NULL, 0});
+    notify(clients, conn, NODE_CLIENT_OPENED, (struct span){NULL, 0});
 }
 
 static void closed(struct clients *clients, struct ws_conn *conn)
@@ -276,7 +276,7 @@ static void sent(struct clients *clients, struct ws_conn *conn)
         shutdown(lws_get_socket_fd(conn->wsi), SHUT_WR);
     } else if (!conn->ending && conn->blocked) {
         conn->blocked = false;
-        tell(clients, conn, NODE_CLIENT_WRITABLE, (struct span){NULL, 0});
+        notify(clients, conn, NODE_CLIENT_WRITABLE, (struct span){NULL, 0});
     }
 }
 

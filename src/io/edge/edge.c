@@ -84,7 +84,7 @@ static void settle(struct edge *edge, struct span bytes)
     clients_drain(edge->clients, edge->settings.draining || edge->refuses);
 }
 
-static void node_said(void *context, const struct edge_message *message, int fd)
+static void on_node_message(void *context, const struct edge_message *message, int fd)
 {
     struct edge *edge = context;
     char reason[124]; // of a close frame
@@ -145,7 +145,7 @@ static void connect_node(struct edge *edge)
         return;
     edge->conn = edge_conn_open(&(struct edge_conn_config){.loop = edge->config.clients.loop,
                                                            .fd = fd,
-                                                           .message = node_said,
+                                                           .message = on_node_message,
                                                            .ready = ready,
                                                            .ended = node_ended,
                                                            .context = edge});

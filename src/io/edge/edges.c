@@ -63,7 +63,7 @@ static struct client_behind *find(const struct edges *edges, struct client_id id
     return edges->slots[index].client;
 }
 
-void edges_tell(const struct client_behind *client, enum node_event_kind kind, struct span bytes)
+void edges_notify(const struct client_behind *client, enum node_event_kind kind, struct span bytes)
 {
     loop_step(client->edge->edges->config.loop,
               &(struct node_event){.kind = kind, .client = client->here, .bytes = bytes});
@@ -94,7 +94,7 @@ static void leave(struct client_behind *client)
     quota_set(&edges->places, &client->place, 0);
     edges->slots[index].client = NULL;
     edges->counts.clients--;
-    edges_tell(client, NODE_CLIENT_CLOSED, (struct span){NULL, 0});
+    edges_notify(client, NODE_CLIENT_CLOSED, (struct span){NULL, 0});
     edges->slots[index].next_free = edges->first_free;
     edges->first_free = index;
 }
@@ -147,7 +147,7 @@ static bool opened(struct edge *edge, const struct edge_message *message)
         return true;
     }
     edges->counts.clients++;
-    edges_tell(client, NODE_CLIENT_OPENED, (struct span){NULL, 0});
+    edges_notify(client, NODE_CLIENT_OPENED, (struct span){NULL, 0});
     return true;
 }
 
@@ -156,7 +156,7 @@ static void writable(struct client_behind *client)
     bool requested = client->requested;
     client->blocked = client->requested = false;
     if (requested && !client->left)
-        edges_tell(client, NODE_CLIENT_WRITABLE, (struct span){NULL, 0});
+        edges_notify(client, NODE_CLIENT_WRITABLE, (struct span){NULL, 0});
 }
 
 static void closed(struct client_behind *client)
@@ -187,7 +187,7 @@ static void edge_ended(void *context)
     lose(context, "edge_gone");
 }
 
-static void edge_said(void *context, const struct edge_message *message, int fd)
+static void on_edge_message(void *context, const struct edge_message *message, int fd)
 {
     struct edge *edge = context;
     uint32_t slot = message->client.slot;
@@ -227,7 +227,7 @@ static void accepted(void *context, int fd)
     struct edge_conn_config config = {.loop = edges->config.loop,
                                       .fd = fd,
                                       .patient = true,
-                                      .message = edge_said,
+                                      .message = on_edge_message,
                                       .ended = edge_ended,
                                       .context = edge};
     edge->edges = edges;

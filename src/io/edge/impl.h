@@ -77,7 +77,7 @@ struct edges {
 // edges.c
 
 /// Passes an event of a client to the node.
-void edges_tell(const struct client_behind *client, enum node_event_kind kind, struct span bytes);
+void edges_notify(const struct client_behind *client, enum node_event_kind kind, struct span bytes);
 /// Tells an edge to close a client.
 void edges_end(struct client_behind *client, uint16_t code, const char *reason);
 

@@ -15,7 +15,7 @@ static void handle(struct client_behind *client, struct span bytes)
     struct edges *edges = client->edge->edges;
     struct owner *owner = client->place.owner;
     uint64_t began_ns = uv_hrtime();
-    edges_tell(client, NODE_CLIENT_FRAME, bytes);
+    edges_notify(client, NODE_CLIENT_FRAME, bytes);
     struct cost cost = budget_measure_message(edges->config.loop, owner, began_ns, bytes);
     uint64_t throttle_ms;
     if (budget_charge(&edges->budget, owner, cost, &throttle_ms))

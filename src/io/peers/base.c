@@ -19,7 +19,7 @@ void peers_base_refuse(struct peers_base *base, nng_pipe pipe, enum seal_verdict
     peers_relay_cut(base->relay, pipe);
 }
 
-void peers_base_tell_refusals(struct peers_base *base)
+void peers_base_log_refusals(struct peers_base *base)
 {
     for (int i = 0; i < SEAL_VERDICT_COUNT; i++) {
         char from[sizeof(base->refusals.from[i])];

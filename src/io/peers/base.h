@@ -67,7 +67,7 @@ struct peers_base {
 /// Counts a message that was not authentic, and closes its pipe. Any thread.
 void peers_base_refuse(struct peers_base *base, nng_pipe pipe, enum seal_verdict verdict);
 /// Logs what was refused since the last call.
-void peers_base_tell_refusals(struct peers_base *base);
+void peers_base_log_refusals(struct peers_base *base);
 /// Logs one line, with details in printf format.
 void peers_base_log(struct peers_base *base, int level, const char *event, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

@@ -12,7 +12,7 @@
 
 #include "base/endian.h"
 
-#define HEARD_BYTES (SEAL_SENDER_BYTES + 8)
+#define ECHO_BYTES (SEAL_SENDER_BYTES + 8)
 #define HELD_BYTES_MAX (16U << 20) // received but not delivered; beyond it, receiving pauses
 
 /// A connection. nng's notices create and unlink it; it is freed after its last mail was delivered.
@@ -20,17 +20,17 @@ struct bus_pipe {
     struct peers_bus *bus;
     nng_pipe pipe;
     struct pipe_id id;
-    int dialer;  // nng's number of the dialer that created it; -1: it was accepted
-    bool up;     // the first mail was posted; protected by bus->lock, as the next one
-    bool ending; // its dialer ends with it
-    bool heard;  // `sender` is known; used only by nng's receiving thread, as the next two
+    int dialer;        // nng's number of the dialer that created it; -1: it was accepted
+    bool up;           // the first mail was posted; protected by bus->lock, as the next one
+    bool ending;       // its dialer ends with it
+    bool sender_known; // `sender` is known; used only by nng's receiving thread, as the next two
     uint8_t sender[SEAL_SENDER_BYTES];
     uint64_t number;
     // Used only by the loop's thread:
     bool dropped;
-    bool announced;    // the node knows it, because its peer is there now
-    bool greeted;      // its peer was told that we hear it
-    uint64_t answered; // the last of our messages that its peer has named; UINT64_MAX: not needed
+    bool announced;  // the node knows it, because its peer is there now
+    bool greeted;    // its peer was told that we hear it
+    uint64_t echoed; // the last of our messages that its peer has named; UINT64_MAX: not needed
     struct mail up_mail, down_mail;
 };
 
@@ -46,7 +46,7 @@ static atomic_uint_fast64_t last_pipe_id; // never reused within a process
 
 // -------------------------------------------------------------------- pipes, used by nng's threads
 
-static void tell(struct bus_pipe *pipe, enum node_event_kind kind, struct span bytes)
+static void notify(struct bus_pipe *pipe, enum node_event_kind kind, struct span bytes)
 {
     const struct peers_config *config = &pipe->bus->base->config;
     config->event(config->context,
@@ -57,11 +57,11 @@ static void announce(struct bus_pipe *pipe)
 {
     if (!pipe->announced) {
         pipe->announced = true;
-        tell(pipe, NODE_PEER_UP, (struct span){NULL, 0});
+        notify(pipe, NODE_PEER_UP, (struct span){NULL, 0});
     }
 }
 
-static void say_heard(struct peers_bus *bus, struct bus_pipe *only);
+static void send_echo(struct peers_bus *bus, struct bus_pipe *only);
 
 static void deliver_up(struct mail *mail, bool live)
 {
@@ -70,8 +70,8 @@ static void deliver_up(struct mail *mail, bool live)
         return;
     dialings_pipe_up(&pipe->bus->dialings, pipe->dialer);
     if (pipe->bus->base->keyed) {
-        pipe->answered = pipe->bus->base->sealer.number;
-        say_heard(pipe->bus, pipe);
+        pipe->echoed = pipe->bus->base->sealer.number;
+        send_echo(pipe->bus, pipe);
     } else {
         announce(pipe);
     }
@@ -84,7 +84,7 @@ static void deliver_down(struct mail *mail, bool live)
     if (live && pipe->up) {
         dialings_pipe_down(&pipe->bus->dialings, pipe->dialer);
         if (pipe->announced)
-            tell(pipe, NODE_PEER_DOWN, (struct span){NULL, 0});
+            notify(pipe, NODE_PEER_DOWN, (struct span){NULL, 0});
     }
     free(pipe);
 }
@@ -120,7 +120,7 @@ static void pipe_begins(nng_pipe nng, nng_pipe_ev event, void *context)
         pipe->pipe = nng;
         pipe->id.value = ++last_pipe_id;
         pipe->dialer = nng_dialer_id(nng_pipe_dialer(nng));
-        pipe->answered = UINT64_MAX;
+        pipe->echoed = UINT64_MAX;
         pipe->up_mail.deliver = deliver_up;
         pipe->down_mail.deliver = deliver_down;
         bus->pipes[bus->pipe_count++] = pipe;
@@ -203,7 +203,7 @@ static bool is_numbered(const struct bus_pipe *pipe, uint64_t id)
 
 static bool is_stale(const struct bus_pipe *pipe, uint64_t number)
 {
-    return pipe->answered < number && !pipe->dropped;
+    return pipe->echoed < number && !pipe->dropped;
 }
 
 static bool is_dialed_by(const struct bus_pipe *pipe, uint64_t dialer)
@@ -227,13 +227,14 @@ static void let_go(struct peers_bus *bus, size_t size)
 }
 
 /// Handles what a pipe's peer has heard from all nodes.
-static void hear(struct bus_pipe *pipe, struct span heard)
+static void receive(struct bus_pipe *pipe, struct span sender_known)
 {
     const uint8_t *sender = pipe->bus->base->sealer.sender;
-    for (; heard.size >= HEARD_BYTES; heard.data += HEARD_BYTES, heard.size -= HEARD_BYTES) {
-        uint64_t number = endian_get_u64(heard.data + SEAL_SENDER_BYTES);
-        if (memcmp(heard.data, sender, SEAL_SENDER_BYTES) == 0 && number > pipe->answered) {
-            pipe->answered = number;
+    for (; sender_known.size >= ECHO_BYTES;
+         sender_known.data += ECHO_BYTES, sender_known.size -= ECHO_BYTES) {
+        uint64_t number = endian_get_u64(sender_known.data + SEAL_SENDER_BYTES);
+        if (memcmp(sender_known.data, sender, SEAL_SENDER_BYTES) == 0 && number > pipe->echoed) {
+            pipe->echoed = number;
             announce(pipe);
         }
     }
@@ -247,17 +248,17 @@ static void deliver_message(struct mail *mail, bool live)
     struct span rest = message->body;
     if (live && bus->base->keyed && !pipe->greeted) {
         pipe->greeted = true;
-        say_heard(bus, pipe); // before anything that the node sends to a new peer
+        send_echo(bus, pipe); // before anything that the node sends to a new peer
     }
     while (live && !pipe->dropped && rest.size >= OUTBOX_SIZE_BYTES) {
-        uint32_t flagged = endian_get_u32(rest.data), size = flagged & ~OUTBOX_HEARD_FLAG;
+        uint32_t flagged = endian_get_u32(rest.data), size = flagged & ~OUTBOX_ECHO_FLAG;
         if (size > rest.size - OUTBOX_SIZE_BYTES)
             break;
         struct span part = {rest.data + OUTBOX_SIZE_BYTES, size};
         if (flagged != size)
-            hear(pipe, part);
+            receive(pipe, part);
         else if (pipe->announced)
-            tell(pipe, NODE_PEER_MESSAGE, part);
+            notify(pipe, NODE_PEER_MESSAGE, part);
         rest.data += OUTBOX_SIZE_BYTES + size;
         rest.size -= OUTBOX_SIZE_BYTES + size;
     }
@@ -271,10 +272,10 @@ static void deliver_message(struct mail *mail, bool live)
 /// Returns whether an opened message follows the earlier ones on this pipe.
 static bool continues(struct bus_pipe *pipe, const struct seal_opened *opened)
 {
-    if (pipe->heard && (memcmp(pipe->sender, opened->sender, SEAL_SENDER_BYTES) != 0 ||
-                        opened->number <= pipe->number))
+    if (pipe->sender_known && (memcmp(pipe->sender, opened->sender, SEAL_SENDER_BYTES) != 0 ||
+                               opened->number <= pipe->number))
         return false;
-    pipe->heard = true;
+    pipe->sender_known = true;
     memcpy(pipe->sender, opened->sender, SEAL_SENDER_BYTES);
     pipe->number = opened->number;
     return true;
@@ -342,21 +343,21 @@ static void received(void *context)
 
 /// Tells each peer, or only one, which message was last heard from it. "Nothing yet" is a response
 /// too.
-static void say_heard(struct peers_bus *bus, struct bus_pipe *only)
+static void send_echo(struct peers_bus *bus, struct bus_pipe *only)
 {
-    uint8_t heard[PEERS_PIPES_MAX * HEARD_BYTES];
+    uint8_t sender_known[PEERS_PIPES_MAX * ECHO_BYTES];
     size_t size = 0;
     pthread_mutex_lock(&bus->lock);
     for (uint32_t i = 0; i < bus->pipe_count; i++) {
         const struct bus_pipe *pipe = bus->pipes[i];
-        if (pipe->heard && (!only || only == pipe)) {
-            memcpy(heard + size, pipe->sender, SEAL_SENDER_BYTES);
-            endian_put_u64(heard + size + SEAL_SENDER_BYTES, pipe->number);
-            size += HEARD_BYTES;
+        if (pipe->sender_known && (!only || only == pipe)) {
+            memcpy(sender_known + size, pipe->sender, SEAL_SENDER_BYTES);
+            endian_put_u64(sender_known + size + SEAL_SENDER_BYTES, pipe->number);
+            size += ECHO_BYTES;
         }
     }
     pthread_mutex_unlock(&bus->lock);
-    outbox_put(&bus->outbox, OUTBOX_HEARD_FLAG, (struct span){heard, size});
+    outbox_put(&bus->outbox, OUTBOX_ECHO_FLAG, (struct span){sender_known, size});
 }
 
 uint32_t peers_bus_end(struct peers_bus *bus, nng_dialer dialer)
@@ -374,7 +375,7 @@ void peers_bus_drop(struct peers_bus *bus, struct pipe_id id)
 static void end_stale(struct peers_bus *bus)
 {
     uint32_t stale_ms = bus->base->config.stale_ms;
-    uint64_t *oldest = &bus->said[bus->ticks++ % (stale_ms / PEERS_TICK_MS)];
+    uint64_t *oldest = &bus->sent[bus->ticks++ % (stale_ms / PEERS_TICK_MS)];
     uint32_t count = cut_pipes(bus, false, is_stale, *oldest);
     *oldest = bus->base->sealer.number;
     if (count > 0) {
@@ -382,8 +383,8 @@ static void end_stale(struct peers_bus *bus)
                        "count=%u reason=\"it answers to nothing that was said in the last %u s\"",
                        count, stale_ms / 1000);
     }
-    if (bus->ticks % PEERS_HEARD_TICKS == 0)
-        say_heard(bus, NULL);
+    if (bus->ticks % PEERS_ECHO_TICKS == 0)
+        send_echo(bus, NULL);
 }
 
 void peers_bus_tick(struct peers_bus *bus)

@@ -19,7 +19,7 @@
 #include "io/peers/dialing.h"
 #include "io/peers/outbox.h"
 
-#define PEERS_HEARD_TICKS 4 // 2 s between two answers
+#define PEERS_ECHO_TICKS 4 // 2 s between two answers
 
 struct bus_pipe;
 
@@ -39,7 +39,7 @@ struct peers_bus {
     struct peers_outbox outbox;
     struct dialings dialings;
     uint32_t ticks;
-    uint64_t said[PEERS_STALE_MS / PEERS_TICK_MS]; // number of our last message, at each tick
+    uint64_t sent[PEERS_STALE_MS / PEERS_TICK_MS]; // number of our last message, at each tick
 };
 
 /// Starts to listen.

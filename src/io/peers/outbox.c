@@ -23,7 +23,7 @@ static size_t measure(const struct peers_outbox *outbox, uint32_t *count_out)
     size_t size = 0;
     uint32_t count = 0;
     while (size < outbox->waiting.size) {
-        uint32_t next = endian_get_u32(outbox->waiting.data + size) & ~OUTBOX_HEARD_FLAG;
+        uint32_t next = endian_get_u32(outbox->waiting.data + size) & ~OUTBOX_ECHO_FLAG;
         if (size + OUTBOX_SIZE_BYTES + next > OUTBOX_BODY_BYTES_MAX)
             break;
         size += OUTBOX_SIZE_BYTES + next;

@@ -16,7 +16,7 @@
 
 #define OUTBOX_SIZE_BYTES 4                                                 // before each broadcast
 #define OUTBOX_BODY_BYTES_MAX (PEERS_MESSAGE_BYTES_MAX + OUTBOX_SIZE_BYTES) // of one nng message
-#define OUTBOX_HEARD_FLAG (1U << 31) // in the size field: this is what was heard, not a broadcast
+#define OUTBOX_ECHO_FLAG (1U << 31) // in the size field: this is what was heard, not a broadcast
 
 struct peers_outbox {
     struct peers_base *base;
@@ -36,7 +36,7 @@ void outbox_init(struct peers_outbox *outbox, struct peers_base *base);
 /// @return 0 or an error of nng.
 int outbox_open(struct peers_outbox *outbox, nng_socket socket);
 /// Adds a broadcast, or drops it if too much waits.
-/// @param flag OUTBOX_HEARD_FLAG or 0.
+/// @param flag OUTBOX_ECHO_FLAG or 0.
 void outbox_put(struct peers_outbox *outbox, uint32_t flag, struct span message);
 bool outbox_is_empty(const struct peers_outbox *outbox);
 /// Frees what waits. The caller must still close `pace`.

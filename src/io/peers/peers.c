@@ -29,7 +29,7 @@ static void peers_ticked(uv_timer_t *timer)
     peers_bus_tick(&peers->bus);
     pull_client_tick(&peers->client);
     pull_server_tick(&peers->server);
-    peers_base_tell_refusals(&peers->base);
+    peers_base_log_refusals(&peers->base);
 }
 
 // ----------------------------------------------------------------------------------------- opening

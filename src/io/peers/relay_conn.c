@@ -119,9 +119,9 @@ static bool may_end(const struct relay_conn *conn)
     uv_os_fd_t fd;
     if (uv_fileno((const uv_handle_t *)&conn->inner.tcp, &fd) == 0)
         (void)ioctl(fd, FIONREAD, &unread);
-    bool whole = conn->said.header_size == 0 && conn->said.body_left == 0 && unread == 0;
+    bool whole = conn->sent.header_size == 0 && conn->sent.body_left == 0 && unread == 0;
     bool row =
-        conn->said.large_ms > 0 && uv_now(&conn->relay->loop) - conn->said.large_ms < LARGE_ROW_MS;
+        conn->sent.large_ms > 0 && uv_now(&conn->relay->loop) - conn->sent.large_ms < LARGE_ROW_MS;
     return (whole && !row) || conn->hush_ticks > HUSH_TICKS_MAX;
 }
 
@@ -209,9 +209,9 @@ static void came(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
         return;
     }
     if (from == &from->conn->inner) {
-        struct relay_frames *said = &from->conn->said;
-        follow_frames(said, buffer->base, (size_t)size);
-        said->large_ms = said->large ? uv_now(&from->conn->relay->loop) : said->large_ms;
+        struct relay_frames *sent = &from->conn->sent;
+        follow_frames(sent, buffer->base, (size_t)size);
+        sent->large_ms = sent->large ? uv_now(&from->conn->relay->loop) : sent->large_ms;
     }
     if (size == 0 || from->conn->over)
         return;
@@ -234,7 +234,7 @@ static void give_scratch(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer
 
 void relay_end_read(struct relay_end *end)
 {
-    bool unheard = end == &end->conn->outer && end->conn->deaf && !end->conn->over;
-    if (end->open && !unheard)
+    bool ignored = end == &end->conn->outer && end->conn->deaf && !end->conn->over;
+    if (end->open && !ignored)
         uv_read_start((uv_stream_t *)&end->tcp, give_scratch, came);
 }

@@ -70,7 +70,7 @@ struct relay_conn {
     uint32_t holds;           // open handles, and a lookup in progress
     bool over;                // nothing is passed on any more
     bool deaf;                // nothing more is read from the peer
-    struct relay_frames said; // what nng wrote
+    struct relay_frames sent; // what nng wrote
     uv_timer_t hush;
     bool hushing; // `hush` is or was running
     uint32_t hush_ticks;

@@ -22,12 +22,12 @@ enum {
 };
 
 /// The id that LMDB gets on this thread; 0: the real one.
-static _Thread_local pid_t number_told;
+static _Thread_local pid_t reported_number;
 
 /// Replaces libc's function in the whole process.
 __attribute__((visibility("default"))) pid_t getpid(void)
 {
-    return number_told != 0 ? number_told : (pid_t)syscall(SYS_getpid);
+    return reported_number != 0 ? reported_number : (pid_t)syscall(SYS_getpid);
 }
 
 int64_t store_lmdb_env_pid(int64_t number)
@@ -45,9 +45,9 @@ static void damaged(MDB_env *env, const char *text)
 
 static int env_create(MDB_env **env_out, pid_t number)
 {
-    number_told = number;
+    reported_number = number;
     int code = mdb_env_create(env_out);
-    number_told = 0;
+    reported_number = 0;
     if (code == 0)
         mdb_env_set_userctx(*env_out, (void *)(uintptr_t)number);
     return code;
@@ -91,7 +91,7 @@ void store_lmdb_env_close(MDB_env *env)
 {
     if (!env)
         return;
-    number_told = (pid_t)(uintptr_t)mdb_env_get_userctx(env);
+    reported_number = (pid_t)(uintptr_t)mdb_env_get_userctx(env);
     mdb_env_close(env); // frees this number's slots for readers
-    number_told = 0;
+    reported_number = 0;
 }

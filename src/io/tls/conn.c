@@ -209,14 +209,14 @@ static enum step move_up(struct tls_conn *conn, struct tls_conn_owner *owner)
 // ------------------------------------------------------------------------------------- to the peer
 
 /// Tells the peer that the node has sent its last byte.
-static enum step say_end(struct tls_conn *conn, uint64_t now_ms)
+static enum step send_end(struct tls_conn *conn, uint64_t now_ms)
 {
-    if (conn->said_so)
+    if (conn->end_sent)
         return STEP_BLOCKED;
     int result = SSL_shutdown(conn->ssl);
     if (result < 0 && judge(conn, result) == STEP_BLOCKED)
         return STEP_BLOCKED;
-    conn->said_so = true;
+    conn->end_sent = true;
     conn->end_ms = now_ms + TLS_LINGER_MS;
     shutdown(conn->outer, SHUT_WR);
     return STEP_BLOCKED;
@@ -242,7 +242,7 @@ static enum step move_down(struct tls_conn *conn, struct tls_conn_owner *owner, 
         return step;
     }
     if (conn->node_ended)
-        return say_end(conn, now_ms);
+        return send_end(conn, now_ms);
     ssize_t size = recv(conn->inner, owner->scratch, TLS_PIECE_BYTES, MSG_DONTWAIT);
     if (size < 0 && errno == EAGAIN)
         return STEP_BLOCKED;
@@ -281,7 +281,7 @@ bool tls_conn_work(struct tls_conn *conn, struct tls_conn_owner *owner, uint64_t
         up = up == STEP_DONE ? move_up(conn, owner) : up;
         down = down == STEP_DONE ? move_down(conn, owner, now_ms) : down;
     }
-    if (up == STEP_FAILED || down == STEP_FAILED || (conn->peer_ended && conn->said_so))
+    if (up == STEP_FAILED || down == STEP_FAILED || (conn->peer_ended && conn->end_sent))
         conn->state = CONN_GONE;
     return conn->state == CONN_OPEN && (up == STEP_DONE || down == STEP_DONE);
 }

@@ -45,7 +45,7 @@ struct tls_conn {
     bool peer_ended;      // sends no more; the node has been told
     bool node_gone;       // accepts no more, so further bytes are discarded
     bool node_ended;      // sends no more
-    bool said_so;         // the peer has been told
+    bool end_sent;        // the peer has been told
     uint64_t end_ms;      // when to cut the connection; 0: never
 };
 

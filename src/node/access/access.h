@@ -35,11 +35,11 @@ struct rule {
 };
 
 /// An event that was written to the audit log, by hash.
-struct told {
+struct recent_event {
     uint64_t key;
     uint64_t until_ms;
 };
-#define TOLD_COUNT 4096U
+#define AUDIT_RECENT_COUNT 4096U
 
 struct access {
     struct room *list;           // pinned; NULL: not opened yet, or no guard
@@ -52,7 +52,8 @@ struct access {
     uint32_t rule_capacity;
     uint64_t edits;         // of the list that were made here: members are to confirm the last one
     struct writer *writers; // see writers.c; NULL: nobody wrote
-    struct told *told;      // TOLD_COUNT things that the audit log need not hear again for a while
+    // AUDIT_RECENT_COUNT things that the audit log need not hear again for a while.
+    struct recent_event *recent_event;
 };
 
 #endif

@@ -9,7 +9,7 @@
 #include "node/access/principal.h"
 #include "node/basics/basics.h"
 
-void audit_tell(struct node *node, const struct principal *who, struct audit_event event)
+void audit_record(struct node *node, const struct principal *who, struct audit_event event)
 {
     struct claims claims;
     if (!node->audit)
@@ -36,24 +36,26 @@ static uint64_t key_of(const struct principal *who, const struct audit_event *ev
     return endian_get_u64(bytes);
 }
 
-void audit_tell_once(struct node *node, const struct principal *who, struct audit_event event,
-                     uint32_t period_ms)
+void audit_record_once(struct node *node, const struct principal *who, struct audit_event event,
+                       uint32_t period_ms)
 {
     struct access *access = &node->access;
     if (!node->audit)
         return;
-    if (!access->told)
-        access->told = node_alloc(node, TOLD_COUNT * sizeof(*access->told));
+    if (!access->recent_event)
+        access->recent_event = node_alloc(node, AUDIT_RECENT_COUNT * sizeof(*access->recent_event));
     uint64_t key = key_of(who, &event);
-    struct told *told = access->told ? &access->told[key % TOLD_COUNT] : NULL;
-    if (told && told->key == key && node->now_ms < told->until_ms)
+    struct recent_event *recent_event =
+        access->recent_event ? &access->recent_event[key % AUDIT_RECENT_COUNT] : NULL;
+    if (recent_event && recent_event->key == key && node->now_ms < recent_event->until_ms)
         return;
-    if (told)
-        *told = (struct told){key, node->now_ms + period_ms};
-    audit_tell(node, who, event);
+    if (recent_event)
+        *recent_event = (struct recent_event){key, node->now_ms + period_ms};
+    audit_record(node, who, event);
 }
 
 void audit_finish(struct node *node)
 {
-    node_free(node, node->access.told, TOLD_COUNT * sizeof(*node->access.told));
+    node_free(node, node->access.recent_event,
+              AUDIT_RECENT_COUNT * sizeof(*node->access.recent_event));
 }

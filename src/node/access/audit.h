@@ -9,11 +9,11 @@
 #define AUDIT_OPENED_MS 3600000U // the same for opened documents
 
 /// Logs an event. Sets `event->who` to the principal's claims.
-void audit_tell(struct node *node, const struct principal *who, struct audit_event event);
+void audit_record(struct node *node, const struct principal *who, struct audit_event event);
 /// Logs an event, unless the same event, result, person and document was logged less than
 /// `period_ms` ago. For people who are not signed in, all documents count as one.
-void audit_tell_once(struct node *node, const struct principal *who, struct audit_event event,
-                     uint32_t period_ms);
+void audit_record_once(struct node *node, const struct principal *who, struct audit_event event,
+                       uint32_t period_ms);
 void audit_finish(struct node *node);
 
 #endif

@@ -57,11 +57,11 @@ void writers_review(struct node *node)
         char detail[64];
         snprintf(detail, sizeof(detail), "revoked_ms=%llu wrote_ms=%llu",
                  (unsigned long long)revoked_ms, (unsigned long long)writer->wrote_ms);
-        audit_tell(node, writer->who,
-                   (struct audit_event){.event = "written_after_revocation",
-                                        .document = document,
-                                        .result = "done",
-                                        .detail = span_of_text(detail)});
+        audit_record(node, writer->who,
+                     (struct audit_event){.event = "written_after_revocation",
+                                          .document = document,
+                                          .result = "done",
+                                          .detail = span_of_text(detail)});
         principal_release(node, writer->who);
         writer->who = NULL;
     }

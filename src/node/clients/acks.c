@@ -44,12 +44,12 @@ static void send_ack(struct node *node, struct subscription *subscription, uint3
 void acks_send(struct node *node, struct subscription *subscription)
 {
     const struct client *client = &node->clients.table[subscription->slot];
-    if (subscription->durable > subscription->told_durable) {
-        subscription->told_durable = subscription->durable;
+    if (subscription->durable > subscription->durable_sent) {
+        subscription->durable_sent = subscription->durable;
         send_ack(node, subscription, 1, subscription->durable);
     }
-    if (subscription->replicated > subscription->told_replicated && !client->blocked) {
-        subscription->told_replicated = subscription->replicated;
+    if (subscription->replicated > subscription->replicated_sent && !client->blocked) {
+        subscription->replicated_sent = subscription->replicated;
         send_ack(node, subscription, client->replicas, subscription->replicated);
     }
     if (subscription->partly_due && !client->blocked) {
@@ -68,14 +68,14 @@ void acks_flush(struct node *node)
     }
 }
 
-void acks_tell_received(struct node *node)
+void acks_send_received(struct node *node)
 {
     struct list received = node->clients.received;
     node->clients.received = (struct list){0};
     for (struct list_node *link; (link = list_pop(&received));) {
         struct subscription *subscription = LIST_ITEM(link, struct subscription, received);
         const struct client *client = &node->clients.table[subscription->slot];
-        if (subscription->accepted <= subscription->told_durable || client->state != CLIENT_READY)
+        if (subscription->accepted <= subscription->durable_sent || client->state != CLIENT_READY)
             continue;
         if (client->blocked)
             acks_received(node, subscription); // in a later tick

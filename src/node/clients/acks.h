@@ -24,6 +24,6 @@ void acks_send(struct node *node, struct subscription *subscription);
 /// Sends the acks of this turn.
 void acks_flush(struct node *node);
 /// Sends the `received` acks that are due. Called every tick.
-void acks_tell_received(struct node *node);
+void acks_send_received(struct node *node);
 
 #endif

@@ -343,7 +343,7 @@ void client_tick(struct node *node, uint64_t late_ms)
 }
 
 /// @param all Including clients that were told less than a minute ago.
-static void tell_move(struct node *node, bool all)
+static void send_move(struct node *node, bool all)
 {
     struct wire_message move = {.type = WIRE_MOVE, .retry_after_ms = DRAIN_MOVE_RETRY_MS};
     struct frame *frame = frame_of(node, &move);
@@ -364,14 +364,14 @@ void client_move(struct node *node, bool moving)
 {
     if (moving && (!node->clients.moving || node->now_ms - node->clients.moved_ms >= 1000)) {
         node->clients.moved_ms = node->now_ms;
-        tell_move(node, false);
+        send_move(node, false);
     }
     node->clients.moving = moving;
 }
 
 void client_move_all(struct node *node)
 {
-    tell_move(node, true);
+    send_move(node, true);
     while (node->clients.greeting.first != NO_SLOT) {
         uint32_t slot = node->clients.greeting.first;
         client_close(node, (struct client_id){slot, node->clients.table[slot].generation},

@@ -62,7 +62,7 @@ static bool sign_in(struct node *node, struct client_id id, const struct wire_me
     enum verdict verdict =
         principal_verify(node, &client->principal, message->credentials, message->credential_count);
     if (verdict == VERDICT_VALID) {
-        audit_tell_once(node, client->principal, event, AUDIT_REFUSED_MS);
+        audit_record_once(node, client->principal, event, AUDIT_REFUSED_MS);
         return true;
     }
     if (verdict != VERDICT_LATER && access_list_admits_anyone(&node->access))
@@ -71,9 +71,9 @@ static bool sign_in(struct node *node, struct client_id id, const struct wire_me
     event.result = verdict == VERDICT_LATER     ? "later"
                    : verdict == VERDICT_EXPIRED ? "expired"
                                                 : "unauthorized";
-    audit_tell_once(node, NULL, event, AUDIT_REFUSED_MS);
+    audit_record_once(node, NULL, event, AUDIT_REFUSED_MS);
     if (verdict == VERDICT_EXPIRED)
-        rights_tell_expired(node, id);
+        rights_notify_expired(node, id);
     client_close(node, id, verdict == VERDICT_LATER ? WIRE_AUTH_UNAVAILABLE : WIRE_UNAUTHORIZED);
     return false;
 }
@@ -344,7 +344,7 @@ static void dispatch(struct node *node, struct client_id id, const struct wire_m
         client_edit_orphans(node, id, message);
         break;
     case WIRE_PRESENCE:
-        presence_said(node, id, message);
+        presence_from_client(node, id, message);
         break;
     case WIRE_PING:
         pong(node, id, message);

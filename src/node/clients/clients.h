@@ -33,7 +33,7 @@ struct person {
     bool gone;                // freed once the others have been told
     bool named;               // temporary: a peer has just named this person
     uint64_t changed;         // number of the last change, in the room's order
-    uint64_t heard_ms;        // if connected elsewhere: when a peer last named this person
+    uint64_t last_seen_ms;    // if connected elsewhere: when a peer last named this person
     struct weft_buffer state; // what the person's client sent; opaque
 };
 
@@ -130,15 +130,15 @@ struct subscription {
     uint64_t cursor;         // the next frame to send
     struct room_reader reader;
     struct person *person;  // the person it represents, or NULL
-    uint64_t presence_told; // presence changes sent so far; 0: send the whole list
+    uint64_t presence_sent; // presence changes sent so far; 0: send the whole list
     // Numbers of the client's edits; cumulative.
     uint32_t numbered; // the greatest received
     uint32_t accepted; // the greatest that was not refused
     uint32_t applied;
     uint32_t durable;
     uint32_t replicated;
-    uint32_t told_durable;
-    uint32_t told_replicated;
+    uint32_t durable_sent;
+    uint32_t replicated_sent;
     uint32_t partly;       // on `partly_level` disks, fewer than the client asked for
     uint32_t partly_level; // 0: never told
     bool partly_due;       // must be told
@@ -201,13 +201,13 @@ struct clients {
 
     struct room *presence_first; // rooms with presence changes
     struct room *presence_last;
-    uint64_t presence_ms;       // when these were last sent
-    uint64_t presence_sent;     // bytes so far, plus PRESENCE_SEND_BYTES for each message
-    struct list attended;       // rooms with subscribers
-    size_t presence_said_bytes; // sent to peers since presence_ms
-    uint32_t presence_others;   // people connected at other nodes
-    struct idmap remote_room;   // documents that are open only at other nodes (here.h), by hash
-    uint64_t remote_rooms_ms;   // when departed people were last removed
+    uint64_t presence_ms;            // when these were last sent
+    uint64_t presence_sent;          // bytes so far, plus PRESENCE_SEND_BYTES for each message
+    struct list attended;            // rooms with subscribers
+    size_t presence_broadcast_bytes; // sent to peers since presence_ms
+    uint32_t presence_others;        // people connected at other nodes
+    struct idmap remote_room; // documents that are open only at other nodes (here.h), by hash
+    uint64_t remote_rooms_ms; // when departed people were last removed
     struct presence_frame presence_frame;
 };
 

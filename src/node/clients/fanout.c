@@ -126,7 +126,7 @@ void fanout_flush(struct node *node, struct room *room, struct weft_buffer *delt
     deltas->size = 0;
 }
 
-void fanout_tell_quiet(struct node *node)
+void fanout_notify_quiet(struct node *node)
 {
     uint64_t end_ms = node->clock->now_ms(node->clock) + ROOMS_QUIET_MS;
     for (uint32_t i = 0; i < ROOMS_QUIET_PER_TICK && node->clock->now_ms(node->clock) < end_ms;

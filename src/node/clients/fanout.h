@@ -12,7 +12,7 @@ void fanout_flush(struct node *node, struct room *room, struct weft_buffer *delt
 /// @return NULL if memory runs out.
 struct frame *fanout_sync_point(struct node *node, struct room *room);
 /// Sends a SYNC_POINT to the subscribers of rooms that have been quiet for a while.
-void fanout_tell_quiet(struct node *node);
+void fanout_notify_quiet(struct node *node);
 
 /// Tells the subscribers that the last epoch ended, and ends their subscriptions.
 void fanout_end_epoch(struct node *node, struct room *room);

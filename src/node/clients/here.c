@@ -16,7 +16,7 @@
 struct remote_person {
     uint64_t home; // incarnation of the node where they are connected
     uint64_t who;
-    uint64_t heard_ms;
+    uint64_t last_seen_ms;
     uint8_t name_size;
     uint8_t color_size;
     uint8_t name[WEFT_NAME_BYTES_MAX];
@@ -103,13 +103,13 @@ static void remove_person(struct remote_room *remote_room, uint32_t index)
             (remote_room->count - index) * sizeof(*remote_room->people));
 }
 
-static void hear_of(struct node *node, struct remote_room *remote_room, uint64_t home,
-                    const struct peer_person *said)
+static void update_from_peer(struct node *node, struct remote_room *remote_room, uint64_t home,
+                             const struct peer_person *announced)
 {
     uint32_t i = 0;
-    while (i < remote_room->count && remote_room->people[i].who != said->who)
+    while (i < remote_room->count && remote_room->people[i].who != announced->who)
         i++;
-    if (!said->state.data) {
+    if (!announced->state.data) {
         if (i < remote_room->count && remote_room->people[i].home == home)
             remove_person(remote_room, i);
         return;
@@ -118,23 +118,23 @@ static void hear_of(struct node *node, struct remote_room *remote_room, uint64_t
         return;
     remote_room->count += i == remote_room->count;
     remote_room->people[i] =
-        (struct remote_person){.home = home, .who = said->who, .heard_ms = node->now_ms};
-    read_state(&remote_room->people[i], said->state);
+        (struct remote_person){.home = home, .who = announced->who, .last_seen_ms = node->now_ms};
+    read_state(&remote_room->people[i], announced->state);
 }
 
-void here_heard(struct node *node, const struct peer_message *message)
+void here_received(struct node *node, const struct peer_message *message)
 {
     uint64_t home = message->self.incarnation;
     struct peer_list people = message->people;
-    struct peer_person said;
+    struct peer_person announced;
     struct remote_room *remote_room = find(node, message->document, people.count > 0);
     if (!remote_room)
         return;
     for (uint32_t i = remote_room->count; (message->flags & PEER_PRESENCE_ALL) && i-- > 0;)
         if (remote_room->people[i].home == home)
             remove_person(remote_room, i);
-    while (peer_next_person(&said, &people))
-        hear_of(node, remote_room, home, &said);
+    while (peer_next_person(&announced, &people))
+        update_from_peer(node, remote_room, home, &announced);
 }
 
 /// Forgets people who have not been mentioned for a while.
@@ -145,7 +145,7 @@ static void forget(struct node *node, bool all)
     for (uint32_t i = 0; i < map->capacity;) {
         struct remote_room *remote_room = map->slots[i].value;
         for (uint32_t k = remote_room ? remote_room->count : 0; k-- > 0;)
-            if (all || node->now_ms - remote_room->people[k].heard_ms >= PRESENCE_EXPIRY_MS)
+            if (all || node->now_ms - remote_room->people[k].last_seen_ms >= PRESENCE_EXPIRY_MS)
                 remove_person(remote_room, k);
         if (remote_room && remote_room->count == 0) {
             idmap_remove(map, map->slots[i].id); // this may move another entry into the slot

@@ -13,7 +13,7 @@ struct json;
 /// nothing when nobody is there.
 void here_put(struct node *node, struct json *json, struct span document);
 /// Handles a peer's PRESENCE message about a document that nobody has open at this node.
-void here_heard(struct node *node, const struct peer_message *message);
+void here_received(struct node *node, const struct peer_message *message);
 /// Forgets people who were not mentioned again. Call it every tick.
 void here_tick(struct node *node);
 void here_finish(struct node *node);

@@ -69,7 +69,7 @@ static void changed(struct node *node, struct room *room, struct person *person)
 {
     struct presence *presence = &room->presence;
     node->metrics.presence_updates++;
-    node->metrics.presence_coalesced += person->changed > presence->told;
+    node->metrics.presence_coalesced += person->changed > presence->sent;
     list_remove(&presence->people, &person->link);
     list_append(&presence->people, &person->link);
     person->changed = ++presence->changes;
@@ -91,8 +91,8 @@ static bool replace(struct weft_buffer *state, struct span bytes)
     return true;
 }
 
-bool people_say(struct node *node, struct room *room, struct person *person,
-                const struct speaker *speaker, struct span state)
+bool people_set_state(struct node *node, struct room *room, struct person *person,
+                      const struct speaker *speaker, struct span state)
 {
     bool same = !person->gone && span_equal(span_of_buffer(&person->state), state);
     if (!same && !replace(&person->state, state)) {

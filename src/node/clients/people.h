@@ -20,8 +20,8 @@ void people_remove(struct node *node, struct presence *presence, struct person *
 /// @param speaker The connection.
 /// @return false if memory runs out. Nothing has changed then, except that a person without a state
 /// is removed.
-bool people_say(struct node *node, struct room *room, struct person *person,
-                const struct speaker *speaker, struct span state);
+bool people_set_state(struct node *node, struct room *room, struct person *person,
+                      const struct speaker *speaker, struct span state);
 /// Notes that a person left. The others are told, then the person is freed.
 void people_lose(struct node *node, struct room *room, struct person *person);
 

@@ -41,7 +41,7 @@ uint64_t presence_number(struct node *node, struct span secret)
 void presence_enter(struct node *node, struct subscription *subscription)
 {
     const struct presence *presence = &subscription->room->presence;
-    subscription->presence_told = list_is_empty(&presence->people) ? presence->changes : 0;
+    subscription->presence_sent = list_is_empty(&presence->people) ? presence->changes : 0;
     presence_attend(node, subscription->room);
 }
 
@@ -168,10 +168,12 @@ static const char *take(struct node *node, struct subscription *subscription, st
         return problem;
     struct speaker speaker = {.subscription = subscription,
                               .connection = node->clients.table[subscription->slot].connection};
-    return people_say(node, subscription->room, person, &speaker, state) ? NULL : "out of memory";
+    return people_set_state(node, subscription->room, person, &speaker, state) ? NULL
+                                                                               : "out of memory";
 }
 
-void presence_said(struct node *node, struct client_id id, const struct wire_message *message)
+void presence_from_client(struct node *node, struct client_id id,
+                          const struct wire_message *message)
 {
     struct subscription *subscription = subscription_find(client_find(node, id), message->room);
     if (!subscription)
@@ -240,16 +242,16 @@ void presence_flush(struct node *node, struct subscription *subscription)
 {
     const struct client *client = &node->clients.table[subscription->slot];
     struct room *room = subscription->room;
-    while (subscription->presence_told != room->presence.changes && !client->blocked &&
+    while (subscription->presence_sent != room->presence.changes && !client->blocked &&
            client->state == CLIENT_READY && !room->epoch_notice) {
-        if (subscription->presence_told < room->presence.forgotten)
-            subscription->presence_told = 0;
-        const struct presence_frame *made = frame_since(node, room, subscription->presence_told);
+        if (subscription->presence_sent < room->presence.forgotten)
+            subscription->presence_sent = 0;
+        const struct presence_frame *made = frame_since(node, room, subscription->presence_sent);
         if (!made) {
             people_schedule(node, room); // no memory now, try again
             return;
         }
-        subscription->presence_told = made->to;
+        subscription->presence_sent = made->to;
         node->clients.presence_sent += made->frame->size + PRESENCE_SEND_BYTES;
         client_push(node, subscription->slot, made->frame);
     }
@@ -267,15 +269,15 @@ static void forget_gone(struct node *node, struct presence *presence)
     }
 }
 
-static void tell(struct node *node, struct room *room)
+static void send_changes(struct node *node, struct room *room)
 {
     uint64_t before = node->clients.presence_sent;
     for (uint32_t i = 0; i < room->subscription_count; i++)
         presence_flush(node, room->subscriptions[i]);
-    room->presence.told = room->presence.changes;
+    room->presence.sent = room->presence.changes;
     room->presence.throttled_until_ms =
         node->now_ms + PRESENCE_MS + (node->clients.presence_sent - before) / PRESENCE_SENT_PER_MS;
-    if (!presence_say(node, room))
+    if (!presence_broadcast(node, room))
         people_schedule(node, room); // later
     else if (room->subscription_count > 0)
         forget_gone(node, &room->presence);
@@ -302,11 +304,11 @@ void presence_turn(struct node *node)
     struct room *last = node->clients.presence_last;
     if (last && node->now_ms - node->clients.presence_ms >= PRESENCE_MS) {
         node->clients.presence_ms = node->now_ms;
-        node->clients.presence_said_bytes = 0;
+        node->clients.presence_broadcast_bytes = 0;
         for (struct room *room = NULL; room != last;) {
             room = next_room(node);
             if (node->now_ms >= room->presence.throttled_until_ms) {
-                tell(node, room);
+                send_changes(node, room);
                 room_settle(node, room);
             } else {
                 people_schedule(node, room);

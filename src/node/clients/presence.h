@@ -3,7 +3,7 @@
 // stored, and never waits for a commit. Private to node/.
 //
 //   room->presence   first <-> ann 3 <-> bob 7 <-> eve 9 (gone) = last      changes so far: 9
-//   subscription     presence_told 9: up to date      5: gets 7 and 9      0: gets the whole list
+//   subscription     presence_sent 9: up to date      5: gets 7 and 9      0: gets the whole list
 //
 // A new state replaces the one before, so a slow reader gets the latest state and no backlog. All
 // changes of a turn, or of PRESENCE_MS, are sent as one frame to everybody who is up to date.
@@ -20,7 +20,8 @@
 uint64_t presence_number(struct node *node, struct span secret);
 
 /// Handles a client's PRESENCE message.
-void presence_said(struct node *node, struct client_id id, const struct wire_message *message);
+void presence_from_client(struct node *node, struct client_id id,
+                          const struct wire_message *message);
 /// Notes that a subscription starts or starts over and knows nobody.
 void presence_enter(struct node *node, struct subscription *subscription);
 /// Notes that the person represented by a subscription left.
@@ -44,9 +45,9 @@ void presence_abandon(struct node *node, struct room *room);
 bool presence_elsewhere(const struct node *node, const struct room *room);
 /// Tells peers about changes in a room.
 /// @return false if this must wait, because enough was sent for now.
-bool presence_say(struct node *node, struct room *room);
+bool presence_broadcast(struct node *node, struct room *room);
 /// Handles a peer's PRESENCE message.
-void presence_heard(struct node *node, const struct peer_message *message);
+void presence_from_peer(struct node *node, const struct peer_message *message);
 /// Repeats to peers what was sent some time ago. Called every tick.
 void presence_repeat(struct node *node);
 /// Removes the people connected at a member, because the member is gone.

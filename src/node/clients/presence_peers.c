@@ -23,12 +23,12 @@ _Static_assert(PRESENCE_BYTES_MAX == PEER_STATE_BYTES_MAX, "what clients may say
 
 /// Finds the next person to tell peers about, starting at `link`: anybody connected here, or
 /// only those who changed.
-static const struct person *next_said(const struct presence *presence, struct list_node *link)
+static const struct person *next_received(const struct presence *presence, struct list_node *link)
 {
     bool all = presence->due & PEER_PRESENCE_ALL;
     const struct person *person = person_at(link);
-    while (person &&
-           (person->speaker.home != 0 || (all ? person->gone : person->changed <= presence->said)))
+    while (person && (person->speaker.home != 0 ||
+                      (all ? person->gone : person->changed <= presence->announced)))
         person = person_at(person->link.next);
     return person;
 }
@@ -36,44 +36,44 @@ static const struct person *next_said(const struct presence *presence, struct li
 static void broadcast(struct node *node, const struct room *room)
 {
     const struct presence *presence = &room->presence;
-    const struct person *first = next_said(presence, presence->people.first);
+    const struct person *first = next_received(presence, presence->people.first);
     uint32_t count = 0;
     struct peer_message message = {.type = PEER_PRESENCE,
                                    .self = {.incarnation = node->storage.incarnation},
                                    .document = document_name(room->document),
                                    .flags = presence->due};
-    for (const struct person *each = first; each; each = next_said(presence, each->link.next))
+    for (const struct person *each = first; each; each = next_received(presence, each->link.next))
         count++;
     if (count == 0 && !presence->due)
         return;
     struct pack_writer writer = node_begin_message(node, &message);
     pack_array(&writer, count);
-    for (const struct person *each = first; each; each = next_said(presence, each->link.next)) {
+    for (const struct person *each = first; each; each = next_received(presence, each->link.next)) {
         struct span state = each->gone ? (struct span){0} : span_of_buffer(&each->state);
         peer_put_person(&writer, &(struct peer_person){each->who, each->speaker.connection, state});
     }
     if (pack_writer_end(&writer) == WEFT_OK) {
         node->transport->broadcast(node->transport, span_of_buffer(&node->message));
-        node->clients.presence_said_bytes += node->message.size;
+        node->clients.presence_broadcast_bytes += node->message.size;
         node->metrics.gossip_presence_sent++;
     }
 }
 
 bool presence_elsewhere(const struct node *node, const struct room *room)
 {
-    uint64_t heard_ms = room->presence.elsewhere_ms;
-    return heard_ms > 0 && node->now_ms - heard_ms < PRESENCE_EXPIRY_MS;
+    uint64_t last_seen_ms = room->presence.elsewhere_ms;
+    return last_seen_ms > 0 && node->now_ms - last_seen_ms < PRESENCE_EXPIRY_MS;
 }
 
-bool presence_say(struct node *node, struct room *room)
+bool presence_broadcast(struct node *node, struct room *room)
 {
     struct presence *presence = &room->presence;
     if (members_any(node) && (presence->due || presence->moved || presence_elsewhere(node, room))) {
-        if (node->clients.presence_said_bytes >= PRESENCE_SAID_BYTES)
+        if (node->clients.presence_broadcast_bytes >= PRESENCE_BROADCAST_BYTES)
             return false;
         broadcast(node, room);
     }
-    presence->said = presence->changes;
+    presence->announced = presence->changes;
     presence->due = 0;
     presence->moved = false;
     return true;
@@ -84,7 +84,7 @@ void presence_attend(struct node *node, struct room *room)
     if (list_has(&node->clients.attended, &room->attended) || !node->gossip_address[0])
         return;
     list_append(&node->clients.attended, &room->attended);
-    room->presence.said_ms = node->now_ms;
+    room->presence.broadcast_ms = node->now_ms;
     room->presence.due = PEER_PRESENCE_ALL | PEER_PRESENCE_REQUEST;
     people_schedule(node, room);
 }
@@ -103,7 +103,7 @@ static void expire(struct node *node, struct room *room)
     for (struct list_node *link = room->presence.people.first, *next; link; link = next) {
         struct person *person = person_at(link);
         next = link->next;
-        if (person->speaker.home != 0 && node->now_ms - person->heard_ms >= PRESENCE_EXPIRY_MS)
+        if (person->speaker.home != 0 && node->now_ms - person->last_seen_ms >= PRESENCE_EXPIRY_MS)
             people_lose(node, room, person);
     }
 }
@@ -113,12 +113,12 @@ void presence_repeat(struct node *node)
     struct list *attended = &node->clients.attended;
     for (uint32_t i = 0; i < PRESENCE_REPEATS && !list_is_empty(attended); i++) {
         struct room *room = LIST_ITEM(attended->first, struct room, attended);
-        uint64_t since_ms = node->now_ms - room->presence.said_ms;
+        uint64_t since_ms = node->now_ms - room->presence.broadcast_ms;
         if (since_ms == 0 ||
-            (since_ms < PRESENCE_REPEAT_MS && room->presence.said_ms > node->cluster.met_ms))
+            (since_ms < PRESENCE_REPEAT_MS && room->presence.broadcast_ms > node->cluster.met_ms))
             return;
         list_append(attended, list_pop(attended));
-        room->presence.said_ms = node->now_ms;
+        room->presence.broadcast_ms = node->now_ms;
         room->presence.due |= PEER_PRESENCE_ALL;
         expire(node, room);
         people_schedule(node, room);
@@ -148,15 +148,15 @@ void presence_part(struct node *node, uint64_t incarnation)
 // --------------------------------------------------------------------------------------- receiving
 
 /// Notes a person who is, or was, connected at a peer.
-static void hear_of(struct node *node, struct room *room, uint64_t home,
-                    const struct peer_person *said)
+static void update_from_peer(struct node *node, struct room *room, uint64_t home,
+                             const struct peer_person *announced)
 {
-    struct person *person = people_find(&room->presence, said->who);
-    if (person && said->connection < person->speaker.connection)
+    struct person *person = people_find(&room->presence, announced->who);
+    if (person && announced->connection < person->speaker.connection)
         return; // an earlier connection, whose end the peer may not have noticed yet
-    if (!said->state.data) {
+    if (!announced->state.data) {
         if (person &&
-            (person->speaker.home == home || said->connection > person->speaker.connection))
+            (person->speaker.home == home || announced->connection > person->speaker.connection))
             people_lose(node, room, person);
         return;
     }
@@ -164,25 +164,26 @@ static void hear_of(struct node *node, struct room *room, uint64_t home,
         bool full = room->presence.count >= PRESENCE_PEOPLE_MAX ||
                     node->clients.presence_others >= PRESENCE_OTHERS_MAX;
         node->metrics.limit_hits += full;
-        person = full ? NULL : people_add(node, &room->presence, said->who);
+        person = full ? NULL : people_add(node, &room->presence, announced->who);
     }
     if (person &&
-        people_say(node, room, person,
-                   &(struct speaker){.home = home, .connection = said->connection}, said->state)) {
-        person->heard_ms = node->now_ms;
+        people_set_state(node, room, person,
+                         &(struct speaker){.home = home, .connection = announced->connection},
+                         announced->state)) {
+        person->last_seen_ms = node->now_ms;
         person->named = true;
     }
 }
 
-void presence_heard(struct node *node, const struct peer_message *message)
+void presence_from_peer(struct node *node, const struct peer_message *message)
 {
     struct document *document = documents_find(node, message->document);
     struct room *room = document ? document->room : NULL;
     struct peer_list people = message->people;
-    struct peer_person said;
+    struct peer_person announced;
     node->metrics.gossip_presence_received++;
     if (!room || !list_has(&node->clients.attended, &room->attended)) {
-        here_heard(node, message); // only lists need this
+        here_received(node, message); // only lists need this
         return;
     }
     bool wanted = presence_elsewhere(node, room);
@@ -194,8 +195,8 @@ void presence_heard(struct node *node, const struct peer_message *message)
     }
     for (struct list_node *link = room->presence.people.first; link; link = link->next)
         person_at(link)->named = false;
-    while (peer_next_person(&said, &people))
-        hear_of(node, room, message->self.incarnation, &said);
+    while (peer_next_person(&announced, &people))
+        update_from_peer(node, room, message->self.incarnation, &announced);
     if (message->flags & PEER_PRESENCE_ALL)
         lose_of(node, room, message->self.incarnation, true);
 }

@@ -22,8 +22,8 @@ bool rights_allow(struct node *node, struct client_id id, struct span document, 
                                 .document = document,
                                 .client = id,
                                 .result = *right_out >= least ? "done" : "forbidden"};
-    audit_tell_once(node, client->principal, event,
-                    *right_out >= least ? AUDIT_OPENED_MS : AUDIT_REFUSED_MS);
+    audit_record_once(node, client->principal, event,
+                      *right_out >= least ? AUDIT_OPENED_MS : AUDIT_REFUSED_MS);
     return *right_out >= least;
 }
 
@@ -56,7 +56,7 @@ static void update_all(struct node *node, struct client_id id)
     }
 }
 
-void rights_tell_expired(struct node *node, struct client_id id)
+void rights_notify_expired(struct node *node, struct client_id id)
 {
     client_refuse(node, id, WIRE_NONE, WIRE_NONE, WIRE_UNAUTHORIZED, "expired");
 }
@@ -72,7 +72,7 @@ static void expire(struct node *node, struct client_id id)
         client->expired = true;
         while (client->subscriptions)
             subscription_destroy(node, client->subscriptions);
-        rights_tell_expired(node, id);
+        rights_notify_expired(node, id);
     } else if (node->now_ms - last_ms >= PRINCIPAL_GRACE_MS + CLIENT_EXPIRED_MS) {
         client_close(node, id, WIRE_UNAUTHORIZED);
     }

@@ -13,7 +13,7 @@ bool rights_allow(struct node *node, struct client_id client, struct span docume
 /// Handles AUTH: new credentials for the same person.
 void rights_renew(struct node *node, struct client_id client, const struct wire_message *message);
 /// Sends ERROR `unauthorized` with the detail `expired`.
-void rights_tell_expired(struct node *node, struct client_id client);
+void rights_notify_expired(struct node *node, struct client_id client);
 
 /// Schedules a check of everybody's rights, because the access list changed.
 void rights_changed(struct node *node);

@@ -82,7 +82,7 @@ static void clear(struct waiting *waiting)
 }
 
 /// Tells a client that the edits it handed in, or that were refused, are on disk.
-static void tell_orphan(struct node *node, const struct waiting_orphan *orphan)
+static void ack_orphan(struct node *node, const struct waiting_orphan *orphan)
 {
     if (orphan->ref == WIRE_NONE) {
         client_refuse(node, orphan->client, orphan->room, orphan->number, WIRE_AGENT_CONFLICT,
@@ -106,7 +106,7 @@ void waiting_ack(struct node *node, uint64_t sequence, bool fenced)
         }
     }
     for (uint32_t i = 0; i < inflight->orphan_count; i++)
-        tell_orphan(node, &inflight->orphans[i]);
+        ack_orphan(node, &inflight->orphans[i]);
     clear(inflight);
 }
 

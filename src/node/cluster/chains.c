@@ -106,9 +106,9 @@ enum weft_status chains_request(struct node *node, struct fetch *fetch, struct r
     weft_buffer_finish(&page.entries);
     if (status)
         return status;
-    if (page.count == 0 && !begins && !fetch->tell)
+    if (page.count == 0 && !begins && !fetch->send_cuts)
         return WEFT_NOT_FOUND;
-    fetch->tell = false;
+    fetch->send_cuts = false;
     if (fetch->forks.size == 0) {
         // Text created by weft_doc_insert_initial() has no other agents.
         fetch->after = page.count > 0 ? page.last : UINT64_MAX;
@@ -247,7 +247,7 @@ static enum weft_status conclude(struct node *node, struct fetch *fetch, struct 
     weft_buffer_finish(&cuts);
     fetch->forks.size = 0;
     fetch->after = status ? 0 : UINT64_MAX;
-    fetch->tell = status == WEFT_OK;
+    fetch->send_cuts = status == WEFT_OK;
     return status;
 }
 

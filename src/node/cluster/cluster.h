@@ -27,9 +27,9 @@ struct member {
     char build[PEER_NAME_BYTES_MAX + 1]; // the version it last announced
     struct cluster_ids cluster;          // the ids it last announced; none: it did not announce any
     uint32_t flags;                      // enum peer_heartbeat_flag, from its last heartbeat
-    uint64_t heard_ms; // last message that it sent itself; 0: only known from others
-    bool met;          // it has sent a heartbeat itself
-    bool near;         // it is heard at present, so people connected there are shown
+    uint64_t last_seen_ms; // last message that it sent itself; 0: only known from others
+    bool met;              // it has sent a heartbeat itself
+    bool near;             // it is heard at present, so people connected there are shown
     uint32_t pipe_count;
     bool dialed;
     uint64_t lone_ms;                // since when it is known without a pipe
@@ -46,10 +46,10 @@ struct member {
     bool unsure;                     // in the last comparison it did not say what it holds
     uint64_t checkpoint_incarnation; // from the last comparison with it
     uint64_t checkpoint;
-    bool told;           // both nodes have each other's access list
-    bool telling;        // a request for that is in progress
-    uint64_t tell_ms;    // wait until then, after a failure
-    uint64_t told_edits; // how many edits of the access list it has confirmed
+    bool access_synced;       // both nodes have each other's access list
+    bool access_inflight;     // a request for that is in progress
+    uint64_t access_retry_ms; // wait until then, after a failure
+    uint64_t access_edits;    // how many edits of the access list it has confirmed
 };
 
 /// The cluster that this node belongs to (cluster_id.h).
@@ -74,7 +74,7 @@ struct seed {
 /// A connection to a peer.
 struct pipe {
     struct pipe_id id;
-    uint64_t heard_ms;
+    uint64_t last_seen_ms;
     uint64_t incarnation; // 0: not known yet
 };
 
@@ -106,7 +106,7 @@ struct fetch {
     struct weft_digest digest; // FETCH_COMPARE, FETCH_DIGEST: the other node's digest
     struct weft_buffer forks;  // FETCH_CHAINS: struct fork_search each
     uint64_t after;            // the same: agents up to this one have been compared
-    bool tell;                 // the same: cuts were found that the other node must hear of
+    bool send_cuts;            // the same: cuts were found that the other node must hear of
     struct weft_doc *doc;      // FETCH_DAMAGED: what has arrived so far
     uint32_t name_size;
     uint8_t name[];
@@ -175,7 +175,7 @@ struct cluster {
     bool beat_soon;
     bool synced_due;      // somebody waits to hear what is on this disk
     uint64_t synced_ms;   // last SYNCED sent
-    uint32_t recent_said; // position in storage.recent
+    uint32_t recent_sent; // position in storage.recent
 
     bool caught_up; // since the start, this node has completed a comparison or needed none
     // The journal had a damaged entry, and no comparison with a member that is sure of its data is

@@ -93,7 +93,7 @@ void cluster_id_committed(struct node *node, enum weft_status status)
 
 // ----------------------------------------------------------------------------------- finding an id
 
-static bool is_heard(const struct node *node, const char *address)
+static bool is_seen(const struct node *node, const char *address)
 {
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         const struct member *member = node->cluster.members[i];
@@ -110,7 +110,7 @@ static bool is_seeking(const struct node *node)
         return false; // this node is not in a cluster
     for (uint32_t i = 0; i < node->cluster.seed_count; i++) {
         const char *address = node->cluster.seeds[i].address;
-        if (strcmp(address, node->gossip_address) != 0 && !is_heard(node, address))
+        if (strcmp(address, node->gossip_address) != 0 && !is_seen(node, address))
             return true;
     }
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
@@ -151,7 +151,7 @@ static void pick(struct node *node)
     changed(node);
 }
 
-void cluster_id_heard(struct node *node, struct member *member, const struct cluster_ids *ids)
+void cluster_id_received(struct node *node, struct member *member, const struct cluster_ids *ids)
 {
     bool known = node->cluster.identity.ids.count > 0;
     member->cluster = *ids;

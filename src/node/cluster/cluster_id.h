@@ -19,7 +19,7 @@
 /// drops the stored ids and members, once.
 void cluster_id_load(struct node *node, const struct node_config *config);
 /// Adopts the ids in a member's heartbeat.
-void cluster_id_heard(struct node *node, struct member *member, const struct cluster_ids *ids);
+void cluster_id_received(struct node *node, struct member *member, const struct cluster_ids *ids);
 /// Chooses an id if nobody else can, and decides whether clients may be told. Called every tick and
 /// after each commit. Cost: O(1) once clients may be told.
 void cluster_id_check(struct node *node);

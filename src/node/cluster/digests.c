@@ -52,8 +52,8 @@ enum weft_status digests_of(struct node *node, struct span name, struct peer_dig
 // ----------------------------------------------------------------------------------------- sending
 
 /// Returns the digest of a quiet document, if it is known without loading it.
-static bool digest_to_say(struct node *node, struct document *document,
-                          struct peer_digest *item_out)
+static bool digest_to_send(struct node *node, struct document *document,
+                           struct peer_digest *item_out)
 {
     struct room *room = document->room;
     struct doc_store_head head;
@@ -76,8 +76,8 @@ void digests_put(struct node *node, struct pack_writer *writer)
     uint32_t count = 0;
     for (uint32_t i = 0; i < DIGEST_RECENT_MAX && count < DIGESTS_PER_HEARTBEAT; i++) {
         struct recent *recent =
-            &node->storage.recent[node->cluster.recent_said++ % DIGEST_RECENT_MAX];
-        count += recent->document && digest_to_say(node, recent->document, &items[count]);
+            &node->storage.recent[node->cluster.recent_sent++ % DIGEST_RECENT_MAX];
+        count += recent->document && digest_to_send(node, recent->document, &items[count]);
     }
     pack_array(writer, count);
     for (uint32_t i = 0; i < count; i++)

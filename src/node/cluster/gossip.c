@@ -247,7 +247,7 @@ static void take_heartbeat(struct node *node, const struct peer_message *message
             feeds_prefix(node, message->self.continues) > message->self.continued_to;
         node->cluster.beat_soon = true;
     }
-    cluster_id_heard(node, member, &message->cluster);
+    cluster_id_received(node, member, &message->cluster);
     take_list(node, member, message->feeds);
     if (member->lag == 0 && !compare_any(node)) {
         node->cluster.caught_up = true;
@@ -263,7 +263,7 @@ bool gossip_message(struct node *node, struct pipe_id pipe, struct span bytes,
         node->metrics.gossip_malformed++;
         return false;
     }
-    members_pipe_heard(node, pipe, message.self.incarnation);
+    members_pipe_seen(node, pipe, message.self.incarnation);
     if (message.self.incarnation == node->storage.incarnation) {
         if (message.type != PEER_SYNCED && message.self.prefix > feeds_own(node)->prefix)
             pull_fence(node);

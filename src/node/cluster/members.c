@@ -118,7 +118,8 @@ static struct member *add_member(struct node *node, uint64_t incarnation, bool s
 
 static bool is_silent(const struct node *node, const struct member *member)
 {
-    return node->now_ms - member->heard_ms > HEARTBEATS_MISSED_MAX * (uint64_t)node->heartbeat_ms;
+    return node->now_ms - member->last_seen_ms >
+           HEARTBEATS_MISSED_MAX * (uint64_t)node->heartbeat_ms;
 }
 
 /// Returns whether `other` is an earlier process of the sender: it has the same address, or the
@@ -152,7 +153,7 @@ static void set_state(struct node *node, struct member *member, enum member_stat
 /// Adds a member that another one told about.
 /// @return NULL if it does not count: it is this node itself, or its address belongs to a known
 /// member, in which case the newest process there will announce itself.
-static struct member *hear_of(struct node *node, const struct peer_member *known)
+static struct member *update_from_peer(struct node *node, const struct peer_member *known)
 {
     const struct feed *life = feeds_find(node, known->incarnation);
     if ((life && life->own) ||
@@ -160,7 +161,7 @@ static struct member *hear_of(struct node *node, const struct peer_member *known
         return NULL;
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         const struct member *other = node->cluster.members[i];
-        if ((other->heard_ms > 0 || other->state == MEMBER_HERE) &&
+        if ((other->last_seen_ms > 0 || other->state == MEMBER_HERE) &&
             span_equal(span_of_text(other->gossip_address), known->gossip_address))
             return NULL;
     }
@@ -193,7 +194,7 @@ static void learn(struct node *node, const struct peer_member *known)
         return;
     struct member *member = members_find(node, known->incarnation);
     if (!member)
-        member = hear_of(node, known);
+        member = update_from_peer(node, known);
     if (!member)
         return;
     if (known->state != PEER_MEMBER_FORGOTTEN || member->pipe_count == 0)
@@ -216,7 +217,7 @@ static void update(struct node *node, struct member *member, const struct peer_m
     copy_cut(member->client_address, message->client_address);
     copy_cut(member->build, message->build);
     member->flags = message->flags;
-    member->heard_ms = node->now_ms;
+    member->last_seen_ms = node->now_ms;
     if (moved)
         members_note_dialing(node, member);
 }
@@ -323,7 +324,7 @@ static enum weft_status remember(struct node *node)
     while (peer_next_member(&known, &list)) {
         if (members_add_seed(node, known.gossip_address))
             return WEFT_NO_MEMORY;
-        hear_of(node, &known);
+        update_from_peer(node, &known);
     }
     node->cluster.members_dirty = false;
     return WEFT_OK;
@@ -399,10 +400,10 @@ static void note_namesake(struct node *node)
 /// People connected to a member are shown as long as the member is heard.
 static void note_silence(struct node *node, struct member *member)
 {
-    bool near = member->heard_ms > 0 && !is_silent(node, member);
+    bool near = member->last_seen_ms > 0 && !is_silent(node, member);
     if (near && !member->near) {
         node->cluster.met_ms = node->now_ms;
-        member->told = false; // its access list may have changed
+        member->access_synced = false; // its access list may have changed
     } else if (!near && member->near) {
         note_parted(node, member);
     }

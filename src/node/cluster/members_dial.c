@@ -137,7 +137,7 @@ void members_pipe_up(struct node *node, struct pipe_id id)
         return;
     }
     node->cluster.pipes[node->cluster.pipe_count++] =
-        (struct pipe){.id = id, .heard_ms = node->now_ms};
+        (struct pipe){.id = id, .last_seen_ms = node->now_ms};
     node->cluster.beat_soon = true; // tells the other node who this is
 }
 
@@ -173,15 +173,15 @@ static void assign_pipe(struct node *node, struct pipe *pipe)
     }
 }
 
-void members_pipe_heard(struct node *node, struct pipe_id id, uint64_t incarnation)
+void members_pipe_seen(struct node *node, struct pipe_id id, uint64_t incarnation)
 {
     struct pipe *pipe = find_pipe(node, id);
     struct member *member = members_find(node, incarnation);
     if (member)
-        member->heard_ms = node->now_ms;
+        member->last_seen_ms = node->now_ms;
     if (!pipe)
         return;
-    pipe->heard_ms = node->now_ms;
+    pipe->last_seen_ms = node->now_ms;
     if (pipe->incarnation != incarnation) {
         unlink_pipe(node, pipe);
         pipe->incarnation = incarnation;
@@ -201,8 +201,8 @@ static void drop_silent(struct node *node)
     uint64_t patience = HEARTBEATS_MISSED_MAX * (uint64_t)node->heartbeat_ms;
     for (uint32_t i = 0; i < node->cluster.pipe_count; i++) {
         struct pipe *pipe = &node->cluster.pipes[i];
-        if (node->now_ms - pipe->heard_ms > patience) {
-            pipe->heard_ms = node->now_ms; // PEER_DOWN follows
+        if (node->now_ms - pipe->last_seen_ms > patience) {
+            pipe->last_seen_ms = node->now_ms; // PEER_DOWN follows
             node->transport->drop(node->transport, pipe->id);
         }
     }

@@ -105,7 +105,7 @@ static uint32_t admit_entries(struct node *node, struct peer_list entries, struc
         }
         const struct feed *feed = feeds_find(node, entry.incarnation);
         struct peer_feed declared = {.incarnation = entry.incarnation,
-                                     .continued_to = FEED_NOT_TOLD};
+                                     .continued_to = FEED_ORIGIN_UNKNOWN};
         if (feed) {
             declared.continues = feed->continues;
             declared.continued_to = feed->continued_to;

@@ -62,7 +62,7 @@ static bool holds(const struct member *member, uint64_t sequence, uint64_t barri
     for (uint32_t k = 0; barrier && k < barrier->covered && !covers; k++)
         covers = barrier->covered_by[k] == member->incarnation;
     return covers && member->state == MEMBER_HERE && member->own_synced >= sequence &&
-           member->heard_ms > 0;
+           member->last_seen_ms > 0;
 }
 
 uint32_t replicas_count(const struct node *node, uint64_t sequence, uint64_t barrier_id)

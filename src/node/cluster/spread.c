@@ -20,7 +20,7 @@ void spread_changed(struct node *node)
 {
     node->cluster.spread_ms = node->now_ms;
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
-        node->cluster.members[i]->told = false;
+        node->cluster.members[i]->access_synced = false;
 }
 
 // ----------------------------------------------------------------------------------------- replies
@@ -44,8 +44,8 @@ bool spread_take(struct node *node, const struct weft_epoch *epoch, struct peer_
 void spread_failed(struct node *node, struct member *member)
 {
     if (member) {
-        member->telling = false;
-        member->tell_ms = node->now_ms + PULL_RETRY_MS;
+        member->access_inflight = false;
+        member->access_retry_ms = node->now_ms + PULL_RETRY_MS;
     }
 }
 
@@ -60,9 +60,9 @@ void spread_reply(struct node *node, struct member *member, const struct peer_me
     node->cluster.access_ready |= !message->more;
     node->pending_flags |= NODE_REPLICATED; // somebody may be waiting for this
     if (member) {
-        member->telling = false;
-        member->told = !message->more && edits == node->access.edits;
-        member->told_edits = edits;
+        member->access_inflight = false;
+        member->access_synced = !message->more && edits == node->access.edits;
+        member->access_edits = edits;
     }
 }
 
@@ -80,7 +80,7 @@ uint32_t spread_count(const struct node *node, uint64_t edits)
     uint32_t count = 1;
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         const struct member *member = node->cluster.members[i];
-        count += member->state == MEMBER_HERE && member->told_edits >= edits;
+        count += member->state == MEMBER_HERE && member->access_edits >= edits;
     }
     return count;
 }
@@ -89,7 +89,7 @@ bool spread_waits(const struct node *node, uint64_t edits)
 {
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         const struct member *member = node->cluster.members[i];
-        if (spread_reaches(node, member) && member->told_edits < edits)
+        if (spread_reaches(node, member) && member->access_edits < edits)
             return true;
     }
     return false;

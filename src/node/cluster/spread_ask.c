@@ -36,13 +36,13 @@ void spread_run(struct node *node)
     node->cluster.access_ready = spread_ready(node); // a member that joins later does not undo that
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         struct member *member = node->cluster.members[i];
-        if (member->told || member->telling || !spread_reaches(node, member) ||
-            node->now_ms < member->tell_ms)
+        if (member->access_synced || member->access_inflight || !spread_reaches(node, member) ||
+            node->now_ms < member->access_retry_ms)
             continue;
         if (!room_clean(room) || (!written && write_request(node, room)))
             return; // only edits on disk are sent
         written = true;
-        member->telling =
+        member->access_inflight =
             pull_send(node, PULL_ACCESS, member, NULL, span_of_buffer(&node->message));
     }
 }

@@ -94,12 +94,12 @@ bool request_authorize(struct node *node, struct request_id id, struct request_p
         if (verbs[params->verb].right == RIGHT_WRITE)
             writers_note(node, params->who, params->document);
         if (verbs[params->verb].right == RIGHT_VIEW || verbs[params->verb].right == RIGHT_READ) {
-            audit_tell_once(node, params->who,
-                            (struct audit_event){.event = "opened",
-                                                 .document = params->document,
-                                                 .request = id,
-                                                 .result = "done"},
-                            AUDIT_OPENED_MS);
+            audit_record_once(node, params->who,
+                              (struct audit_event){.event = "opened",
+                                                   .document = params->document,
+                                                   .request = id,
+                                                   .result = "done"},
+                              AUDIT_OPENED_MS);
         }
         return true;
     }
@@ -112,7 +112,7 @@ bool request_authorize(struct node *node, struct request_id id, struct request_p
         .detail = span_of_text(verbs[params->verb].event ? verbs[params->verb].event : ""),
         .request = id,
         .result = wire_code_reason(code)};
-    audit_tell_once(node, params->who, event, AUDIT_REFUSED_MS);
+    audit_record_once(node, params->who, event, AUDIT_REFUSED_MS);
     request_refuse(node, id, code, verdict == VERDICT_EXPIRED ? "expired" : NULL);
     principal_release(node, params->who);
     return false;
@@ -152,7 +152,7 @@ void request_audit(struct node *node, const struct request_params *params, struc
     if (params->verb == NODE_ASK_GRANT)
         event.right = access_list_right_name(params->right);
     if (event.event)
-        audit_tell(node, params->who, event);
+        audit_record(node, params->who, event);
 }
 
 // ---------------------------------------------------------------------------------------- the list

@@ -65,8 +65,8 @@ static void put_member(struct json *json, const struct node *node, const struct 
     json_add_u64(json, "lag", member->lag);
     if (member->lag > 0 && member->lag_ms > 0)
         json_add_u64(json, "lag_ms", node->now_ms - member->lag_ms);
-    if (member->heard_ms > 0)
-        json_add_u64(json, "heard_ms", node->now_ms - member->heard_ms);
+    if (member->last_seen_ms > 0)
+        json_add_u64(json, "heard_ms", node->now_ms - member->last_seen_ms);
     json_raw(json, "}");
 }
 

@@ -86,7 +86,7 @@ static void send(struct node *node, struct request *request, struct weft_buffer 
 
 static void remember_sent(struct room *room)
 {
-    if (weft_doc_digest(&room->told, room->doc))
+    if (weft_doc_digest(&room->sent, room->doc))
         room->patches_lost = true; // no memory: send the whole text next time
 }
 
@@ -99,7 +99,7 @@ static bool has_news(struct room *room)
     if (room->patches_lost || room->patches.size > 0)
         return true;
     return weft_doc_digest(&digest, room->doc) == WEFT_OK &&
-           memcmp(&digest, &room->told, sizeof(digest)) != 0;
+           memcmp(&digest, &room->sent, sizeof(digest)) != 0;
 }
 
 /// Sends the changes to everybody who is not blocked, and the whole text to those who missed

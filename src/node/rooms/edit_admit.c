@@ -84,7 +84,7 @@ static enum edit_admission admit_to_room(struct node *node, struct room *room, s
     if (order > 0 && from.size > 0)
         renewal_expect_text(room, feed);
     if (order < 0 && entry->kind == RECORD_DELTA) {
-        renewal_hear(node, room, &entry->epoch, entry->delta);
+        renewal_on_entry(node, room, &entry->epoch, entry->delta);
         epoch_save_to_recovery(node, room, &entry->epoch, entry->delta);
     }
     if (order >= 0 && entry->kind == RECORD_DELTA) {

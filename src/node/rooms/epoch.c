@@ -67,8 +67,8 @@ static enum weft_status save_whole(struct node *node, struct room *room,
 static enum weft_status enter(struct node *node, struct room *room, const struct weft_epoch *before,
                               struct span from)
 {
-    bool untold = room->epoch_notice; // subscribers do not even know of the last one
-    uint32_t number_before = untold ? room->number_before : room->number;
+    bool unsent = room->epoch_notice; // subscribers do not even know of the last one
+    uint32_t number_before = unsent ? room->number_before : room->number;
     struct weft_doc *former = NULL;
     room->epoch_notice = false; // otherwise unloading would restore its old number
     enum weft_status status = room_renew(node, room, &former);
@@ -76,7 +76,7 @@ static enum weft_status enter(struct node *node, struct room *room, const struct
         weft_doc_destroy(former);
         return status;
     }
-    if (untold) {
+    if (unsent) {
         weft_doc_destroy(former);
         renewal_replace(room, from);
     } else {

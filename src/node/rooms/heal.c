@@ -165,8 +165,8 @@ static enum weft_status replace(struct node *node, struct room *room, struct wef
     return WEFT_OK;
 }
 
-static void tell(struct node *node, const struct room *room, const struct weft_rebuilt *rebuilt,
-                 const struct doc_store_copy *copy)
+static void log_healed(struct node *node, const struct room *room,
+                       const struct weft_rebuilt *rebuilt, const struct doc_store_copy *copy)
 {
     struct span name = document_name(room->document);
     char hex[2 * WIRE_EPOCH_SIZE + 1] = "none";
@@ -194,7 +194,7 @@ static enum weft_status rebuild(struct node *node, struct room *room, struct wef
         stage_room(node, room);
         return status;
     }
-    tell(node, room, rebuilt, &copy);
+    log_healed(node, room, rebuilt, &copy);
     status = replace(node, room, doc);
     if (status)
         journal_fail(node);

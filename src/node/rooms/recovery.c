@@ -15,10 +15,10 @@ uint64_t recovery_bytes(struct node *node)
            node->rooms.inflight.copy_bytes;
 }
 
-static void tell_full(struct node *node, uint64_t taken)
+static void log_full(struct node *node, uint64_t taken)
 {
-    if (!node->rooms.recovery_told) {
-        node->rooms.recovery_told = true;
+    if (!node->rooms.recovery_full_logged) {
+        node->rooms.recovery_full_logged = true;
         node_log(node, NODE_LOG_ERROR, "recovery_full", "bytes=%llu limit=%llu",
                  (unsigned long long)taken, (unsigned long long)node->limits.recovery_bytes_max);
     }
@@ -41,7 +41,7 @@ bool recovery_charge(struct node *node, const struct room *room, uint64_t bytes)
     uint64_t taken = recovery_bytes(node);
     bytes += RECOVERY_RECORD_BYTES;
     if (taken + bytes > node->limits.recovery_bytes_max) {
-        tell_full(node, taken);
+        log_full(node, taken);
         if (!take_share(node, room, bytes))
             return false;
     }
@@ -70,7 +70,7 @@ enum weft_status recovery_remove(bool *more_out, struct node *node, struct room 
         return status;
     }
     stage_room(node, room);
-    node->rooms.recovery_told = false;
+    node->rooms.recovery_full_logged = false;
     room->handed_in = (struct weft_epoch){0}; // a client's next copy starts with the document again
     epoch_hex(hex, copy);
     node_log_document(node, NODE_LOG_NOTICE, "recovery_removed", name, "copy=%s", hex);

@@ -95,8 +95,8 @@ void renewal_replace(struct room *room, struct span from)
         set_from(room, from);
 }
 
-void renewal_hear(struct node *node, struct room *room, const struct weft_epoch *epoch,
-                  struct span delta)
+void renewal_on_entry(struct node *node, struct room *room, const struct weft_epoch *epoch,
+                      struct span delta)
 {
     struct weft_apply_result result;
     if (!room->former)

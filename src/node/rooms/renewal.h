@@ -26,8 +26,8 @@ void renewal_replace(struct room *room, struct span from);
 /// Notes that the text of the new epoch follows in a feed.
 void renewal_expect_text(struct room *room, const struct feed *feed);
 /// Publishes late edits of the old document to the clients that are still in it.
-void renewal_hear(struct node *node, struct room *room, const struct weft_epoch *epoch,
-                  struct span delta);
+void renewal_on_entry(struct node *node, struct room *room, const struct weft_epoch *epoch,
+                      struct span delta);
 /// Returns whether to notify the room now that its epoch ended.
 bool renewal_is_due(struct node *node, struct room *room);
 /// Appends the version at which the new text leaves out edits of the old document, for their

@@ -23,13 +23,13 @@ struct presence {
     struct list people; // by last change, oldest first
     uint32_t count;
     uint64_t changes;   // so far
-    uint64_t told;      // every active reader has been told up to this change
+    uint64_t sent;      // every active reader has been told up to this change
     uint64_t forgotten; // last change of people who left; clients behind it get the whole list
     uint64_t throttled_until_ms; // no updates are sent before this time
     // Other nodes.
     uint64_t elsewhere_ms; // when another node last said that it has clients here; 0: never
-    uint64_t said;         // other nodes know the people connected here up to this change
-    uint64_t said_ms;      // when other nodes last got the whole list
+    uint64_t announced;    // other nodes know the people connected here up to this change
+    uint64_t broadcast_ms; // when other nodes last got the whole list
     uint32_t due;          // enum peer_presence_flag: for the next message
     bool moved;            // somebody connected here came or left since the last message
 };
@@ -128,7 +128,7 @@ struct room {
     struct weft_buffer patches; // JSON of changes not sent to them yet: [i,d,"s"],...
     struct weft_buffer fresh;   // positions of text added by these; see room_patches.c
     bool patches_lost;          // too many patches: send the whole text instead
-    struct weft_digest told;    // the last digest sent to them
+    struct weft_digest sent;    // the last digest sent to them
 
     // Lists of the node.
     uint8_t lists; // enum room_list
@@ -188,7 +188,7 @@ struct rooms {
     bool catalog_grew;                // this round has added documents
     bool catalog_whole;               // the catalog has all documents
 
-    bool recovery_told;                        // already logged that recovery copies are full
+    bool recovery_full_logged;                 // already logged that recovery copies are full
     uint64_t recovery_shares[RECOVERY_SHARES]; // bytes per share since the start
 };
 

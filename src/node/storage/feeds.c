@@ -52,7 +52,7 @@ static struct feed *feed_add(struct node *node, uint64_t incarnation)
     if (!feed)
         return NULL;
     feed->incarnation = incarnation;
-    feed->continued_to = FEED_NOT_TOLD;
+    feed->continued_to = FEED_ORIGIN_UNKNOWN;
     if (idmap_set(&node->storage.feed_index, feed->incarnation, feed)) {
         node_free(node, feed, sizeof(*feed));
         return NULL;
@@ -104,8 +104,8 @@ struct feed *feeds_get(struct node *node, const struct peer_feed *declared)
         return NULL;
     if (declared->prefix > feed->announced)
         feed->announced = declared->prefix;
-    bool told = declared->continues != 0 || declared->continued_to != FEED_NOT_TOLD;
-    if (told && !feed_is_told(feed)) {
+    bool origin_known = declared->continues != 0 || declared->continued_to != FEED_ORIGIN_UNKNOWN;
+    if (origin_known && !feed_origin_is_known(feed)) {
         feed->continues = declared->continues;
         feed->continued_to = declared->continued_to;
         if (feed->prefix > 0 && node->opened)
@@ -330,8 +330,9 @@ static void note_successors(struct node *node)
 
 static bool is_put(const struct feed *feed, bool synced, enum feeds_named named)
 {
-    return feed->peer_prefix != (synced ? feed->synced : feed->prefix) || !feed_is_told(feed) ||
-           named == FEEDS_ALL || (named == FEEDS_REQUESTED && feed->listed);
+    return feed->peer_prefix != (synced ? feed->synced : feed->prefix) ||
+           !feed_origin_is_known(feed) || named == FEEDS_ALL ||
+           (named == FEEDS_REQUESTED && feed->listed);
 }
 
 void feeds_put_list(struct node *node, struct pack_writer *writer, bool synced,
@@ -365,7 +366,7 @@ static uint64_t imply(struct node *node, uint64_t incarnation, uint64_t to)
         if (!feed || feed->listed || (feed->peer_prefix >= to && feed->peer_prefix > 0))
             return 0;
         feed->peer_prefix = to;
-        if (!feed_is_told(feed))
+        if (!feed_origin_is_known(feed))
             return 1;
         incarnation = feed->continues;
         to = feed->continued_to;
@@ -403,8 +404,8 @@ void feeds_read_list(struct node *node, struct peer_list list, uint64_t *unknown
     }
     while (peer_next_feed(&item, &again)) {
         const struct feed *feed = feeds_find(node, item.incarnation);
-        bool told = item.continues != 0 || item.continued_to != FEED_NOT_TOLD;
-        if (told && feed && feed->continues) { // the other node may have retired that one
+        bool origin_known = item.continues != 0 || item.continued_to != FEED_ORIGIN_UNKNOWN;
+        if (origin_known && feed && feed->continues) { // the other node may have retired that one
             item.continues = feed->continues;
             item.continued_to = feed->continued_to;
         }

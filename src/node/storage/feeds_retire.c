@@ -43,7 +43,7 @@ static bool is_ended(struct node *node, const struct feed *feed)
 {
     const struct feed *next = feed->successor;
     return next && feed != feeds_own(node) && next != feeds_own(node) && !feed->branched &&
-           feed_is_told(feed) && !feed->dirty && feed->prefix == feed->synced &&
+           feed_origin_is_known(feed) && !feed->dirty && feed->prefix == feed->synced &&
            next->continued_to == feed->prefix;
 }
 

@@ -56,7 +56,7 @@ struct feed {
     uint64_t prefix;       // entries 1..prefix were applied here
     uint64_t synced;       // entries 1..synced are on this disk
     uint64_t continues;    // the incarnation before it on its node; 0: none
-    uint64_t continued_to; // up to this entry; or FEED_NOT_TOLD
+    uint64_t continued_to; // up to this entry; or FEED_ORIGIN_UNKNOWN
     bool own;
     bool dirty;             // its record must be staged
     bool retired;           // used only by feeds_retire()
@@ -74,11 +74,11 @@ struct feed {
 };
 
 /// With `continues` 0: this node does not know what the feed continues.
-#define FEED_NOT_TOLD UINT64_MAX
+#define FEED_ORIGIN_UNKNOWN UINT64_MAX
 
-static inline bool feed_is_told(const struct feed *feed)
+static inline bool feed_origin_is_known(const struct feed *feed)
 {
-    return feed->continues != 0 || feed->continued_to != FEED_NOT_TOLD;
+    return feed->continues != 0 || feed->continued_to != FEED_ORIGIN_UNKNOWN;
 }
 
 // ------------------------------------------------------------------------------------------ batches

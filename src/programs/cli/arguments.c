@@ -66,7 +66,7 @@ static void list_fill(struct option_list *list, const struct command *command)
 
 // ----------------------------------------------------------------------------------------- parsing
 
-static int say_unknown(const struct option_list *list, const char *given)
+static int print_unknown(const struct option_list *list, const char *given)
 {
     const char *names[ARGUMENTS_OPTIONS_MAX];
     char name[NAME_BYTES];
@@ -173,14 +173,14 @@ static int parse_options(struct arguments *arguments, const struct option_list *
         if (found == '?' && optopt > 0 && optopt < 256)
             return print_error(EXIT_USAGE, "unknown option -%c", optopt);
         if (found == '?')
-            return say_unknown(list, argv[optind - 1]);
+            return print_unknown(list, argv[optind - 1]);
         size_t index = index_of(list, found);
         const struct command_option *option = &list->options[index];
         // When the value is a word of its own, the option is the word before it.
         const char *word =
             option->value && optarg == argv[optind - 1] ? argv[optind - 2] : argv[optind - 1];
         if (found >= 256 && abbreviated(word, option->name))
-            return say_unknown(list, word);
+            return print_unknown(list, word);
         int code = take_option(arguments, arguments->command, list, index, optarg);
         if (code != EXIT_FINE)
             return code;

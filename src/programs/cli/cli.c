@@ -39,7 +39,7 @@ static bool is_group(const char *word)
 }
 
 /// Lists the commands of a group: on stdout when the user asked for it, otherwise as an error.
-static int say_group(const char *word, bool requested)
+static int print_group(const char *word, bool requested)
 {
     size_t size = strlen(word);
     FILE *stream = requested ? stdout : stderr;
@@ -57,14 +57,14 @@ static bool is_help(const char *word)
     return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0 || strcmp(word, "help") == 0;
 }
 
-static int say_no_command(int argc, char **argv, bool wants_help)
+static int print_no_command(int argc, char **argv, bool wants_help)
 {
     const char *names[NAMES_MAX];
     char given[80];
     size_t count = 0;
     bool group = is_group(argv[1]);
     if (group && (argc < 3 || is_help(argv[2])))
-        return say_group(argv[1], wants_help || argc > 2);
+        return print_group(argv[1], wants_help || argc > 2);
     snprintf(given, sizeof(given), group ? "%s %.40s" : "%.40s", argv[1], group ? argv[2] : "");
     while (commands[count] && count < NAMES_MAX) {
         names[count] = commands[count]->name;
@@ -122,5 +122,5 @@ int cli_run(int argc, char **argv)
             return exec_bench(command, argv);
         return command_run(command, argc - words, argv + words);
     }
-    return say_no_command(argc, argv, wants_help);
+    return print_no_command(argc, argv, wants_help);
 }

@@ -30,7 +30,7 @@ static void print_problem(void *context, const char *text)
 }
 
 /// Reports operations that were cut because an author's id was used twice. This is not damage.
-static void tell_cuts(struct checking *checking, struct span name)
+static void print_cuts(struct checking *checking, struct span name)
 {
     struct weft_buffer cuts;
     weft_buffer_init(&cuts, NULL);
@@ -62,7 +62,7 @@ static void check_document(void *context, const struct source_document *document
             wrong = "its operations do not give the digest that is recorded";
     }
     weft_doc_destroy(doc);
-    tell_cuts(checking, name);
+    print_cuts(checking, name);
     if (!wrong)
         return;
     checking->damaged++;
@@ -134,7 +134,7 @@ const struct command check_command = {
 /// The result of a backup. A thread of the store sets it.
 struct backup_end {
     pthread_mutex_t mutex;
-    pthread_cond_t told;
+    pthread_cond_t changed;
     bool done;
     enum weft_status status;
     char text[STORE_LMDB_ERROR_BYTES];
@@ -147,7 +147,7 @@ static void backup_done(void *context, enum weft_status status, const char *text
     end->done = true;
     end->status = status;
     snprintf(end->text, sizeof(end->text), "%s", text);
-    pthread_cond_signal(&end->told);
+    pthread_cond_signal(&end->changed);
     pthread_mutex_unlock(&end->mutex);
 }
 
@@ -163,7 +163,7 @@ static int backup_directory(const char *from, const char *to)
         if (status == WEFT_OK) {
             pthread_mutex_lock(&end.mutex);
             while (!end.done)
-                pthread_cond_wait(&end.told, &end.mutex);
+                pthread_cond_wait(&end.changed, &end.mutex);
             pthread_mutex_unlock(&end.mutex);
             status = end.status;
             snprintf(error, sizeof(error), "%s", end.text);

@@ -167,7 +167,7 @@ static int compare_texts(struct verification *verification, const char *name, co
 
 // --------------------------------------------------------------------------------------- documents
 
-static int verify_document(struct verification *verification, const char *name, bool say_equal)
+static int verify_document(struct verification *verification, const char *name, bool print_equal)
 {
     char digests[NODES_MAX][HEX_DIGEST_BYTES];
     char difference[900] = "";
@@ -190,7 +190,7 @@ static int verify_document(struct verification *verification, const char *name, 
     }
     bool equal = difference[0] == '\0';
     verification->different = verification->different || !equal;
-    if (code == EXIT_FINE && (!equal || say_equal))
+    if (code == EXIT_FINE && (!equal || print_equal))
         output_row(&verification->output,
                    json_pack("{s:s, s:b, s:s, s:s}", "document", name, "equal", (int)equal,
                              "digest", digests[0], "difference", difference));
@@ -198,22 +198,22 @@ static int verify_document(struct verification *verification, const char *name, 
 }
 
 /// The lists of all nodes: names and digests, each a string, one after another.
-struct said {
+struct listing {
     struct weft_buffer strings;
     size_t count;
     enum weft_status status;
 };
 
-static void note_said(void *context, const struct source_document *document)
+static void note_entry(void *context, const struct source_document *document)
 {
-    struct said *said = context;
-    said->count++;
-    if (said->status == WEFT_OK)
-        said->status =
-            weft_buffer_append(&said->strings, document->name, strlen(document->name) + 1);
-    if (said->status == WEFT_OK)
-        said->status =
-            weft_buffer_append(&said->strings, document->digest, strlen(document->digest) + 1);
+    struct listing *listing = context;
+    listing->count++;
+    if (listing->status == WEFT_OK)
+        listing->status =
+            weft_buffer_append(&listing->strings, document->name, strlen(document->name) + 1);
+    if (listing->status == WEFT_OK)
+        listing->status =
+            weft_buffer_append(&listing->strings, document->digest, strlen(document->digest) + 1);
 }
 
 static int compare_names(const void *a, const void *b)
@@ -223,7 +223,7 @@ static int compare_names(const void *a, const void *b)
 
 /// Verifies a document for which the nodes listed `count` digests. Sends no more requests when they
 /// are equal.
-static int verify_said(struct verification *verification, const char *const *names, size_t count)
+static int verify_listed(struct verification *verification, const char *const *names, size_t count)
 {
     const char *digest = strchr(names[0], '\0') + 1;
     bool equal = count == verification->count && *digest != '\0';
@@ -232,26 +232,26 @@ static int verify_said(struct verification *verification, const char *const *nam
     return equal ? EXIT_FINE : verify_document(verification, names[0], false);
 }
 
-static int verify_sorted(struct verification *verification, const struct said *said)
+static int verify_sorted(struct verification *verification, const struct listing *listing)
 {
     size_t documents = 0;
-    const char **names = calloc(said->count + 1, sizeof(*names));
-    if (!names || said->status != WEFT_OK) {
+    const char **names = calloc(listing->count + 1, sizeof(*names));
+    if (!names || listing->status != WEFT_OK) {
         free(names);
         return print_error(EXIT_REFUSED, "out of memory");
     }
-    const char *at = (const char *)said->strings.data;
-    for (size_t i = 0; i < said->count; i++) {
+    const char *at = (const char *)listing->strings.data;
+    for (size_t i = 0; i < listing->count; i++) {
         names[i] = at;
         at = strchr(strchr(at, '\0') + 1, '\0') + 1;
     }
-    qsort(names, said->count, sizeof(*names), compare_names);
+    qsort(names, listing->count, sizeof(*names), compare_names);
     int code = EXIT_FINE;
-    for (size_t from = 0, to; code == EXIT_FINE && from < said->count; from = to) {
-        for (to = from + 1; to < said->count && strcmp(names[to], names[from]) == 0;)
+    for (size_t from = 0, to; code == EXIT_FINE && from < listing->count; from = to) {
+        for (to = from + 1; to < listing->count && strcmp(names[to], names[from]) == 0;)
             to++;
         documents++;
-        code = verify_said(verification, names + from, to - from);
+        code = verify_listed(verification, names + from, to - from);
     }
     free(names);
     if (code == EXIT_FINE && !verification->different)
@@ -262,19 +262,19 @@ static int verify_sorted(struct verification *verification, const struct said *s
 
 static int verify_all(struct verification *verification)
 {
-    struct said said = {.status = WEFT_OK};
+    struct listing listing = {.status = WEFT_OK};
     int code = EXIT_FINE;
-    weft_buffer_init(&said.strings, NULL);
+    weft_buffer_init(&listing.strings, NULL);
     for (size_t i = 0; code == EXIT_FINE && i < verification->count; i++)
-        code = source_list(&verification->nodes[i], "", note_said, &said);
+        code = source_list(&verification->nodes[i], "", note_entry, &listing);
     // A list is also empty for someone who may read nothing. Asking for a document tells them so.
-    for (size_t i = 0; code == EXIT_FINE && said.count == 0 && i < verification->count; i++) {
+    for (size_t i = 0; code == EXIT_FINE && listing.count == 0 && i < verification->count; i++) {
         char digest[HEX_DIGEST_BYTES];
         code = fetch_digest(&verification->nodes[i], "*", digest);
     }
     if (code == EXIT_FINE)
-        code = verify_sorted(verification, &said);
-    weft_buffer_finish(&said.strings);
+        code = verify_sorted(verification, &listing);
+    weft_buffer_finish(&listing.strings);
     return code;
 }
 

@@ -98,7 +98,7 @@ static int find_queried(struct weft_id *id_out, const struct query *query, const
 
 // --------------------------------------------------------------------------------------- sentences
 
-static void say_name(const struct query *query, uint64_t agent)
+static void print_name(const struct query *query, uint64_t agent)
 {
     const char *name = people_name(&query->people, agent);
     if (name)
@@ -114,35 +114,35 @@ static const char *time_of(char text_out[TIME_BYTES], const struct query *query,
     return text_out;
 }
 
-static void say_time(const struct query *query, struct weft_id id)
+static void print_time(const struct query *query, struct weft_id id)
 {
     char text[TIME_BYTES];
     if (times_of(&query->times, id.agent, id.seq) > 0)
         printf(" at %s", time_of(text, query, id));
 }
 
-static void say_id(struct weft_id id)
+static void print_id(struct weft_id id)
 {
     char text[ID_BYTES];
     id_format(text, id);
     fputs(text, stdout);
 }
 
-static void say_character(const struct why_element *element)
+static void print_character(const struct why_element *element)
 {
     if (element->text.size > 0)
         print_excerpt(element->text.data, element->text.size, 1);
     else
         fputs("a character whose text was collected", stdout);
     fputs(" (", stdout);
-    say_id(element->id);
+    print_id(element->id);
     putchar(')');
 }
 
-static void say_what(const struct query *query, const struct why *why)
+static void print_what(const struct query *query, const struct why *why)
 {
     const struct why_element *element = &why->element;
-    say_character(element);
+    print_character(element);
     if (why->visible)
         printf(" is character %" PRIu64 " of \"", why->index);
     else
@@ -151,13 +151,13 @@ static void say_what(const struct query *query, const struct why *why)
     printf("\".\n\n");
 }
 
-static void say_insert(const struct query *query, const struct why *why)
+static void print_insert(const struct query *query, const struct why *why)
 {
     const struct why_element *element = &why->element;
     const struct history_run *run = element->run;
     printf("Inserted by ");
-    say_name(query, run->agent);
-    say_time(query, element->id);
+    print_name(query, run->agent);
+    print_time(query, element->id);
     printf(" with Lamport time %" PRIu64, element->lamport);
     if (run->length > 1) {
         printf(", as number %" PRIu64 " of %" PRIu64 " characters of one insert, ",
@@ -170,13 +170,13 @@ static void say_insert(const struct query *query, const struct why *why)
         return;
     }
     printf("It was put %s ", why->left ? "before (to the left of)" : "after (to the right of)");
-    say_character(&why->parent);
+    print_character(&why->parent);
     printf(", by ");
-    say_name(query, why->parent.id.agent);
+    print_name(query, why->parent.id.agent);
     printf("%s.\n", element->offset > 0 ? ", the character typed just before it" : "");
 }
 
-static void say_key(const struct why_element *element)
+static void print_key(const struct why_element *element)
 {
     if (element->outer)
         printf("(%016" PRIx64 ")", element->id.agent);
@@ -184,7 +184,7 @@ static void say_key(const struct why_element *element)
         printf("(%" PRIu64 ", %016" PRIx64 ")", element->lamport, element->id.agent);
 }
 
-static void say_siblings(const struct query *query, const struct why *why)
+static void print_siblings(const struct query *query, const struct why *why)
 {
     const struct why_element *siblings = (const void *)why->siblings.data;
     size_t count = why->siblings.size / sizeof(*siblings);
@@ -196,25 +196,25 @@ static void say_siblings(const struct query *query, const struct why *why)
            "one\nparent the one with the %s %s stands first; its own is ",
            why->left ? "left of" : "right of", why->left ? "smaller" : "greater",
            why->element.outer ? "(agent)" : "(Lamport time, agent)");
-    say_key(&why->element);
+    print_key(&why->element);
     printf(":\n");
     for (size_t i = 0; i < count; i++) {
         bool greater = why_greater(&siblings[i], &why->element);
         printf("  ");
-        say_character(&siblings[i]);
+        print_character(&siblings[i]);
         printf(" by ");
-        say_name(query, siblings[i].id.agent);
+        print_name(query, siblings[i].id.agent);
         printf(" stands %s it: ", greater == why->left ? "behind" : "before");
         if (siblings[i].outer != why->element.outer) {
             printf("text keeps its line when someone else begins a new one.\n");
             continue;
         }
-        say_key(&siblings[i]);
+        print_key(&siblings[i]);
         printf(" is %s.\n", greater ? "greater" : "smaller");
     }
 }
 
-static void say_deletes(const struct query *query, const struct why *why)
+static void print_deletes(const struct query *query, const struct why *why)
 {
     const struct why_atom *deletes = (const void *)why->deletes.data;
     const struct why_atom *undeletes = (const void *)why->undeletes.data;
@@ -224,20 +224,20 @@ static void say_deletes(const struct query *query, const struct why *why)
         printf("Nobody deleted it.\n");
     for (size_t i = 0; i < count; i++) {
         printf("Deleted by ");
-        say_name(query, deletes[i].id.agent);
-        say_time(query, deletes[i].id);
+        print_name(query, deletes[i].id.agent);
+        print_time(query, deletes[i].id);
         printf(" (");
-        say_id(deletes[i].id);
+        print_id(deletes[i].id);
         printf(", Lamport time %" PRIu64 ")", deletes[i].lamport);
         for (size_t j = 0; j < cancels; j++) {
             if (undeletes[j].target.agent != deletes[i].id.agent ||
                 undeletes[j].target.seq != deletes[i].id.seq)
                 continue;
             printf("; cancelled by ");
-            say_name(query, undeletes[j].id.agent);
-            say_time(query, undeletes[j].id);
+            print_name(query, undeletes[j].id.agent);
+            print_time(query, undeletes[j].id);
             printf(" (");
-            say_id(undeletes[j].id);
+            print_id(undeletes[j].id);
             putchar(')');
         }
         printf(".\n");
@@ -247,23 +247,23 @@ static void say_deletes(const struct query *query, const struct why *why)
                                     : "A delete that nobody cancelled is enough: it is not there.");
 }
 
-static void say_beside(const char *where, bool there, const struct why_element *beside)
+static void print_beside(const char *where, bool there, const struct why_element *beside)
 {
     printf("%s it stands ", where);
     if (there)
-        say_character(beside);
+        print_character(beside);
     else
         fputs("nothing", stdout);
 }
 
-static void say(const struct query *query, const struct why *why)
+static void print_line(const struct query *query, const struct why *why)
 {
-    say_what(query, why);
-    say_insert(query, why);
-    say_siblings(query, why);
-    say_deletes(query, why);
-    say_beside("\nBefore", why->has_before, &why->before);
-    say_beside("; behind", why->has_after, &why->after);
+    print_what(query, why);
+    print_insert(query, why);
+    print_siblings(query, why);
+    print_deletes(query, why);
+    print_beside("\nBefore", why->has_before, &why->before);
+    print_beside("; behind", why->has_after, &why->after);
     printf(" (deleted characters count here).\n");
 }
 
@@ -376,7 +376,7 @@ static int explain(const struct query *query, const char *word)
     if (status != WEFT_OK)
         code = print_status_error(status);
     else if (query->arguments->format == FORMAT_TABLE)
-        say(query, &why);
+        print_line(query, &why);
     else
         code = output_object(query->arguments, why_object(query, &why));
     why_finish(&why);

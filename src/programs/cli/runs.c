@@ -14,7 +14,7 @@ const char *const run_columns[] = {"lamport", "id", "kind", "length", "target", 
 
 /// Returns what an operation other than an edit says: the name in a label or of an author,
 /// otherwise nothing.
-static struct span said_of(uint8_t kind, struct span payload)
+static struct span note_text(uint8_t kind, struct span payload)
 {
     uint64_t number;
     uint64_t size;
@@ -46,10 +46,10 @@ json_t *run_json(const struct history *history, const struct history_run *run)
     } else if (row && run->kind == WEFT_RUN_DELETE) {
         json_object_set_new(row, "backward", json_boolean(run->backward));
     } else if (row && run->kind > WEFT_RUN_UNDELETE) {
-        struct span said = said_of(
+        struct span note = note_text(
             run->kind, (struct span){history->text.data + run->text_offset, run->text_size});
         json_object_del(row, "target");
-        json_object_set_new(row, "name", said.size > 0 ? output_text(said) : json_null());
+        json_object_set_new(row, "name", note.size > 0 ? output_text(note) : json_null());
     }
     return row;
 }
@@ -71,9 +71,9 @@ json_t *run_cells(const struct history *history, const struct history_run *run)
     id_format(id, (struct weft_id){run->agent, run->seq});
     if (run->kind <= WEFT_RUN_UNDELETE)
         format_target(target, run->left, run->backward, run->target);
-    struct span said = run->kind == WEFT_RUN_INSERT ? text : said_of(run->kind, text);
-    json_t *shown = run->kind == WEFT_RUN_INSERT || said.size > 0
-                        ? output_excerpt(said, EXCERPT_WIDTH)
+    struct span note = run->kind == WEFT_RUN_INSERT ? text : note_text(run->kind, text);
+    json_t *shown = run->kind == WEFT_RUN_INSERT || note.size > 0
+                        ? output_excerpt(note, EXCERPT_WIDTH)
                         : json_string("");
     return json_pack("{s:I, s:s, s:s, s:I, s:s, s:o}", "lamport", (json_int_t)run->lamport, "id",
                      id, "kind", history_kind(run->kind), "length", (json_int_t)run->length,

@@ -142,7 +142,7 @@ static bool check_names(void *context, const struct weft_run *run)
     return !candidate->half;
 }
 
-static int say_half(const struct candidate *candidate)
+static int print_half(const struct candidate *candidate)
 {
     char have[ID_BYTES];
     char missing[ID_BYTES];
@@ -184,7 +184,7 @@ static int check_version(const struct weft_doc *doc, const char *name, struct sp
     if (code == EXIT_FINE)
         weft_doc_visit_runs(doc, check_names, &candidate);
     if (candidate.half)
-        code = say_half(&candidate);
+        code = print_half(&candidate);
     free(candidate.entries);
     return code;
 }
@@ -192,15 +192,15 @@ static int check_version(const struct weft_doc *doc, const char *name, struct sp
 static int check_epoch(const struct weft_doc *doc, const char *name, const struct weft_epoch *epoch)
 {
     struct weft_epoch now = weft_doc_epoch(doc);
-    char said[HEX_EPOCH_BYTES];
+    char given[HEX_EPOCH_BYTES];
     char is[HEX_EPOCH_BYTES];
     int order = weft_epoch_compare(epoch, &now);
     if (order == 0)
         return EXIT_FINE;
-    epoch_hex(said, epoch);
+    epoch_hex(given, epoch);
     epoch_hex(is, &now);
     return print_error(EXIT_REFUSED,
-                       "that version is of epoch %s%s, document \"%s\" is in epoch %s: %s", said,
+                       "that version is of epoch %s%s, document \"%s\" is in epoch %s: %s", given,
                        epoch->counter == 0 ? " (the first; no @EPOCH was named)" : "", name, is,
                        order < 0 ? "it was deleted or rebuilt since" : "this replica is behind");
 }

@@ -162,7 +162,7 @@ static void upper(char *text)
         *text = (char)toupper((unsigned char)*text);
 }
 
-static void say_unknown_variable(char *error, const char *name)
+static void print_unknown_variable(char *error, const char *name)
 {
     char small[80];
     snprintf(small, sizeof(small), "%s", name);
@@ -194,7 +194,7 @@ bool config_read_environment(struct config *config, char *const *environment, ch
         if (!option && known_to_others(name, size))
             continue;
         if (!option) {
-            say_unknown_variable(error, text);
+            print_unknown_variable(error, text);
             return false;
         }
         char where[WHERE_BYTES];

@@ -327,7 +327,7 @@ static int open_all(struct serve *serve)
 
 /// Prints a command that starts another node. If no other machine can reach this one, the command
 /// is for this machine, with separate ports and a separate directory.
-static void tell_next(const struct serve *serve)
+static void print_next_steps(const struct serve *serve)
 {
     const char *dialed = peers_gossip_address(serve->peers);
     struct address next;
@@ -372,7 +372,7 @@ static void announce(struct serve *serve)
     }
     serve_invite(serve);
     printf("  metrics and health  http://%s/metrics\n", admin);
-    tell_next(serve);
+    print_next_steps(serve);
     fflush(stdout);
     serve->announced = true;
 }

@@ -24,7 +24,7 @@ struct view {
 
 static struct view views[RIGS_MAX][RIG_SLOTS];
 
-static void hear_of(struct view *view, const struct wire_person *person)
+static void update_from_peer(struct view *view, const struct wire_person *person)
 {
     uint32_t i = 0;
     while (i < view->count && view->people[i].who != person->who)
@@ -60,7 +60,7 @@ static const struct view *look(struct rig *rig, uint32_t slot)
             view->messages++;
             view->count = message->all ? 0 : view->count;
             for (uint32_t i = 0; i < message->people_count; i++)
-                hear_of(view, &message->people[i]);
+                update_from_peer(view, &message->people[i]);
         }
     }
     return view;
