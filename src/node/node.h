@@ -24,6 +24,7 @@
 #include "base/bytes.h"
 #include "node/ports.h"
 
+struct endpoint;
 struct node;
 struct principal;
 
@@ -112,67 +113,37 @@ enum node_event_kind {
     NODE_TICK,             // about every 100 ms; late_ms
 };
 
-enum node_verb {
-    NODE_ASK_LIST,    // documents; `after`, `prefix`, `limit`, `latest`; `label`: text to find
-    NODE_ASK_TEXT,    // text/plain; the first `limit` characters, 0: all
-    NODE_ASK_PAST,    // the text as it was at `after`: a version, a time or a label
-    NODE_ASK_DELTA,   // the whole history as one delta, application/octet-stream
-    NODE_ASK_DIGEST,  // epoch, version, digest, length as JSON
-    NODE_ASK_PUT,     // change the text to the body, by editing only what differs
-    NODE_ASK_PATCH,   // as PUT for text/plain; with json: [[pos, del, "ins"], ...] in scalars
-    NODE_ASK_CREATE,  // PUT with If-None-Match: *
-    NODE_ASK_DELETE,  // start the next epoch
-    NODE_ASK_ERASE,   // start the next epoch; all nodes erase text, history and recovery copies
-    NODE_ASK_RENEW,   // start the next epoch with the same text, but without its history
-    NODE_ASK_RESTORE, // change the text back to that of the version in the body
-    NODE_ASK_LABELS,  // the document's labels as JSON
-    NODE_ASK_TIMES,   // when its operations arrived, as JSON
-    NODE_ASK_LABEL,   // name the version in the body, or the current one: `label`
-    NODE_ASK_UNLABEL,
-    NODE_ASK_WATCH,   // event stream of a document's changes
-    NODE_ASK_CHANGES, // event stream of the documents that changed since `after`; `prefix`
-    NODE_ASK_RECOVERY_LIST,
-    NODE_ASK_RECOVERY_TEXT,    // one recovery copy; `document`, `after` = epoch in hex
-    NODE_ASK_RECOVERY_RESTORE, // restore a recovery copy and the body's edits that belong to it
-    NODE_ASK_RECOVERY_REMOVE,  // delete a recovery copy in steps: repeat until it is not found
-    NODE_ASK_MEMBERS,
-    NODE_ASK_STATUS, // the members, with statistics of this node
-    NODE_ASK_LEAVE,  // tell the other members, then drain
-    NODE_ASK_FORGET, // `document` = node name
-    NODE_ASK_BACKUP, // may the requester copy all data? `document` = destination
-    NODE_ASK_ACCESS, // the entries of the access list, as JSON
-    NODE_ASK_GRANT,  // give `grantee` the right `right` for all documents that match `prefix`
-    NODE_ASK_REVOKE, // revoke all rights of `grantee`; without one, all links to documents that
-                     // match `prefix`
-    NODE_ASK_COUNT
-};
-
-/// A request. Spans are borrowed for the step.
+/// An HTTP request, parsed as its row in node/endpoints.def describes. Spans are borrowed for the
+/// step.
 struct request_params {
-    enum node_verb verb;
-    struct span document;
-    struct span body;
-    struct span prefix;
-    struct span after;
-    struct span label;
-    struct span credential; // a token, a link's key or a pass; empty: none
-    struct span grantee;    // GRANT, REVOKE: a subject, an email address, group:NAME or anyone
-    enum right right;       // GRANT: RIGHT_NONE removes the grant
+    const struct endpoint *endpoint;
     struct principal *who;  // set by the node
-    struct span author;     // display name of the person who edits, or empty
-    struct span if_match;   // the digest in hex that the text must still have, or empty
-    struct span has; // TEXT, DELTA: digest in hex that the requester has; 304 if it is current
-    // PUT, PATCH: the agent that makes the operations; 0: one of the node. WATCH: the agent whose
-    // next seq each event includes.
+    struct span credential; // a token, a link's key or a pass; empty: none
+    struct span body;
+
+    // A request that has to wait copies all spans from `document` to `has`.
+    struct span document;
+    struct span prefix;   // of names, or a pattern
+    struct span after;    // where a list or stream continues; a version; a recovery copy's epoch
+    struct span label;    // of a version, or the text that a list searches for
+    struct span grantee;  // a subject, an email address, group:NAME or anyone
+    struct span target;   // of an operation: a node's name, or a directory
+    struct span author;   // display name of the person who edits, or empty
+    struct span if_match; // the digest in hex that the text must still have, or empty
+    struct span has;      // the digest in hex that the requester has; 304 if it is current
+
+    enum right right; // to grant; RIGHT_NONE removes the grant
+    // For an edit, the agent that makes the operations; 0: one of the node's. For a stream, the
+    // agent whose next seq each event includes.
     uint64_t agent;
     uint64_t seq; // with an agent: seq of the first operation; a document that has it has the edit
-    uint32_t limit;
-    uint32_t wait_level; // 1 durable (default), n >= 2: answer after replicated:n
+    uint32_t limit;      // rows of a list, or characters of a text; 0: the default
+    uint32_t wait_level; // 1 durable (default), n >= 2: respond after replicated:n
     uint32_t wait_ms;    // reads: how long to wait for a commit before refusing; 0: no limit
-    bool latest;         // LIST: the latest change first
-    bool head;           // TEXT: only the size of the body is needed
+    bool latest;         // a list starts with the latest change
+    bool head;           // only the size of the body is needed
     bool trusted;        // from the control socket: may do everything
-    bool json; // PATCH: the body is a msgpack array that io made from JSON; see codec/wire.h
+    bool json;           // the body is a msgpack array that io made from JSON; see codec/wire.h
 };
 
 struct node_event {

@@ -8,6 +8,7 @@
 #include "codec/wire.h"
 #include "node/node.h"
 
+#include "node/endpoints.h"
 #include "sim_client.h"
 #include "sim_disk.h"
 #include "sim_entropy.h"
@@ -129,10 +130,13 @@ static void probe_close(struct probe *probe)
 
 /// Asks for a document's state or its whole history.
 /// @return whether it answered.
-static bool probe_request(struct probe *probe, enum node_verb verb, uint32_t document)
+static bool probe_request(struct probe *probe, const struct endpoint *endpoint, uint32_t document)
 {
-    struct request_params params = {.verb = verb, .document = cluster_document_name(document)};
-    struct node_event event = {.kind = NODE_REQUEST, .request = {verb}, .params = &params};
+    struct request_params params = {.endpoint = endpoint,
+                                    .document = cluster_document_name(document)};
+    struct node_event event = {.kind = NODE_REQUEST,
+                               .request = {(uintptr_t)(endpoint == &endpoint_get_digest) + 1},
+                               .params = &params};
     probe->answered = false;
     probe->text.size = 0;
     node_step(probe->node, &event);
@@ -195,10 +199,10 @@ static void look(struct sim_node *node, const struct sim_room *room, uint32_t nu
     uint64_t end = covered_end(room, number);
     struct world *world = &node->cluster->world;
     if (end > 0 && probe_open(&probe, node)) {
-        if (!probe_request(&probe, NODE_ASK_DIGEST, room->document))
+        if (!probe_request(&probe, &endpoint_get_digest, room->document))
             world_fail(world, "a new process on n%u's disk does not answer", node->slot);
         else if (!has_moved_on(&probe, room) &&
-                 probe_request(&probe, NODE_ASK_DELTA, room->document))
+                 probe_request(&probe, &endpoint_get_delta, room->document))
             compare(node, room, &probe, end);
         probe_close(&probe);
     }

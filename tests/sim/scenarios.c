@@ -420,10 +420,11 @@ static uint16_t submit(struct cluster *cluster, uint32_t slot, const struct requ
 }
 
 /// Whether somebody may do something with a document there.
-static bool may(struct cluster *cluster, uint32_t slot, const char *who, enum node_verb verb)
+static bool may(struct cluster *cluster, uint32_t slot, const char *who,
+                const struct endpoint *endpoint)
 {
     uint16_t status = submit(cluster, slot,
-                             &(struct request_params){.verb = verb,
+                             &(struct request_params){.endpoint = endpoint,
                                                       .document = span_of_text("side"),
                                                       .body = span_of_text("by whoever may"),
                                                       .credential = span_of_text(who)});
@@ -432,8 +433,8 @@ static bool may(struct cluster *cluster, uint32_t slot, const char *who, enum no
 
 static void expect_right(struct cluster *cluster, uint32_t slot, const char *who, bool allowed)
 {
-    if (may(cluster, slot, who, NODE_ASK_PUT) != allowed ||
-        may(cluster, slot, who, NODE_ASK_TEXT) != allowed)
+    if (may(cluster, slot, who, &endpoint_put_text) != allowed ||
+        may(cluster, slot, who, &endpoint_get_text) != allowed)
         world_fail(&cluster->world, "%smay do %s at n%u", who,
                    allowed ? "nothing" : "more than that", slot);
 }
@@ -453,10 +454,10 @@ static void rights_change(struct cluster *cluster)
 {
     static char people[24][8]; // a subject and a space: a credential that grants nothing
     const struct request_params grant = {
-        .verb = NODE_ASK_GRANT, .right = RIGHT_WRITE, .prefix = span_of_text("si*")};
-    const struct request_params grant_nothing = {.verb = NODE_ASK_GRANT,
+        .endpoint = &endpoint_grant, .right = RIGHT_WRITE, .prefix = span_of_text("si*")};
+    const struct request_params grant_nothing = {.endpoint = &endpoint_grant,
                                                  .prefix = span_of_text("si*")};
-    const struct request_params revoke = {.verb = NODE_ASK_REVOKE};
+    const struct request_params revoke = {.endpoint = &endpoint_revoke};
     struct world *world = &cluster->world;
     cluster->network.weather.loss_per_mille = 500;
     start_nodes(cluster);
@@ -486,7 +487,7 @@ static void rights_change(struct cluster *cluster)
         if (crash)
             sim_node_start(cluster->nodes[away]);
         for (uint32_t i = 0; i < 100 && crash; i++) { // from its first moment on
-            if (may(cluster, away, who, NODE_ASK_TEXT))
+            if (may(cluster, away, who, &endpoint_get_text))
                 world_fail(world, "n%u serves before it asked who lost which rights", away);
             run(cluster, SECOND_US / 20);
         }
@@ -508,7 +509,7 @@ static void request_large(struct cluster *cluster, uint32_t slot,
     large.document = span_of_text("large");
     uint16_t status = submit(cluster, slot, &large);
     if (status < 200 || status > 299)
-        world_fail(&cluster->world, "n%u answers %u to verb %u", slot, status, question->verb);
+        world_fail(&cluster->world, "n%u answers %u to %s", slot, status, question->endpoint->name);
     run(cluster, 2 * SECOND_US);
 }
 
@@ -516,12 +517,13 @@ static void request_large(struct cluster *cluster, uint32_t slot,
 /// too long is checked at the end of each (work.h).
 static void large_document(struct cluster *cluster)
 {
-    static const enum node_verb verbs[] = {NODE_ASK_TEXT,  NODE_ASK_DIGEST, NODE_ASK_DELTA,
-                                           NODE_ASK_TIMES, NODE_ASK_LABEL,  NODE_ASK_LABELS,
-                                           NODE_ASK_PAST,  NODE_ASK_WATCH};
+    static const struct endpoint *const verbs[] = {
+        &endpoint_get_text,      &endpoint_get_digest,    &endpoint_get_delta,
+        &endpoint_get_times,     &endpoint_set_label,     &endpoint_list_labels,
+        &endpoint_get_past_text, &endpoint_watch_document};
     static uint8_t text[LARGE_BYTES];
     struct world *world = &cluster->world;
-    const struct request_params put = {.verb = NODE_ASK_PUT, .body = {text, sizeof text}};
+    const struct request_params put = {.endpoint = &endpoint_put_text, .body = {text, sizeof text}};
     start_nodes(cluster);
     start_client(cluster, 0, 0);
     type(cluster, 0, 5);
@@ -544,11 +546,11 @@ static void large_document(struct cluster *cluster)
     run(cluster, 10 * SECOND_US);
     for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++)
         request_large(cluster, 1 + i % 2,
-                      &(struct request_params){.verb = verbs[i],
+                      &(struct request_params){.endpoint = verbs[i],
                                                .label = span_of_text("first"),
                                                .after = span_of_text("first")});
-    request_large(cluster, 1, &(struct request_params){.verb = NODE_ASK_RENEW});
-    request_large(cluster, 2, &(struct request_params){.verb = NODE_ASK_DELETE});
+    request_large(cluster, 1, &(struct request_params){.endpoint = &endpoint_renew_document});
+    request_large(cluster, 2, &(struct request_params){.endpoint = &endpoint_delete_document});
 }
 
 static const struct scenario scenarios[] = {

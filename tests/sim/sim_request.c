@@ -87,7 +87,7 @@ static void arrive(void *context, uint64_t boot, uint64_t id, void *owned)
     if (request == NULL)
         return;
     request->arrived = true;
-    if (request->params.verb == NODE_ASK_WATCH)
+    if (request->params.endpoint == &endpoint_watch_document)
         world_after(world, world_between(world, 1000, WATCH_US_MAX), stop_watching, node, boot, id,
                     NULL);
     sim_node_step(node, &(struct node_event){

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "node/endpoints.h"
 #include "node/node.h"
 
 struct cluster;

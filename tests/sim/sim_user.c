@@ -21,7 +21,7 @@
 /// What one request meant; taken by its answer.
 struct intent {
     struct cluster *cluster;
-    enum node_verb verb;
+    const struct endpoint *endpoint;
     uint32_t document;
     bool blind;
     struct marker_list inserted;
@@ -29,10 +29,11 @@ struct intent {
     struct marker_list body; // of a PUT, all of it
 };
 
-static struct intent *intent_create(struct cluster *cluster, enum node_verb verb, uint32_t document)
+static struct intent *intent_create(struct cluster *cluster, const struct endpoint *endpoint,
+                                    uint32_t document)
 {
     struct intent *intent = world_resize(NULL, sizeof(*intent));
-    *intent = (struct intent){.cluster = cluster, .verb = verb, .document = document};
+    *intent = (struct intent){.cluster = cluster, .endpoint = endpoint, .document = document};
     return intent;
 }
 
@@ -94,10 +95,11 @@ static void loosen_rewritten(struct ledger *ledger, struct span before, struct s
     weft_buffer_finish(&edits);
 }
 
-static bool is_write(enum node_verb verb)
+static bool is_write(const struct endpoint *endpoint)
 {
-    return verb == NODE_ASK_PUT || verb == NODE_ASK_PATCH || verb == NODE_ASK_CREATE ||
-           verb == NODE_ASK_DELETE || verb == NODE_ASK_RENEW || verb == NODE_ASK_RECOVERY_RESTORE;
+    return endpoint == &endpoint_put_text || endpoint == &endpoint_patch_text ||
+           endpoint == &endpoint_create_document || endpoint == &endpoint_delete_document ||
+           endpoint == &endpoint_renew_document || endpoint == &endpoint_restore_copy;
 }
 
 static void note_promise(struct intent *intent, const struct sim_request_result *result)
@@ -111,7 +113,8 @@ static void note_promise(struct intent *intent, const struct sim_request_result 
         for (uint32_t i = 0; i < intent->deleted.count; i++)
             ledger_note_ack(ledger, &ledger->markers[intent->deleted.items[i]].delete, result->slot,
                             level, result->sent_us, NULL);
-        if (intent->verb == NODE_ASK_DELETE || intent->verb == NODE_ASK_RENEW)
+        if (intent->endpoint == &endpoint_delete_document ||
+            intent->endpoint == &endpoint_renew_document)
             ledger_note_ack(ledger, &ledger->endings[intent->document], result->slot, level,
                             result->sent_us, NULL);
     }
@@ -122,16 +125,16 @@ static void note_answer(struct intent *intent, const struct sim_request_result *
     struct world *world = &intent->cluster->world;
     if (intent->blind)
         loosen(intent);
-    if (is_write(intent->verb)) {
+    if (is_write(intent->endpoint)) {
         intent->cluster->writes_under_way--;
-        world_note(world, "n%u answers verb %d on document %u: %u, level %u", result->slot,
-                   intent->verb, intent->document, result->status, result->level);
+        world_note(world, "n%u answers %s on document %u: %u, level %u", result->slot,
+                   intent->endpoint->name, intent->document, result->status, result->level);
     }
-    if (result->status >= 200 && result->status < 300 && is_write(intent->verb))
+    if (result->status >= 200 && result->status < 300 && is_write(intent->endpoint))
         note_promise(intent, result);
     if (result->status == 500 && !intent->cluster->plan.disk_faults)
-        world_fail(world, "n%u answers verb %d on document %u with 500: %.*s", result->slot,
-                   intent->verb, intent->document, (int)result->body.size,
+        world_fail(world, "n%u answers %s on document %u with 500: %.*s", result->slot,
+                   intent->endpoint->name, intent->document, (int)result->body.size,
                    (const char *)result->body.data);
 }
 
@@ -145,10 +148,10 @@ static void answered(void *context, uint64_t tag, const struct sim_request_resul
 
 static void send(struct sim_node *node, struct intent *intent, struct request_params *params)
 {
-    params->verb = intent->verb;
+    params->endpoint = intent->endpoint;
     if (params->document.size == 0)
         params->document = cluster_document_name(intent->document);
-    intent->cluster->writes_under_way += is_write(intent->verb);
+    intent->cluster->writes_under_way += is_write(intent->endpoint);
     sim_request_send(node, params, answered, intent, 0);
 }
 
@@ -198,7 +201,7 @@ static void put_back(void *context, uint64_t slot, const struct sim_request_resu
     struct cluster *cluster = read->cluster;
     struct world *world = &cluster->world;
     struct marker_list text = {0};
-    struct intent *intent = intent_create(cluster, NODE_ASK_PUT, read->document);
+    struct intent *intent = intent_create(cluster, &endpoint_put_text, read->document);
     struct weft_buffer body;
     weft_buffer_init(&body, NULL);
     intent_destroy(read);
@@ -232,8 +235,8 @@ static void put_back(void *context, uint64_t slot, const struct sim_request_resu
 
 static void read_change_write(struct cluster *cluster, struct sim_node *node, uint32_t document)
 {
-    struct intent *intent = intent_create(cluster, NODE_ASK_TEXT, document);
-    struct request_params params = {.verb = NODE_ASK_TEXT,
+    struct intent *intent = intent_create(cluster, &endpoint_get_text, document);
+    struct request_params params = {.endpoint = &endpoint_get_text,
                                     .document = cluster_document_name(document)};
     sim_request_send(node, &params, put_back, intent, node->slot);
 }
@@ -241,7 +244,7 @@ static void read_change_write(struct cluster *cluster, struct sim_node *node, ui
 void sim_user_insert(struct cluster *cluster, struct sim_node *node, uint32_t document,
                      uint64_t position, uint32_t count, uint32_t wait_level)
 {
-    struct intent *intent = intent_create(cluster, NODE_ASK_PATCH, document);
+    struct intent *intent = intent_create(cluster, &endpoint_patch_text, document);
     struct weft_buffer text;
     struct weft_buffer body;
     weft_buffer_init(&text, NULL);
@@ -265,7 +268,7 @@ void sim_user_insert(struct cluster *cluster, struct sim_node *node, uint32_t do
 
 void sim_user_create_document(struct cluster *cluster, struct sim_node *node, uint32_t document)
 {
-    struct intent *intent = intent_create(cluster, NODE_ASK_CREATE, document);
+    struct intent *intent = intent_create(cluster, &endpoint_create_document, document);
     const struct marker_list *shared = &cluster->shared_texts[document];
     struct weft_buffer body;
     weft_buffer_init(&body, NULL);
@@ -278,12 +281,14 @@ void sim_user_create_document(struct cluster *cluster, struct sim_node *node, ui
 
 void sim_user_delete_document(struct cluster *cluster, struct sim_node *node, uint32_t document)
 {
-    send(node, intent_create(cluster, NODE_ASK_DELETE, document), &(struct request_params){0});
+    send(node, intent_create(cluster, &endpoint_delete_document, document),
+         &(struct request_params){0});
 }
 
 void sim_user_renew(struct cluster *cluster, struct sim_node *node, uint32_t document)
 {
-    send(node, intent_create(cluster, NODE_ASK_RENEW, document), &(struct request_params){0});
+    send(node, intent_create(cluster, &endpoint_renew_document, document),
+         &(struct request_params){0});
 }
 
 /// Takes one of the copies that a node lists.
@@ -298,8 +303,7 @@ static void choose_copy(void *context, uint64_t slot, const struct sim_request_r
     bool found = survey_read_epoch(&epoch, rest) || survey_read_epoch(&epoch, result->body);
     if (result->status == 200 && !cluster->quiet && found) {
         epoch_hex(hex, &epoch);
-        send(cluster->nodes[slot],
-             intent_create(cluster, NODE_ASK_RECOVERY_RESTORE, listed->document),
+        send(cluster->nodes[slot], intent_create(cluster, &endpoint_restore_copy, listed->document),
              &(struct request_params){.after = span_of_text(hex)});
     }
     intent_destroy(listed);
@@ -307,9 +311,10 @@ static void choose_copy(void *context, uint64_t slot, const struct sim_request_r
 
 void sim_user_undelete(struct cluster *cluster, struct sim_node *node, uint32_t document)
 {
-    struct intent *intent = intent_create(cluster, NODE_ASK_RECOVERY_LIST, document);
-    struct request_params params = {
-        .verb = NODE_ASK_RECOVERY_LIST, .document = cluster_document_name(document), .limit = 100};
+    struct intent *intent = intent_create(cluster, &endpoint_list_copies, document);
+    struct request_params params = {.endpoint = &endpoint_list_copies,
+                                    .document = cluster_document_name(document),
+                                    .limit = 100};
     sim_request_send(node, &params, choose_copy, intent, node->slot);
 }
 
@@ -317,9 +322,10 @@ void sim_user_undelete(struct cluster *cluster, struct sim_node *node, uint32_t 
 
 static void do_something(struct cluster *cluster, struct sim_node *node)
 {
-    static const enum node_verb reads[] = {NODE_ASK_LIST,   NODE_ASK_TEXT,  NODE_ASK_DELTA,
-                                           NODE_ASK_DIGEST, NODE_ASK_WATCH, NODE_ASK_RECOVERY_LIST,
-                                           NODE_ASK_MEMBERS};
+    static const struct endpoint *const reads[] = {&endpoint_list_documents, &endpoint_get_text,
+                                                   &endpoint_get_delta,      &endpoint_get_digest,
+                                                   &endpoint_watch_document, &endpoint_list_copies,
+                                                   &endpoint_list_members};
     struct world *world = &cluster->world;
     uint32_t document = (uint32_t)world_random(world, cluster->document_count);
     uint64_t draw = world_random(world, 100);
@@ -334,8 +340,10 @@ static void do_something(struct cluster *cluster, struct sim_node *node)
     } else if (draw < 69 && cluster->plan.deletes) {
         sim_user_delete_document(cluster, node, document);
     } else {
-        enum node_verb verb = reads[world_random(world, sizeof(reads) / sizeof(reads[0]))];
-        send(node, intent_create(cluster, verb, document), &(struct request_params){.limit = 100});
+        const struct endpoint *endpoint =
+            reads[world_random(world, sizeof(reads) / sizeof(reads[0]))];
+        send(node, intent_create(cluster, endpoint, document),
+             &(struct request_params){.limit = 100});
     }
 }
 

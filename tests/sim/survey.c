@@ -126,10 +126,10 @@ void survey_take(struct survey *survey)
     struct cluster *cluster = survey->cluster;
     for (uint32_t n = 0; n < cluster->node_count; n++) {
         for (uint32_t d = 0; d < cluster->document_count; d++) {
-            struct request_params params = {.verb = NODE_ASK_TEXT,
+            struct request_params params = {.endpoint = &endpoint_get_text,
                                             .document = cluster_document_name(d)};
             sim_request_send(cluster->nodes[n], &params, take_text, survey, d);
-            params.verb = NODE_ASK_DIGEST;
+            params.endpoint = &endpoint_get_digest;
             sim_request_send(cluster->nodes[n], &params, take_digest, survey, d);
             survey->pending += 2;
         }
@@ -174,7 +174,7 @@ static void take_list(void *context, uint64_t tag, const struct sim_request_resu
         return;
     }
     while ((at = find_string(hex, EPOCH_HEX, "epoch", at, end)) != NULL) {
-        struct request_params params = {.verb = NODE_ASK_RECOVERY_TEXT,
+        struct request_params params = {.endpoint = &endpoint_get_copy,
                                         .document = cluster_document_name((uint32_t)tag),
                                         .after = {(const uint8_t *)hex, EPOCH_HEX}};
         survey->pending++;
@@ -189,7 +189,7 @@ void survey_recover(struct survey *survey)
         survey->recovered[d].count = 0;
     for (uint32_t n = 0; n < cluster->node_count; n++) {
         for (uint32_t d = 0; d < cluster->document_count; d++) {
-            struct request_params params = {.verb = NODE_ASK_RECOVERY_LIST,
+            struct request_params params = {.endpoint = &endpoint_list_copies,
                                             .document = cluster_document_name(d),
                                             .limit = 1000};
             survey->pending++;

@@ -41,10 +41,12 @@ struct http_api {
 
 // --------------------------------------------------------------------------------------- admission
 
-static void refuse_method(struct http_connection *connection, enum http_route_kind kind)
+static void refuse_method(struct http_connection *connection, const struct http_head *head)
 {
-    char fields[96];
-    snprintf(fields, sizeof(fields), "Allow: %s\r\n", http_route_allow(kind));
+    char allow[HTTP_ALLOW_BYTES];
+    char fields[HTTP_ALLOW_BYTES + 16];
+    http_route_allow(allow, head->path);
+    snprintf(fields, sizeof(fields), "Allow: %s\r\n", allow);
     http_problem(connection, 405, WIRE_BAD_REQUEST, "this method is not allowed here", fields);
 }
 
@@ -58,18 +60,19 @@ static bool is_there(const struct http_api *api, const struct http_head *head,
 /// Returns whether a browser asks in advance what a page of another origin may do here.
 static bool is_preflight(const struct http_head *head, enum http_route_kind kind)
 {
-    return head->method == HTTP_OPTIONS && head->fields[HTTP_ORIGIN].data &&
-           kind != HTTP_ROUTE_ASSET && kind != HTTP_ROUTE_NONE;
+    return head->method == HTTP_OPTIONS && head->fields[HTTP_ORIGIN].data && kind == HTTP_ROUTE_API;
 }
 
-static void respond_preflight(struct http_connection *connection, enum http_route_kind kind)
+static void respond_preflight(struct http_connection *connection, const struct http_head *head)
 {
+    char allow[HTTP_ALLOW_BYTES];
     char fields[HTTP_FIELDS_BYTES_MAX];
+    http_route_allow(allow, head->path);
     snprintf(fields, sizeof(fields),
              "Access-Control-Allow-Methods: %s\r\n"
              "Access-Control-Allow-Headers: Authorization, Content-Type, If-Match, If-None-Match, "
              "Last-Event-ID, Prefer, X-Weft-Author, X-Weft-Id\r\nAccess-Control-Max-Age: %u\r\n",
-             http_route_allow(kind), PREFLIGHT_SECONDS);
+             allow, PREFLIGHT_SECONDS);
     http_respond(connection, &(struct http_response){.status = 204, .fields = fields});
 }
 
@@ -94,8 +97,10 @@ static void log_refused(struct http_api *api, struct span origin)
     log_printf(api->config.log, NODE_LOG_NOTICE, "origin_refused", "origin=%s %s", quoted, help);
 }
 
-static void respond_ready(const struct http_api *api, struct http_connection *connection)
+static void handle_get_ready(struct http_api *api, struct http_connection *connection,
+                             const struct request_params *params)
 {
+    (void)params;
     bool ready = api->config.ready(api->config.context);
     http_respond(connection, &(struct http_response){.status = ready ? 200 : 503,
                                                      .fields = "Cache-Control: no-store\r\n"});
@@ -113,18 +118,34 @@ static const char *find_obstacle(const struct http_api *api,
     return head->fields[HTTP_ORIGIN].data ? "web pages may not operate a node" : NULL;
 }
 
+/// Refuses a request that its row does not allow, before the body is read.
+static void admit(struct http_api *api, struct http_connection *connection,
+                  const struct http_head *head, const struct endpoint *endpoint)
+{
+    bool limited = endpoint->body_bytes_max > 0;
+    const char *obstacle =
+        endpoint->flags & ENDPOINT_OPERATION ? find_obstacle(api, connection, head) : NULL;
+    if (obstacle)
+        http_problem(connection, 403, WIRE_BAD_REQUEST, obstacle, NULL);
+    else if (limited && head->content_length > endpoint->body_bytes_max)
+        http_problem(connection, 413, WIRE_TOO_LARGE, "the body is too large for this endpoint",
+                     NULL);
+    else if (limited && head->chunked && (endpoint->flags & ENDPOINT_PUBLIC))
+        http_problem(connection, 413, WIRE_TOO_LARGE, "the body needs a Content-Length", NULL);
+}
+
 /// Handles a complete head: answers everything that does not need the body.
 static void api_began(void *context, struct http_connection *connection,
                       const struct http_head *head)
 {
     struct http_api *api = context;
-    struct http_route route = http_route_find(head->path);
+    struct http_route route = http_route_find(head);
     bool known = http_host_allowed(&api->config.origins, head);
     bool allowed = known && http_origin_allowed(&api->config.origins, head);
     if (allowed && route.kind != HTTP_ROUTE_ASSET)
         http_share(connection);
-    if (route.kind == HTTP_ROUTE_READY && http_is_safe(head->method)) {
-        respond_ready(api, connection); // a load balancer may use any host name
+    if (route.endpoint == &endpoint_get_ready) {
+        handle_get_ready(api, connection, NULL); // a load balancer may use any host name
     } else if (http_is_proxied(&api->config.origins, head)) {
         http_problem(connection, 403, WIRE_FORBIDDEN,
                      "on this node everybody may do everything, so it answers only this machine "
@@ -153,19 +174,15 @@ static void api_began(void *context, struct http_connection *connection,
                          : "no such path",
                      NULL);
     } else if (allowed && is_preflight(head, route.kind)) {
-        respond_preflight(connection, route.kind);
-    } else if (!http_route_has(route.kind, head->method)) {
-        refuse_method(connection, route.kind);
+        respond_preflight(connection, head);
+    } else if (route.kind == HTTP_ROUTE_API ? !route.endpoint : !http_is_safe(head->method)) {
+        refuse_method(connection, head);
     } else if (!http_is_safe(head->method) && !allowed) {
         log_refused(api, head->fields[HTTP_ORIGIN]);
         http_problem(connection, 403, WIRE_BAD_REQUEST,
                      "pages of that website may not edit here; see --allow-origin", NULL);
-    } else if (route.kind == HTTP_ROUTE_PASS &&
-               (head->chunked || head->content_length > HTTP_CREDENTIAL_BYTES_MAX)) {
-        http_problem(connection, 413, WIRE_TOO_LARGE,
-                     "a credential has up to 16 KiB, and needs a Content-Length", NULL);
-    } else if (http_route_operates(route.kind) && find_obstacle(api, connection, head)) {
-        http_problem(connection, 403, WIRE_BAD_REQUEST, find_obstacle(api, connection, head), NULL);
+    } else if (route.endpoint) {
+        admit(api, connection, head, route.endpoint);
     }
 }
 
@@ -218,8 +235,8 @@ static void serve_asset(struct http_api *api, struct http_connection *connection
         serve_page(api, connection, (struct span){0});
         return;
     }
-    reader.params.verb = NODE_ASK_TEXT;
-    reader.params.credential = http_credential(head, HTTP_ROUTE_ASSET);
+    reader.params.endpoint = &endpoint_get_text;
+    reader.params.credential = http_credential(head, &endpoint_get_text);
     reader.params.limit = HTTP_PAGE_CHARACTERS;
     reader.params.wait_ms = HTTP_PAGE_WAIT_MS;
     http_requests_submit_with(&api->requests, connection, &reader.params, respond_page, api);
@@ -244,8 +261,8 @@ static void begin_backup(void *context, struct http_connection *connection,
                                                            : NULL});
         return;
     }
-    snprintf(path, sizeof(path), "%.*s", (int)reader.params.document.size,
-             (const char *)reader.params.document.data);
+    snprintf(path, sizeof(path), "%.*s", (int)reader.params.target.size,
+             (const char *)reader.params.target.data);
     enum weft_status status = api->config.backup(api->config.context, path, error);
     if (status == WEFT_OK) {
         api->backup = connection;
@@ -273,43 +290,83 @@ void http_api_backed_up(struct http_api *api, enum weft_status status, const cha
                                          .body = {(const uint8_t *)done, sizeof(done) - 1}});
 }
 
+static void handle_start_backup(struct http_api *api, struct http_connection *connection,
+                                const struct request_params *params)
+{
+    http_requests_submit_with(&api->requests, connection, params, begin_backup, api);
+}
+
+static void handle_remove_copies(struct http_api *api, struct http_connection *connection,
+                                 const struct request_params *params)
+{
+    http_removal_begin(&api->removal, api->config.loop, connection, params);
+}
+
+static void handle_get_right(struct http_api *api, struct http_connection *connection,
+                             const struct request_params *params)
+{
+    http_link_respond_right(connection, &api->access, params->credential, params->document);
+}
+
+static void handle_create_link(struct http_api *api, struct http_connection *connection,
+                               const struct request_params *params)
+{
+    http_link_make(connection, &api->access, params->credential, params->body);
+}
+
+static void handle_get_login(struct http_api *api, struct http_connection *connection,
+                             const struct request_params *params)
+{
+    (void)params;
+    http_link_respond_login(connection, &api->access);
+}
+
+static void handle_create_pass(struct http_api *api, struct http_connection *connection,
+                               const struct request_params *params)
+{
+    http_credential_exchange(connection, api->access.access, params->body);
+}
+
+static void handle_delete_pass(struct http_api *api, struct http_connection *connection,
+                               const struct request_params *params)
+{
+    (void)api;
+    (void)params;
+    http_credential_forget(connection);
+}
+
+/// Calls the handler of a row of the kind HTTP, and submits all other requests to the node.
+static void dispatch(struct http_api *api, struct http_connection *connection,
+                     const struct request_params *params)
+{
+#define HANDLE_HTTP(name)                                                                          \
+    if (params->endpoint == &endpoint_##name)                                                      \
+        handle_##name(api, connection, params);
+#define HANDLE_NODE(name)
+#define HANDLE_READ(name)
+#define HANDLE_EDIT(name)
+#define HANDLE_WRITE(name)
+#define ENDPOINT(name, kind, ...) HANDLE_##kind(name)
+#include "node/endpoints.def"
+#undef ENDPOINT
+    if (params->endpoint->kind != ENDPOINT_HTTP)
+        http_requests_submit(&api->requests, connection, params);
+}
+
 static void api_received(void *context, struct http_connection *connection,
                          const struct http_head *head, struct span body)
 {
     struct http_api *api = context;
-    enum http_route_kind kind = http_route_find(head->path).kind;
-    switch (kind) {
-    case HTTP_ROUTE_ASSET:
+    if (http_route_find(head).kind == HTTP_ROUTE_ASSET) {
         serve_asset(api, connection, head);
         return;
-    case HTTP_ROUTE_LINKS:
-        http_link_make(connection, &api->access, http_credential(head, HTTP_ROUTE_LINKS), body);
-        return;
-    case HTTP_ROUTE_LOGIN:
-        http_link_respond_login(connection, &api->access);
-        return;
-    case HTTP_ROUTE_PASS:
-        if (head->method == HTTP_DELETE)
-            http_credential_forget(connection);
-        else
-            http_credential_exchange(connection, api->access.access, body);
-        return;
-    default:
-        break;
     }
     struct http_params_reader reader = reader_of(api, connection);
     http_params_read(&reader, body);
     if (reader.status != 0)
         http_problem(connection, reader.status, reader.code, reader.problem, NULL);
-    else if (kind == HTTP_ROUTE_ACCESS && http_is_safe(head->method))
-        http_link_respond_right(connection, &api->access, reader.params.credential,
-                                reader.params.document);
-    else if (kind == HTTP_ROUTE_BACKUP)
-        http_requests_submit_with(&api->requests, connection, &reader.params, begin_backup, api);
-    else if (kind == HTTP_ROUTE_RECOVERIES_REMOVE)
-        http_removal_begin(&api->removal, api->config.loop, connection, &reader.params);
     else
-        http_requests_submit(&api->requests, connection, &reader.params);
+        dispatch(api, connection, &reader.params);
 }
 
 // --------------------------------------------------------------------------------------- responses

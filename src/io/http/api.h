@@ -2,18 +2,11 @@
 // The HTTP API of the clients' port. It turns paths and methods into requests to the node, and
 // sends back the responses.
 //
-//   GET /  /cluster  /client.js ...        files, see io/http/assets.h
-//   GET /v1/docs?prefix=&after=&limit=     GET|PUT|PATCH|DELETE /v1/docs/{id}
-//   GET /v1/docs/{id}/digest               GET /v1/docs/{id}/changes       server-sent events
-//   GET /v1/recovery                       GET /v1/recovery/{id}?epoch=
-//   GET /v1/cluster/members                GET /v1/cluster/status
-//   POST|DELETE /v1/pass                   POST /v1/links   GET /v1/access/{id}
-//   GET /readyz                            a bare status
-//   POST /v1/cluster/leave  /v1/cluster/forget?node=  /v1/backup?to=  /v1/recoveries/remove
+// node/endpoints.def lists the endpoints, and docs/reference/http-api.md describes them. Any other
+// path outside /v1 is a file; see io/http/assets.h. The API owns its HTTP server, and whoever
+// listens hands over the sockets.
 //
-// {id} is one path segment, percent-encoded: a slash within an id is %2F.
-// docs/reference/http-api.md describes everything else. The API owns its HTTP server; whoever
-// listens hands over the sockets. May include: node/, io/http/http.h, io/http/link.h,
+// May include: node/, io/http/http.h, io/http/link.h,
 // io/http/assets.h, io/http/origin.h, io/loop.h.
 #ifndef WEFT_IO_HTTP_API_H
 #define WEFT_IO_HTTP_API_H

@@ -39,10 +39,10 @@ static struct span find_cookie(struct span cookies)
     return (struct span){NULL, 0};
 }
 
-struct span http_credential(const struct http_head *head, enum http_route_kind kind)
+struct span http_credential(const struct http_head *head, const struct endpoint *endpoint)
 {
     struct span found = find_bearer(head->fields[HTTP_AUTHORIZATION]);
-    if (found.size == 0 && (kind == HTTP_ROUTE_CHANGES || kind == HTTP_ROUTE_ALL_CHANGES))
+    if (found.size == 0 && (endpoint->flags & ENDPOINT_STREAM))
         found = http_query_get(head->query, "pass");
     if (found.size == 0 && http_is_safe(head->method))
         found = find_cookie(head->fields[HTTP_COOKIE]);

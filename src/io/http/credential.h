@@ -5,18 +5,16 @@
 //   Cookie: weft_pass=PASS               only for reading, so that other sites cannot misuse it
 //   /changes?pass=PASS                   event streams in browsers, which cannot send header fields
 //
-// May include: io/access/access.h, io/http/http.h, io/http/route.h.
+// May include: io/access/access.h, io/http/http.h, node/endpoints.h.
 #ifndef WEFT_IO_HTTP_CREDENTIAL_H
 #define WEFT_IO_HTTP_CREDENTIAL_H
 
 #include "io/access/access.h"
 #include "io/http/http.h"
-#include "io/http/route.h"
+#include "node/endpoints.h"
 
-#define HTTP_CREDENTIAL_BYTES_MAX (16U << 10) // like the body of POST /v1/pass
-
-/// Returns the credential of a request for a resource; empty if it has none.
-struct span http_credential(const struct http_head *head, enum http_route_kind kind);
+/// Returns the credential of a request for an endpoint; empty if it has none.
+struct span http_credential(const struct http_head *head, const struct endpoint *endpoint);
 
 /// Refuses a request without valid credentials.
 /// @param why One English phrase of ours.

@@ -135,10 +135,6 @@ void http_link_make(struct http_connection *connection, const struct http_access
 {
     struct access_link link;
     const char *why = "on this node everybody may do everything, so nobody needs a link";
-    if (body.size > TICKET_TEXT_BYTES) { // nobody has been identified yet
-        http_problem(connection, 413, WIRE_TOO_LARGE, "the names are too long for a link", NULL);
-        return;
-    }
     json_t *json = json_loadb((const char *)body.data, body.size, JSON_REJECT_DUPLICATES, NULL);
     if (access->access && read_link(&link, json, &why))
         make(connection, access, credential, &link);

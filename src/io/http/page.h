@@ -2,7 +2,8 @@
 // Serves a page that already contains the beginning of a document. So the text is visible with the
 // first answer, without another request.
 //
-//   GET /?doc=notes  ->  NODE_ASK_TEXT  ->  page[..text_at] "its text, escaped" page[text_at..]
+//   GET /?doc=notes  ->  &endpoint_get_text  ->  page[..text_at] "its text, escaped"
+//   page[text_at..]
 //                             `-> not available soon: the unchanged page
 //
 // The build has compressed the page itself; only the text is compressed for each request. May

@@ -2,6 +2,7 @@
 // Implements io/http/params.h.
 #include "io/http/params.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -17,11 +18,10 @@
 #include "io/http/requests.h"
 #include "io/http/route.h"
 
-#define LIST_LIMIT_MAX 1000000U // the node has its own limit
+#define NUMBER_MAX 10000000U // the node has its own limits
 #define WAIT_LEVEL_MAX 64U
 #define AGENT_DIGITS 16U
 #define SEQ_DIGITS_MAX 10U
-#define ACCESS_BYTES_MAX 4096U // for the access list
 
 static void fail(struct http_params_reader *reader, uint16_t status, uint32_t code, const char *why)
 {
@@ -48,10 +48,7 @@ static struct span decode(struct http_params_reader *reader, struct span encoded
     return (struct span){out, size};
 }
 
-static struct span decode_parameter(struct http_params_reader *reader, const char *name)
-{
-    return decode(reader, http_query_get(reader->head->query, name));
-}
+// -------------------------------------------------------------------------------------------- head
 
 static void read_document(struct http_params_reader *reader, struct span id)
 {
@@ -120,7 +117,7 @@ static void read_id(struct http_params_reader *reader)
         fail(reader, 400, WIRE_BAD_REQUEST, "X-Weft-Id must be 16 hex digits, a dot and a number");
     else if (params->if_match.size == 0)
         fail(reader, 400, WIRE_BAD_REQUEST, "X-Weft-Id can only be used together with If-Match");
-    else if (params->verb != NODE_ASK_PUT && params->verb != NODE_ASK_PATCH)
+    else if (!(params->endpoint->flags & ENDPOINT_REPEATABLE))
         fail(reader, 400, WIRE_BAD_REQUEST, "X-Weft-Id can only be used with PUT and PATCH");
 }
 
@@ -172,59 +169,162 @@ static void read_author(struct http_params_reader *reader)
     reader->params.author = name;
 }
 
-static void read_list(struct http_params_reader *reader)
+static void read_fields(struct http_params_reader *reader)
 {
-    struct span digits = http_query_get(reader->head->query, "limit");
-    struct span sort = http_query_get(reader->head->query, "sort");
-    reader->params.verb = NODE_ASK_LIST;
-    reader->params.latest = span_is(sort, "changed");
-    reader->params.label = decode_parameter(reader, "search");
-    if (sort.size > 0 && !reader->params.latest)
-        fail(reader, 400, WIRE_BAD_REQUEST, "sort must be changed, or left out");
-    reader->params.prefix = decode_parameter(reader, "prefix");
-    reader->params.after = decode_parameter(reader, "after");
-    for (size_t i = 0; i < digits.size; i++) {
-        if (digits.data[i] < '0' || digits.data[i] > '9' || reader->params.limit > LIST_LIMIT_MAX) {
-            fail(reader, 400, WIRE_BAD_REQUEST, "limit must be a number");
-            return;
-        }
-        reader->params.limit = reader->params.limit * 10 + (uint32_t)(digits.data[i] - '0');
+    const struct endpoint *endpoint = reader->params.endpoint;
+    struct span none_match = reader->head->fields[HTTP_IF_NONE_MATCH];
+    struct span digest;
+    if (endpoint->kind == ENDPOINT_READ) {
+        reader->params.head = reader->head->method == HTTP_HEAD;
+        if (none_match.data && read_tag(&digest, none_match))
+            reader->params.has = digest;
+    }
+    if (endpoint->kind != ENDPOINT_EDIT || (endpoint->flags & ENDPOINT_ACCESS_LIST))
+        return;
+    if (endpoint->when == WHEN_IF_NONE_MATCH && !span_is(none_match, "*"))
+        fail(reader, 400, WIRE_BAD_REQUEST, "If-None-Match must be *");
+    read_if_match(reader);
+    read_prefer(reader);
+    read_author(reader);
+    read_id(reader);
+}
+
+// -------------------------------------------------------------------------------------- parameters
+
+static bool read_right(enum right *right_out, struct span value)
+{
+    char name[16];
+    if (value.size >= sizeof(name) || memchr(value.data, 0, value.size))
+        return false;
+    snprintf(name, sizeof(name), "%.*s", (int)value.size, (const char *)value.data);
+    return claims_right_of(right_out, name);
+}
+
+/// Converts a value that is not empty.
+/// @return NULL, or what the value must be.
+static const char *convert(void *field, enum parameter_type type, struct span value)
+{
+    uint64_t number;
+    switch (type) {
+    case PARAMETER_NUMBER:
+        if (!http_parse_number(&number, value) || number > NUMBER_MAX)
+            return "a number";
+        *(uint32_t *)field = (uint32_t)number;
+        return NULL;
+    case PARAMETER_AGENT:
+        return read_agent(field, value) ? NULL : "16 hex digits";
+    case PARAMETER_SORT:
+        *(bool *)field = true;
+        return span_is(value, "changed") ? NULL : "changed, or left out";
+    case PARAMETER_RIGHT:
+        return read_right(field, value) ? NULL : "the name of a right, such as view or write";
+    case PARAMETER_LABEL:
+        if (!weft_name_is_valid(value.data, value.size))
+            return "1 to 64 bytes of UTF-8 without control characters";
+        break;
+    case PARAMETER_EPOCH:
+        if (value.size != HTTP_REQUESTS_EPOCH_DIGITS)
+            return "the 48 hex digits of an epoch";
+        break;
+    case PARAMETER_PATH:
+        if (value.data[0] != '/' || memchr(value.data, 0, value.size))
+            return "an absolute path";
+        break;
+    case PARAMETER_TEXT:
+    case PARAMETER_EVENT_ID:
+        break;
+    }
+    *(struct span *)field = value;
+    return NULL;
+}
+
+/// Stores the decoded value of a parameter. An empty value counts as missing.
+static void set_parameter(struct http_params_reader *reader,
+                          const struct endpoint_parameter *parameter, struct span value)
+{
+    if (reader->status != 0 || (value.size == 0 && !parameter->required))
+        return;
+    if (value.size == 0) {
+        snprintf(reader->text, sizeof(reader->text), "the parameter %s is missing",
+                 parameter->name);
+        fail(reader, 400, WIRE_BAD_REQUEST, reader->text);
+        return;
+    }
+    const char *expected =
+        convert((char *)&reader->params + parameter->offset, parameter->type, value);
+    if (expected) {
+        snprintf(reader->text, sizeof(reader->text), "%s must be %s", parameter->name, expected);
+        fail(reader, 400, WIRE_BAD_REQUEST, reader->text);
     }
 }
 
-/// Handles `?at=`, which asks for an earlier version of the text.
-static void read_past(struct http_params_reader *reader)
+static bool has_parameter(const struct endpoint *endpoint, struct span name)
 {
-    reader->params.after = decode_parameter(reader, "at");
-    if (!http_is_safe(reader->head->method))
-        fail(reader, 400, WIRE_BAD_REQUEST, "at can only be used with GET");
-    else if (reader->params.verb == NODE_ASK_DELTA)
-        fail(reader, 400, WIRE_BAD_REQUEST, "at can only be used for text");
-    else if (reader->params.after.size == 0)
-        fail(reader, 400, WIRE_BAD_REQUEST, "at must be a version, a time or a label");
-    reader->params.verb = NODE_ASK_PAST;
+    for (const struct endpoint_parameter *each = endpoint->query; each->name; each++)
+        if (span_is(name, each->name))
+            return true;
+    return (endpoint->flags & ENDPOINT_STREAM) && span_is(name, "pass");
 }
 
-static void read_get(struct http_params_reader *reader)
+/// Refuses unknown parameters. Ignoring them would give a wrong response, such as today's text for
+/// ?when=YESTERDAY.
+static void check_query(struct http_params_reader *reader)
 {
-    struct span field = reader->head->fields[HTTP_IF_NONE_MATCH];
-    struct span digest;
-    bool delta = http_field_has(reader->head->fields[HTTP_ACCEPT], "application/octet-stream");
-    reader->params.verb = delta ? NODE_ASK_DELTA : NODE_ASK_TEXT;
-    reader->params.head = reader->head->method == HTTP_HEAD;
-    if (field.data && read_tag(&digest, field))
-        reader->params.has = digest;
+    for (struct span query = reader->head->query; query.size > 0 && reader->status == 0;) {
+        struct span value = span_split(&query, '&');
+        struct span name = span_split(&value, '=');
+        if (name.size == 0 || has_parameter(reader->params.endpoint, name))
+            continue;
+        int size = name.size < 40 ? (int)name.size : 40;
+        snprintf(reader->text, sizeof(reader->text), "unknown parameter \"%.*s\"", size,
+                 (const char *)name.data);
+        for (char *c = reader->text; *c != '\0'; c++)
+            *c = (unsigned char)*c < 0x80 ? *c : '?'; // the response is JSON, so it must be UTF-8
+        fail(reader, 400, WIRE_BAD_REQUEST, reader->text);
+    }
 }
 
-static void read_put(struct http_params_reader *reader)
+static void read_query(struct http_params_reader *reader)
 {
-    struct span field = reader->head->fields[HTTP_IF_NONE_MATCH];
-    bool create = field.size == 1 && field.data[0] == '*';
-    reader->params.verb = create ? NODE_ASK_CREATE : NODE_ASK_PUT;
-    if (field.data && !create)
-        fail(reader, 400, WIRE_BAD_REQUEST, "If-None-Match must be *");
-    if (!utf8_is_valid(reader->params.body))
-        fail(reader, 400, WIRE_BAD_REQUEST, "the text must be UTF-8");
+    struct span last_event = reader->head->fields[HTTP_LAST_EVENT_ID];
+    check_query(reader);
+    for (const struct endpoint_parameter *each = reader->params.endpoint->query; each->name;
+         each++) {
+        if (each->type == PARAMETER_EVENT_ID && last_event.size > 0)
+            set_parameter(reader, each, last_event);
+        else
+            set_parameter(reader, each,
+                          decode(reader, http_query_get(reader->head->query, each->name)));
+    }
+}
+
+// -------------------------------------------------------------------------------------------- body
+
+/// Copies a string of a JSON object into the buffer for names.
+/// @return An empty span if it is missing.
+static struct span copy_member(struct http_params_reader *reader, const json_t *json,
+                               const char *name)
+{
+    struct weft_buffer *names = &reader->buffers->names;
+    const json_t *text = json_object_get(json, name);
+    struct span copy = {names->data + names->size, json_string_length(text)};
+    if (copy.size == 0)
+        return (struct span){NULL, 0};
+    assert(copy.size <= names->capacity - names->size); // it is shorter than the body
+    memcpy(names->data + names->size, json_string_value(text), copy.size);
+    names->size += copy.size;
+    return copy;
+}
+
+static void read_members(struct http_params_reader *reader, struct span body)
+{
+    json_t *json = json_loadb((const char *)body.data, body.size, JSON_REJECT_DUPLICATES, NULL);
+    if (!json_is_object(json))
+        fail(reader, 400, WIRE_BAD_REQUEST, "the body must be a JSON object");
+    for (const struct endpoint_parameter *each = reader->params.endpoint->members; each->name;
+         each++)
+        set_parameter(reader, each, copy_member(reader, json, each->name));
+    json_decref(json);
 }
 
 /// Reads the body of a PATCH according to its type. Guessing the type could replace a whole text by
@@ -233,7 +333,7 @@ static void read_patch(struct http_params_reader *reader)
 {
     struct span type = reader->head->fields[HTTP_CONTENT_TYPE];
     struct weft_buffer *patch = &reader->buffers->patch;
-    reader->params.verb = NODE_ASK_PATCH;
+
     if (http_field_has(type, "text/plain")) {
         if (!utf8_is_valid(reader->params.body))
             fail(reader, 400, WIRE_BAD_REQUEST, "the text must be UTF-8");
@@ -263,259 +363,49 @@ static void read_patch(struct http_params_reader *reader)
     }
 }
 
-/// Reads the headers that all edits have.
-static void read_edit(struct http_params_reader *reader, enum node_verb verb)
+static void read_body(struct http_params_reader *reader, struct span body)
 {
-    reader->params.verb = verb;
-    read_if_match(reader);
-    read_prefer(reader);
-    read_author(reader);
-    read_id(reader);
-}
-
-/// Handles `?label=NAME`: gives the name to the version in the body or to the current one, or
-/// removes it.
-static void read_versions(struct http_params_reader *reader)
-{
-    if (http_is_safe(reader->head->method)) {
-        reader->params.verb = NODE_ASK_LABELS;
-        if (http_query_get(reader->head->query, "label").data)
-            fail(reader, 400, WIRE_BAD_REQUEST, "label can only be used with POST and DELETE");
-        return;
-    }
-    reader->params.label = decode_parameter(reader, "label");
-    if (reader->status == 0 &&
-        !weft_name_is_valid(reader->params.label.data, reader->params.label.size)) {
-        fail(reader, 400, WIRE_BAD_REQUEST,
-             "label must be 1 to 64 bytes of UTF-8 without control characters");
-    }
-    read_edit(reader, reader->head->method == HTTP_POST ? NODE_ASK_LABEL : NODE_ASK_UNLABEL);
-}
-
-static void read_document_method(struct http_params_reader *reader)
-{
-    read_if_match(reader);
-    read_prefer(reader);
-    read_author(reader);
-    switch (reader->head->method) {
-    case HTTP_PUT:
-        read_put(reader);
-        break;
-    case HTTP_PATCH:
+    enum endpoint_body kind = reader->params.endpoint->body;
+    if (kind != BODY_NONE && kind != BODY_JSON)
+        reader->params.body = body;
+    if (kind == BODY_TEXT && !utf8_is_valid(body))
+        fail(reader, 400, WIRE_BAD_REQUEST, "the text must be UTF-8");
+    else if (kind == BODY_PATCH)
         read_patch(reader);
-        break;
-    case HTTP_DELETE:
-        reader->params.verb = NODE_ASK_DELETE;
-        break;
-    default:
-        read_get(reader);
-        break;
-    }
-    read_id(reader);
-    if (http_query_get(reader->head->query, "at").data)
-        read_past(reader);
+    else if (kind == BODY_JSON)
+        read_members(reader, body);
 }
 
-static void read_changes(struct http_params_reader *reader)
-{
-    struct span last = reader->head->fields[HTTP_LAST_EVENT_ID];
-    reader->params.verb = NODE_ASK_WATCH;
-    struct span agent = http_query_get(reader->head->query, "agent");
-    reader->params.after = last.size > 0 ? last : decode_parameter(reader, "since");
-    if (agent.size > 0 && !read_agent(&reader->params.agent, agent))
-        fail(reader, 400, WIRE_BAD_REQUEST, "agent must be 16 hex digits");
-}
+// ------------------------------------------------------------------------------------- the request
 
-static void read_recovery(struct http_params_reader *reader)
-{
-    reader->params.verb = NODE_ASK_RECOVERY_TEXT;
-    if (reader->head->method == HTTP_POST)
-        read_edit(reader, NODE_ASK_RECOVERY_RESTORE);
-    reader->params.after = decode_parameter(reader, "epoch");
-    if (reader->params.after.size != HTTP_REQUESTS_EPOCH_DIGITS)
-        fail(reader, 400, WIRE_BAD_REQUEST, "epoch must be the 48 hex digits of an epoch");
-}
-
-/// Returns a required parameter.
-static struct span need_parameter(struct http_params_reader *reader, const char *name)
-{
-    struct span value = decode_parameter(reader, name);
-    if (value.size == 0 || memchr(value.data, 0, value.size)) {
-        snprintf(reader->text, sizeof(reader->text), "the parameter %s is missing or invalid",
-                 name);
-        fail(reader, 400, WIRE_BAD_REQUEST, reader->text);
-    }
-    return value;
-}
-
-/// Handles requests about the node itself.
-static void read_operation(struct http_params_reader *reader, enum http_route_kind kind)
-{
-    switch (kind) {
-    case HTTP_ROUTE_LEAVE:
-        reader->params.verb = NODE_ASK_LEAVE;
-        break;
-    case HTTP_ROUTE_FORGET:
-        reader->params.verb = NODE_ASK_FORGET;
-        reader->params.document = need_parameter(reader, "node");
-        break;
-    case HTTP_ROUTE_BACKUP:
-        reader->params.verb = NODE_ASK_BACKUP;
-        reader->params.document = need_parameter(reader, "to");
-        if (reader->status == 0 && reader->params.document.data[0] != '/')
-            fail(reader, 400, WIRE_BAD_REQUEST, "the path must be absolute");
-        break;
-    default: // everything is in the body
-        break;
-    }
-}
-
-/// Copies a text from JSON.
-/// @return an empty span if it is missing.
-static struct span copy_text(struct http_params_reader *reader, const json_t *json,
-                             const char *name)
-{
-    struct weft_buffer *names = &reader->buffers->names;
-    const json_t *text = json_object_get(json, name);
-    size_t size = json_string_length(text);
-    size_t at = names->size;
-    if (size > 0 && weft_buffer_append(names, json_string_value(text), size) != WEFT_OK) {
-        fail(reader, 503, WIRE_INTERNAL, "this node is out of memory");
-        size = 0;
-    }
-    return (struct span){size == 0 ? NULL : names->data + at, size};
-}
-
-/// POST /v1/access/grant {"who": "17", "right": "write", "pattern": "notes/*"}
-/// POST /v1/access/revoke {"who": "17"} or, for all links to them, {"pattern": "notes/*"}
-static void read_access(struct http_params_reader *reader)
-{
-    struct request_params *params = &reader->params;
-    bool grant = span_is(params->document, "grant");
-    if (http_is_safe(reader->head->method))
-        return; // io answers it
-    params->verb = grant ? NODE_ASK_GRANT : NODE_ASK_REVOKE;
-    if (!grant && !span_is(params->document, "revoke")) {
-        fail(reader, 404, WIRE_BAD_REQUEST, "no such path");
-        return;
-    }
-    if (params->body.size > ACCESS_BYTES_MAX) {
-        fail(reader, 413, WIRE_TOO_LARGE, "the names are too long");
-        return;
-    }
-    json_t *json = json_loadb((const char *)params->body.data, params->body.size, 0, NULL);
-    const char *right = json_string_value(json_object_get(json, "right"));
-    params->document = params->body = (struct span){NULL, 0};
-    params->grantee = copy_text(reader, json, "who");
-    params->prefix = copy_text(reader, json, "pattern");
-    if (grant && (params->grantee.size == 0 || params->prefix.size == 0 || !right ||
-                  !claims_right_of(&params->right, right))) {
-        fail(reader, 400, WIRE_BAD_REQUEST,
-             "the body must look like {\"who\": \"17\", \"right\": \"write\", \"pattern\": "
-             "\"notes/*\"}");
-    } else if (!grant && (params->grantee.size == 0) == (params->prefix.size == 0)) {
-        fail(reader, 400, WIRE_BAD_REQUEST,
-             "the body must look like {\"who\": \"17\"} or, for links, {\"pattern\": \"notes/*\"}");
-    }
-    json_decref(json);
-}
-
-/// Reserves memory for all names that a head can contain.
-static bool begin(struct http_params_reader *reader)
+/// Reserves memory for all names that a head and a JSON body can contain, so that none moves.
+static bool begin(struct http_params_reader *reader, size_t json_size)
 {
     reader->buffers->names.size = 0;
-    size_t size = HTTP_HEAD_BYTES_MAX + ACCESS_BYTES_MAX;
-    bool room = weft_buffer_reserve(&reader->buffers->names, size) == WEFT_OK;
-    if (!room)
+    if (weft_buffer_reserve(&reader->buffers->names, HTTP_HEAD_BYTES_MAX + json_size))
         fail(reader, 503, WIRE_INTERNAL, "this node is out of memory");
-    return room;
+    return reader->status == 0;
 }
 
 void http_params_read_document(struct http_params_reader *reader, struct span name)
 {
-    if (begin(reader))
+    if (begin(reader, 0))
         read_document(reader, name);
-}
-
-/// Refuses unknown parameters. Ignoring them would answer another question, such as today's text
-/// for ?at=YESTERDAY.
-static void check_parameters(struct http_params_reader *reader, enum http_route_kind kind)
-{
-    struct span name = http_route_unknown(kind, reader->head->query);
-    if (name.size > 0) {
-        int size = name.size < 40 ? (int)name.size : 40;
-        snprintf(reader->text, sizeof(reader->text), "unknown parameter \"%.*s\"", size,
-                 (const char *)name.data);
-        for (char *c = reader->text; *c != '\0'; c++)
-            *c = (unsigned char)*c < 0x80 ? *c : '?'; // the answer is JSON, so it must be UTF-8
-        fail(reader, 400, WIRE_BAD_REQUEST, reader->text);
-    }
 }
 
 void http_params_read(struct http_params_reader *reader, struct span body)
 {
-    struct http_route route = http_route_find(reader->head->path);
-    if (!begin(reader))
+    struct http_route route = http_route_find(reader->head);
+    const struct endpoint *endpoint = route.endpoint;
+    assert(endpoint);
+    if (endpoint->body_bytes_max > 0 && body.size > endpoint->body_bytes_max)
+        fail(reader, 413, WIRE_TOO_LARGE, "the body is too large for this endpoint");
+    if (reader->status != 0 || !begin(reader, endpoint->body == BODY_JSON ? body.size : 0))
         return;
-    reader->params.body = body;
-    reader->params.credential = http_credential(reader->head, route.kind);
-    check_parameters(reader, route.kind);
-    if (route.id.size > 0)
-        read_document(reader, route.id);
-    switch (route.kind) {
-    case HTTP_ROUTE_DOCUMENTS:
-        read_list(reader);
-        break;
-    case HTTP_ROUTE_DOCUMENT:
-        read_document_method(reader);
-        break;
-    case HTTP_ROUTE_DIGEST:
-        reader->params.verb = NODE_ASK_DIGEST;
-        break;
-    case HTTP_ROUTE_TIMES:
-        reader->params.verb = NODE_ASK_TIMES;
-        break;
-    case HTTP_ROUTE_VERSIONS:
-        read_versions(reader);
-        break;
-    case HTTP_ROUTE_RESTORE:
-        read_edit(reader, NODE_ASK_RESTORE);
-        break;
-    case HTTP_ROUTE_RENEW:
-        read_edit(reader, NODE_ASK_RENEW);
-        break;
-    case HTTP_ROUTE_ERASE:
-        read_edit(reader, NODE_ASK_ERASE);
-        break;
-    case HTTP_ROUTE_CHANGES:
-        read_changes(reader);
-        break;
-    case HTTP_ROUTE_ALL_CHANGES:
-        read_changes(reader);
-        reader->params.verb = NODE_ASK_CHANGES;
-        reader->params.prefix = decode_parameter(reader, "prefix");
-        break;
-    case HTTP_ROUTE_RECOVERIES:
-        read_list(reader);
-        reader->params.verb = NODE_ASK_RECOVERY_LIST;
-        break;
-    case HTTP_ROUTE_RECOVERY:
-        read_recovery(reader);
-        break;
-    case HTTP_ROUTE_MEMBERS:
-        reader->params.verb = NODE_ASK_MEMBERS;
-        break;
-    case HTTP_ROUTE_STATUS:
-        reader->params.verb = NODE_ASK_STATUS;
-        break;
-    case HTTP_ROUTE_ACCESSES:
-        reader->params.verb = NODE_ASK_ACCESS;
-        break;
-    case HTTP_ROUTE_ACCESS:
-        read_access(reader);
-        break;
-    default:
-        read_operation(reader, route.kind);
-        break;
-    }
+    reader->params.endpoint = endpoint;
+    reader->params.credential = http_credential(reader->head, endpoint);
+    read_query(reader);
+    read_document(reader, route.name);
+    read_fields(reader);
+    read_body(reader, body);
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Translates an HTTP request into a request to the node, from its path, query, header fields and
-// body.
+// Parses an HTTP request for the node, as its row in node/endpoints.def describes.
 //
 //   PUT /v1/docs/notes?..., If-Match: "..."  ->  struct request_params, or an error
 //
@@ -34,6 +33,7 @@ struct http_params_reader {
     char text[96]; // for an error text that quotes the request
 };
 
+/// Reads the path, query, header fields and body of a request that has an endpoint.
 void http_params_read(struct http_params_reader *reader, struct span body);
 /// Reads only a document's name.
 /// @param name Percent-encoded.

@@ -9,6 +9,7 @@
 #include "codec/wire.h"
 #include "io/http/problem.h"
 #include "io/http/requests.h"
+#include "node/endpoints.h"
 #include "node/node.h"
 
 // In the low half of a request's id, where http_requests stores the number of a connection.
@@ -64,7 +65,7 @@ void http_removal_begin(struct http_removal *removal, struct loop *loop,
         .connection = connection, .serial = (removal->serial + 1) & SERIAL_MASK, .due = count};
     struct request_id id = {(uint64_t)removal->serial << 32 | REMOVAL_MARK};
     struct request_params one = *params;
-    one.verb = NODE_ASK_RECOVERY_REMOVE;
+    one.endpoint = &endpoint_remove_copy;
     one.body = (struct span){NULL, 0};
     while (body.size > 0 && next_copy(&body, &one.after, &one.document)) {
         id.value++;

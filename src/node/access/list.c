@@ -118,11 +118,11 @@ uint32_t access_list_find(const struct access *access, enum rule_whom whom, stru
                : access->rule_count;
 }
 
-bool access_list_admits_anyone(const struct access *access)
+bool access_list_admits_anyone(const struct access *access, enum right right)
 {
     for (uint32_t i = access_list_find(access, WHOM_ANYONE, (struct span){0});
          i < access->rule_count && access->rules[i].whom == WHOM_ANYONE; i++)
-        if (access->rules[i].right >= RIGHT_READ)
+        if (access->rules[i].right >= right)
             return true;
     return false;
 }
@@ -216,62 +216,61 @@ static enum weft_status append_escaped(struct weft_buffer *line, struct span who
 /// Writes the line for a request. It is empty if nothing is granted, or if a group loses its
 /// rights.
 static enum weft_status write_line(struct node *node, struct weft_buffer *line,
-                                   const struct request_params *params)
+                                   const struct access_change *change)
 {
     char before[48];
-    bool grants = params->verb == NODE_ASK_GRANT;
-    bool person = params->grantee.size > 0 &&
-                  !span_begins(params->grantee, span_of_text(ACCESS_GROUP)) &&
-                  !span_is(params->grantee, ACCESS_ANYONE);
-    if (grants ? params->right == RIGHT_NONE : params->grantee.size > 0 && !person)
+    bool grants = !change->revokes;
+    bool person = change->who.size > 0 && !span_begins(change->who, span_of_text(ACCESS_GROUP)) &&
+                  !span_is(change->who, ACCESS_ANYONE);
+    if (grants ? change->right == RIGHT_NONE : change->who.size > 0 && !person)
         return WEFT_OK;
     snprintf(before, sizeof(before), " before %" PRIu64, node->clock->wall_ms(node->clock));
-    enum weft_status status = append(line, grants                     ? "grant "
-                                           : params->grantee.size > 0 ? "revoke "
-                                                                      : "links");
-    status = status ? status : append_escaped(line, params->grantee);
+    enum weft_status status = append(line, grants                 ? "grant "
+                                           : change->who.size > 0 ? "revoke "
+                                                                  : "links");
+    status = status ? status : append_escaped(line, change->who);
     status = status ? status : append(line, grants ? " " : before);
-    status = status || !grants ? status : append(line, right_names[params->right]);
-    if (status == WEFT_OK && (grants || params->grantee.size == 0)) {
+    status = status || !grants ? status : append(line, right_names[change->right]);
+    if (status == WEFT_OK && (grants || change->who.size == 0)) {
         status = append(line, " ");
         status =
-            status ? status : weft_buffer_append(line, params->prefix.data, params->prefix.size);
+            status ? status : weft_buffer_append(line, change->pattern.data, change->pattern.size);
     }
     return status ? status : append(line, "\n");
 }
 
 /// Returns whether the new line replaces an existing one, because both are about the same.
-static bool is_replaced(struct span line, const struct request_params *params, struct span who)
+static bool is_replaced(struct span line, const struct access_change *change, struct span who)
 {
     struct span verb = span_split(&line, ' ');
     bool grant = span_is(verb, "grant");
-    if (params->grantee.size == 0) { // links
+    if (change->who.size == 0) { // links
         (void)span_split(&line, ' ');
         (void)span_split(&line, ' ');
-        return span_is(verb, "links") && span_equal(line, params->prefix);
+        return span_is(verb, "links") && span_equal(line, change->pattern);
     }
     // The second word of a line about links is "before", which may also be a name.
     if (span_is(verb, "links") || !span_equal(span_split(&line, ' '), who))
         return false;
     (void)span_split(&line, ' ');
-    return params->verb == NODE_ASK_REVOKE || (grant && span_equal(line, params->prefix));
+    return change->revokes || (grant && span_equal(line, change->pattern));
 }
 
-static bool is_valid(const struct request_params *params)
+static bool is_valid(const struct access_change *change)
 {
-    const struct span texts[] = {params->grantee, params->prefix};
+    const struct span texts[] = {change->who, change->pattern};
     for (size_t i = 0; i < 2; i++) {
         for (size_t at = 0; at < texts[i].size; at++)
             if (texts[i].data[at] < 0x20)
                 return false; // a line break would start another rule
     }
-    bool grants = params->verb == NODE_ASK_GRANT;
-    return params->right < RIGHT_COUNT && (!grants || params->grantee.size > 0) &&
-           (params->prefix.size > 0 || (!grants && params->grantee.size > 0));
+    bool grants = !change->revokes;
+    return change->right < RIGHT_COUNT && (!grants || change->who.size > 0) &&
+           (change->pattern.size > 0 || (!grants && change->who.size > 0));
 }
 
 /// Deletes the lines that the new one replaces, and appends it.
-static enum weft_status replace(struct weft_doc *doc, const struct request_params *params,
+static enum weft_status replace(struct weft_doc *doc, const struct access_change *change,
                                 struct span line, struct span who, struct span text)
 {
     uint64_t gone = 0;
@@ -280,7 +279,7 @@ static enum weft_status replace(struct weft_doc *doc, const struct request_param
     while (text.size > 0 && status == WEFT_OK) {
         const uint8_t *at = text.data;
         struct span each = span_split(&text, '\n');
-        if (is_replaced(each, params, who)) {
+        if (is_replaced(each, change, who)) {
             uint64_t size = (uint64_t)(text.data - at);
             status = weft_doc_delete(doc, WEFT_UTF8, (uint64_t)(at - begin) - gone, size);
             gone += size;
@@ -293,27 +292,27 @@ static enum weft_status replace(struct weft_doc *doc, const struct request_param
 }
 
 enum weft_status access_list_edit(struct node *node, struct room *room,
-                                  const struct request_params *params, uint64_t agent)
+                                  const struct access_change *change, uint64_t agent)
 {
     struct weft_buffer line;
     struct weft_buffer who;
     struct weft_buffer text;
-    if (!is_valid(params))
+    if (!is_valid(change))
         return WEFT_MALFORMED;
-    bool removes = params->verb == NODE_ASK_REVOKE || params->right == RIGHT_NONE;
+    bool removes = change->revokes || change->right == RIGHT_NONE;
     // Otherwise it would no longer be possible to lock somebody out.
     if (weft_doc_length(room->doc, WEFT_UTF8) > LIST_BYTES_MAX &&
-        (params->grantee.size == 0 || !removes))
+        (change->who.size == 0 || !removes))
         return WEFT_LIMIT;
     weft_buffer_init(&line, &node->allocator);
     weft_buffer_init(&who, &node->allocator);
     weft_buffer_init(&text, &node->allocator);
-    enum weft_status status = write_line(node, &line, params);
-    status = status ? status : append_escaped(&who, params->grantee);
+    enum weft_status status = write_line(node, &line, change);
+    status = status ? status : append_escaped(&who, change->who);
     status = status ? status : weft_doc_text(&text, room->doc);
     status = status ? status : weft_doc_set_agent(room->doc, agent);
     status = status ? status
-                    : replace(room->doc, params, span_of_buffer(&line), span_of_buffer(&who),
+                    : replace(room->doc, change, span_of_buffer(&line), span_of_buffer(&who),
                               span_of_buffer(&text));
     if (status == WEFT_OK)
         node->access.edits++;

@@ -24,14 +24,21 @@ void access_list_finish(struct node *node);
 /// @return rule_count if there are none.
 uint32_t access_list_find(const struct access *access, enum rule_whom whom, struct span who);
 
-/// Returns whether some documents can be read without credentials.
-bool access_list_admits_anyone(const struct access *access);
+/// Returns whether people without credentials have at least this right to some document.
+bool access_list_admits_anyone(const struct access *access, enum right right);
 
-/// Applies a GRANT or REVOKE to the list, as `agent`.
+/// A change of the list. Spans are borrowed.
+struct access_change {
+    bool revokes;     // `who`, or without one the links to `pattern`; false: a grant
+    struct span who;  // a subject, an email address, group:NAME or anyone
+    enum right right; // of a grant; RIGHT_NONE removes it
+    struct span pattern;
+};
+
+/// Applies a change to the list, as `agent`.
 /// @return WEFT_OK, even if nothing had to change; WEFT_MALFORMED; WEFT_LIMIT; WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status access_list_edit(struct node *node, struct room *room,
-                                                const struct request_params *params,
-                                                uint64_t agent);
+                                                const struct access_change *change, uint64_t agent);
 
 /// Returns the word for a right, as the list spells it.
 const char *access_list_right_name(enum right right);

@@ -65,7 +65,7 @@ static bool sign_in(struct node *node, struct client_id id, const struct wire_me
         audit_record_once(node, client->principal, event, AUDIT_REFUSED_MS);
         return true;
     }
-    if (verdict != VERDICT_LATER && access_list_admits_anyone(&node->access))
+    if (verdict != VERDICT_LATER && access_list_admits_anyone(&node->access, RIGHT_READ))
         return true;
     event.event = "refused";
     event.result = verdict == VERDICT_LATER     ? "later"

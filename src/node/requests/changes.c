@@ -2,6 +2,7 @@
 // Implements node/requests/changes.h.
 #include "node/requests/changes.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "base/hex.h"
@@ -186,7 +187,9 @@ void changes_tick(struct node *node)
 
 // ----------------------------------------------------------------------------------------- streams
 
-void changes_begin(struct node *node, struct request_id id, const struct request_params *params)
+/// Starts a stream after `params->after`: a place, "now", or nothing, which means all documents.
+void handle_watch_changes(struct node *node, struct request_id id,
+                          const struct request_params *params)
 {
     static const char hello[] = ": the documents that change\n\n";
     struct changes_place place = {0};
@@ -217,6 +220,7 @@ void changes_begin(struct node *node, struct request_id id, const struct request
 
 void changes_end(struct node *node, struct request *request)
 {
+    assert(request->state == REQUEST_FOLLOWING && node->metrics.watchers > 0);
     list_remove(&node->requests.followers, &request->stream);
     node->metrics.watchers--;
     weft_buffer_finish(&request->place->cursor);

@@ -12,8 +12,6 @@
 
 #include "node/state.h"
 
-/// Starts a stream after `params->after`: a place, "now", or nothing, which means all documents.
-void changes_begin(struct node *node, struct request_id id, const struct request_params *params);
 /// Ends a stream, because the requester disconnected or the node shuts down.
 void changes_end(struct node *node, struct request *request);
 /// Sends everything that is due. Called every tick.

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Implements node/requests/download.h.
+#include <assert.h>
+
 #include "node/requests/download.h"
 
 #include "node/rooms/room.h"
@@ -10,7 +12,7 @@ bool download_suits(const struct request_params *params, const struct weft_doc *
 {
     uint64_t size = weft_doc_length(doc, WEFT_UTF8);
     // If the spans are very short, copying the text is cheaper than noting where they are.
-    return params->verb == NODE_ASK_TEXT && params->limit == 0 && size > DOWNLOAD_BYTES_MIN &&
+    return params->limit == 0 && size > DOWNLOAD_BYTES_MIN &&
            weft_doc_stats(doc).spans * SPAN_BYTES < size;
 }
 
@@ -41,6 +43,7 @@ void download_begin(struct node *node, struct request_id id, const struct reques
 
 void download_continue(struct node *node, struct request *request)
 {
+    assert(request->state == REQUEST_DOWNLOADING);
     struct weft_buffer piece;
     bool more = true;
     bool writable = true;
@@ -62,6 +65,7 @@ void download_continue(struct node *node, struct request *request)
 
 void download_end(struct node *node, struct request *request)
 {
+    assert(request->state == REQUEST_DOWNLOADING);
     room_read_end(&request->reader);
     request_destroy(node, request);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Implements the table of requests, and waiting for commits and replicas.
+// The life of a request: it is checked and passed to its handler, and may then wait for a commit
+// and for replicas, or stay open as a stream.
 #include "node/requests/request.h"
 
 #include <assert.h>
@@ -13,16 +14,24 @@
 #include "node/basics/queue.h"
 #include "node/cluster/replicas.h"
 #include "node/requests/changes.h"
+#include "node/requests/download.h"
+#include "node/requests/watch.h"
 #include "node/rooms/room.h"
 #include "node/storage/journal.h"
 
 // ------------------------------------------------------------------------------------------- table
 
-static size_t bytes_of(const struct request_params *params)
+#define COPIED_SPANS                                                                               \
+    ((offsetof(struct request_params, has) - offsetof(struct request_params, document)) /          \
+         sizeof(struct span) +                                                                     \
+     1)
+
+/// Returns one of the spans that a waiting request copies. They follow each other in the struct.
+static struct span *copied_span(struct request_params *params, size_t index)
 {
-    return params->document.size + params->prefix.size + params->after.size +
-           params->if_match.size + params->has.size + params->label.size + params->author.size +
-           params->grantee.size;
+    assert(index < COPIED_SPANS);
+    size_t offset = offsetof(struct request_params, document) + index * sizeof(struct span);
+    return (void *)((char *)params + offset);
 }
 
 static struct span copy_span(struct request *request, size_t *at, struct span from)
@@ -47,9 +56,12 @@ struct request *request_find(struct node *node, struct request_id id)
 struct request *request_create(struct node *node, struct request_id id,
                                const struct request_params *params)
 {
-    size_t size = bytes_of(params);
+    struct request_params copy = *params;
+    size_t size = 0;
     size_t at = 0;
     struct request *request = NULL;
+    for (size_t i = 0; i < COPIED_SPANS; i++)
+        size += copied_span(&copy, i)->size;
     if (node->metrics.requests >= node->limits.requests_max) {
         node->metrics.limit_hits++;
         request_refuse(node, id, WIRE_TOO_MANY,
@@ -65,16 +77,11 @@ struct request *request_create(struct node *node, struct request_id id,
     request->id = id;
     request->bytes_size = size;
     request->deadline_ms = params->wait_ms ? node->now_ms + params->wait_ms : UINT64_MAX;
-    request->params = *params;
-    request->params.document = copy_span(request, &at, params->document);
+    for (size_t i = 0; i < COPIED_SPANS; i++)
+        *copied_span(&copy, i) = copy_span(request, &at, *copied_span(&copy, i));
+    assert(at == size);
+    request->params = copy;
     request->params.body = (struct span){0};
-    request->params.prefix = copy_span(request, &at, params->prefix);
-    request->params.after = copy_span(request, &at, params->after);
-    request->params.if_match = copy_span(request, &at, params->if_match);
-    request->params.has = copy_span(request, &at, params->has);
-    request->params.label = copy_span(request, &at, params->label);
-    request->params.author = copy_span(request, &at, params->author);
-    request->params.grantee = copy_span(request, &at, params->grantee);
     request->params.credential = (struct span){0}; // its claims are known already
     principal_retain(params->who);
     node->metrics.requests++;
@@ -83,6 +90,7 @@ struct request *request_create(struct node *node, struct request_id id,
 
 bool request_keep_body(struct node *node, struct request *request, struct span body)
 {
+    assert(!request->text);
     size_t waiting = journal_waiting_bytes(node);
     if (waiting > 0 && waiting + body.size > GATHER_BYTES_MAX) {
         node->metrics.limit_hits++;
@@ -115,6 +123,7 @@ static void request_drop_body(struct node *node, struct request *request)
 
 void request_destroy(struct node *node, struct request *request)
 {
+    assert(node->metrics.requests > 0);
     request_drop_body(node, request);
     idmap_remove(&node->requests.table, request->id.value);
     principal_release(node, request->params.who);
@@ -129,6 +138,7 @@ void request_enqueue(struct node *node, struct request *request, bool edits)
 {
     struct queue_item item = {
         .kind = QUEUE_REQUEST, .request = request, .arrived_ms = node->now_ms};
+    assert(!request->room); // a queued request pins nothing
     request->state = REQUEST_QUEUED;
     if (edits ? journal_gather(node, &item, (struct span){0})
               : journal_defer(node, &item, (struct span){0}))
@@ -160,6 +170,7 @@ static void finish(struct node *node, struct request *request, const char *durab
 static bool respond_if_due(struct node *node, struct request *request)
 {
     char durability[32];
+    assert(request->state == REQUEST_AWAITING && request->room);
     if (request_edits_list(&request->params))
         return request_respond_spread(node, request);
     bool ended = weft_epoch_compare(&request->epoch, &request->room->head.epoch) != 0;
@@ -208,7 +219,8 @@ static void committed(struct node *node, struct request *request, uint64_t seque
     }
 }
 
-enum weft_status request_reserve(struct node *node)
+/// Reserves a place in the pending batch, so that adding a request after its edit cannot fail.
+static enum weft_status reserve_in_batch(struct node *node)
 {
     struct request_batch *pending = &node->requests.pending;
     return node_grow(node, &pending->items, &pending->capacity, pending->count,
@@ -217,26 +229,28 @@ enum weft_status request_reserve(struct node *node)
 
 void request_batch_closed(struct node *node)
 {
-    struct request_batch inflight = node->requests.pending;
-    node->requests.pending = node->requests.inflight; // is empty
-    node->requests.inflight = inflight;
+    assert(node->requests.inflight.count == 0); // only one batch is written at a time
+    struct request_batch empty = node->requests.inflight;
+    node->requests.inflight = node->requests.pending;
+    node->requests.pending = empty;
 }
 
 void request_batch_committed(struct node *node, uint64_t sequence, bool fenced)
 {
     struct request_batch *inflight = &node->requests.inflight;
     for (uint32_t i = 0; i < inflight->count; i++) {
+        assert(inflight->items[i]->state == REQUEST_COMMITTING);
         inflight->items[i]->repeated |= fenced;
         committed(node, inflight->items[i], sequence);
     }
     inflight->count = 0;
 }
 
-static void refuse_all(struct node *node, struct request_batch *staged, uint32_t code)
+static void refuse_all(struct node *node, struct request_batch *batch, uint32_t code)
 {
-    for (uint32_t i = 0; i < staged->count; i++)
-        request_fail(node, staged->items[i], code, NULL);
-    staged->count = 0;
+    for (uint32_t i = 0; i < batch->count; i++)
+        request_fail(node, batch->items[i], code, NULL);
+    batch->count = 0;
 }
 
 void request_batch_failed(struct node *node, uint32_t code)
@@ -302,6 +316,7 @@ void request_tick(struct node *node)
 
 void request_await(struct node *node, struct request *request, struct room *room)
 {
+    assert(!request->room);
     request_drop_body(node, request);
     request->room = room;
     request->epoch = room->head.epoch;
@@ -316,28 +331,247 @@ void request_await(struct node *node, struct request *request, struct room *room
     pending->items[pending->count++] = request;
 }
 
-enum weft_status request_was_created_so(struct node *node, struct span name,
-                                        const struct weft_doc *in, struct span text)
+// --------------------------------------------------------------------------------------- receiving
+
+static bool is_write(const struct endpoint *endpoint)
 {
-    struct weft_epoch epoch = weft_doc_epoch(in);
-    struct weft_doc_options options = doc_store_options(&node->storage.doc_store, name, &epoch);
-    struct weft_buffer version;
-    struct weft_doc *doc;
-    enum weft_order order = WEFT_ORDER_CONCURRENT;
-    enum weft_status status = weft_doc_create(&doc, &options);
-    if (status)
-        return status;
-    weft_buffer_init(&version, &node->allocator);
-    node->version.size = 0;
-    status = weft_doc_insert_initial(doc, text.data, text.size);
-    status = status ? status : weft_doc_version(&version, doc);
-    status = status ? status : weft_doc_version(&node->version, in);
-    status = status ? status
-                    : weft_version_compare(&order, version.data, version.size, node->version.data,
-                                           node->version.size);
-    weft_buffer_finish(&version);
-    weft_doc_destroy(doc);
-    if (status)
-        return status;
-    return order == WEFT_ORDER_EQUAL || order == WEFT_ORDER_BEFORE ? WEFT_OK : WEFT_CONFLICT;
+    return endpoint->kind == ENDPOINT_EDIT || endpoint->kind == ENDPOINT_WRITE;
+}
+
+/// Returns whether a request must have a valid name of a document.
+static bool names_document(const struct request_params *params)
+{
+    const struct endpoint *endpoint = params->endpoint;
+    if (endpoint->flags & ENDPOINT_ACCESS_LIST)
+        return false; // the node sets the name
+    return endpoint->kind == ENDPOINT_READ || is_write(endpoint) || params->document.size > 0 ||
+           (endpoint->path && strchr(endpoint->path, '*'));
+}
+
+/// Opens a request's document.
+/// @return NULL if that failed; the request was refused then.
+static struct room *open_document(struct node *node, struct request_id id, struct span name)
+{
+    struct room *room;
+    enum weft_status status = room_open(node, name, &room);
+    if (status) {
+        request_refuse(node, id, status == WEFT_MALFORMED ? WIRE_QUARANTINED : WIRE_INTERNAL, NULL);
+        return NULL;
+    }
+    return room;
+}
+
+/// Calls the handler of a request that does not write.
+/// @return false if some edits of its document are not on disk: try again after the commit.
+static bool run_read(struct node *node, struct request_id id, const struct request_params *params)
+{
+    const struct endpoint *endpoint = params->endpoint;
+    if (endpoint->kind == ENDPOINT_HTTP) {
+        request_audit(node, params, id, NULL, false);
+        request_respond(node, id, 200, "application/json", span_of_text("{}\n"), NULL, NULL);
+        return true;
+    }
+    if (endpoint->kind == ENDPOINT_NODE) {
+        endpoint->handler.node(node, id, params);
+        return true;
+    }
+    assert(endpoint->kind == ENDPOINT_READ);
+    if (endpoint->shortcut && endpoint->shortcut(node, id, params))
+        return true;
+    struct room *room = open_document(node, id, params->document);
+    if (!room)
+        return true;
+    if (!room_clean(room))
+        return false;
+    if (weft_doc_stats(room->doc).atoms == 0 && !(endpoint->flags & ENDPOINT_MAY_BE_MISSING))
+        request_refuse(node, id, WIRE_NO_DOCUMENT, NULL);
+    else
+        endpoint->handler.read(node, id, params, room);
+    room_settle(node, room);
+    return true;
+}
+
+/// Calls the handler of a request that writes, or queues it until the journal has room; taken.
+static void run_write(struct node *node, struct request *request)
+{
+    const struct endpoint *endpoint = request->params.endpoint;
+    bool frees_space = endpoint->flags & ENDPOINT_FREES_SPACE;
+    uint32_t code;
+    assert(is_write(endpoint) && !request->gone && !request->room);
+    if (node->draining) {
+        request_fail(node, request, WIRE_DRAINING, NULL);
+        return;
+    }
+    if (!journal_writable(node, &code) && !(code == WIRE_STORAGE_FULL && frees_space)) {
+        request_fail(node, request, code, NULL);
+        return;
+    }
+    if (!journal_accepts(node)) {
+        request_enqueue(node, request, true);
+        return;
+    }
+    if (frees_space)
+        node->store->frees(node->store);
+    if (reserve_in_batch(node)) {
+        request_fail_memory(node, request);
+        return;
+    }
+    struct room *room = open_document(node, request->id, request->params.document);
+    request->status = 200;
+    if (!room)
+        request_destroy(node, request);
+    else if (endpoint->kind == ENDPOINT_WRITE)
+        endpoint->handler.write(node, request, room);
+    else
+        request_edit(node, request, room);
+}
+
+/// Runs a request that has passed all checks, now or as soon as possible.
+static void dispatch(struct node *node, struct request_id id, const struct request_params *params)
+{
+    bool writes = is_write(params->endpoint);
+    bool ready = node->opened || (params->endpoint->flags & ENDPOINT_OPERATION);
+    if (!writes && ready && run_read(node, id, params))
+        return;
+    struct request *request = request_create(node, id, params);
+    if (!request)
+        return;
+    if (!writes) {
+        request_enqueue(node, request, false);
+        return;
+    }
+    if (journal_accepts(node))
+        request->params.body = params->body; // may be a whole document, so it is not copied
+    else if (!request_keep_body(node, request, params->body))
+        return;
+    run_write(node, request);
+}
+
+/// With access control: finds out who sent the request, and continues if they are allowed to.
+static void dispatch_if_allowed(struct node *node, struct request_id id,
+                                const struct request_params *params)
+{
+    struct request_params allowed = *params;
+    if (!request_authorize(node, id, &allowed))
+        return;
+    if (request_edits_list(params)) {
+        allowed.document = span_of_text(ACCESS_LIST);
+        allowed.agent = node_agent(node); // a new agent, so that no fork can remove the line
+        allowed.author = allowed.who->all ? (struct span){0} : principal_claims(allowed.who).name;
+    }
+    dispatch(node, id, &allowed);
+    principal_release(node, allowed.who);
+}
+
+void request_received(struct node *node, struct request_id id, const struct request_params *params)
+{
+    const struct endpoint *endpoint = params->endpoint;
+    assert(endpoint && !params->who);
+    if ((endpoint->flags & ENDPOINT_ACCESS_LIST) && !node->guard) {
+        request_refuse(node, id, WIRE_BAD_REQUEST, "this node has no access control");
+    } else if (names_document(params) && !record_name_valid(params->document)) {
+        request_refuse(
+            node, id, WIRE_BAD_REQUEST,
+            "a document's name must be valid UTF-8 without control characters, and not empty");
+    } else if (params->document.size > node->limits.document_name_bytes_max) {
+        request_refuse(node, id, WIRE_TOO_LARGE, "the name is longer than max_name_bytes");
+    } else if (params->body.size > node->limits.document_bytes_max) {
+        request_refuse(node, id, WIRE_TOO_LARGE, "the body is larger than max_document_bytes");
+    } else if (node->guard) {
+        dispatch_if_allowed(node, id, params);
+    } else if (is_write(endpoint) && principal_right(node, NULL, params->document) < RIGHT_WRITE) {
+        // Rules written there now would take effect once the node has access control.
+        request_refuse(node, id, WIRE_FORBIDDEN,
+                       "names that begin with .weft/ are for weft itself");
+    } else {
+        dispatch(node, id, params);
+    }
+}
+
+void request_deferred(struct node *node, struct request *request)
+{
+    if (request->gone) {
+        request_destroy(node, request);
+    } else if (is_write(request->params.endpoint)) {
+        run_write(node, request);
+    } else if (run_read(node, request->id, &request->params)) {
+        // A watch or a download has created a request of its own with the same id.
+        if (request_find(node, request->id) == request) {
+            request_destroy(node, request);
+        } else {
+            node->metrics.requests--;
+            principal_release(node, request->params.who);
+            node_free(node, request, sizeof(*request) + request->bytes_size);
+        }
+    } else {
+        request_enqueue(node, request, false);
+    }
+}
+
+// ----------------------------------------------------------------------------------------- streams
+
+void request_writable(struct node *node, struct request_id id)
+{
+    struct request *request = request_find(node, id);
+    if (!request)
+        return;
+    request->blocked = false; // one that follows all documents gets its news at the next tick
+    if (request->state == REQUEST_WATCHING)
+        watch_writable(node, request);
+    else if (request->state == REQUEST_DOWNLOADING)
+        download_continue(node, request);
+}
+
+/// Ends a request if its response is a stream.
+/// @return false if it is not.
+static bool end_stream(struct node *node, struct request *request)
+{
+    if (request->state == REQUEST_WATCHING)
+        watch_end(node, request);
+    else if (request->state == REQUEST_FOLLOWING)
+        changes_end(node, request);
+    else if (request->state == REQUEST_DOWNLOADING)
+        download_end(node, request);
+    else
+        return false;
+    return true;
+}
+
+void request_closed(struct node *node, struct request_id id)
+{
+    struct request *request = request_find(node, id);
+    if (request && !end_stream(node, request))
+        request->gone = true; // a queue, a batch or a list refers to it
+}
+
+void request_review(struct node *node)
+{
+    node->requests.reviewed_ms = node->now_ms;
+    for (uint32_t i = 0; i < node->requests.table.capacity;) {
+        struct request *request = node->requests.table.slots[i].value;
+        if (request &&
+            (request->state == REQUEST_WATCHING || request->state == REQUEST_DOWNLOADING) &&
+            principal_right(node, request->params.who, request->params.document) < RIGHT_VIEW) {
+            node->transport->stream_end(node->transport, request->id);
+            end_stream(node, request); // another request may take its place in the list
+        } else {
+            i++;
+        }
+    }
+}
+
+void request_finish_all(struct node *node)
+{
+    for (uint32_t i = 0; i < node->requests.table.capacity; i++) {
+        while (node->requests.table.slots[i].value) {
+            struct request *request = node->requests.table.slots[i].value;
+            if (!end_stream(node, request))
+                request_destroy(node, request);
+        }
+    }
+    idmap_finish(&node->requests.table);
+    node_free(node, node->requests.pending.items,
+              node->requests.pending.capacity * sizeof(struct request *));
+    node_free(node, node->requests.inflight.items,
+              node->requests.inflight.capacity * sizeof(struct request *));
 }

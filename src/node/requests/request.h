@@ -2,25 +2,26 @@
 // Requests over HTTP. A request that reads a document waits while the document has edits that are
 // not on disk. A request that edits is answered when its edit is on disk. Private to node/.
 //
-//   request_take.c     receives them
-//   request.c          the table, waiting
-//   response.c   answers and problems
-//   request_read.c     TEXT DELTA DIGEST RECOVERY_*
-//   request_list.c     LIST
-//   request_edit.c     PUT PATCH CREATE DELETE RENEW
-//   request_label.c    LABELS LABEL UNLABEL
-//   request_version.c  RESTORE
-//   request_recovery.c RECOVERY_RESTORE RECOVERY_REMOVE
-//   request_members.c  MEMBERS STATUS LEAVE FORGET
-//   request_access.c   who may do what; ACCESS GRANT REVOKE
-//   download.c         a large TEXT
-//   watch.c            WATCH
-//   changes.c          CHANGES
+//   endpoints.c        the rows of node/endpoints.def
+//   request.c          receives requests, calls their handlers, waits for commits and replicas
+//   response.c         responses and problems
+//   request_access.c   who may do what; the access list
+//   request_read.c     the text, the history and the digest
+//   request_edit.c     what all edits share; editing the text, and ending epochs
+//   request_list.c     the list of documents
+//   request_label.c    labels
+//   request_version.c  reading and restoring earlier versions
+//   request_recovery.c recovery copies
+//   request_members.c  the cluster and this node
+//   download.c         a large text
+//   watch.c            the changes of one document
+//   changes.c          the names of documents that change
 //
-// May include: node/state.h.
+// May include: node/endpoints.h, node/state.h.
 #ifndef WEFT_NODE_REQUEST_H
 #define WEFT_NODE_REQUEST_H
 
+#include "node/endpoints.h"
 #include "node/state.h"
 
 void request_received(struct node *node, struct request_id id, const struct request_params *params);
@@ -48,6 +49,16 @@ void request_finish_all(struct node *node);
 
 // Used only by the files of requests/.
 
+// Declares the handler of every row.
+#define DECLARE_NODE(name) endpoint_node_handler handle_##name;
+#define DECLARE_READ(name) endpoint_read_handler handle_##name;
+#define DECLARE_EDIT(name) endpoint_edit_handler handle_##name;
+#define DECLARE_WRITE(name) endpoint_write_handler handle_##name;
+#define DECLARE_HTTP(name)
+#define ENDPOINT(name, kind, ...) DECLARE_##kind(name)
+#include "node/endpoints.def"
+#undef ENDPOINT
+
 #define ETAG_BYTES 33
 /// Headers of a response that describe a document, in hex. Empty ones are not sent.
 struct request_head {
@@ -63,9 +74,6 @@ struct request_head request_head_of(const struct weft_epoch *epoch,
 struct request *request_create(struct node *node, struct request_id id,
                                const struct request_params *params);
 struct request *request_find(struct node *node, struct request_id id);
-/// Reserves space for one more request in the pending batch, so that adding it cannot fail: every
-/// edit must be answered.
-WEFT_MUST_USE enum weft_status request_reserve(struct node *node);
 /// Queues a request until the commit; taken.
 /// @param edits Whether it edits.
 void request_enqueue(struct node *node, struct request *request, bool edits);
@@ -109,15 +117,7 @@ void request_respond_json(struct node *node, struct request_id id, uint16_t stat
 /// Writes a version vector in hex, in quotes. Unless the epoch is the first one, '@' and the epoch
 /// follow, so that the version becomes invalid when the document is deleted.
 void request_put_version(struct json *json, const struct weft_epoch *epoch, struct span vector);
-/// Writes the labels of a room's document.
-/// @return false if memory runs out.
-bool request_put_labels(struct node *node, struct json *json, const struct room *room);
-/// Applies LABEL or UNLABEL.
-/// @return as weft_doc_set_label(); WEFT_NOT_FOUND: no such document; WEFT_RANGE: no such label;
-/// WEFT_CONFLICT: the version is from another epoch.
-WEFT_MUST_USE enum weft_status request_apply_label(struct node *node, struct room *room,
-                                                   const struct request_params *params,
-                                                   uint64_t agent);
+/// Responds to an error of a label's handler.
 void request_refuse_label(struct node *node, struct request_id id, enum weft_status status);
 
 /// Reads a version in text form: hex digits, and '@' with the epoch unless that is the first one.
@@ -126,28 +126,16 @@ void request_refuse_label(struct node *node, struct request_id id, enum weft_sta
 /// the document.
 WEFT_MUST_USE enum weft_status request_read_version(struct weft_buffer *out,
                                                     const struct room *room, struct span words);
+/// Responds to an error of request_read_version(), or of what was done with the version.
 void request_refuse_version(struct node *node, struct request_id id, enum weft_status status);
-/// Applies RESTORE.
-/// @return as weft_doc_restore(); WEFT_NOT_FOUND: no such document; WEFT_CONFLICT: the version is
-/// from another epoch.
-WEFT_MUST_USE enum weft_status request_apply_restore(struct node *node, struct room *room,
-                                                     const struct request_params *params,
-                                                     uint64_t agent);
 
 /// Checks whether a document has exactly what creating it with this text gives, so that it was
 /// created before.
 /// @return WEFT_OK, WEFT_CONFLICT (it does not), WEFT_LIMIT or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status request_was_created_so(struct node *node, struct span name,
                                                       const struct weft_doc *in, struct span text);
-/// Applies RECOVERY_RESTORE.
-/// @return WEFT_OK, even if the document had everything. Otherwise the document is unchanged:
-/// WEFT_RANGE (no such copy), WEFT_INVALID (the document already continues with the copy's text),
-/// WEFT_CONFLICT (an author's history has two branches), WEFT_LIMIT, or another error.
-WEFT_MUST_USE enum weft_status request_apply_recovery(struct node *node, struct room *room,
-                                                      const struct request_params *params);
+/// Responds to an error of restoring a recovery copy.
 void request_refuse_recovery(struct node *node, struct request_id id, enum weft_status status);
-/// Handles RECOVERY_REMOVE: deletes a copy that the document does not need; taken.
-void request_remove_recovery(struct node *node, struct request *request, struct room *room);
 
 /// Finds out who sent a request and whether they are allowed to. If so, the caller owns
 /// params->who. The node must have a guard.
@@ -156,9 +144,11 @@ bool request_authorize(struct node *node, struct request_id id, struct request_p
 /// Writes to the audit log what was done, if it records such events.
 void request_audit(struct node *node, const struct request_params *params, struct request_id id,
                    const struct weft_epoch *epoch, bool created);
-/// Answers ACCESS.
-void request_respond_access(struct node *node, struct request_id id);
-/// Returns whether a request edits the access list: GRANT or REVOKE.
+// The rights that depend on a request's parameters.
+struct grant request_watch_needs(const struct request_params *params);
+struct grant request_grant_needs(const struct request_params *params);
+struct grant request_revoke_needs(const struct request_params *params);
+/// Returns whether a request edits the access list.
 bool request_edits_list(const struct request_params *params);
 /// Starts to notify the members about an edit of the access list that is on this disk.
 void request_spread(struct node *node, struct request *request);
@@ -171,31 +161,22 @@ bool request_respond_spread(struct node *node, struct request *request);
 void request_review(struct node *node);
 #define REQUEST_REVIEW_MS 5000U // between two checks for expired credentials
 
-/// Answers a read.
-/// @return false if some edits of its document are not on disk: try again after the commit.
-bool request_read(struct node *node, struct request_id id, const struct request_params *params);
-/// Answers LIST.
-void request_list(struct node *node, struct request_id id, const struct request_params *params);
+/// Responds with the stored text of a document that is not loaded, if it is up to date.
+/// @return Whether it responded.
+bool request_read_stored_text(struct node *node, struct request_id id,
+                              const struct request_params *params);
 /// Returns the most rows that a page may have.
 uint32_t request_list_limit(const struct request_params *params);
 #define LIST_AFTER_WRONG "after must be the value of next from the page before"
 /// Ends a list.
 /// @param next Where the next page begins; empty: there is none.
 void request_put_next(struct json *json, struct span next);
-/// Answers PAST. The room must be clean and have its document.
-void request_past(struct node *node, struct request_id id, const struct request_params *params,
-                  const struct room *room);
-/// Answers MEMBERS, or with `status` STATUS.
-void request_members(struct node *node, struct request_id id, const struct principal *who,
-                     bool status);
 /// An edit that was made is answered when its batch is on disk; taken.
 void request_await(struct node *node, struct request *request, struct room *room);
-/// Applies an edit, and responses the request now or when the edit is on disk; taken.
-void request_edit(struct node *node, struct request *request);
-/// Returns whether a request is about nodes instead of documents: LEAVE, FORGET, BACKUP.
-bool request_concerns_nodes(const struct request_params *params);
-/// Handles LEAVE and FORGET, and checks whether a BACKUP may start.
-void request_cluster(struct node *node, struct request_id id, const struct request_params *params);
+/// Applies an edit to the open room, and responds now or when the edit is on disk; taken.
+void request_edit(struct node *node, struct request *request, struct room *room);
+/// Responds to an error of an edit whose row has no `refuse` of its own.
+void request_refuse_edit(struct node *node, struct request_id id, enum weft_status status);
 
 /// Writes a digest in hex.
 void request_etag(char etag_out[ETAG_BYTES], const struct weft_digest *digest);

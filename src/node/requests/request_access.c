@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Decides who may send which request, and implements ACCESS, GRANT and REVOKE.
+// Decides who may send which request, and reads and edits the access list.
 #include "base/spans.h"
 #include "node/access/audit.h"
 #include "node/access/list.h"
@@ -13,74 +13,46 @@
 
 // ------------------------------------------------------------------------------------------ rights
 
-/// The right that each verb needs, and the name of its event in the audit log. Verbs that are not
-/// listed are refused, except those in is_allowed().
-static const struct {
-    enum right right;
-    const char *event; // NULL: not logged
-} verbs[NODE_ASK_COUNT] = {
-    [NODE_ASK_TEXT] = {RIGHT_VIEW, NULL},
-    [NODE_ASK_WATCH] = {RIGHT_VIEW, NULL},
-    [NODE_ASK_PAST] = {RIGHT_READ, NULL},
-    [NODE_ASK_DELTA] = {RIGHT_READ, NULL},
-    [NODE_ASK_DIGEST] = {RIGHT_READ, NULL},
-    [NODE_ASK_LABELS] = {RIGHT_READ, NULL},
-    [NODE_ASK_TIMES] = {RIGHT_READ, NULL},
-    [NODE_ASK_PUT] = {RIGHT_WRITE, NULL},
-    [NODE_ASK_PATCH] = {RIGHT_WRITE, NULL},
-    [NODE_ASK_CREATE] = {RIGHT_WRITE, NULL},
-    [NODE_ASK_RESTORE] = {RIGHT_WRITE, "document_restored"},
-    [NODE_ASK_LABEL] = {RIGHT_WRITE, NULL},
-    [NODE_ASK_UNLABEL] = {RIGHT_WRITE, NULL},
-    [NODE_ASK_DELETE] = {RIGHT_MANAGE, "document_deleted"},
-    [NODE_ASK_ERASE] = {RIGHT_MANAGE, "document_erased"},
-    [NODE_ASK_RENEW] = {RIGHT_MANAGE, "document_renewed"},
-    [NODE_ASK_RECOVERY_LIST] = {RIGHT_MANAGE, NULL},
-    [NODE_ASK_RECOVERY_TEXT] = {RIGHT_MANAGE, "copy_read"},
-    [NODE_ASK_RECOVERY_RESTORE] = {RIGHT_MANAGE, "copy_restored"},
-    [NODE_ASK_ACCESS] = {RIGHT_MANAGE, NULL},
-    [NODE_ASK_GRANT] = {RIGHT_MANAGE, "granted"},
-    [NODE_ASK_REVOKE] = {RIGHT_MANAGE, "revoked"},
-    [NODE_ASK_RECOVERY_REMOVE] = {RIGHT_OPERATE, "copy_removed"},
-    [NODE_ASK_STATUS] = {RIGHT_OPERATE, NULL},
-    [NODE_ASK_LEAVE] = {RIGHT_OPERATE, "left"},
-    [NODE_ASK_FORGET] = {RIGHT_OPERATE, "forgotten"},
-    [NODE_ASK_BACKUP] = {RIGHT_OPERATE, "backup"},
-};
-
-/// Returns the document that needs the right, or a pattern: then the right is needed for all
-/// documents that match.
-static struct span subject_of(const struct request_params *params)
+struct grant request_watch_needs(const struct request_params *params)
 {
-    bool all = params->verb == NODE_ASK_ACCESS ||
-               (params->verb == NODE_ASK_REVOKE && params->grantee.size > 0) ||
-               (params->verb == NODE_ASK_RECOVERY_LIST && params->document.size == 0);
-    bool pattern = params->verb == NODE_ASK_GRANT || params->verb == NODE_ASK_REVOKE;
-    return all ? span_of_text("*") : pattern ? params->prefix : params->document;
+    // The agent of an initial text is its hash, so asking about an agent would confirm a guess.
+    return (struct grant){params->document, params->agent ? RIGHT_READ : RIGHT_VIEW};
+}
+
+struct grant request_grant_needs(const struct request_params *params)
+{
+    bool operate = params->right == RIGHT_OPERATE;
+    return (struct grant){params->prefix, operate ? RIGHT_OPERATE : RIGHT_MANAGE};
+}
+
+struct grant request_revoke_needs(const struct request_params *params)
+{
+    bool of_links = params->grantee.size == 0;
+    return (struct grant){of_links ? params->prefix : (struct span){0}, RIGHT_MANAGE};
 }
 
 static bool is_allowed(const struct node *node, const struct request_params *params)
 {
-    enum right least = verbs[params->verb].right;
-    struct span pattern;
-    if (params->verb == NODE_ASK_LIST)
-        return true; // names only documents that the requester may see
-    if (params->verb == NODE_ASK_WATCH && params->agent)
-        least = RIGHT_READ; // the agent of a first text is its hash, so this would confirm guesses
-    bool welcome = params->who && !principal_revoked_ms(node, params->who, (struct span){0});
-    // The same, but an open stream costs the node something.
-    if (params->verb == NODE_ASK_CHANGES)
-        return welcome || principal_next(node, NULL, (struct span){0}, &pattern);
-    if (params->verb == NODE_ASK_MEMBERS)
-        return welcome || access_list_admits_anyone(&node->access);
-    if (least == RIGHT_OPERATE ||
-        (params->verb == NODE_ASK_GRANT && params->right == RIGHT_OPERATE))
+    const struct endpoint *endpoint = params->endpoint;
+    if (endpoint->flags & ENDPOINT_ANY_DOCUMENT) {
+        return endpoint->right == RIGHT_NONE ||
+               (params->who && !principal_revoked_ms(node, params->who, (struct span){0})) ||
+               access_list_admits_anyone(&node->access, endpoint->right);
+    }
+    struct grant needed = {params->document, endpoint->right};
+    if (endpoint->needs)
+        needed = endpoint->needs(params);
+    if (needed.right == RIGHT_OPERATE)
         return principal_operates(node, params->who);
-    return least > RIGHT_NONE && principal_right(node, params->who, subject_of(params)) >= least;
+    if (needed.pattern.size == 0)
+        needed.pattern = span_of_text("*");
+    return needed.right > RIGHT_NONE &&
+           principal_right(node, params->who, needed.pattern) >= needed.right;
 }
 
 bool request_authorize(struct node *node, struct request_id id, struct request_params *params)
 {
+    const struct endpoint *endpoint = params->endpoint;
     enum verdict verdict = VERDICT_INVALID;
     if (!spread_ready(node) && !params->trusted) {
         request_refuse(node, id, WIRE_AUTH_UNAVAILABLE, NULL);
@@ -91,9 +63,9 @@ bool request_authorize(struct node *node, struct request_id id, struct request_p
     else if (params->credential.size > 0)
         verdict = principal_verify(node, &params->who, &params->credential, 1);
     if (is_allowed(node, params)) {
-        if (verbs[params->verb].right == RIGHT_WRITE)
+        if (endpoint->right == RIGHT_WRITE)
             writers_note(node, params->who, params->document);
-        if (verbs[params->verb].right == RIGHT_VIEW || verbs[params->verb].right == RIGHT_READ) {
+        if (endpoint->kind == ENDPOINT_READ) {
             audit_record_once(node, params->who,
                               (struct audit_event){.event = "opened",
                                                    .document = params->document,
@@ -108,8 +80,8 @@ bool request_authorize(struct node *node, struct request_id id, struct request_p
                                                : WIRE_UNAUTHORIZED;
     struct audit_event event = {
         .event = "refused",
-        .document = request_concerns_nodes(params) ? (struct span){0} : params->document,
-        .detail = span_of_text(verbs[params->verb].event ? verbs[params->verb].event : ""),
+        .document = params->document,
+        .detail = span_of_text(params->endpoint->audit ? params->endpoint->audit : ""),
         .request = id,
         .result = wire_code_reason(code)};
     audit_record_once(node, params->who, event, AUDIT_REFUSED_MS);
@@ -138,18 +110,16 @@ uint64_t node_links_revoked_ms(const struct node *node, struct span pattern)
 void request_audit(struct node *node, const struct request_params *params, struct request_id id,
                    const struct weft_epoch *epoch, bool created)
 {
-    struct audit_event event = {.event = created ? "document_created" : verbs[params->verb].event,
+    struct audit_event event = {.event = created ? "document_created" : params->endpoint->audit,
                                 .document =
                                     request_edits_list(params) ? params->prefix : params->document,
                                 .epoch = epoch,
                                 .request = id,
                                 .result = "done",
                                 .detail = params->grantee};
-    if (request_concerns_nodes(params)) {
-        event.detail = params->document;
-        event.document = (struct span){0};
-    }
-    if (params->verb == NODE_ASK_GRANT)
+    if (params->target.size > 0)
+        event.detail = params->target;
+    if (params->endpoint == &endpoint_grant)
         event.right = access_list_right_name(params->right);
     if (event.event)
         audit_record(node, params->who, event);
@@ -159,11 +129,50 @@ void request_audit(struct node *node, const struct request_params *params, struc
 
 bool request_edits_list(const struct request_params *params)
 {
-    return params->verb == NODE_ASK_GRANT || params->verb == NODE_ASK_REVOKE;
+    return (params->endpoint->flags & ENDPOINT_ACCESS_LIST) &&
+           params->endpoint->kind == ENDPOINT_EDIT;
 }
 
-void request_respond_access(struct node *node, struct request_id id)
+/// The greatest size of the access list, including deleted lines. Beyond it, only people who manage
+/// all documents may change the list. Otherwise somebody who manages a single document could fill
+/// it permanently.
+#define LIST_SHARED_ATOMS (4U << 20)
+/// The same for adding lines, without deleted ones: half of what the list can hold.
+#define LIST_SHARED_BYTES (512U << 10)
+
+static enum weft_status edit_list(struct node *node, const struct request_params *params,
+                                  struct room *room, uint64_t agent, bool revokes)
 {
+    struct access_change change = {.revokes = revokes,
+                                   .who = params->grantee,
+                                   .right = params->right,
+                                   .pattern = params->prefix};
+    bool adds = revokes || params->right != RIGHT_NONE;
+    bool reserved = weft_doc_stats(room->doc).atoms > LIST_SHARED_ATOMS ||
+                    (adds && weft_doc_length(room->doc, WEFT_UTF8) > LIST_SHARED_BYTES);
+    if (reserved && principal_right(node, params->who, span_of_text("*")) < RIGHT_MANAGE)
+        return WEFT_LIMIT;
+    return access_list_edit(node, room, &change, agent);
+}
+
+enum weft_status handle_grant(struct node *node, const struct request_params *params,
+                              struct room *room, uint64_t agent)
+{
+    return edit_list(node, params, room, agent, false);
+}
+
+enum weft_status handle_revoke(struct node *node, const struct request_params *params,
+                               struct room *room, uint64_t agent)
+{
+    if (params->grantee.size > 0 && params->prefix.size > 0)
+        return WEFT_MALFORMED;
+    return edit_list(node, params, room, agent, true);
+}
+
+void handle_list_access(struct node *node, struct request_id id,
+                        const struct request_params *params)
+{
+    (void)params;
     struct weft_buffer body;
     struct weft_buffer lines; // not access.text, where names are already decoded
     weft_buffer_init(&body, &node->allocator);

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Requests that edit: PUT, PATCH, CREATE, DELETE, RENEW.
+// What all edits share, and the handlers that edit the text or end an epoch.
 //
 // If a PUT or PATCH names an agent, a seq and the digest of the text that it changes, it creates
 // the same operations at every node. They depend only on the document's operations, the agent and
 // the request. So the request can be repeated at any node (docs/decisions/0008).
+#include <assert.h>
 #include <string.h>
 
-#include "node/access/list.h"
-#include "node/access/principal.h"
 #include "node/cluster/members.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
@@ -15,19 +14,15 @@
 #include "node/rooms/epoch.h"
 #include "node/rooms/heal.h"
 #include "node/rooms/room.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/journal.h"
-
-/// The greatest size of the access list, including deleted lines. Beyond it, only people who manage
-/// all documents may change the list. Otherwise somebody who manages a single document could fill
-/// it permanently.
-#define LIST_SHARED_ATOMS (4U << 20)
-/// The same for adding lines, without deleted ones: half of what the list can hold.
-#define LIST_SHARED_BYTES (512U << 10)
 
 static enum weft_status replace(struct room *room, uint64_t agent, struct span text)
 {
     enum weft_status status = weft_doc_set_agent(room->doc, agent);
-    return status ? status : weft_doc_replace_text(room->doc, text.data, text.size);
+    if (status)
+        return status;
+    return weft_doc_replace_text(room->doc, text.data, text.size);
 }
 
 /// Creates an empty document. A document exists only if it has an operation, so this adds a
@@ -35,7 +30,18 @@ static enum weft_status replace(struct room *room, uint64_t agent, struct span t
 static enum weft_status begin_empty(struct room *room, uint64_t agent)
 {
     enum weft_status status = replace(room, agent, span_of_text("\n"));
-    return status ? status : replace(room, agent, span_of_text(""));
+    if (status)
+        return status;
+    return replace(room, agent, span_of_text(""));
+}
+
+enum weft_status handle_put_text(struct node *node, const struct request_params *params,
+                                 struct room *room, uint64_t agent)
+{
+    (void)node;
+    if (params->body.size == 0 && weft_doc_stats(room->doc).atoms == 0)
+        return begin_empty(room, agent);
+    return replace(room, agent, params->body);
 }
 
 // ------------------------------------------------------------------------------------------- PATCH
@@ -78,27 +84,69 @@ static enum weft_status check_patch(const struct room *room, struct span body)
     return reader.failed || pack_left(&reader) > 0 ? WEFT_MALFORMED : WEFT_OK;
 }
 
-/// Applies a patch. Creates the document if necessary, even if the patch does nothing.
-static enum weft_status patch(struct room *room, uint64_t agent, struct span body)
+/// Creates the document if necessary, even if the patch does nothing.
+enum weft_status handle_patch_text(struct node *node, const struct request_params *params,
+                                   struct room *room, uint64_t agent)
 {
-    struct pack_reader reader = pack_reader_of(body);
-    enum weft_status status = check_patch(room, body);
-    status = status ? status : weft_doc_set_agent(room->doc, agent);
+    if (!params->json)
+        return handle_put_text(node, params, room, agent);
+    enum weft_status status = check_patch(room, params->body);
+    if (status)
+        return status;
+    status = weft_doc_set_agent(room->doc, agent);
+    if (status)
+        return status;
+    struct pack_reader reader = pack_reader_of(params->body);
     uint32_t count = pack_read_array(&reader);
-    for (uint32_t i = 0; i < count && status == WEFT_OK; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         uint64_t index;
         uint64_t deleted;
         struct span text;
         if (!next_patch(&reader, &index, &deleted, &text))
             return WEFT_MALFORMED;
         status = weft_doc_delete(room->doc, WEFT_SCALARS, index, deleted);
-        status =
-            status ? status : weft_doc_insert(room->doc, WEFT_SCALARS, index, text.data, text.size);
+        if (status)
+            return status;
+        status = weft_doc_insert(room->doc, WEFT_SCALARS, index, text.data, text.size);
+        if (status)
+            return status;
     }
-    return status || weft_doc_stats(room->doc).atoms > 0 ? status : begin_empty(room, agent);
+    return weft_doc_stats(room->doc).atoms > 0 ? WEFT_OK : begin_empty(room, agent);
 }
 
 // ------------------------------------------------------------------------------------------ CREATE
+
+enum weft_status request_was_created_so(struct node *node, struct span name,
+                                        const struct weft_doc *in, struct span text)
+{
+    struct weft_epoch epoch = weft_doc_epoch(in);
+    struct weft_doc_options options = doc_store_options(&node->storage.doc_store, name, &epoch);
+    struct weft_buffer version;
+    struct weft_doc *doc;
+    enum weft_order order;
+    enum weft_status status = weft_doc_create(&doc, &options);
+    if (status)
+        return status;
+    weft_buffer_init(&version, &node->allocator);
+    status = weft_doc_insert_initial(doc, text.data, text.size);
+    if (status)
+        goto out;
+    status = weft_doc_version(&version, doc);
+    if (status)
+        goto out;
+    node->version.size = 0;
+    status = weft_doc_version(&node->version, in);
+    if (status)
+        goto out;
+    status = weft_version_compare(&order, version.data, version.size, node->version.data,
+                                  node->version.size);
+    if (status == WEFT_OK && order != WEFT_ORDER_EQUAL && order != WEFT_ORDER_BEFORE)
+        status = WEFT_CONFLICT;
+out:
+    weft_buffer_finish(&version);
+    weft_doc_destroy(doc);
+    return status;
+}
 
 static enum weft_status create_text(struct node *node, struct room *room, struct span text,
                                     uint64_t agent)
@@ -110,39 +158,64 @@ static enum weft_status create_text(struct node *node, struct room *room, struct
     return weft_doc_insert_initial(room->doc, text.data, text.size);
 }
 
-// ----------------------------------------------------------------------------------- DELETE, RENEW
-
-static bool ends_epoch(const struct request_params *params)
+enum weft_status handle_create_document(struct node *node, const struct request_params *params,
+                                        struct room *room, uint64_t agent)
 {
-    return params->verb == NODE_ASK_DELETE || params->verb == NODE_ASK_RENEW ||
-           params->verb == NODE_ASK_ERASE;
+    return create_text(node, room, params->body, agent);
 }
 
-/// Ends the epoch: the document's content moves to a recovery copy. If the text stays, the next
-/// epoch begins with it.
-static enum weft_status end_epoch(struct node *node, struct room *room,
-                                  const struct request_params *params)
+// ----------------------------------------------------------------------------------- DELETE, RENEW
+
+/// Starts the next epoch. The content moves to a recovery copy.
+enum weft_status handle_delete_document(struct node *node, const struct request_params *params,
+                                        struct room *room, uint64_t agent)
 {
-    bool text_stays = params->verb == NODE_ASK_RENEW;
-    bool erases = params->verb == NODE_ASK_ERASE; // a deleted document may have copies too
-    struct weft_epoch next = epoch_next(node, room, erases);
+    (void)params;
+    (void)agent;
+    struct weft_epoch next = epoch_next(node, room, false);
+    if (weft_doc_stats(room->doc).atoms == 0)
+        return WEFT_NOT_FOUND;
+    return epoch_begin(node, room, &next, true, (struct span){0});
+}
+
+/// Also accepts a deleted document, which may have recovery copies.
+enum weft_status handle_erase_document(struct node *node, const struct request_params *params,
+                                       struct room *room, uint64_t agent)
+{
+    (void)params;
+    (void)agent;
+    struct weft_epoch next = epoch_next(node, room, true);
+    return epoch_begin(node, room, &next, true, (struct span){0});
+}
+
+/// Starts the next epoch with the same text.
+enum weft_status handle_renew_document(struct node *node, const struct request_params *params,
+                                       struct room *room, uint64_t agent)
+{
+    (void)agent; // belongs to the epoch that ends
+    struct weft_epoch next = epoch_next(node, room, false);
     struct weft_buffer text;
     struct weft_buffer version;
-    if (weft_doc_stats(room->doc).atoms == 0 && !erases)
+    if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
     weft_buffer_init(&text, &node->allocator);
     weft_buffer_init(&version, &node->allocator);
-    enum weft_status status = text_stays ? weft_doc_text(&text, room->doc) : WEFT_OK;
-    status = status || !text_stays ? status : weft_doc_version(&version, room->doc);
+    enum weft_status status = weft_doc_text(&text, room->doc);
+    if (status)
+        goto out;
+    status = weft_doc_version(&version, room->doc);
+    if (status)
+        goto out;
     if (version.size > ENTRY_DELTA_BYTES)
         version.size = 0;
-    status = status ? status : epoch_begin(node, room, &next, true, span_of_buffer(&version));
-    if (status == WEFT_OK && text_stays) {
-        status = create_text(node, room, span_of_buffer(&text),
-                             authors_agent(node, room, params->author));
-        if (status)
-            journal_fail(node); // otherwise the text would be lost
-    }
+    status = epoch_begin(node, room, &next, true, span_of_buffer(&version));
+    if (status)
+        goto out;
+    status =
+        create_text(node, room, span_of_buffer(&text), authors_agent(node, room, params->author));
+    if (status)
+        journal_fail(node); // otherwise the text would be lost
+out:
     weft_buffer_finish(&text);
     weft_buffer_finish(&version);
     return status;
@@ -160,50 +233,6 @@ static bool matches(struct room *room, struct span if_match)
         return false;
     request_etag(etag, &digest);
     return span_equal(if_match, (struct span){(const uint8_t *)etag, ETAG_BYTES - 1});
-}
-
-static enum weft_status put(struct room *room, uint64_t agent, struct span text)
-{
-    if (text.size == 0 && weft_doc_stats(room->doc).atoms == 0)
-        return begin_empty(room, agent);
-    return replace(room, agent, text);
-}
-
-/// Returns whether only people who manage all documents may make this change of the access list.
-static bool is_list_reserved(const struct room *room, const struct request_params *params)
-{
-    bool adds = params->verb == NODE_ASK_REVOKE || params->right != RIGHT_NONE;
-    return weft_doc_stats(room->doc).atoms > LIST_SHARED_ATOMS ||
-           (adds && weft_doc_length(room->doc, WEFT_UTF8) > LIST_SHARED_BYTES);
-}
-
-static enum weft_status apply_edit(struct node *node, struct request *request, struct room *room,
-                                   uint64_t agent)
-{
-    const struct request_params *params = &request->params;
-    switch (params->verb) {
-    case NODE_ASK_PUT:
-        return put(room, agent, params->body);
-    case NODE_ASK_PATCH:
-        return params->json ? patch(room, agent, params->body) : put(room, agent, params->body);
-    case NODE_ASK_CREATE:
-        return create_text(node, room, params->body, agent);
-    case NODE_ASK_LABEL:
-    case NODE_ASK_UNLABEL:
-        return request_apply_label(node, room, params, agent);
-    case NODE_ASK_RESTORE:
-        return request_apply_restore(node, room, params, agent);
-    case NODE_ASK_RECOVERY_RESTORE:
-        return request_apply_recovery(node, room, params);
-    case NODE_ASK_GRANT:
-    case NODE_ASK_REVOKE:
-        if (is_list_reserved(room, params) &&
-            principal_right(node, params->who, span_of_text("*")) < RIGHT_MANAGE)
-            return WEFT_LIMIT;
-        return access_list_edit(node, room, params, agent);
-    default:
-        return end_epoch(node, room, params);
-    }
 }
 
 /// Returns whether the edit was already made, here or at another node. An agent's operations arrive
@@ -243,7 +272,7 @@ static bool await_match(struct node *node, struct request *request)
 static bool refuse_unfit(struct node *node, struct request *request, struct room *room)
 {
     uint32_t code;
-    bool grows = !ends_epoch(&request->params);
+    bool grows = !(request->params.endpoint->flags & ENDPOINT_ENDS_EPOCH);
     // The access list has limits of its own, which always leave room to lock somebody out.
     if (grows && !request_edits_list(&request->params) &&
         !edit_fits(node, room, request->params.json ? request->params.body.size : 0, &code)) {
@@ -272,29 +301,31 @@ static bool refuse_unfit(struct node *node, struct request *request, struct room
     return false;
 }
 
-/// Answers an edit that was tried, or lets it wait for its batch.
+void request_refuse_edit(struct node *node, struct request_id id, enum weft_status status)
+{
+    assert(status != WEFT_OK);
+    if (status == WEFT_CONFLICT)
+        request_refuse_condition(node, id, "exists",
+                                 "the document exists already, with another text");
+    else if (status == WEFT_NO_MEMORY)
+        request_refuse_memory(node, id);
+    else
+        request_refuse(node, id, request_code_of(status), NULL);
+}
+
+/// Responds to an edit that failed, or lets it wait for its commit.
 static void conclude(struct node *node, struct request *request, struct room *room,
                      enum weft_status status)
 {
-    bool label = request->params.verb == NODE_ASK_LABEL || request->params.verb == NODE_ASK_UNLABEL;
+    const struct endpoint *endpoint = request->params.endpoint;
     if (status == WEFT_OK) {
         request_await(node, request, room);
         return;
     }
-    if (label) {
-        request_refuse_label(node, request->id, status);
-    } else if (request->params.verb == NODE_ASK_RESTORE) {
-        request_refuse_version(node, request->id, status);
-    } else if (request->params.verb == NODE_ASK_RECOVERY_RESTORE) {
-        request_refuse_recovery(node, request->id, status);
-    } else if (status == WEFT_CONFLICT) {
-        request_refuse_condition(node, request->id, "exists",
-                                 "the document exists already, with another text");
-    } else if (status == WEFT_NO_MEMORY) {
-        request_refuse_memory(node, request->id);
-    } else {
-        request_refuse(node, request->id, request_code_of(status), NULL);
-    }
+    if (endpoint->refuse)
+        endpoint->refuse(node, request->id, status);
+    else
+        request_refuse_edit(node, request->id, status);
     request_destroy(node, request);
 }
 
@@ -302,7 +333,7 @@ static void conclude(struct node *node, struct request *request, struct room *ro
 static void make_edit(struct node *node, struct request *request, struct room *room)
 {
     const struct request_params *params = &request->params;
-    bool ends = ends_epoch(params);
+    bool ends = params->endpoint->flags & ENDPOINT_ENDS_EPOCH;
     if (heal_is_cut(room, authors_agent(node, room, (struct span){0})) ||
         heal_is_cut(room, authors_agent(node, room, params->author)))
         authors_forget(node); // their edits depended on a removed branch
@@ -312,7 +343,7 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     request->created = before == 0 && !ends;
     request->status = request->created ? 201 : 200;
     node->metrics.deltas_received++;
-    enum weft_status status = apply_edit(node, request, room, agent);
+    enum weft_status status = params->endpoint->handler.edit(node, params, room, agent);
     if (status == WEFT_OK && ends) {
         before = 0; // all atoms of the next epoch are new
         agent = authors_agent(node, room, params->author);
@@ -331,27 +362,10 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     conclude(node, request, room, status);
 }
 
-void request_edit(struct node *node, struct request *request)
+void request_edit(struct node *node, struct request *request, struct room *room)
 {
-    struct room *room;
-    if (request->gone) {
-        request_destroy(node, request);
-        return;
-    }
-    if (request_reserve(node)) {
-        request_fail_memory(node, request);
-        return;
-    }
-    enum weft_status status = room_open(node, request->params.document, &room);
-    if (status) {
-        request_fail(node, request, status == WEFT_MALFORMED ? WIRE_QUARANTINED : WIRE_INTERNAL,
-                     NULL);
-        return;
-    }
-    request->status = 200;
-    if (request->params.verb == NODE_ASK_RECOVERY_REMOVE) {
-        request_remove_recovery(node, request, room);
-    } else if (is_known(room, &request->params)) {
+    assert(request->params.endpoint->kind == ENDPOINT_EDIT && room->doc);
+    if (is_known(room, &request->params)) {
         request->repeated = true;
         request_await(node, request, room);
     } else if (!refuse_unfit(node, request, room)) {

@@ -9,6 +9,7 @@
 
 #include "node/basics/json.h"
 #include "node/requests/request.h"
+#include "node/rooms/room.h"
 
 // ----------------------------------------------------------------------------------------- reading
 
@@ -68,18 +69,25 @@ static bool put_label(void *context, const struct weft_label *label)
     return !json->failed;
 }
 
-bool request_put_labels(struct node *node, struct json *json, const struct room *room)
+void handle_list_labels(struct node *node, struct request_id id,
+                        const struct request_params *params, struct room *room)
 {
-    struct label_list list = {.json = json, .room = room};
+    (void)params;
+    struct weft_buffer body;
+    struct weft_digest digest = {0};
+    struct json json = {&body, false};
+    struct label_list list = {.json = &json, .room = room};
+    weft_buffer_init(&body, &node->allocator);
     weft_buffer_init(&list.authors.found, &node->allocator);
-    enum weft_status status = weft_doc_visit_authors(room->doc, gather_author, &list.authors);
-    json_raw(json, "{\"versions\":[");
-    if (status == WEFT_OK && !list.authors.failed)
-        status = weft_doc_visit_labels(room->doc, put_label, &list);
-    json_raw(json, "]}");
-    bool good = status == WEFT_OK && !list.authors.failed;
+    json_raw(&json, "{\"versions\":[");
+    if (weft_doc_digest(&digest, room->doc) ||
+        weft_doc_visit_authors(room->doc, gather_author, &list.authors) || list.authors.failed ||
+        weft_doc_visit_labels(room->doc, put_label, &list))
+        json.failed = true;
+    json_raw(&json, "]}");
     weft_buffer_finish(&list.authors.found);
-    return good;
+    struct request_head head = request_head_of(&room->head.epoch, &digest);
+    request_respond_json(node, id, 200, &json, &head, room_on_disk(room) ? "durable" : NULL);
 }
 
 // ----------------------------------------------------------------------------------------- setting
@@ -104,24 +112,41 @@ static enum weft_status find_label(const struct room *room, struct span name)
     return status == WEFT_OK && !wanted.found ? WEFT_RANGE : status;
 }
 
-enum weft_status request_apply_label(struct node *node, struct room *room,
-                                     const struct request_params *params, uint64_t agent)
+/// @param version Empty: removes the label.
+static enum weft_status write_label(struct node *node, struct room *room, uint64_t agent,
+                                    struct span name, struct span version)
 {
-    enum weft_status status = WEFT_OK;
-    node->version.size = 0;
+    enum weft_status status = weft_doc_set_agent(room->doc, agent);
+    if (status)
+        return status;
+    return weft_doc_set_label(room->doc, name.data, name.size, version.data, version.size,
+                              node->clock->wall_ms(node->clock));
+}
+
+enum weft_status handle_set_label(struct node *node, const struct request_params *params,
+                                  struct room *room, uint64_t agent)
+{
+    struct weft_buffer *version = &node->version;
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
-    if (params->verb == NODE_ASK_LABEL && params->body.size == 0)
-        status = weft_doc_version(&node->version, room->doc);
-    else if (params->verb == NODE_ASK_LABEL)
-        status = request_read_version(&node->version, room, params->body);
-    else
-        status = find_label(room, params->label);
-    status = status ? status : weft_doc_set_agent(room->doc, agent);
-    return status ? status
-                  : weft_doc_set_label(room->doc, params->label.data, params->label.size,
-                                       node->version.data, node->version.size,
-                                       node->clock->wall_ms(node->clock));
+    version->size = 0;
+    enum weft_status status = params->body.size == 0
+                                  ? weft_doc_version(version, room->doc)
+                                  : request_read_version(version, room, params->body);
+    if (status)
+        return status;
+    return write_label(node, room, agent, params->label, span_of_buffer(version));
+}
+
+enum weft_status handle_remove_label(struct node *node, const struct request_params *params,
+                                     struct room *room, uint64_t agent)
+{
+    if (weft_doc_stats(room->doc).atoms == 0)
+        return WEFT_NOT_FOUND;
+    enum weft_status status = find_label(room, params->label);
+    if (status)
+        return status;
+    return write_label(node, room, agent, params->label, (struct span){0});
 }
 
 void request_refuse_label(struct node *node, struct request_id id, enum weft_status status)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Answers LIST: documents by name, or with the latest change first. It loads none of them.
+// Lists documents by name, or with the latest change first. It loads none of them.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -319,7 +319,8 @@ uint32_t request_list_limit(const struct request_params *params)
     return limit < LIST_MAX ? limit : LIST_MAX;
 }
 
-void request_list(struct node *node, struct request_id id, const struct request_params *params)
+void handle_list_documents(struct node *node, struct request_id id,
+                           const struct request_params *params)
 {
     struct weft_buffer body;
     uint8_t search[LIST_SEARCH_BYTES_MAX];

@@ -140,8 +140,8 @@ static void put_cluster(struct json *json, const struct cluster_ids *ids)
     json_raw(json, ids->count > 0 ? "]" : "null,\"aliases\":[]");
 }
 
-void request_members(struct node *node, struct request_id id, const struct principal *who,
-                     bool status)
+static void respond_members(struct node *node, struct request_id id, const struct principal *who,
+                            bool status)
 {
     bool all = !node->guard || principal_signed_in(who) || principal_operates(node, who);
     struct weft_buffer body;
@@ -160,25 +160,37 @@ void request_members(struct node *node, struct request_id id, const struct princ
     request_respond_json(node, id, 200, &json, NULL, NULL);
 }
 
-bool request_concerns_nodes(const struct request_params *params)
+void handle_list_members(struct node *node, struct request_id id,
+                         const struct request_params *params)
 {
-    return params->verb == NODE_ASK_LEAVE || params->verb == NODE_ASK_FORGET ||
-           params->verb == NODE_ASK_BACKUP;
+    respond_members(node, id, params->who, false);
 }
 
-void request_cluster(struct node *node, struct request_id id, const struct request_params *params)
+void handle_get_status(struct node *node, struct request_id id, const struct request_params *params)
+{
+    respond_members(node, id, params->who, true);
+}
+
+void handle_leave_cluster(struct node *node, struct request_id id,
+                          const struct request_params *params)
+{
+    request_audit(node, params, id, NULL, false);
+    request_respond(node, id, 200, "application/json", span_of_text("{}\n"), NULL, NULL);
+    node->leaving = true; // it drains after this event
+}
+
+void handle_forget_node(struct node *node, struct request_id id,
+                        const struct request_params *params)
 {
     bool up = false;
-    const char *trouble =
-        params->verb == NODE_ASK_FORGET ? members_forget(node, params->document, &up) : NULL;
-    if (trouble) {
-        request_refuse(node, id, WIRE_NO_DOCUMENT, trouble);
+    const char *problem = members_forget(node, params->target, &up);
+    if (problem) {
+        request_refuse(node, id, WIRE_NO_DOCUMENT, problem);
         return;
     }
     request_audit(node, params, id, NULL, false);
     request_respond(node, id, 200, "application/json",
                     span_of_text(up ? "{\"up\":true}\n" : "{}\n"), NULL, NULL);
-    node->leaving |= params->verb == NODE_ASK_LEAVE; // it drains after this event
 }
 
 uint32_t node_unready(const struct node *node)

@@ -1,22 +1,115 @@
 // SPDX-License-Identifier: MIT
-// Requests that restore or delete a recovery copy.
+// Requests that list, read, restore or delete a recovery copy.
 //
 // Restoring a copy is an edit: all its operations are applied to the current document, with the
 // same ids as before. So if several people restore the same copy, at any node, the result is the
 // same (docs/decisions/0017).
 #include <stdlib.h>
+#include <string.h>
 
 #include <weft/fork.h>
 #include <weft/version.h>
 
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
+#include "node/basics/json.h"
 #include "node/limits.h"
 #include "node/requests/request.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/recovery.h"
 #include "node/rooms/stage.h"
 #include "node/storage/doc_store.h"
+
+// ----------------------------------------------------------------------------------------- reading
+
+#define RECOVERY_EPOCH_DIGITS (2 * WIRE_EPOCH_SIZE)
+
+struct listing {
+    struct json *json;
+    uint32_t count;
+    uint32_t limit;
+    uint64_t bytes; // size of the copies so far
+    bool more;
+    uint8_t last[RECOVERY_EPOCH_DIGITS + RECORD_NAME_BYTES_MAX]; // where the next page continues
+    size_t last_size;
+};
+
+static bool recovery_visit(void *context, const struct doc_store_recovery *copy)
+{
+    struct listing *listing = context;
+    struct json *json = listing->json;
+    json_raw(json, listing->count++ ? ",\n{" : "\n{");
+    json_add_string(json, "document", copy->document);
+    json_add_epoch(json, "epoch", &copy->epoch);
+    json_add_u64(json, "parts", copy->parts);
+    json_add_u64(json, "bytes", copy->bytes);
+    json_add_u64(json, "wall_ms", copy->wall_ms);
+    json_raw(json, "}");
+    epoch_hex((char *)listing->last, &copy->epoch); // the name overwrites the NUL
+    memcpy(listing->last + RECOVERY_EPOCH_DIGITS, copy->document.data, copy->document.size);
+    listing->last_size = RECOVERY_EPOCH_DIGITS + copy->document.size;
+    listing->bytes += copy->bytes;
+    listing->more = listing->count == listing->limit || listing->bytes >= LIST_RECOVERY_BYTES;
+    return !json->failed && !listing->more;
+}
+
+/// Reads where a page of recovery copies ended: the epoch's digits, then the document's name.
+static bool read_after(struct doc_store_recovery *after_out, struct span text)
+{
+    after_out->document =
+        (struct span){text.data + RECOVERY_EPOCH_DIGITS, text.size - RECOVERY_EPOCH_DIGITS};
+    return epoch_from_hex(&after_out->epoch, (struct span){text.data, RECOVERY_EPOCH_DIGITS}) &&
+           record_name_valid(after_out->document);
+}
+
+void handle_list_copies(struct node *node, struct request_id id,
+                        const struct request_params *params)
+{
+    struct weft_buffer body;
+    struct doc_store_recovery after;
+    bool goes_on = params->after.size > 0;
+    if (goes_on &&
+        (params->after.size <= RECOVERY_EPOCH_DIGITS || !read_after(&after, params->after))) {
+        request_refuse(node, id, WIRE_BAD_REQUEST, LIST_AFTER_WRONG);
+        return;
+    }
+    weft_buffer_init(&body, &node->allocator);
+    struct json json = {&body, false};
+    struct listing listing = {.json = &json, .limit = request_list_limit(params)};
+    json_raw(&json, "{\"recovery\":[");
+    if (doc_store_recoveries(&node->storage.doc_store, params->document, goes_on ? &after : NULL,
+                             recovery_visit, &listing))
+        json.failed = true;
+    request_put_next(&json, listing.more ? (struct span){listing.last, listing.last_size}
+                                         : (struct span){0});
+    request_respond_json(node, id, 200, &json, NULL, NULL);
+}
+
+void handle_get_copy(struct node *node, struct request_id id, const struct request_params *params)
+{
+    struct request_head head = {0};
+    struct weft_epoch epoch;
+    struct weft_buffer body;
+    if (!epoch_from_hex(&epoch, params->after)) {
+        request_refuse(node, id, WIRE_BAD_REQUEST, "epoch must be the 48 hex digits of an epoch");
+        return;
+    }
+    weft_buffer_init(&body, &node->allocator);
+    enum weft_status status = doc_store_recovery_text(
+        &body, &node->storage.doc_store, params->document, &epoch, RECOVERY_READ_BYTES);
+    if (status) {
+        request_refuse(node, id, request_code_of(status),
+                       status == WEFT_NOT_FOUND ? "no such recovery copy"
+                       : status == WEFT_LIMIT ? "read it from the directory: weft recovery cat DIR"
+                                              : NULL);
+    } else {
+        epoch_hex(head.epoch, &epoch);
+        request_audit(node, params, id, &epoch, false);
+        request_respond(node, id, 200, "text/plain; charset=utf-8", span_of_buffer(&body), &head,
+                        "durable");
+    }
+    weft_buffer_finish(&body);
+}
 
 // ------------------------------------------------------------------------------------ putting back
 
@@ -75,9 +168,11 @@ static enum weft_status add_from_requester(struct node *node, struct weft_doc *d
     struct weft_apply_result result;
     struct weft_delta_extent extent;
     enum weft_status status = weft_delta_measure(&extent, delta.data, delta.size);
-    if (status == WEFT_OK && !edit_extent_fits(node, doc, &extent))
+    if (status)
+        return status;
+    if (!edit_extent_fits(node, doc, &extent))
         return WEFT_LIMIT;
-    return status ? status : weft_doc_apply(&result, doc, WEFT_APPLY_DOUBT, delta.data, delta.size);
+    return weft_doc_apply(&result, doc, WEFT_APPLY_DOUBT, delta.data, delta.size);
 }
 
 /// Collects everything of the copy, from this node and from the requester, in its own epoch. The
@@ -92,7 +187,9 @@ static enum weft_status gather(struct weft_doc **doc_out, struct times *times, s
         return status;
     if (status == WEFT_NOT_FOUND)
         status = weft_doc_create(doc_out, options);
-    return status ? status : add_from_requester(node, *doc_out, delta);
+    if (status)
+        return status;
+    return add_from_requester(node, *doc_out, delta);
 }
 
 /// Reads a copy.
@@ -111,9 +208,14 @@ static enum weft_status read_copy(struct put_back *copy_out, struct node *node,
     times_init(&times, &node->allocator);
     weft_buffer_init(&renamed, &node->allocator);
     enum weft_status status = gather(&kept, &times, node, &options, delta);
+    if (status)
+        goto out;
     options.epoch = room->head.epoch;
-    status = status ? status : weft_doc_carry_over(&copy_out->doc, &renamed, kept, &options);
-    status = status ? status : rename_times(&copy_out->times, &times, copy_out->doc, &renamed);
+    status = weft_doc_carry_over(&copy_out->doc, &renamed, kept, &options);
+    if (status)
+        goto out;
+    status = rename_times(&copy_out->times, &times, copy_out->doc, &renamed);
+out:
     weft_buffer_finish(&renamed);
     times_finish(&times);
     weft_doc_destroy(kept);
@@ -132,8 +234,13 @@ static enum weft_status stage_times_part(struct node *node, struct room *room,
     struct weft_buffer bytes;
     weft_buffer_init(&bytes, &node->allocator);
     enum weft_status status = times_encode(&bytes, times);
-    status = status ? status : times_merge(&room->times, span_of_buffer(&bytes));
-    status = status ? status : stage_own(node, room, RECORD_TIMES, span_of_buffer(&bytes));
+    if (status)
+        goto out;
+    status = times_merge(&room->times, span_of_buffer(&bytes));
+    if (status)
+        goto out;
+    status = stage_own(node, room, RECORD_TIMES, span_of_buffer(&bytes));
+out:
     weft_buffer_finish(&bytes);
     return status;
 }
@@ -188,14 +295,20 @@ static enum weft_status find_lacking(struct weft_buffer *delta_out, struct node 
     enum weft_status status = weft_doc_delta_since(delta_out, doc, NULL, 0);
     if (status || weft_doc_stats(room->doc).atoms == 0)
         return status;
-    status = delta_out->size == 0
-                 ? WEFT_OK
-                 : weft_doc_check_delta(&at, room->doc, room->cuts.data, room->cuts.size,
-                                        delta_out->data, delta_out->size);
+    if (delta_out->size > 0) {
+        status = weft_doc_check_delta(&at, room->doc, room->cuts.data, room->cuts.size,
+                                      delta_out->data, delta_out->size);
+        if (status)
+            return status;
+    }
     delta_out->size = 0;
-    status = status ? status : weft_doc_version(here, room->doc);
-    status = status ? status : weft_doc_delta_since(delta_out, doc, here->data, here->size);
-    return status || delta_out->size == 0 ? status : check_text(node, room, doc);
+    status = weft_doc_version(here, room->doc);
+    if (status)
+        return status;
+    status = weft_doc_delta_since(delta_out, doc, here->data, here->size);
+    if (status || delta_out->size == 0)
+        return status;
+    return check_text(node, room, doc);
 }
 
 /// Checks whether the document may grow by this much.
@@ -207,9 +320,10 @@ static enum weft_status check_size(const struct node *node, const struct room *r
     size_t bytes = missing.size < length ? missing.size : (size_t)length;
     uint32_t code;
     enum weft_status status = weft_delta_measure(&extent, missing.data, missing.size);
-    bool fits = status == WEFT_OK && edit_fits(node, room, bytes, &code) &&
-                edit_extent_fits(node, room->doc, &extent);
-    return status || fits ? status : WEFT_LIMIT;
+    if (status)
+        return status;
+    bool fits = edit_fits(node, room, bytes, &code) && edit_extent_fits(node, room->doc, &extent);
+    return fits ? WEFT_OK : WEFT_LIMIT;
 }
 
 /// Applies the operations of a copy that the document lacks.
@@ -221,12 +335,13 @@ static enum weft_status put_in(struct node *node, struct room *room,
     struct weft_buffer delta;
     weft_buffer_init(&delta, &node->allocator);
     enum weft_status status = find_lacking(&delta, node, room, copy->doc);
-    if (status == WEFT_OK && delta.size > 0) {
-        status = check_size(node, room, copy->doc, span_of_buffer(&delta));
-        status = status
-                     ? status
-                     : weft_doc_apply(&result, room->doc, WEFT_APPLY_DOUBT, delta.data, delta.size);
-    }
+    if (status || delta.size == 0)
+        goto out;
+    status = check_size(node, room, copy->doc, span_of_buffer(&delta));
+    if (status)
+        goto out;
+    status = weft_doc_apply(&result, room->doc, WEFT_APPLY_DOUBT, delta.data, delta.size);
+out:
     weft_buffer_finish(&delta);
     if (status || result.atoms_applied == 0)
         return status;
@@ -252,9 +367,13 @@ static bool was_renewed(struct node *node, const struct room *room, struct weft_
     return false;
 }
 
-enum weft_status request_apply_recovery(struct node *node, struct room *room,
-                                        const struct request_params *params)
+/// @return WEFT_OK, even if the document had everything. Otherwise the document is unchanged:
+/// WEFT_RANGE (no such copy), WEFT_INVALID (the document already continues with the copy's text),
+/// WEFT_CONFLICT (an author's history has two branches), WEFT_LIMIT, or another error.
+enum weft_status handle_restore_copy(struct node *node, const struct request_params *params,
+                                     struct room *room, uint64_t agent)
 {
+    (void)agent; // the operations keep their own
     struct weft_epoch epoch;
     struct put_back copy;
     if (!epoch_from_hex(&epoch, params->after))
@@ -262,8 +381,10 @@ enum weft_status request_apply_recovery(struct node *node, struct room *room,
     if (was_renewed(node, room, epoch))
         return WEFT_INVALID;
     enum weft_status status = read_copy(&copy, node, room, &epoch, params->body);
-    status = status == WEFT_NOT_FOUND ? WEFT_RANGE : status;
-    status = status ? status : put_in(node, room, params, &copy);
+    if (status == WEFT_OK)
+        status = put_in(node, room, params, &copy);
+    else if (status == WEFT_NOT_FOUND)
+        status = WEFT_RANGE;
     put_back_finish(&copy);
     return status;
 }
@@ -301,7 +422,8 @@ void request_refuse_recovery(struct node *node, struct request_id id, enum weft_
 
 // --------------------------------------------------------------------------------- removing copies
 
-void request_remove_recovery(struct node *node, struct request *request, struct room *room)
+/// Deletes a part of a copy. The request is repeated until nothing is left.
+void handle_remove_copy(struct node *node, struct request *request, struct room *room)
 {
     struct weft_epoch copy;
     if (!epoch_from_hex(&copy, request->params.after)) {

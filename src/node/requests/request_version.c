@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: MIT
-// Requests that name a version of a document, and restoring such a version.
+// Earlier versions of a document: reading the text at a version, a time or a label, and restoring
+// it.
 #include <string.h>
 
 #include <weft/history.h>
 
 #include "base/hex.h"
+#include "base/moment.h"
+#include "codec/version.h"
+#include "doc/past.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/requests/request.h"
@@ -71,19 +75,103 @@ void request_refuse_version(struct node *node, struct request_id id, enum weft_s
 
 // --------------------------------------------------------------------------------------- restoring
 
-enum weft_status request_apply_restore(struct node *node, struct room *room,
-                                       const struct request_params *params, uint64_t agent)
+/// Checks that the text at a version is no larger than a document may be.
+static enum weft_status check_size_at(const struct node *node, const struct room *room,
+                                      const struct weft_buffer *version)
+{
+    uint64_t bytes;
+    enum weft_status status =
+        weft_doc_length_at(&bytes, room->doc, WEFT_UTF8, version->data, version->size);
+    if (status)
+        return status;
+    return bytes > node->limits.document_bytes_max ? WEFT_LIMIT : WEFT_OK;
+}
+
+enum weft_status handle_restore_version(struct node *node, const struct request_params *params,
+                                        struct room *room, uint64_t agent)
 {
     struct weft_buffer *version = &node->version;
-    uint64_t bytes = 0;
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
     enum weft_status status = request_read_version(version, room, params->body);
-    status = status
-                 ? status
-                 : weft_doc_length_at(&bytes, room->doc, WEFT_UTF8, version->data, version->size);
-    if (status == WEFT_OK && bytes > node->limits.document_bytes_max)
-        return WEFT_LIMIT;
-    status = status ? status : weft_doc_set_agent(room->doc, agent);
-    return status ? status : weft_doc_restore(room->doc, version->data, version->size);
+    if (status)
+        return status;
+    status = check_size_at(node, room, version);
+    if (status)
+        return status;
+    status = weft_doc_set_agent(room->doc, agent);
+    if (status)
+        return status;
+    return weft_doc_restore(room->doc, version->data, version->size);
+}
+
+// ---------------------------------------------------------------------------------------- the past
+
+#define TIME_TEXT_BYTES 40
+
+static bool read_time(uint64_t *second_out, struct span text)
+{
+    char word[TIME_TEXT_BYTES];
+    uint64_t ms;
+    if (text.size == 0 || text.size >= sizeof(word) || memchr(text.data, '\0', text.size))
+        return false;
+    memcpy(word, text.data, text.size);
+    word[text.size] = '\0';
+    bool valid = time_parse(&ms, word, TIME_LAST);
+    *second_out = valid ? ms / 1000 : 0;
+    return valid;
+}
+
+/// @return WEFT_OK; WEFT_RANGE: no such label; otherwise as request_read_version().
+static enum weft_status find_version(struct weft_buffer *out, const struct room *room,
+                                     struct span at)
+{
+    uint64_t second;
+    enum weft_status status = request_read_version(out, room, at);
+    if (status == WEFT_OK)
+        status = version_check(span_of_buffer(out));
+    if (status != WEFT_MALFORMED)
+        return status;
+    out->size = 0;
+    if (read_time(&second, at))
+        return past_version(out, room->doc, &room->times, second);
+    status = past_label(out, room->doc, at);
+    return status == WEFT_NOT_FOUND ? WEFT_RANGE : status;
+}
+
+static enum weft_status read_past(struct weft_buffer *text, struct node *node,
+                                  const struct room *room, struct span at)
+{
+    struct weft_buffer *version = &node->version;
+    enum weft_status status = find_version(version, room, at);
+    if (status)
+        return status;
+    if (version->size <= 1)
+        return WEFT_NOT_FOUND; // the document did not exist yet
+    status = check_size_at(node, room, version);
+    if (status)
+        return status;
+    return weft_doc_text_at(text, room->doc, version->data, version->size);
+}
+
+void handle_get_past_text(struct node *node, struct request_id id,
+                          const struct request_params *params, struct room *room)
+{
+    struct request_head head = {0};
+    struct weft_buffer text;
+    weft_buffer_init(&text, &node->allocator);
+    enum weft_status status = read_past(&text, node, room, params->after);
+    if (status == WEFT_OK) {
+        epoch_hex(head.epoch, &room->head.epoch);
+        request_respond(node, id, 200, "text/plain; charset=utf-8", span_of_buffer(&text), &head,
+                        "durable");
+    } else if (status == WEFT_RANGE) {
+        request_refuse(node, id, WIRE_NO_DOCUMENT,
+                       "at is not a version, a time or a label of this document");
+    } else if (status == WEFT_NOT_FOUND) {
+        request_refuse(node, id, WIRE_NO_DOCUMENT, "this document did not exist at that time");
+    } else {
+        request_refuse_version(node, id, status);
+    }
+    weft_buffer_finish(&text);
 }

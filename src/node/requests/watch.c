@@ -2,6 +2,7 @@
 // Implements node/requests/watch.h.
 #include "node/requests/watch.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "node/basics/epoch_hex.h"
@@ -76,6 +77,7 @@ static bool put_end(struct weft_buffer *event, const struct request *request)
 /// Sends an event with an end for this watcher.
 static void send(struct node *node, struct request *request, struct weft_buffer *event)
 {
+    assert(request->state == REQUEST_WATCHING && !request->blocked);
     size_t size = event->size;
     request->behind = !put_end(event, request);
     if (!request->behind)
@@ -144,9 +146,11 @@ static bool is_current(struct room *room, struct span token)
                       (struct span){(const uint8_t *)etag, ETAG_BYTES - 1});
 }
 
-void watch_begin(struct node *node, struct request_id id, const struct request_params *params,
-                 struct room *room)
+/// Starts a stream. If `params->after` is a current token, the text is left out.
+void handle_watch_document(struct node *node, struct request_id id,
+                           const struct request_params *params, struct room *room)
 {
+    assert(room_clean(room) && room->doc); // what a watcher sees is on disk
     struct weft_buffer text;
     struct request *request = request_create(node, id, params);
     if (!request)
@@ -179,6 +183,7 @@ void watch_begin(struct node *node, struct request_id id, const struct request_p
 void watch_end(struct node *node, struct request *request)
 {
     struct room *room = request->room;
+    assert(request->state == REQUEST_WATCHING && node->metrics.watchers > 0);
     list_remove(&room->watchers, &request->stream);
     node->metrics.watchers--;
     if (list_is_empty(&room->watchers)) {

@@ -14,9 +14,6 @@
 
 #include "node/state.h"
 
-/// Starts a stream for a clean room. If `params->after` is a current token, the text is left out.
-void watch_begin(struct node *node, struct request_id id, const struct request_params *params,
-                 struct room *room);
 /// Ends a stream, because the requester disconnected or the node shuts down.
 void watch_end(struct node *node, struct request *request);
 void watch_writable(struct node *node, struct request *request);

@@ -23,6 +23,7 @@
 #include "io/http/api.h"
 #include "io/loop.h"
 #include "node/basics/frame.h"
+#include "node/endpoints.h"
 #include "node/node.h"
 
 #define FLOOD_CLIENTS 64
@@ -150,30 +151,6 @@ static void respond(struct fake_node *fake, struct request_id id,
     http_api_respond(fake->api, id, response);
 }
 
-static const char *verb_name(enum node_verb verb)
-{
-    static const char *const names[] = {
-        [NODE_ASK_LIST] = "list",
-        [NODE_ASK_TEXT] = "text",
-        [NODE_ASK_DELTA] = "delta",
-        [NODE_ASK_DIGEST] = "digest",
-        [NODE_ASK_PUT] = "put",
-        [NODE_ASK_PATCH] = "patch",
-        [NODE_ASK_CREATE] = "create",
-        [NODE_ASK_DELETE] = "delete",
-        [NODE_ASK_WATCH] = "watch",
-        [NODE_ASK_RECOVERY_LIST] = "recovery_list",
-        [NODE_ASK_MEMBERS] = "members",
-        [NODE_ASK_RECOVERY_TEXT] = "recovery_text",
-        [NODE_ASK_LEAVE] = "leave",
-        [NODE_ASK_FORGET] = "forget",
-        [NODE_ASK_BACKUP] = "backup",
-        [NODE_ASK_STATUS] = "status",
-        [NODE_ASK_RECOVERY_REMOVE] = "recovery_remove",
-    };
-    return names[verb];
-}
-
 static void add_span(char *text, size_t size, const char *name, struct span span)
 {
     size_t used = strlen(text);
@@ -185,8 +162,9 @@ static void add_span(char *text, size_t size, const char *name, struct span span
 
 static void describe(char *text, size_t size, const struct request_params *params)
 {
-    snprintf(text, size, "%s%s", verb_name(params->verb), params->latest ? " latest" : "");
+    snprintf(text, size, "%s%s", params->endpoint->name, params->latest ? " latest" : "");
     add_span(text, size, "document", params->document);
+    add_span(text, size, "target", params->target);
     add_span(text, size, "prefix", params->prefix);
     add_span(text, size, "after", params->after);
     add_span(text, size, "label", params->label);
@@ -242,18 +220,18 @@ static void take_request(struct fake_node *fake, struct request_id id,
         while (processor_ns() < end_ns)
             memset(huge, 'h', sizeof(huge));
         response.body = (struct span){huge, sizeof(huge)};
-    } else if (params->verb == NODE_ASK_WATCH) {
+    } else if (params->endpoint == &endpoint_watch_document) {
         unsigned i = 0;
         while (fake->watchers[i].request.value != 0)
             i++;
         fake->watchers[i] = (struct watcher){.request = id, .left = 3};
         response.content_type = "text/event-stream";
         response.stream = true;
-    } else if (params->verb == NODE_ASK_TEXT || params->verb == NODE_ASK_PUT) {
+    } else if (params->endpoint == &endpoint_get_text || params->endpoint == &endpoint_put_text) {
         response.etag = (struct span){(const uint8_t *)"00112233445566778899aabbccddeeff", 32};
         response.durability = "durable";
         response.status = span_equal(params->has, response.etag) ? 304 : 200;
-    } else if (params->verb == NODE_ASK_DELTA) {
+    } else if (params->endpoint == &endpoint_get_delta) {
         response.epoch =
             (struct span){(const uint8_t *)"000000000000000100112233445566778899aabbccddeeff", 48};
     }

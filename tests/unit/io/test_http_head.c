@@ -388,29 +388,30 @@ Test(http_route, an_encoded_slash_is_part_of_the_id)
         {"/", HTTP_ROUTE_ASSET, ""},
         {"/client.js", HTTP_ROUTE_ASSET, ""},
         {"/v1", HTTP_ROUTE_NONE, NULL},
-        {"/v1/docs", HTTP_ROUTE_DOCUMENTS, ""},
-        {"/v1/docs/a", HTTP_ROUTE_DOCUMENT, "a"},
-        {"/v1/docs/a%2Fdigest", HTTP_ROUTE_DOCUMENT, "a%2Fdigest"},
-        {"/v1/docs/a/digest", HTTP_ROUTE_DIGEST, "a"},
-        {"/v1/docs/a/changes", HTTP_ROUTE_CHANGES, "a"},
+        {"/v1/docs", HTTP_ROUTE_API, ""},
+        {"/v1/docs/a", HTTP_ROUTE_API, "a"},
+        {"/v1/docs/a%2Fdigest", HTTP_ROUTE_API, "a%2Fdigest"},
+        {"/v1/docs/a/digest", HTTP_ROUTE_API, "a"},
+        {"/v1/docs/a/changes", HTTP_ROUTE_API, "a"},
         {"/v1/docs/a/b", HTTP_ROUTE_NONE, NULL},
         {"/v1/docs/a/", HTTP_ROUTE_NONE, NULL},
         {"/v1/docs/", HTTP_ROUTE_NONE, NULL},
         {"/v1/docs//digest", HTTP_ROUTE_NONE, NULL},
-        {"/v1/recovery", HTTP_ROUTE_RECOVERIES, ""},
-        {"/v1/recovery/a", HTTP_ROUTE_RECOVERY, "a"},
+        {"/v1/recovery", HTTP_ROUTE_API, ""},
+        {"/v1/recovery/a", HTTP_ROUTE_API, "a"},
         {"/v1/recovery/a/b", HTTP_ROUTE_NONE, NULL},
         {"/v1/recovery//v1/access/grant", HTTP_ROUTE_NONE, NULL},
-        {"/v1/cluster/members", HTTP_ROUTE_MEMBERS, ""},
-        {"/v1/access/a%2Fb", HTTP_ROUTE_ACCESS, "a%2Fb"},
+        {"/v1/cluster/members", HTTP_ROUTE_API, ""},
+        {"/v1/access/a%2Fb", HTTP_ROUTE_API, "a%2Fb"},
         {"/v1/doc", HTTP_ROUTE_NONE, NULL},
         {"//v1/docs", HTTP_ROUTE_ASSET, ""},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct http_route route = http_route_find(span_of(cases[i].path));
+        struct http_route route =
+            http_route_find(&(struct http_head){.path = span_of(cases[i].path)});
         cr_assert_eq(route.kind, cases[i].kind, "%s", cases[i].path);
         if (cases[i].id != NULL && cases[i].id[0] != '\0')
-            cr_assert(is(route.id, cases[i].id), "%s", cases[i].path);
+            cr_assert(is(route.name, cases[i].id), "%s", cases[i].path);
     }
 }
 

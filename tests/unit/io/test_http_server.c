@@ -70,12 +70,12 @@ static void the_editors_page_begins_with_the_text_of_its_document(void)
 {
     static const struct exchange exchanges[] = {
         {ASK("GET /?doc=a%3Cb%26c%0D", "", ""),
-         "<!doctype html>text document=a&lt;b&amp;c&#13; limit=5000",
+         "<!doctype html>get_text document=a&lt;b&amp;c&#13; limit=5000",
          "Cache-Control: private, no-cache\r\nContent-Security-Policy: connect-src 'self'" SOURCES
          "\r\n"},
         {ASK("GET /?doc=gone", "", ""), "<!doctype html>page", "200 OK"},
         {ASK("GET /?doc=%ff", "", ""), "<!doctype html>page", "200 OK"},
-        {ASK("GET /?doc=x", "Cookie: a=b\r\nCookie: c\r\n", ""), "<!doctype html>text", NULL},
+        {ASK("GET /?doc=x", "Cookie: a=b\r\nCookie: c\r\n", ""), "<!doctype html>get_text", NULL},
         {ASK("GET /?doc=x", "Cookie: a=b; weft_unsent9338=1\r\n", ""), "<!doctype html>page", NULL},
         {ASK("GET /a.js?doc=x", "", ""), "\r\n\r\nexport", NULL},
     };
@@ -101,27 +101,29 @@ static void a_page_with_text_is_the_same_when_compressed(void)
     tap_check(inflate(&stream, Z_FINISH) == Z_STREAM_END &&
               stream.avail_in == 0); // sum and size too
     inflateEnd(&stream);
-    tap_checks(strcmp(page, "<!doctype html>text document=&amp; limit=5000 wait=0 body=0page") == 0,
-               "was\n%s", page);
+    tap_checks(
+        strcmp(page, "<!doctype html>get_text document=&amp; limit=5000 wait=0 body=0page") == 0,
+        "was\n%s", page);
 }
 
 static void requests_reach_the_node_correctly_parsed(void)
 {
     static const struct exchange exchanges[] = {
         {ASK("GET /v1/docs?prefix=a%26&after=b&limit=7&sort=changed&search=%C3%BC%20b", "", ""),
-         "list latest prefix=a& after=b label=\u00fc b limit=7", "Cache-Control: no-cache"},
+         "list_documents latest prefix=a& after=b label=\u00fc b limit=7",
+         "Cache-Control: no-cache"},
         {ASK("GET /v1/docs/a%2Fb%2F%2Fc%2F..%2Fd+&;e", "", ""), "document=a/b//c/../d+&;e ",
          "ETag: \"00112233445566778899aabbccddeeff\""},
-        {ASK("GET /v1/docs/x", "Accept: application/octet-stream\r\n", ""), "delta document=x",
+        {ASK("GET /v1/docs/x", "Accept: application/octet-stream\r\n", ""), "get_delta document=x",
          "X-Weft-Epoch: 0000000000000001"},
         {ASK("GET /v1/docs/x", "If-None-Match: \"00112233445566778899aabbccddeeff\"\r\n", ""),
          "304 Not Modified", "ETag:"},
-        {ASK("GET /v1/docs/x/digest", "", ""), "digest document=x", NULL},
-        {ASK("PUT /v1/docs/x", "Content-Length: 5\r\n", "hello"), "put document=x",
+        {ASK("GET /v1/docs/x/digest", "", ""), "get_digest document=x", NULL},
+        {ASK("PUT /v1/docs/x", "Content-Length: 5\r\n", "hello"), "put_text document=x",
          "body=5 text=hello"},
-        {ASK("PUT /v1/docs/x", "Content-Length: 0\r\n", ""), "put document=x", "body=0"},
+        {ASK("PUT /v1/docs/x", "Content-Length: 0\r\n", ""), "put_text document=x", "body=0"},
         {ASK("PUT /v1/docs/x", "If-None-Match: *\r\nContent-Length: 1\r\n", "h"),
-         "create document=x", "text=h"},
+         "create_document document=x", "text=h"},
         {ASK("PUT /v1/docs/x", "Transfer-Encoding: chunked\r\n",
              "3\r\nhel\r\n2;x=y\r\nlo\r\n0\r\nT: u\r\n\r\n"),
          "body=5 text=hello", "X-Weft-Durability: durable"},
@@ -139,21 +141,21 @@ static void requests_reach_the_node_correctly_parsed(void)
              "Content-Type: application/json; charset=utf-8\r\n"
              "Content-Length: 11\r\n",
              "[[0,1,\"x\"]]"),
-         "patch document=x", "changes=1"},
+         "patch_text document=x", "changes=1"},
         {ASK("PATCH /v1/docs/x", "Content-Type: text/plain\r\nContent-Length: 2\r\n", "hi"),
-         "patch document=x", "text=hi"},
+         "patch_text document=x", "text=hi"},
         {ASK("PATCH /v1/docs/x",
              "X-Weft-Id: 00c0ffee00000001.4294967295\r\nContent-Type: text/plain\r\n"
              "If-Match: \"00112233445566778899aabbccddeeff\"\r\nContent-Length: 1\r\n",
              "h"),
-         "patch document=x", "id=c0ffee00000001.4294967295"},
-        {ASK("DELETE /v1/docs/x", "", ""), "delete document=x", NULL},
-        {ASK("GET /v1/recovery", "", ""), "recovery_list", NULL},
-        {ASK("GET /v1/recovery?after=0%30a&limit=7", "", ""), "recovery_list after=00a limit=7",
+         "patch_text document=x", "id=c0ffee00000001.4294967295"},
+        {ASK("DELETE /v1/docs/x", "", ""), "delete_document document=x", NULL},
+        {ASK("GET /v1/recovery", "", ""), "list_copies", NULL},
+        {ASK("GET /v1/recovery?after=0%30a&limit=7", "", ""), "list_copies after=00a limit=7",
          NULL},
         {ASK("GET /v1/recovery/x?epoch=000000000000000100112233445566778899aabbccddeeff", "", ""),
-         "recovery_text document=x after=000000000000000100112233445566778899aabbccddeeff", NULL},
-        {ASK("GET /v1/cluster/members", "", ""), "members", NULL},
+         "get_copy document=x after=000000000000000100112233445566778899aabbccddeeff", NULL},
+        {ASK("GET /v1/cluster/members", "", ""), "list_members", NULL},
         {ASK("GET /v1/docs/late", "", ""), "\r\n\r\nlate", NULL},
         {ASK("GET /", "", ""), "<!doctype html>page",
          "Content-Security-Policy: connect-src 'self'" SOURCES "\r\n"},
@@ -174,7 +176,7 @@ static void requests_reach_the_node_correctly_parsed(void)
     };
     check_exchanges(fake_node_port(fake), exchanges, sizeof(exchanges) / sizeof(exchanges[0]));
     const char *head = ask(fake_node_port(fake), ASK("HEAD /v1/docs/x", "", ""));
-    tap_checks(has(head, "Content-Length: 3") && has(head, "\r\n\r\n") &&
+    tap_checks(has(head, "Content-Length: 41") && has(head, "\r\n\r\n") &&
                    !has(head, "text document"),
                "%s", head);
 }
@@ -186,14 +188,15 @@ static void credentials_are_accepted_only_where_other_sites_cannot_abuse_them(vo
 #define COOKIES "Cookie: a=b; weft_pass=p; weft_passes=q\r\n"
     static const struct exchange exchanges[] = {
         {ASK("PUT /v1/docs/x", "authorization: bearer  a.b.c\r\nContent-Length: 1\r\n", "x"),
-         "put document=x credential=a.b.c limit=0", NULL},
+         "put_text document=x credential=a.b.c limit=0", NULL},
         {ASK("GET /v1/docs/x", "Authorization: Bearer k\r\n" COOKIES, ""), " credential=k ", NULL},
         {ASK("GET /v1/docs/x", "Authorization: Basic eDp5\r\n" COOKIES, ""), " credential=p ",
          NULL},
         {ASK("GET /?doc=x", COOKIES, ""), "document=x credential=p ", NULL},
         {ASK("PUT /v1/docs/x", COOKIES "Content-Length: 1\r\n", "x"), "document=x limit=0", NULL},
-        {ASK("DELETE /v1/docs/x", COOKIES, ""), "delete document=x limit=0", NULL},
-        {ASK("GET /v1/docs/x/changes?pass=q", COOKIES, ""), "watch document=x credential=q ", NULL},
+        {ASK("DELETE /v1/docs/x", COOKIES, ""), "delete_document document=x limit=0", NULL},
+        {ASK("GET /v1/docs/x/changes?pass=q", COOKIES, ""),
+         "watch_document document=x credential=q ", NULL},
         {ASK("GET /v1/docs/x?pass=q", "", ""), "400", "unknown parameter"},
         {ASK("OPTIONS /v1/docs/x",
              "Origin: http://localhost:1\r\nAccess-Control-Request-Method: PUT\r\n", ""),
@@ -238,12 +241,12 @@ static void pages_from_other_nodes_may_read_and_edit_but_foreign_pages_may_not(v
 #define MEMBER "Origin: http://node-2.example:9338\r\n"
 #define MAY_READ "Access-Control-Allow-Origin: http://node-2.example:9338\r\n"
     static const struct exchange exchanges[] = {
-        {ASK("GET /v1/docs/x", MEMBER, ""), "text document=x", MAY_READ},
-        {ASK("GET /v1/cluster/status", MEMBER, ""), "status", MAY_READ},
+        {ASK("GET /v1/docs/x", MEMBER, ""), "get_text document=x", MAY_READ},
+        {ASK("GET /v1/cluster/status", MEMBER, ""), "get_status", MAY_READ},
         {ASK("GET /v1/docs/late", MEMBER, ""), "\r\n\r\nlate", MAY_READ},
         {ASK("GET /v1/docs/x/changes", MEMBER, ""), "data: piece", MAY_READ},
         {ASK("GET /v1/docs/gone", MEMBER, ""), "404 Not Found", MAY_READ},
-        {ASK("PUT /v1/docs/x", MEMBER "Content-Length: 1\r\n", "h"), "put document=x",
+        {ASK("PUT /v1/docs/x", MEMBER "Content-Length: 1\r\n", "h"), "put_text document=x",
          "Access-Control-Expose-Headers: ETag,"},
         {ASK("OPTIONS /v1/docs/x", MEMBER "Access-Control-Request-Method: PATCH\r\n", ""),
          "204 No Content", "Access-Control-Allow-Methods: GET, HEAD, PUT, PATCH, DELETE\r\n"},
@@ -307,7 +310,8 @@ static void invalid_requests_are_refused_with_a_reason(void)
         {ASK("GET /v1/docs?limit=many", "", ""), "400", "limit"},
         {ASK("GET /v1/docs?sort=name", "", ""), "400", "sort"},
         {ASK("GET /v1/docs/x?when=2026-01-01", "", ""), "400", "unknown parameter \\\"when\\\""},
-        {ASK("DELETE /v1/docs/x?", "Content-Length: 0\r\n", ""), "delete document=x", NULL},
+        {ASK("DELETE /v1/docs/x?", "Content-Length: 0\r\n", ""), "delete_document document=x",
+         NULL},
         {ASK("PUT /v1/docs/x?&if", "Content-Length: 1\r\n", "x"), "400", "\\\"if\\\""},
         {ASK("GET /v1/docs?Prefix=a", "", ""), "400", "Prefix"},
         {ASK("GET /v1/docs/x/versions?label=a", "", ""), "400", "label"},
@@ -469,7 +473,7 @@ static void a_change_feed_streams_and_its_reader_may_leave(void)
     closed_before = fake_node_count(fake).requests_closed;
     int fd = fake_connect(fake_node_port(fake));
     fake_send_text(fd, ASK("GET /v1/docs/x/changes", "", ""));
-    fake_read_until(fd, answer, sizeof(answer), "watch document=x");
+    fake_read_until(fd, answer, sizeof(answer), "watch_document document=x");
     close(fd);
     wait_until(one_more_closed);
 }
@@ -630,9 +634,10 @@ static void a_node_is_operated_by_programs_and_not_by_pages(void)
         {"GET /readyz HTTP/1.1\r\nHost: any.example\r\nConnection: close\r\n\r\n", "200 OK",
          "Content-Length: 0"},
         {ASK("POST /v1/cluster/leave", "", ""), "leave", NULL},
-        {ASK("POST /v1/cluster/forget?node=n%201", "", ""), "forget document=n 1", NULL},
+        {ASK("POST /v1/cluster/forget?node=n%201", "", ""), "forget_node target=n 1", NULL},
         {ASK("POST /v1/cluster/forget", "", ""), "400", "the parameter node"},
-        {ASK("POST /v1/cluster/forget?node=" LONG_NAME, "", ""), "forget document=\303\244", NULL},
+        {ASK("POST /v1/cluster/forget?node=" LONG_NAME, "", ""), "forget_node target=\303\244",
+         NULL},
         {ASK("POST /v1/recoveries/remove", "Content-Length: 51\r\n", EPOCH " a\n"),
          "{\"removed\":1,\"refused\":0}", NULL},
         {ASK("POST /v1/recoveries/remove", "Content-Length: 2\r\n", "a\n"), "400", "1 to 1000"},
@@ -651,7 +656,7 @@ static void a_draining_port_sends_clients_elsewhere(void)
     static char answer[1 << 16];
     bool ended;
     fake_send_text(stream, ASK("GET /v1/docs/x/changes", "", ""));
-    fake_read_until(stream, answer, sizeof(answer), "watch document=x");
+    fake_read_until(stream, answer, sizeof(answer), "watch_document document=x");
     fake_node_drain(fake);
     fake_read_all(stream, answer, sizeof(answer), &ended);
     tap_check(ended && has(answer, "0\r\n\r\n"));

@@ -16,6 +16,7 @@
 
 #include "codec/peer.h"
 #include "codec/wire.h"
+#include "node/endpoints.h"
 #include "node/metrics.h"
 #include "node/node.h"
 #include "tests/sim/sim_entropy.h"
@@ -140,7 +141,8 @@ const struct wire_message *rig_find(struct rig *rig, uint32_t slot, enum wire_ty
 void rig_submit(struct rig *rig, const struct request_params *params);
 /// The same for a document and a body.
 /// @return The status.
-uint16_t rig_request(struct rig *rig, enum node_verb verb, const char *name, const char *body);
+uint16_t rig_request(struct rig *rig, const struct endpoint *endpoint, const char *name,
+                     const char *body);
 void rig_put(struct rig *rig, const char *name, const char *text);
 /// Whether the document's text, as a request reads it, is this one.
 bool rig_shows(struct rig *rig, const char *name, const char *text);

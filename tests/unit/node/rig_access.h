@@ -17,11 +17,11 @@ static inline uint16_t submit_as(struct rig *rig, const char *credential,
     return rig->response.status;
 }
 
-static inline uint16_t verb_as(struct rig *rig, const char *credential, enum node_verb verb,
-                               const char *name)
+static inline uint16_t call_as(struct rig *rig, const char *credential,
+                               const struct endpoint *endpoint, const char *name)
 {
     return submit_as(rig, credential,
-                     (struct request_params){.verb = verb,
+                     (struct request_params){.endpoint = endpoint,
                                              .document = rig_text(name),
                                              .body = rig_text("text"),
                                              .right = RIGHT_READ,
@@ -32,7 +32,7 @@ static inline uint16_t grant(struct rig *rig, const char *who, enum right right,
                              const char *pattern)
 {
     return submit_as(rig, MANAGER,
-                     (struct request_params){.verb = NODE_ASK_GRANT,
+                     (struct request_params){.endpoint = &endpoint_grant,
                                              .grantee = rig_text(who),
                                              .right = right,
                                              .prefix = rig_text(pattern)});
@@ -40,8 +40,9 @@ static inline uint16_t grant(struct rig *rig, const char *who, enum right right,
 
 static inline uint16_t revoke(struct rig *rig, const char *who)
 {
-    return submit_as(rig, MANAGER,
-                     (struct request_params){.verb = NODE_ASK_REVOKE, .grantee = rig_text(who)});
+    return submit_as(
+        rig, MANAGER,
+        (struct request_params){.endpoint = &endpoint_revoke, .grantee = rig_text(who)});
 }
 
 static inline void join(struct rig *rig, uint32_t slot, const char *name)

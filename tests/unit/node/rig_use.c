@@ -106,35 +106,38 @@ void rig_submit(struct rig *rig, const struct request_params *params)
     cr_assert_leq(rig->response.count, count + 1, "one answer to each request");
 }
 
-uint16_t rig_request(struct rig *rig, enum node_verb verb, const char *name, const char *body)
+uint16_t rig_request(struct rig *rig, const struct endpoint *endpoint, const char *name,
+                     const char *body)
 {
     rig_submit(rig, &(struct request_params){
-                        .verb = verb, .document = rig_text(name), .body = rig_text(body)});
+                        .endpoint = endpoint, .document = rig_text(name), .body = rig_text(body)});
     return rig->response.status;
 }
 
 void rig_put(struct rig *rig, const char *name, const char *text)
 {
-    rig_submit(rig, &(struct request_params){
-                        .verb = NODE_ASK_PUT, .document = rig_text(name), .body = rig_text(text)});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_put_text,
+                                             .document = rig_text(name),
+                                             .body = rig_text(text)});
 }
 
 bool rig_shows(struct rig *rig, const char *name, const char *text)
 {
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_TEXT, .document = rig_text(name)});
+    rig_submit(
+        rig, &(struct request_params){.endpoint = &endpoint_get_text, .document = rig_text(name)});
     return rig->response.status == 200 && strcmp(rig->response.body, text) == 0;
 }
 
 bool rig_keeps(struct rig *rig, const char *text)
 {
     char names[8192];
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_LIST,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_copies,
                                              .document = rig_text(document),
                                              .limit = 100});
     memcpy(names, rig->response.body, sizeof(names));
     for (const char *at = names; (at = strstr(at, "\"epoch\":\"")) != NULL;) {
         at += strlen("\"epoch\":\"");
-        rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_TEXT,
+        rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_copy,
                                                  .document = rig_text(document),
                                                  .after = {(const uint8_t *)at, 48}});
         cr_assert_eq(rig->response.status, 200);
@@ -182,7 +185,7 @@ void author_type(struct author *author, struct rig *rig, uint32_t slot, uint32_t
 bool rig_agree(struct rig *a, struct rig *b, const char *name)
 {
     char etag[64];
-    struct request_params params = {.verb = NODE_ASK_DIGEST, .document = rig_text(name)};
+    struct request_params params = {.endpoint = &endpoint_get_digest, .document = rig_text(name)};
     rig_submit(a, &params);
     strcpy(etag, a->response.etag);
     rig_submit(b, &params);

@@ -60,7 +60,7 @@ Test(access, hello_and_joined_report_identity_and_rights)
 Test(access, a_forbidden_document_looks_like_a_missing_one)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
-    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
     static const char *const names[] = {"notes", "nothing"};
     char body[2][8192];
     for (size_t i = 0; i < 2; i++) {
@@ -68,9 +68,9 @@ Test(access, a_forbidden_document_looks_like_a_missing_one)
         join(rig, 0, names[i]);
         expect_error(rig, 0, WIRE_FORBIDDEN);
         cr_expect_null(rig_find(rig, 0, 0), "and nothing more");
-        cr_expect_eq(verb_as(rig, "eve view:other", NODE_ASK_TEXT, names[i]), 403);
+        cr_expect_eq(call_as(rig, "eve view:other", &endpoint_get_text, names[i]), 403);
         snprintf(body[i], sizeof body[i], "%s", rig->response.body);
-        cr_expect_eq(verb_as(rig, "", NODE_ASK_TEXT, names[i]), 401);
+        cr_expect_eq(call_as(rig, "", &endpoint_get_text, names[i]), 401);
     }
     cr_expect_str_eq(body[0], body[1]);
 }
@@ -81,7 +81,7 @@ Test(access, a_correct_resume_token_does_not_open_a_forbidden_document)
     struct wire_message message = {
         .type = WIRE_JOIN, .ref = 1, .name = rig_text(document), .vector = rig_text("")};
     uint8_t token[64];
-    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
     rig_sign_in(rig, 0, "ada read:notes");
     join(rig, 0, document);
     struct span given = rig_find(rig, 0, WIRE_SYNC_POINT)->token;
@@ -102,37 +102,38 @@ Test(access, a_correct_resume_token_does_not_open_a_forbidden_document)
     cr_expect_null(rig_find(rig, 2, WIRE_NODE_DELTA), "the token is correct");
 }
 
-Test(access, each_verb_needs_its_right)
+Test(access, each_endpoint_needs_its_right)
 {
     static const struct {
-        enum node_verb verb;
+        const struct endpoint *endpoint;
         enum right least;
-    } verbs[] = {
-        {NODE_ASK_TEXT, RIGHT_VIEW},      {NODE_ASK_DELTA, RIGHT_READ},
-        {NODE_ASK_PAST, RIGHT_READ},      {NODE_ASK_DIGEST, RIGHT_READ},
-        {NODE_ASK_TIMES, RIGHT_READ},     {NODE_ASK_LABELS, RIGHT_READ},
-        {NODE_ASK_PUT, RIGHT_WRITE},      {NODE_ASK_PATCH, RIGHT_WRITE},
-        {NODE_ASK_CREATE, RIGHT_WRITE},   {NODE_ASK_RECOVERY_LIST, RIGHT_MANAGE},
-        {NODE_ASK_RENEW, RIGHT_MANAGE},   {NODE_ASK_DELETE, RIGHT_MANAGE},
-        {NODE_ASK_STATUS, RIGHT_OPERATE}, {NODE_ASK_FORGET, RIGHT_OPERATE},
-        {NODE_ASK_LEAVE, RIGHT_OPERATE},  {NODE_ASK_BACKUP, RIGHT_OPERATE},
+    } rows[] = {
+        {&endpoint_get_text, RIGHT_VIEW},         {&endpoint_get_delta, RIGHT_READ},
+        {&endpoint_get_past_text, RIGHT_READ},    {&endpoint_get_digest, RIGHT_READ},
+        {&endpoint_get_times, RIGHT_READ},        {&endpoint_list_labels, RIGHT_READ},
+        {&endpoint_put_text, RIGHT_WRITE},        {&endpoint_patch_text, RIGHT_WRITE},
+        {&endpoint_create_document, RIGHT_WRITE}, {&endpoint_list_copies, RIGHT_MANAGE},
+        {&endpoint_renew_document, RIGHT_MANAGE}, {&endpoint_delete_document, RIGHT_MANAGE},
+        {&endpoint_get_status, RIGHT_OPERATE},    {&endpoint_forget_node, RIGHT_OPERATE},
+        {&endpoint_leave_cluster, RIGHT_OPERATE}, {&endpoint_start_backup, RIGHT_OPERATE},
     };
     static const char *const people[] = {"17 view:other", "17 view:notes", "17 read:notes",
                                          "17 write:notes", "17 manage:notes"};
     struct rig *rig = rig_start_guarded("a", NULL);
-    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
-    for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++) {
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         for (enum right right = RIGHT_NONE; right <= RIGHT_MANAGE; right++) {
-            uint16_t status = verb_as(rig, people[right], verbs[i].verb, document);
-            cr_expect_eq(status == 403, right < verbs[i].least, "verb %d with right %d: %u",
-                         verbs[i].verb, right, status);
+            uint16_t status = call_as(rig, people[right], rows[i].endpoint, document);
+            cr_expect_eq(status == 403, right < rows[i].least, "%s with right %d: %u",
+                         rows[i].endpoint->name, right, status);
         }
     }
-    cr_expect_eq(verb_as(rig, "17 operate", NODE_ASK_STATUS, ""), 200);
-    cr_expect_eq(verb_as(rig, "17 manage:notes", NODE_ASK_ACCESS, ""), 403);
-    cr_expect_eq(verb_as(rig, "17 manage:*", NODE_ASK_PUT, ".weft/access"), 403);
-    cr_expect_eq(verb_as(rig, "17 manage:* operate", NODE_ASK_DELETE, ".weft/access"), 403);
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_STATUS, .trusted = true});
+    cr_expect_eq(call_as(rig, "17 operate", &endpoint_get_status, ""), 200);
+    cr_expect_eq(call_as(rig, "17 manage:notes", &endpoint_list_access, ""), 403);
+    cr_expect_eq(call_as(rig, "17 manage:*", &endpoint_put_text, ".weft/access"), 403);
+    cr_expect_eq(call_as(rig, "17 manage:* operate", &endpoint_delete_document, ".weft/access"),
+                 403);
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_status, .trusted = true});
     cr_expect_eq(rig->response.status, 200, "the control socket may do everything");
 }
 
@@ -141,15 +142,17 @@ Test(access, lists_show_only_viewable_documents_and_end_on_a_viewable_name)
     static const char *const names[] = {"a", "b/1", "b/2", "c", "secret", "team/x", "z"};
     struct rig *rig = rig_start_guarded("a", NULL);
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, names[i]), 201);
+        cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, names[i]), 201);
     rig_wait(rig, 5000);
     cr_assert_eq(grant(rig, "anyone", RIGHT_VIEW, "c"), 200);
     for (int latest = 0; latest < 2; latest++) {
         char found[256] = "";
         char next[64] = "";
         for (int page = 0; page < 10; page++) {
-            struct request_params params = {
-                .verb = NODE_ASK_LIST, .after = rig_text(next), .limit = 1, .latest = latest};
+            struct request_params params = {.endpoint = &endpoint_list_documents,
+                                            .after = rig_text(next),
+                                            .limit = 1,
+                                            .latest = latest};
             cr_assert_eq(submit_as(rig, "17 read:b/* view:b/2 write:team/x", params), 200);
             const char *name = strstr(rig->response.body, "\"name\":\"");
             if (name)
@@ -162,7 +165,7 @@ Test(access, lists_show_only_viewable_documents_and_end_on_a_viewable_name)
         }
         cr_expect_str_eq(found, "b/1b/2cteam/x");
     }
-    struct request_params params = {.verb = NODE_ASK_LIST, .latest = true};
+    struct request_params params = {.endpoint = &endpoint_list_documents, .latest = true};
     cr_assert_eq(submit_as(rig, "17 view:z", params), 200);
     cr_expect_not_null(strstr(rig->response.body, "\"first_line\""));
     cr_expect_null(strstr(rig->response.body, "changed_by"), "who wrote is not for viewers");
@@ -175,14 +178,14 @@ Test(access, a_very_long_pattern_does_not_cut_lists_short)
     struct rig *rig = rig_start_guarded("a", NULL);
     char pattern[500] = "";
     memset(pattern, 'e', sizeof pattern - 1);
-    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
     rig_wait(rig, 5000);
-    struct request_params params = {.verb = NODE_ASK_GRANT,
+    struct request_params params = {.endpoint = &endpoint_grant,
                                     .grantee = rig_text("anyone"),
                                     .right = RIGHT_VIEW,
                                     .prefix = rig_text(pattern)};
     cr_assert_eq(submit_as(rig, "eve manage:e*", params), 200);
-    cr_assert_eq(verb_as(rig, "17 read:notes", NODE_ASK_LIST, ""), 200);
+    cr_assert_eq(call_as(rig, "17 read:notes", &endpoint_list_documents, ""), 200);
     cr_expect_not_null(strstr(rig->response.body, "\"name\":\"notes\""));
 }
 
@@ -202,7 +205,7 @@ Test(access, a_reader_cannot_write_but_stays_connected)
                                     .deltas = {{author.delta.data, author.delta.size}}});
     rig_settle(rig);
     expect_error(rig, 0, WIRE_FORBIDDEN);
-    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
     cr_expect_not_null(rig_find(rig, 0, WIRE_NODE_DELTA), "it still gets the edits of others");
     author_finish(&author);
 }
@@ -231,9 +234,9 @@ Test(access, open_rooms_follow_the_access_list_at_once)
     cr_assert_eq(revoke(rig, "17"), 200);
     rights = rig_find(rig, 0, WIRE_RIGHTS);
     cr_assert(rights && rights->room == room && rights->right == RIGHT_NONE);
-    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 200);
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 200);
     cr_expect_null(rig_find(rig, 0, 0), "nothing more is sent");
-    cr_expect_eq(verb_as(rig, MANAGER, NODE_ASK_ACCESS, ""), 200);
+    cr_expect_eq(call_as(rig, MANAGER, &endpoint_list_access, ""), 200);
     cr_expect_null(strstr(rig->response.body, "grant"), "%s", rig->response.body);
     author_finish(&author);
 }
@@ -242,7 +245,7 @@ Test(access, a_revocation_cuts_off_a_document_that_is_still_being_sent)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     const struct wire_message *message;
-    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
     for (uint32_t slot = 0; slot < 2; slot++) {
         rig_sign_in(rig, slot, slot == 0 ? "eve read:notes" : "bob read:notes");
         rig->full[slot] = true;
@@ -283,50 +286,51 @@ Test(access, a_revocation_reaches_everyone_while_more_clients_connect)
 Test(access, a_revocation_voids_earlier_tokens_and_links_made_with_them)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
-    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
     rig_submit(rig,
-               &(struct request_params){.verb = NODE_ASK_WATCH,
+               &(struct request_params){.endpoint = &endpoint_watch_document,
                                         .document = rig_text(document),
                                         .credential = rig_text("- view:notes by:17 issued:5")});
     cr_assert_eq(rig->response.status, 200);
     uint64_t stream = rig->next_request;
     cr_assert_eq(revoke(rig, "17"), 200);
     cr_expect_eq(rig->ended, stream);
-    cr_expect_eq(verb_as(rig, "17 write:notes issued:5", NODE_ASK_TEXT, document), 403);
-    cr_expect_eq(verb_as(rig, "- read:notes by:17 issued:5", NODE_ASK_TEXT, document), 403);
-    cr_expect_eq(verb_as(rig, "- read:notes by:18\n17 issued:5", NODE_ASK_TEXT, document), 403);
-    cr_expect_eq(verb_as(rig, "- read:notes by:18\n1 issued:5", NODE_ASK_TEXT, document), 200);
-    cr_expect_eq(verb_as(rig, "17 write:notes issued:5", NODE_ASK_MEMBERS, ""), 403);
-    cr_expect_eq(verb_as(rig, "17 write:notes issued:5", NODE_ASK_CHANGES, ""), 403);
-    cr_expect_eq(verb_as(rig, "17 write:notes issued:99999999", NODE_ASK_MEMBERS, ""), 200);
-    cr_expect_eq(verb_as(rig, "17 write:notes issued:99999999", NODE_ASK_TEXT, document), 200);
-    cr_expect_eq(verb_as(rig, "- read:notes by:18 issued:5", NODE_ASK_TEXT, document), 200);
+    cr_expect_eq(call_as(rig, "17 write:notes issued:5", &endpoint_get_text, document), 403);
+    cr_expect_eq(call_as(rig, "- read:notes by:17 issued:5", &endpoint_get_text, document), 403);
+    cr_expect_eq(call_as(rig, "- read:notes by:18\n17 issued:5", &endpoint_get_text, document),
+                 403);
+    cr_expect_eq(call_as(rig, "- read:notes by:18\n1 issued:5", &endpoint_get_text, document), 200);
+    cr_expect_eq(call_as(rig, "17 write:notes issued:5", &endpoint_list_members, ""), 403);
+    cr_expect_eq(call_as(rig, "17 write:notes issued:5", &endpoint_watch_changes, ""), 403);
+    cr_expect_eq(call_as(rig, "17 write:notes issued:99999999", &endpoint_list_members, ""), 200);
+    cr_expect_eq(call_as(rig, "17 write:notes issued:99999999", &endpoint_get_text, document), 200);
+    cr_expect_eq(call_as(rig, "- read:notes by:18 issued:5", &endpoint_get_text, document), 200);
+    cr_assert_eq(submit_as(rig, MANAGER,
+                           (struct request_params){.endpoint = &endpoint_revoke,
+                                                   .prefix = rig_text("notes")}),
+                 200);
+    cr_expect_eq(call_as(rig, "- read:notes by:18 issued:5", &endpoint_get_text, document), 403);
+    cr_expect_eq(call_as(rig, "18 read:notes issued:5", &endpoint_get_text, document), 200);
+    cr_expect_eq(call_as(rig, "- manage:* by:18 issued:5", &endpoint_get_text, document), 200);
     cr_assert_eq(
         submit_as(rig, MANAGER,
-                  (struct request_params){.verb = NODE_ASK_REVOKE, .prefix = rig_text("notes")}),
+                  (struct request_params){.endpoint = &endpoint_revoke, .prefix = rig_text("*")}),
         200);
-    cr_expect_eq(verb_as(rig, "- read:notes by:18 issued:5", NODE_ASK_TEXT, document), 403);
-    cr_expect_eq(verb_as(rig, "18 read:notes issued:5", NODE_ASK_TEXT, document), 200);
-    cr_expect_eq(verb_as(rig, "- manage:* by:18 issued:5", NODE_ASK_TEXT, document), 200);
-    cr_assert_eq(
-        submit_as(rig, MANAGER,
-                  (struct request_params){.verb = NODE_ASK_REVOKE, .prefix = rig_text("*")}),
-        200);
-    cr_expect_eq(verb_as(rig, "- manage:* by:18 issued:5", NODE_ASK_TEXT, document), 403);
+    cr_expect_eq(call_as(rig, "- manage:* by:18 issued:5", &endpoint_get_text, document), 403);
 }
 
 Test(access, names_that_imitate_list_entries_or_groups_gain_no_rights)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
-    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
     cr_assert_eq(grant(rig, "group:docs", RIGHT_READ, "notes"), 200);
     cr_assert_eq(grant(rig, "Anna Maria 100%25", RIGHT_READ, "notes"), 200);
     cr_expect_eq(grant(rig, "x\ngrant eve", RIGHT_MANAGE, "*"), 400);
-    cr_expect_eq(verb_as(rig, "group:docs operate", NODE_ASK_TEXT, document), 403);
-    cr_expect_eq(verb_as(rig, "17 group:docs", NODE_ASK_TEXT, document), 200);
-    cr_expect_eq(verb_as(rig, "17 email:group:docs", NODE_ASK_TEXT, document), 403);
-    cr_expect_eq(verb_as(rig, "anyone group:other", NODE_ASK_TEXT, document), 403);
-    cr_expect_eq(verb_as(rig, MANAGER, NODE_ASK_ACCESS, ""), 200);
+    cr_expect_eq(call_as(rig, "group:docs operate", &endpoint_get_text, document), 403);
+    cr_expect_eq(call_as(rig, "17 group:docs", &endpoint_get_text, document), 200);
+    cr_expect_eq(call_as(rig, "17 email:group:docs", &endpoint_get_text, document), 403);
+    cr_expect_eq(call_as(rig, "anyone group:other", &endpoint_get_text, document), 403);
+    cr_expect_eq(call_as(rig, MANAGER, &endpoint_list_access, ""), 200);
     cr_expect_not_null(strstr(rig->response.body, "\"grant Anna%20Maria%20100%2525 read notes\""),
                        "%s", rig->response.body);
 }
@@ -334,11 +338,11 @@ Test(access, names_that_imitate_list_entries_or_groups_gain_no_rights)
 Test(access, locking_out_someone_called_before_does_not_revive_links)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
-    struct request_params unshare = {.verb = NODE_ASK_REVOKE, .prefix = rig_text(document)};
-    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
+    struct request_params unshare = {.endpoint = &endpoint_revoke, .prefix = rig_text(document)};
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
     cr_assert_eq(submit_as(rig, MANAGER, unshare), 200);
     cr_assert_eq(revoke(rig, "before"), 200);
-    cr_expect_eq(verb_as(rig, "- read:notes by:18 issued:5", NODE_ASK_TEXT, document), 403);
+    cr_expect_eq(call_as(rig, "- read:notes by:18 issued:5", &endpoint_get_text, document), 403);
 }
 
 Test(access, a_pattern_with_two_stars_does_not_include_the_one_with_one)
@@ -354,14 +358,14 @@ Test(access, a_pattern_with_two_stars_does_not_include_the_one_with_one)
 Test(access, a_link_issued_for_an_operator_grants_no_operator_rights)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
-    struct request_params params = {.verb = NODE_ASK_GRANT,
+    struct request_params params = {.endpoint = &endpoint_grant,
                                     .grantee = rig_text("ops"),
                                     .right = RIGHT_OPERATE,
                                     .prefix = rig_text("*")};
     cr_expect_eq(submit_as(rig, MANAGER, params), 403);
     cr_assert_eq(submit_as(rig, "17 operate", params), 200);
-    cr_expect_eq(verb_as(rig, "ops view:notes", NODE_ASK_STATUS, ""), 200);
-    cr_expect_eq(verb_as(rig, "ops view:notes by:anna", NODE_ASK_STATUS, ""), 403);
+    cr_expect_eq(call_as(rig, "ops view:notes", &endpoint_get_status, ""), 200);
+    cr_expect_eq(call_as(rig, "ops view:notes by:anna", &endpoint_get_status, ""), 403);
 }
 
 Test(access, a_viewer_receives_no_deleted_text)
@@ -373,7 +377,7 @@ Test(access, a_viewer_receives_no_deleted_text)
     uint32_t room = rig_join(rig, 0, document);
     author_type(&author, rig, 0, room, "plan");
     rig_settle(rig);
-    cr_assert_eq(verb_as(rig, "18 view:notes", NODE_ASK_WATCH, document), 200);
+    cr_assert_eq(call_as(rig, "18 view:notes", &endpoint_watch_document, document), 200);
     // Written and deleted on a train, and sent at the station.
     cr_assert_eq(weft_doc_insert(author.doc, WEFT_SCALARS, 4, (const uint8_t *)" secret", 7), 0);
     cr_assert_eq(weft_doc_delete(author.doc, WEFT_SCALARS, 5, 6), 0);
@@ -398,7 +402,7 @@ Test(access, who_may_only_view_cannot_ask_about_an_agent)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     struct request_params params = {
-        .verb = NODE_ASK_WATCH, .document = rig_text(document), .agent = 5};
+        .endpoint = &endpoint_watch_document, .document = rig_text(document), .agent = 5};
     cr_expect_eq(submit_as(rig, "18 view:notes", params), 403);
     cr_expect_eq(submit_as(rig, "18 read:notes", params), 200);
 }
@@ -415,7 +419,7 @@ Test(access, a_full_list_still_locks_people_out)
     cr_expect_eq(grant(rig, "18", RIGHT_NONE, pattern), 200);
     cr_expect_eq(grant(rig, "18", RIGHT_READ, "notes"), 200);
 
-    struct request_params params = {.verb = NODE_ASK_GRANT,
+    struct request_params params = {.endpoint = &endpoint_grant,
                                     .grantee = rig_text("20"),
                                     .right = RIGHT_READ,
                                     .prefix = rig_text("eve/x")};
@@ -433,12 +437,12 @@ Test(access, who_manages_one_document_cannot_fill_the_list)
     static char name[300000];
     struct rig *rig = rig_start_guarded("a", NULL);
     struct request_params params = {
-        .verb = NODE_ASK_GRANT, .right = RIGHT_READ, .prefix = rig_text("eve")};
+        .endpoint = &endpoint_grant, .right = RIGHT_READ, .prefix = rig_text("eve")};
     for (char letter = 'a'; letter < 'f'; letter++) {
         params.grantee = (struct span){memset(name, letter, sizeof name), sizeof name};
         cr_expect_eq(submit_as(rig, "eve manage:eve", params), letter < 'c' ? 200 : 413);
     }
-    struct request_params transport = {.verb = NODE_ASK_REVOKE, .prefix = rig_text("notes")};
+    struct request_params transport = {.endpoint = &endpoint_revoke, .prefix = rig_text("notes")};
     cr_expect_eq(submit_as(rig, MANAGER, transport), 200);
     params.right = RIGHT_NONE;
     cr_expect_eq(submit_as(rig, "eve manage:eve", params), 200, "she can still take rights back");
@@ -449,7 +453,7 @@ Test(access, the_limits_for_documents_do_not_keep_people_from_being_locked_out)
     static char name[400000];
     struct rig *a = rig_start_guarded("a", NULL);
     struct rig *b = rig_start_guarded("b", "a");
-    struct request_params params = {.verb = NODE_ASK_GRANT,
+    struct request_params params = {.endpoint = &endpoint_grant,
                                     .grantee = {memset(name, 'x', sizeof name), sizeof name},
                                     .right = RIGHT_READ,
                                     .prefix = rig_text("eve")};
@@ -466,26 +470,26 @@ Test(access, the_limits_for_documents_do_not_keep_people_from_being_locked_out)
 Test(access, a_full_disk_still_locks_people_out)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
-    cr_assert_eq(verb_as(rig, "17 write:*", NODE_ASK_PUT, document), 201);
+    cr_assert_eq(call_as(rig, "17 write:*", &endpoint_put_text, document), 201);
     sim_store_set_full(rig->store, true);
-    cr_assert_eq(verb_as(rig, "17 write:*", NODE_ASK_PUT, "more"), 507);
+    cr_assert_eq(call_as(rig, "17 write:*", &endpoint_put_text, "more"), 507);
     cr_expect_eq(revoke(rig, "17"), 200);
-    cr_expect_eq(verb_as(rig, "17 write:*", NODE_ASK_TEXT, document), 403);
+    cr_expect_eq(call_as(rig, "17 write:*", &endpoint_get_text, document), 403);
 }
 
 Test(access, the_change_feed_is_refused_without_any_view_right)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
-    cr_expect_eq(verb_as(rig, "", NODE_ASK_CHANGES, ""), 401);
+    cr_expect_eq(call_as(rig, "", &endpoint_watch_changes, ""), 401);
     cr_assert_eq(grant(rig, "anyone", RIGHT_VIEW, "public/*"), 200);
-    cr_expect_eq(verb_as(rig, "", NODE_ASK_CHANGES, ""), 200);
+    cr_expect_eq(call_as(rig, "", &endpoint_watch_changes, ""), 200);
 }
 
 Test(access, the_list_cannot_be_written_on_a_node_without_access_control)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author author;
-    cr_expect_eq(verb_as(rig, "", NODE_ASK_PUT, ".weft/access"), 403);
+    cr_expect_eq(call_as(rig, "", &endpoint_put_text, ".weft/access"), 403);
     author_init(&author, ".weft/access", 5);
     rig_greet(rig, 0, 0);
     uint32_t room = rig_join(rig, 0, ".weft/access");
@@ -499,19 +503,20 @@ Test(access, while_the_list_is_damaged_only_the_control_socket_is_served)
     struct rig *rig = rig_start_guarded("a", NULL);
     rig->limits.journal_bytes_max = 1;
     rig_restart(rig);
-    cr_assert_eq(verb_as(rig, MANAGER, NODE_ASK_PUT, document), 201);
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
     cr_assert_eq(revoke(rig, "17"), 200);
     for (int i = 0; i < 4; i++)
         rig_wait(rig, 100); // merged into snapshots
     cr_assert(sim_store_damage(rig->store, STORE_SNAPSHOTS, rig_text(".weft/access")));
     rig_restart(rig);
-    cr_expect_eq(verb_as(rig, "17 write:notes", NODE_ASK_TEXT, document), 403);
-    cr_expect_eq(verb_as(rig, MANAGER, NODE_ASK_TEXT, document), 403);
+    cr_expect_eq(call_as(rig, "17 write:notes", &endpoint_get_text, document), 403);
+    cr_expect_eq(call_as(rig, MANAGER, &endpoint_get_text, document), 403);
     rig_sign_in(rig, 0, MANAGER);
     join(rig, 0, document);
     expect_error(rig, 0, WIRE_AUTH_UNAVAILABLE); // FORBIDDEN would end their local copy
-    rig_submit(rig, &(struct request_params){
-                        .verb = NODE_ASK_TEXT, .document = rig_text(document), .trusted = true});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_text,
+                                             .document = rig_text(document),
+                                             .trusted = true});
     cr_expect_eq(rig->response.status, 200);
 }
 

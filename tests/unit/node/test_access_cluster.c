@@ -35,7 +35,7 @@ Test(access_cluster, a_revocation_reports_how_many_nodes_enforce_it)
     rig_join(b, 0, document);
     uint32_t answers = a->response.count;
     struct request_params params = {
-        .verb = NODE_ASK_REVOKE, .grantee = rig_text("17"), .credential = rig_text(MANAGER)};
+        .endpoint = &endpoint_revoke, .grantee = rig_text("17"), .credential = rig_text(MANAGER)};
     rig_step(a, &(struct node_event){
                     .kind = NODE_REQUEST, .request = {++a->next_request}, .params = &params});
     rig_settle(a);
@@ -43,7 +43,7 @@ Test(access_cluster, a_revocation_reports_how_many_nodes_enforce_it)
     rig_mesh(300);
     cr_expect_str_eq(a->response.body, "{\"in_force\":2,\"of\":2}\n");
     cr_expect_eq(rig_find(b, 0, WIRE_RIGHTS)->right, RIGHT_NONE);
-    cr_expect_eq(verb_as(b, "17 write:notes", NODE_ASK_TEXT, document), 403);
+    cr_expect_eq(call_as(b, "17 write:notes", &endpoint_get_text, document), 403);
 
     apart(a, b, 5000);
     rig_step(a, &(struct node_event){
@@ -85,15 +85,15 @@ Test(access_cluster, the_audit_log_names_what_was_written_after_a_revocation)
     struct rig *a = rig_start_guarded("a", NULL);
     struct rig *b = rig_start_guarded("b", "a");
     rig_mesh(4000);
-    cr_assert_eq(verb_as(b, "eve write:*", NODE_ASK_PUT, document), 201);
+    cr_assert_eq(call_as(b, "eve write:*", &endpoint_put_text, document), 201);
     apart(a, b, 4000);
     revoke(a, "eve"); // which waits for b
     apart(a, b, 4000);
     cr_assert_eq(a->response.status, 200);
-    cr_assert_eq(verb_as(b, "eve write:*", NODE_ASK_PUT, "other"), 201, "b doesn't know yet");
+    cr_assert_eq(call_as(b, "eve write:*", &endpoint_put_text, "other"), 201, "b doesn't know yet");
     cr_assert_eq(b->written_late, 0);
     rig_mesh(20000);
-    cr_assert_eq(verb_as(b, "eve write:*", NODE_ASK_PUT, "other"), 403);
+    cr_assert_eq(call_as(b, "eve write:*", &endpoint_put_text, "other"), 403);
     cr_assert_eq(b->written_late, 1);
     cr_assert_eq(a->written_late, 0);
 }
@@ -108,7 +108,7 @@ Test(access_cluster, a_returning_node_checks_with_its_peers_before_serving_anyon
     apart(a, b, 4000);
     cr_expect_str_eq(a->response.body, "{\"in_force\":1,\"of\":2}\n");
     rig_restart(b);
-    cr_expect_eq(verb_as(b, "17 write:notes", NODE_ASK_TEXT, document), 503);
+    cr_expect_eq(call_as(b, "17 write:notes", &endpoint_get_text, document), 503);
     struct span own = rig_text("17 write:notes");
     cr_expect_eq(node_right(b->node, own, rig_text(document)), RIGHT_NONE,
                  "they can't share either");
@@ -116,7 +116,7 @@ Test(access_cluster, a_returning_node_checks_with_its_peers_before_serving_anyon
     rig_mesh(8000);
     join(b, 0, document);
     expect_error(b, 0, WIRE_FORBIDDEN);
-    cr_expect_eq(verb_as(b, "17 write:notes", NODE_ASK_TEXT, document), 403);
+    cr_expect_eq(call_as(b, "17 write:notes", &endpoint_get_text, document), 403);
 }
 
 Test(access_cluster, a_node_that_started_alone_keeps_serving_when_another_one_joins)
@@ -125,21 +125,21 @@ Test(access_cluster, a_node_that_started_alone_keeps_serving_when_another_one_jo
     a->spread_fails = true;
     rig_start_guarded("b", "a");
     rig_mesh(1000);
-    cr_expect_eq(verb_as(a, MANAGER, NODE_ASK_PUT, document), 201);
+    cr_expect_eq(call_as(a, MANAGER, &endpoint_put_text, document), 201);
 }
 
 Test(access_cluster, a_node_is_not_ready_while_it_waits_for_the_access_list)
 {
     struct rig *a = rig_start_guarded("a", NULL);
-    cr_assert_eq(verb_as(a, MANAGER, NODE_ASK_PUT, document), 201);
+    cr_assert_eq(call_as(a, MANAGER, &endpoint_put_text, document), 201);
     struct rig *b = rig_start_guarded("b", "a");
     b->spread_fails = true;
     rig_mesh(2000);
-    cr_expect_eq(verb_as(b, MANAGER, NODE_ASK_TEXT, document), 503);
+    cr_expect_eq(call_as(b, MANAGER, &endpoint_get_text, document), 503);
     cr_expect_eq(node_unready(b->node), NODE_UNREADY_CATCHING_UP);
     b->spread_fails = false;
     rig_mesh(600);
-    cr_expect_eq(verb_as(b, MANAGER, NODE_ASK_TEXT, document), 200);
+    cr_expect_eq(call_as(b, MANAGER, &endpoint_get_text, document), 200);
     cr_expect_eq(node_unready(b->node), 0);
 }
 
@@ -159,10 +159,10 @@ Test(access_cluster, lists_changed_on_both_sides_of_a_partition_merge)
     }
     a->linked[b->index] = b->linked[a->index] = true;
     rig_mesh(8000);
-    cr_assert_eq(verb_as(a, MANAGER, NODE_ASK_ACCESS, ""), 200);
+    cr_assert_eq(call_as(a, MANAGER, &endpoint_list_access, ""), 200);
     char lines[8192];
     snprintf(lines, sizeof lines, "%s", a->response.body);
-    cr_assert_eq(verb_as(b, MANAGER, NODE_ASK_ACCESS, ""), 200);
+    cr_assert_eq(call_as(b, MANAGER, &endpoint_list_access, ""), 200);
     cr_expect_str_eq(b->response.body, lines);
     for (const char *at = lines; (at = strstr(at, "\n\"")); at++)
         cr_expect(strncmp(at, "\n\"grant u", 9) == 0 || strncmp(at, "\n\"revoke u", 10) == 0, "%s",
@@ -173,7 +173,7 @@ Test(access_cluster, lists_changed_on_both_sides_of_a_partition_merge)
 
 static bool has_copies(struct rig *rig)
 {
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_LIST});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_copies});
     return strstr(rig->response.body, "\"epoch\"") != NULL;
 }
 
@@ -216,13 +216,14 @@ Test(access_cluster, erasing_leaves_nothing_on_any_node_however_long_it_was_away
         rig_mesh(100);
     }
     rig_put(c, document, "a secret kept");
-    rig_submit(a,
-               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
-    rig_submit(a, &(struct request_params){.verb = NODE_ASK_ERASE, .document = rig_text(document)});
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                           .document = rig_text(document)});
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_erase_document,
+                                           .document = rig_text(document)});
     cr_assert_eq(a->response.status, 200);
     rig_put(a, document, "new");
-    rig_submit(a,
-               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                           .document = rig_text(document)});
     rig_restart(b);
     rig_mesh(20000);
     struct rig *const rigs[] = {a, b, c};

@@ -37,7 +37,7 @@ Test(cluster, one_edit_sent_to_two_separated_nodes_is_applied_once)
     rig_mesh(200);
     cr_assert(rig_agree(a, b, document));
     rig_cut(a, b);
-    struct request_params edit = {.verb = NODE_ASK_PUT,
+    struct request_params edit = {.endpoint = &endpoint_put_text,
                                   .document = rig_text(document),
                                   .body = rig_text("to be shared once"),
                                   .if_match = rig_text(etag),
@@ -199,8 +199,8 @@ Test(cluster, the_greater_epoch_wins_and_the_other_is_kept)
     rig_mesh(1000);
     rig_cut(a, b);
     rig_mesh(100);
-    rig_submit(a,
-               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                           .document = rig_text(document)});
     rig_put(a, document, "anew");
     rig_put(b, document, "common, and more");
     a->linked[b->index] = b->linked[a->index] = true;
@@ -208,7 +208,7 @@ Test(cluster, the_greater_epoch_wins_and_the_other_is_kept)
     cr_assert(rig_shows(b, document, "anew"));
     cr_assert(rig_agree(a, b, document));
     rig_submit(b, &(struct request_params){
-                      .verb = NODE_ASK_RECOVERY_TEXT,
+                      .endpoint = &endpoint_get_copy,
                       .document = rig_text(document),
                       .after = rig_text("000000000000000000000000000000000000000000000000")});
     cr_assert_str_eq(b->response.body, "common, and more");
@@ -220,8 +220,8 @@ Test(cluster, clients_are_not_moved_back_when_the_commit_of_a_new_epoch_fails)
     struct rig *b = rig_start("b", NULL, "a");
     rig_put(a, document, "text");
     rig_mesh(1000);
-    rig_submit(a,
-               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                           .document = rig_text(document)});
     rig_hear(b, a);
     sim_store_fail_next(b->store, WEFT_NO_MEMORY);
     rig_turn(b); // shown, and on its way to the disk
@@ -240,7 +240,8 @@ Test(cluster, clients_are_not_moved_back_when_the_commit_of_a_new_epoch_fails)
     cr_assert_eq(closed->number, WIRE_NONE);
     cr_assert_null(rig_find(b, 0, WIRE_NEW_EPOCH));
     rig_mesh(2000);
-    rig_submit(b, &(struct request_params){.verb = NODE_ASK_TEXT, .document = rig_text(document)});
+    rig_submit(b, &(struct request_params){.endpoint = &endpoint_get_text,
+                                           .document = rig_text(document)});
     cr_assert_eq(b->response.status, 404, "it was pulled again");
 }
 

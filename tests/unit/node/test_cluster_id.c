@@ -44,7 +44,7 @@ Test(cluster_id, a_lone_node_reports_its_id_at_once_and_keeps_it)
     rig_put(a, document, "text");
     rig_restart(a);
     expect(a, &ids);
-    rig_submit(a, &(struct request_params){.verb = NODE_ASK_MEMBERS});
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_list_members});
     cr_assert_eq(strncmp(a->response.body, "{\"cluster\":\"0000000f4240", 24), 0,
                  "it begins with the time at which it was drawn: %s", a->response.body);
 }
@@ -176,7 +176,7 @@ Test(cluster_id, clients_get_the_id_once_all_members_know_it)
             told += cluster_ids_equal(&ids, &both);
         }
         for (int i = 0; i < 4 && told > 0; i++) {
-            rig_submit(all[i], &(struct request_params){.verb = NODE_ASK_MEMBERS});
+            rig_submit(all[i], &(struct request_params){.endpoint = &endpoint_list_members});
             cr_assert_null(strstr(all[i]->response.body, "\"aliases\":[]"),
                            "%s does not know what another one told", all[i]->name);
         }

@@ -297,15 +297,15 @@ Test(compare, a_document_damaged_at_the_other_node_leaves_the_comparison_incompl
         rig_wait(a, 100);
     rig_restart(a);
     cr_assert(sim_store_damage(a->store, STORE_SNAPSHOTS, rig_text(document)));
-    rig_submit(a,
-               &(struct request_params){.verb = NODE_ASK_DIGEST, .document = rig_text(document)});
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_get_digest,
+                                           .document = rig_text(document)});
     cr_assert_eq(a->response.status, 503);
     struct rig *b = rig_start("b", &limits, "a");
     rig_mesh(10000);
     cr_assert(rig_shows(b, "other", "whole"), "one bad document holds up no other");
     cr_assert_eq(node_unready(b->node), 0);
     cr_assert_eq(node_metrics(b->node)->comparisons_done, 0);
-    rig_submit(a, &(struct request_params){.verb = NODE_ASK_PUT,
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_put_text,
                                            .document = rig_text("other"),
                                            .body = rig_text("whole"),
                                            .wait_level = 2});
@@ -411,8 +411,9 @@ Test(compare, a_document_over_its_limits_does_not_block_others)
     b->node->storage.doc_store.limits.elements_max = 16;
     cr_assert(rig_shows(b, document, "text"));
     cr_assert_eq(node_metrics(b->node)->documents_quarantined, 0);
-    rig_submit(b, &(struct request_params){
-                      .verb = NODE_ASK_RECOVERY_LIST, .document = rig_text(document), .limit = 10});
+    rig_submit(b, &(struct request_params){.endpoint = &endpoint_list_copies,
+                                           .document = rig_text(document),
+                                           .limit = 10});
     cr_assert_not_null(strstr(b->response.body, "\"epoch\":"), "%s", b->response.body);
 }
 

@@ -79,7 +79,7 @@ static bool is_damaged(struct rig *rig)
 /// The text of a recovery copy.
 static const char *kept_text(struct rig *rig, const char *epoch)
 {
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_TEXT,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_copy,
                                              .document = rig_text(document),
                                              .after = rig_text(epoch)});
     return rig->response.status == 200 ? rig->response.body : "";
@@ -87,8 +87,8 @@ static const char *kept_text(struct rig *rig, const char *epoch)
 
 static void delete (struct rig *rig)
 {
-    rig_submit(rig,
-               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                             .document = rig_text(document)});
 }
 
 /// Nodes that know each other and have the document; then they are cut off, and it is damaged at
@@ -144,8 +144,8 @@ Test(damage, pending_edits_for_a_greater_epoch_win)
     answers(b, false);
     for (int i = 0; i < 400; i++) {
         only(b, c, 50);
-        rig_submit(b,
-                   &(struct request_params){.verb = NODE_ASK_TEXT, .document = rig_text(document)});
+        rig_submit(b, &(struct request_params){.endpoint = &endpoint_get_text,
+                                               .document = rig_text(document)});
         cr_assert(is_damaged(b) || strcmp(b->response.body, "anew") == 0, "%s", b->response.body);
     }
     cr_assert_not(is_damaged(b));
@@ -161,8 +161,8 @@ Test(damage, a_destroyed_epoch_is_replaced_by_one_with_the_last_known_text)
     only(all[0], all[1], 15000); // healed
     cr_assert_not(is_damaged(all[1]));
     only(NULL, NULL, 100);
-    rig_submit(all[1],
-               &(struct request_params){.verb = NODE_ASK_RENEW, .document = rig_text(document)});
+    rig_submit(all[1], &(struct request_params){.endpoint = &endpoint_renew_document,
+                                                .document = rig_text(document)});
     for (int i = 0; i < 5; i++)
         rig_wait(all[1], 100); // merged, and out of the journal
     damage(all[1]);
@@ -171,8 +171,8 @@ Test(damage, a_destroyed_epoch_is_replaced_by_one_with_the_last_known_text)
     rig_mesh(60000);
     cr_assert_not(is_damaged(all[1]));
     for (int i = 0; i < 3; i++) {
-        rig_submit(all[i],
-                   &(struct request_params){.verb = NODE_ASK_TEXT, .document = rig_text(document)});
+        rig_submit(all[i], &(struct request_params){.endpoint = &endpoint_get_text,
+                                                    .document = rig_text(document)});
         cr_assert_str_eq(all[i]->response.body, "text");
         cr_assert_eq(all[i]->response.epoch[15], '2', "it is in epoch %s", all[i]->response.epoch);
     }
@@ -222,7 +222,8 @@ Test(damage, pending_edits_that_depend_on_lost_edits_go_to_a_recovery_copy)
     only(b, d, 60000);
     cr_assert_not(is_damaged(b));
     cr_assert(rig_shows(b, document, "text"));
-    struct request_params params = {.verb = NODE_ASK_RECOVERY_LIST, .document = rig_text(document)};
+    struct request_params params = {.endpoint = &endpoint_list_copies,
+                                    .document = rig_text(document)};
     rig_submit(b, &params);
     cr_assert_not_null(strstr(b->response.body, first_epoch), "%s", b->response.body);
 }
@@ -258,7 +259,8 @@ Test(damage, pending_edits_from_a_dropped_branch_go_to_a_recovery_copy)
     only(a, b, 30000);
     cr_assert_not(is_damaged(b));
     cr_assert(rig_keeps(b, "gamma, gamma, gamma"), "it counts as held, and is nowhere");
-    rig_submit(b, &(struct request_params){.verb = NODE_ASK_TEXT, .document = rig_text(document)});
+    rig_submit(b, &(struct request_params){.endpoint = &endpoint_get_text,
+                                           .document = rig_text(document)});
     cr_assert_null(strstr(b->response.body, "gamma"), "%s", b->response.body);
     author_finish(&here);
     author_finish(&there);

@@ -18,7 +18,8 @@ TestSuite(forks, .fini = rig_finish_all);
 static bool same_state(struct rig *a, struct rig *b)
 {
     char etag[64];
-    struct request_params params = {.verb = NODE_ASK_DIGEST, .document = rig_text(document)};
+    struct request_params params = {.endpoint = &endpoint_get_digest,
+                                    .document = rig_text(document)};
     rig_submit(a, &params);
     strcpy(etag, a->response.etag);
     rig_submit(b, &params);
@@ -27,8 +28,8 @@ static bool same_state(struct rig *a, struct rig *b)
 
 static void text_of(struct rig *rig, char out[256])
 {
-    rig_submit(rig,
-               &(struct request_params){.verb = NODE_ASK_TEXT, .document = rig_text(document)});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_text,
+                                             .document = rig_text(document)});
     cr_assert_lt(rig->response.body_size, 256);
     memcpy(out, rig->response.body, rig->response.body_size);
     out[rig->response.body_size] = '\0';
@@ -64,7 +65,7 @@ Test(forks, chains_are_fetched_only_once_for_a_document_without_authors)
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
     rig_mesh(2000);
-    rig_submit(a, &(struct request_params){.verb = NODE_ASK_CREATE,
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_create_document,
                                            .document = rig_text(document),
                                            .body = rig_text("text")});
     rig_mesh(2000);
@@ -328,8 +329,8 @@ Test(forks, resubmitted_edits_use_no_extra_space)
     struct rig *rig = rig_start("a", NULL, NULL);
     struct author one, two;
     two_of_one_id(rig, &one, &two);
-    rig_submit(rig,
-               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                             .document = rig_text(document)});
     hand_in(rig, 1, &two);
     uint64_t bytes = recovery_bytes(rig->node);
     for (uint32_t ref = 2; ref < 5; ref++) { // the ack was lost
@@ -347,8 +348,8 @@ Test(forks, many_small_copies_also_count_against_the_limit)
     struct node_limits limits = {.recovery_bytes_max = 5000};
     struct rig *rig = rig_start("a", &limits, NULL);
     rig_put(rig, document, "text");
-    rig_submit(rig,
-               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                             .document = rig_text(document)});
     rig_greet(rig, 0, 0);
     uint32_t taken = 0;
     for (uint32_t i = 0; i < 200; i++) { // an epoch each
@@ -382,8 +383,8 @@ Test(forks, a_copy_is_read_in_bounded_memory)
     cr_assert_eq(weft_doc_delta_since(&all, author.doc, NULL, 0), WEFT_OK);
     rig_greet(rig, 0, 0);
     send_delta(rig, 0, rig_join(rig, 0, document), 1, &all);
-    rig_submit(rig,
-               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                             .document = rig_text(document)});
     const struct doc_store *doc_store = &rig->node->storage.doc_store;
     cr_assert_eq(
         doc_store_recovery_text(&text, doc_store, rig_text(document), &first, 4 * all.size),

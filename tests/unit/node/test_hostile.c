@@ -195,7 +195,7 @@ Test(hostile, peer_messages, .timeout = 60)
         weft_buffer_init(&said.bus[type], NULL);
     rig_put(a, document, "text");
     rig_mesh(1000);
-    rig_submit(a, &(struct request_params){.verb = NODE_ASK_PUT,
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_put_text,
                                            .document = rig_text(document),
                                            .body = rig_text("text two"),
                                            .wait_level = 2});

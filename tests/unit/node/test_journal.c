@@ -18,7 +18,7 @@ Test(journal, edits_acked_as_durable_survive_a_kill)
     rig_step(rig,
              &(struct node_event){.kind = NODE_REQUEST,
                                   .request = {++rig->next_request},
-                                  .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                                  .params = &(struct request_params){.endpoint = &endpoint_put_text,
                                                                      .document = rig_text("other"),
                                                                      .body = rig_text("not yet")}});
     rig_turn(rig); // killed before that batch reaches the disk
@@ -66,7 +66,7 @@ Test(journal, one_group_merges_only_one_large_document)
     memset(text, 'a', size);
     for (name[0] = '0'; name[0] < '0' + documents; name[0]++) { // all in one turn
         struct request_params put = {
-            .verb = NODE_ASK_PUT, .document = rig_text(name), .body = rig_text(text)};
+            .endpoint = &endpoint_put_text, .document = rig_text(name), .body = rig_text(text)};
         rig_step(rig, &(struct node_event){
                           .kind = NODE_REQUEST, .request = {++rig->next_request}, .params = &put});
     }
@@ -98,7 +98,8 @@ Test(journal, a_large_text_is_not_rewritten_for_every_small_change)
     cr_expect_gt(node_metrics(rig->node)->checkpoints, before);
     cr_expect_leq(node_metrics(rig->node)->checkpoints - before, 2);
     free(text);
-    struct request_params params = {.verb = NODE_ASK_DIGEST, .document = rig_text(document)};
+    struct request_params params = {.endpoint = &endpoint_get_digest,
+                                    .document = rig_text(document)};
     char digest[sizeof(rig->response.body)];
     rig_submit(rig, &params);
     memcpy(digest, rig->response.body, sizeof(digest));
@@ -128,11 +129,12 @@ Test(journal, a_full_disk_still_serves_reads_and_recovers_automatically)
     rig_put(rig, document, "more");
     cr_assert_eq(rig->response.status, 507);
     // What makes room is taken all the same.
-    struct request_params params = {.verb = NODE_ASK_DELETE, .document = rig_text(document)};
+    struct request_params params = {.endpoint = &endpoint_delete_document,
+                                    .document = rig_text(document)};
     rig_submit(rig, &params);
     cr_assert_eq(rig->response.status, 200);
     cr_assert(rig_keeps(rig, "kept"));
-    params.verb = NODE_ASK_RECOVERY_REMOVE;
+    params.endpoint = &endpoint_remove_copy;
     params.after = rig_text("000000000000000000000000000000000000000000000000");
     rig_submit(rig, &params);
     cr_assert_eq(rig->response.status, 200);
@@ -152,7 +154,7 @@ Test(journal, a_hanging_disk_is_reported_until_the_next_fast_write)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct request_params put = {
-        .verb = NODE_ASK_PUT, .document = rig_text(document), .body = rig_text("slow")};
+        .endpoint = &endpoint_put_text, .document = rig_text(document), .body = rig_text("slow")};
     rig_step(rig, &(struct node_event){
                       .kind = NODE_REQUEST, .request = {++rig->next_request}, .params = &put});
     rig_turn(rig);
@@ -196,7 +198,7 @@ Test(journal, a_failed_commit_that_merged_and_pruned_loses_nothing)
     struct rig *rig = rig_start("a", &(struct node_limits){.journal_bytes_max = 1}, NULL);
     struct node_event event = {.kind = NODE_COMMITTED};
     struct request_params put = {
-        .verb = NODE_ASK_PUT, .document = rig_text(document), .body = rig_text("kept")};
+        .endpoint = &endpoint_put_text, .document = rig_text(document), .body = rig_text("kept")};
     rig_step(rig, &(struct node_event){
                       .kind = NODE_REQUEST, .request = {++rig->next_request}, .params = &put});
     rig_turn(rig);
@@ -280,8 +282,8 @@ Test(journal, lookups_of_missing_documents_hold_no_memory)
     for (int i = 0; i < 20; i++) {
         char name[16];
         snprintf(name, sizeof(name), "none %d", i);
-        rig_submit(rig,
-                   &(struct request_params){.verb = NODE_ASK_DIGEST, .document = rig_text(name)});
+        rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_digest,
+                                                 .document = rig_text(name)});
         cr_assert_eq(rig->response.status, 404);
     }
     rig_wait(rig, 100);
@@ -323,7 +325,7 @@ Test(journal, every_edit_is_answered_even_when_memory_runs_out)
             rig_step(rig, &(struct node_event){
                               .kind = NODE_REQUEST,
                               .request = {++rig->next_request},
-                              .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                              .params = &(struct request_params){.endpoint = &endpoint_put_text,
                                                                  .document = rig_text(document),
                                                                  .body = rig_text(text)}});
         }

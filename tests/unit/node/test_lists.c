@@ -12,7 +12,7 @@ TestSuite(lists, .fini = rig_finish_all);
 
 static void put_as(struct rig *rig, const char *name, const char *text, const char *author)
 {
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PUT,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_put_text,
                                              .document = rig_text(name),
                                              .body = rig_text(text),
                                              .author = rig_text(author)});
@@ -25,7 +25,7 @@ static const char *names(struct rig *rig, struct request_params params)
     static char found[512];
     char after[128] = "";
     found[0] = '\0';
-    params.verb = NODE_ASK_LIST;
+    params.endpoint = &endpoint_list_documents;
     params.latest = true;
     for (int page = 0; page < 100; page++) {
         params.after = rig_text(after);
@@ -43,8 +43,9 @@ static const char *names(struct rig *rig, struct request_params params)
 
 static bool says(struct rig *rig, const char *name, const char *what)
 {
-    rig_submit(
-        rig, &(struct request_params){.verb = NODE_ASK_LIST, .prefix = rig_text(name), .limit = 1});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents,
+                                             .prefix = rig_text(name),
+                                             .limit = 1});
     return strstr(rig->response.body, what) != NULL;
 }
 
@@ -70,8 +71,8 @@ Test(lists, recently_changed_documents_come_first_with_author_and_first_line)
         cr_expect_str_eq(names(rig, all), " Plan Old Minutes");
         cr_expect(says(rig, "Plan", ",\"changed_by\":\"Ada\",\"first_line\":\"Freeze "));
         cr_expect(says(rig, "Old", ",\"changed_by\":\"Eve\",\"first_line\":\"x\"}"));
-        rig_submit(rig,
-                   &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text("Old")});
+        rig_submit(rig, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                                 .document = rig_text("Old")});
         rig_wait(rig, 2000);
         cr_expect_str_eq(names(rig, all), " Plan Minutes");
         rig_restart(rig);
@@ -79,8 +80,9 @@ Test(lists, recently_changed_documents_come_first_with_author_and_first_line)
         put_as(rig, "Old", "x", "Eve");
         rig_wait(rig, 2000);
     }
-    rig_submit(rig, &(struct request_params){
-                        .verb = NODE_ASK_LIST, .latest = true, .after = rig_text("Plan")});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents,
+                                             .latest = true,
+                                             .after = rig_text("Plan")});
     cr_expect_eq(rig->response.status, 400);
 }
 
@@ -132,7 +134,8 @@ Test(lists, documents_from_an_older_release_are_added_after_startup)
 {
     struct rig *rig = start_with_three();
     struct store *store = sim_store_port(rig->store);
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text("Old")});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                             .document = rig_text("Old")});
     rig_wait(rig, 2000);
     cr_assert_eq(store->scan(store, STORE_DOCUMENTS, (struct span){0}, make_old, store), WEFT_OK);
     store->commit(store);
@@ -176,11 +179,12 @@ Test(lists, lists_are_paginated)
     rig_put(rig, "a/1", "x");
     rig_put(rig, "a/2", "x");
     rig_put(rig, "b/1", "x");
-    rig_submit(
-        rig, &(struct request_params){.verb = NODE_ASK_LIST, .prefix = rig_text("a/"), .limit = 1});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents,
+                                             .prefix = rig_text("a/"),
+                                             .limit = 1});
     cr_assert_not_null(strstr(rig->response.body, "\"a/1\""));
     cr_assert_not_null(strstr(rig->response.body, "\"next\":\"a/1\""));
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LIST,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents,
                                              .prefix = rig_text("a/"),
                                              .limit = 1,
                                              .after = rig_text("a/1")});
@@ -193,7 +197,8 @@ Test(lists, lists_are_paginated)
 static unsigned long long changed(struct rig *rig, const char *name)
 {
     unsigned long long ms = 0;
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LIST, .prefix = rig_text(name)});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents,
+                                             .prefix = rig_text(name)});
     const char *said = strstr(rig->response.body, "\"changed_ms\":");
     cr_assert(said && sscanf(said, "\"changed_ms\":%llu", &ms) == 1, "%s", rig->response.body);
     return ms / 1000;
@@ -224,7 +229,7 @@ Test(lists, lists_show_the_time_of_the_last_edit_not_of_the_last_merge)
 
 static bool is_listed(struct rig *rig, const char *name)
 {
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LIST});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents});
     cr_assert_eq(rig->response.status, 200);
     return strstr(rig->response.body, name) != NULL;
 }
@@ -237,8 +242,10 @@ Test(lists, lists_omit_deleted_documents_even_after_a_restart)
     rig_mesh(2000);
     rig_put(a, "gone", "x");
     rig_put(a, "again", "x");
-    rig_submit(a, &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text("gone")});
-    rig_submit(a, &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text("again")});
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                           .document = rig_text("gone")});
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                           .document = rig_text("again")});
     rig_put(a, "again", "anew");
     rig_mesh(2000);
     for (int i = 0; i < 2; i++) {
@@ -247,8 +254,8 @@ Test(lists, lists_omit_deleted_documents_even_after_a_restart)
         cr_assert(!is_listed(both[i], "gone") && is_listed(both[i], "again"));
         rig_put(both[i], "gone", "x");
         cr_assert(is_listed(both[i], "gone"));
-        rig_submit(both[i],
-                   &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text("gone")});
+        rig_submit(both[i], &(struct request_params){.endpoint = &endpoint_delete_document,
+                                                     .document = rig_text("gone")});
     }
 }
 
@@ -259,11 +266,13 @@ Test(lists, a_list_may_begin_after_something_longer_than_a_name)
     memset(text, 'm', sizeof(text) - 1);
     rig_put(rig, "last", "x");
     rig_put(rig, "next", "x");
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LIST, .after = rig_text(text)});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents,
+                                             .after = rig_text(text)});
     cr_assert_eq(rig->response.status, 200);
     cr_assert_null(strstr(rig->response.body, "\"last\""));
     cr_assert_not_null(strstr(rig->response.body, "\"name\":\"next\""));
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LIST, .prefix = rig_text(text)});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents,
+                                             .prefix = rig_text(text)});
     cr_assert_eq(rig->response.status, 200);
     cr_assert_null(strstr(rig->response.body, "name"));
 }

@@ -14,7 +14,7 @@ TestSuite(members, .fini = rig_finish_all);
 
 static bool lists(struct rig *rig, const char *text)
 {
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_MEMBERS});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_members});
     return strstr(rig->response.body, text) != NULL;
 }
 
@@ -74,7 +74,8 @@ Test(members, a_node_that_starts_alone_lists_known_members_as_down)
     rig_restart(a); // what it heard meanwhile has not displaced b
     rig_settle(a);
     expect_members(a, 2, 0);
-    rig_submit(a, &(struct request_params){.verb = NODE_ASK_FORGET, .document = rig_text("b")});
+    rig_submit(
+        a, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("b")});
     rig_wait(a, 1000);
     rig_restart(a);
     expect_members(a, 1, 0);
@@ -154,15 +155,17 @@ Test(members, leave_and_forget_end_a_membership)
     struct rig *b = rig_start("b", NULL, "a");
     rig_start("c", NULL, "a");
     rig_mesh(3000);
-    rig_submit(b, &(struct request_params){.verb = NODE_ASK_LEAVE});
+    rig_submit(b, &(struct request_params){.endpoint = &endpoint_leave_cluster});
     cr_assert_eq(b->response.status, 200);
     rig_mesh(2000);
     cr_assert(lists(a, "\"left\""));
     cr_assert_eq(node_metrics(a->node)->members, 1);
-    rig_submit(a, &(struct request_params){.verb = NODE_ASK_FORGET, .document = rig_text("b")});
+    rig_submit(
+        a, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("b")});
     cr_assert_eq(a->response.status, 404);
     cr_assert(strstr(a->response.body, "it has left"));
-    rig_submit(a, &(struct request_params){.verb = NODE_ASK_FORGET, .document = rig_text("c")});
+    rig_submit(
+        a, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("c")});
     cr_assert_eq(a->response.status, 200);
     cr_assert(lists(a, "\"forgotten\""));
     cr_assert_eq(node_metrics(a->node)->members, 0);
@@ -175,7 +178,8 @@ Test(members, a_forgotten_member_rejoins_when_it_is_heard_from)
     struct rig *c = rig_start("c", NULL, "a");
     rig_mesh(3000);
     rig_cut(a, c);
-    rig_submit(a, &(struct request_params){.verb = NODE_ASK_FORGET, .document = rig_text("c")});
+    rig_submit(
+        a, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("c")});
     cr_assert_eq(a->response.status, 200);
     cr_assert(lists(a, "\"forgotten\""));
     rig_mesh(20000);
@@ -257,7 +261,7 @@ static void hear_last(struct rig *to, const struct rig *from)
 static long long status_of(struct rig *rig, const char *row, const char *number)
 {
     char name[64];
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_STATUS});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_status});
     const char *at = strstr(rig->response.body, row);
     const char *end = at ? strchr(at, '}') : NULL;
     snprintf(name, sizeof(name), "\"%s\":", number);
@@ -325,9 +329,10 @@ Test(members, pages_from_any_member_are_allowed_until_that_member_is_forgotten)
     cr_assert(strstr(pages_of(a), " http://b:9338") && strstr(pages_of(a), " http://c:9338"));
     switch_on(c);
     rig_mesh(8000);
-    rig_submit(c, &(struct request_params){.verb = NODE_ASK_LEAVE});
+    rig_submit(c, &(struct request_params){.endpoint = &endpoint_leave_cluster});
     rig_mesh(2000);
     cr_assert_str_eq(pages_of(a), "http://a:9338 http://b:9338 http://c:9338");
-    rig_submit(a, &(struct request_params){.verb = NODE_ASK_FORGET, .document = rig_text("b")});
+    rig_submit(
+        a, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("b")});
     cr_assert_str_eq(pages_of(a), "http://a:9338 http://c:9338");
 }

@@ -18,11 +18,11 @@ Test(past, deleted_text_stays_readable_as_a_recovery_copy)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_put(rig, document, "old text");
-    cr_assert_eq(rig_request(rig, NODE_ASK_DELETE, document, ""), 200);
-    cr_assert_eq(rig_request(rig, NODE_ASK_TEXT, document, ""), 404);
-    cr_assert_eq(rig_request(rig, NODE_ASK_RECOVERY_LIST, document, ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_delete_document, document, ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_get_text, document, ""), 404);
+    cr_assert_eq(rig_request(rig, &endpoint_list_copies, document, ""), 200);
     cr_assert_not_null(strstr(rig->response.body, first_epoch));
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_TEXT,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_copy,
                                              .document = rig_text(document),
                                              .after = rig_text(first_epoch)});
     cr_assert_eq(rig->response.status, 200);
@@ -49,15 +49,15 @@ Test(past, restoring_a_version_is_an_edit_that_can_be_undone)
     rig_put(rig, document, "what is here now");
     read_version(second, rig);
     strcpy(etag, rig->response.etag);
-    cr_assert_eq(rig_request(rig, NODE_ASK_RESTORE, document, first), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_restore_version, document, first), 200);
     cr_assert_str_eq(rig->response.durability, "durable");
     cr_assert_str_neq(rig->response.etag, etag);
     cr_assert(rig_shows(rig, document, "what was there"));
-    cr_assert_eq(rig_request(rig, NODE_ASK_RESTORE, document, second), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_restore_version, document, second), 200);
     cr_assert(rig_shows(rig, document, "what is here now"));
     rig_restart(rig);
     cr_assert(rig_shows(rig, document, "what is here now"));
-    cr_assert_eq(rig_request(rig, NODE_ASK_RESTORE, document, "00"), 200, "of nothing");
+    cr_assert_eq(rig_request(rig, &endpoint_restore_version, document, "00"), 200, "of nothing");
     cr_assert(rig_shows(rig, document, ""));
 }
 
@@ -65,7 +65,7 @@ Test(past, restoring_a_version_is_an_edit_that_can_be_undone)
 /// @return the status.
 static uint16_t request_past_text(struct rig *rig, const char *at)
 {
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PAST,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_past_text,
                                              .document = rig_text(document),
                                              .after = rig_text(at)});
     return rig->response.status;
@@ -79,9 +79,9 @@ Test(past, text_can_be_read_at_a_version_a_time_or_a_label)
     unsigned long long second;
     rig_put(rig, document, "yesterday's text");
     read_version(version, rig);
-    cr_assert_eq(rig_request(rig, NODE_ASK_TIMES, document, ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_get_times, document, ""), 200);
     cr_assert_eq(sscanf(strstr(rig->response.body, "[["), "[[%*u,%llu", &second), 1);
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LABEL,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_set_label,
                                              .document = rig_text(document),
                                              .label = rig_text("first draft")});
     rig_wait(rig, 5000);
@@ -105,9 +105,9 @@ Test(past, restoring_a_version_is_refused_if_too_long_or_of_another_epoch)
     char all[256];
     rig_put(rig, document, "thirty characters, more or less");
     read_version(all, rig);
-    cr_assert_eq(rig_request(rig, NODE_ASK_DELETE, document, ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_delete_document, document, ""), 200);
     rig_put(rig, document, "anew");
-    cr_assert_eq(rig_request(rig, NODE_ASK_RESTORE, document, all), 412);
+    cr_assert_eq(rig_request(rig, &endpoint_restore_version, document, all), 412);
     cr_assert(rig_shows(rig, document, "anew"));
 }
 
@@ -118,7 +118,7 @@ Test(past, a_renewed_document_keeps_its_text_and_loses_its_past)
     rig_mesh(2000);
     rig_put(a, document, "typed, deleted, typed again");
     rig_put(a, document, "what stays");
-    cr_assert_eq(rig_request(a, NODE_ASK_RENEW, document, ""), 200);
+    cr_assert_eq(rig_request(a, &endpoint_renew_document, document, ""), 200);
     cr_assert_str_neq(a->response.epoch, first_epoch);
     cr_assert_not_null(strstr(a->response.body, "\"atoms\":10,\"tombstones\":0"), "%s",
                        a->response.body);
@@ -126,31 +126,33 @@ Test(past, a_renewed_document_keeps_its_text_and_loses_its_past)
     rig_mesh(2000);
     cr_assert(rig_shows(b, document, "what stays"));
     cr_assert_str_eq(a->response.etag, b->response.etag);
-    rig_submit(a, &(struct request_params){.verb = NODE_ASK_RECOVERY_TEXT,
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_get_copy,
                                            .document = rig_text(document),
                                            .after = rig_text(first_epoch)});
     cr_assert_str_eq(a->response.body, "what stays");
     rig_restart(a);
     cr_assert(rig_shows(a, document, "what stays"));
     rig_put(a, document, "");
-    cr_assert_eq(rig_request(a, NODE_ASK_RENEW, document, ""), 200, "an empty one stays there");
+    cr_assert_eq(rig_request(a, &endpoint_renew_document, document, ""), 200,
+                 "an empty one stays there");
     cr_assert(rig_shows(a, document, ""));
 }
 
 Test(past, a_deletion_that_fails_for_lack_of_memory_leaves_the_text)
 {
     for (uint64_t after = 1; after < 120; after++) {
-        enum node_verb verb = after % 2 == 0 ? NODE_ASK_DELETE : NODE_ASK_RENEW;
+        const struct endpoint *endpoint =
+            after % 2 == 0 ? &endpoint_delete_document : &endpoint_renew_document;
         struct rig *rig = rig_start("a", NULL, NULL);
         rig_put(rig, document, "here before");
         rig_put(rig, document, "here");
         rig->memory.fail_from = rig->memory.calls + after / 2;
-        uint16_t status = rig_request(rig, verb, document, "");
+        uint16_t status = rig_request(rig, endpoint, document, "");
         rig->memory.fail_from = UINT64_MAX;
         rig_settle(rig);
         bool there = rig_shows(rig, document, "here");
-        cr_assert(verb == NODE_ASK_DELETE ? !there || status != 200 : there, "allocation %d: %s",
-                  (int)after / 2, rig->response.body);
+        cr_assert(endpoint == &endpoint_delete_document ? !there || status != 200 : there,
+                  "allocation %d: %s", (int)after / 2, rig->response.body);
         rig_finish_all();
     }
 }
@@ -162,12 +164,13 @@ Test(past, the_list_of_recovery_copies_is_paginated)
     char after[128] = "";
     for (int i = 0; i < 3; i++) {
         rig_put(rig, names[i], "text");
-        cr_assert_eq(rig_request(rig, NODE_ASK_DELETE, names[i], ""), 200);
+        cr_assert_eq(rig_request(rig, &endpoint_delete_document, names[i], ""), 200);
     }
     for (int i = 0; i < 3; i++) {
         char quoted[32];
-        rig_submit(rig, &(struct request_params){
-                            .verb = NODE_ASK_RECOVERY_LIST, .after = rig_text(after), .limit = 1});
+        rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_copies,
+                                                 .after = rig_text(after),
+                                                 .limit = 1});
         snprintf(quoted, sizeof(quoted), "\"document\":\"%s\"", names[i]);
         char *row = strstr(rig->response.body, quoted);
         cr_assert_not_null(row, "page %d: %s", i, rig->response.body);
@@ -176,10 +179,10 @@ Test(past, the_list_of_recovery_copies_is_paginated)
         cr_assert_not_null(next);
         cr_assert_eq(sscanf(next, "\"next\":\"%100[^\"]", after), 1);
     }
-    rig_submit(rig,
-               &(struct request_params){.verb = NODE_ASK_RECOVERY_LIST, .after = rig_text(after)});
+    rig_submit(
+        rig, &(struct request_params){.endpoint = &endpoint_list_copies, .after = rig_text(after)});
     cr_assert_not_null(strstr(rig->response.body, "\"recovery\":[],\"next\":null"));
     rig_submit(rig,
-               &(struct request_params){.verb = NODE_ASK_RECOVERY_LIST, .after = rig_text("b")});
+               &(struct request_params){.endpoint = &endpoint_list_copies, .after = rig_text("b")});
     cr_assert_eq(rig->response.status, 400);
 }

@@ -277,8 +277,8 @@ Test(presence, everyone_rejoins_after_an_epoch_change)
     enter(rig, 1, "bob", 1);
     rig_put(rig, document, "text");
     tell(rig, 0, "ann");
-    rig_submit(rig,
-               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                             .document = rig_text(document)});
     cr_assert_not_null(rig_find(rig, 1, WIRE_NEW_EPOCH));
     say(rig, 0, "too late");
     join(rig, 0);
@@ -490,7 +490,7 @@ Test(presence, only_part_of_a_crowd_is_reported_so_that_messages_fit)
 static const char *here(struct rig *rig)
 {
     static char said[256];
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LIST, .latest = true});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents, .latest = true});
     const char *at = strstr(rig->response.body, "\"here\":");
     said[0] = '\0';
     if (at)

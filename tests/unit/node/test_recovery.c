@@ -15,7 +15,7 @@ TestSuite(recovery, .fini = rig_finish_all);
 
 static uint16_t delete (struct rig *rig)
 {
-    return rig_request(rig, NODE_ASK_DELETE, document, "");
+    return rig_request(rig, &endpoint_delete_document, document, "");
 }
 
 /// Of all copies the first one.
@@ -23,7 +23,7 @@ static uint16_t delete (struct rig *rig)
 static bool first_copy(struct rig *rig, char epoch_out[49])
 {
     static const char field[] = "\"epoch\":\"";
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_LIST});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_copies});
     const char *epoch = strstr(rig->response.body, field);
     if (epoch) {
         memcpy(epoch_out, epoch + strlen(field), 48);
@@ -34,7 +34,7 @@ static bool first_copy(struct rig *rig, char epoch_out[49])
 
 static uint16_t take_away(struct rig *rig, const char *epoch)
 {
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_REMOVE,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_remove_copy,
                                              .document = rig_text(document),
                                              .after = rig_text(epoch)});
     return rig->response.status;
@@ -125,7 +125,7 @@ Test(recovery, copies_left_by_others_do_not_block_renewing_or_deleting_a_documen
     struct node_limits limits = {.recovery_bytes_max = 1};
     struct rig *rig = rig_start("a", &limits, NULL);
     rig_put(rig, document, "text");
-    cr_assert_eq(rig_request(rig, NODE_ASK_RENEW, document, ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_renew_document, document, ""), 200);
     cr_assert(rig_shows(rig, document, "text"));
     cr_assert_eq(delete (rig), 200);
     cr_assert(rig_keeps(rig, "text"));
@@ -139,7 +139,7 @@ Test(recovery, other_documents_still_get_a_share_when_one_has_used_all_the_space
     const char *const names[] = {"loud", "quiet"};
     for (int i = 0; i < 2; i++) {
         rig_put(rig, names[i], "text");
-        cr_assert_eq(rig_request(rig, NODE_ASK_DELETE, names[i], ""), 200);
+        cr_assert_eq(rig_request(rig, &endpoint_delete_document, names[i], ""), 200);
     }
     rig_greet(rig, 0, 0);
     size_t size = sizeof much;
@@ -156,7 +156,7 @@ Test(recovery, other_documents_still_get_a_share_when_one_has_used_all_the_space
 
 static uint16_t put_back(struct rig *rig, const char *epoch)
 {
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_RESTORE,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_restore_copy,
                                              .document = rig_text(document),
                                              .after = rig_text(epoch)});
     return rig->response.status;
@@ -164,7 +164,7 @@ static uint16_t put_back(struct rig *rig, const char *epoch)
 
 static uint16_t create(struct rig *rig, const char *text)
 {
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_CREATE,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_create_document,
                                              .document = rig_text(document),
                                              .body = rig_text(text)});
     return rig->response.status;
@@ -172,7 +172,7 @@ static uint16_t create(struct rig *rig, const char *text)
 
 static bool labels_say(struct rig *rig, const char *text)
 {
-    cr_assert_eq(rig_request(rig, NODE_ASK_LABELS, document, ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_list_labels, document, ""), 200);
     return strstr(rig->response.body, text) != NULL;
 }
 
@@ -180,7 +180,7 @@ static bool labels_say(struct rig *rig, const char *text)
 /// the greatest and of the epoch.
 static void read_times(struct rig *rig, char *out)
 {
-    cr_assert_eq(rig_request(rig, NODE_ASK_TIMES, document, ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_get_times, document, ""), 200);
     strcpy(out, rig->response.body);
     char *last = strrchr(out, ':');
     cr_assert_neq(last, NULL);
@@ -196,10 +196,10 @@ Test(recovery, a_deleted_document_is_restored_with_its_history)
     char after[sizeof rig->response.body];
     cr_assert_eq(create(rig, "It was so.\n"), 201);
     rig_wait(rig, 5000);
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_LABEL,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_set_label,
                                              .document = rig_text(document),
                                              .label = rig_text("first")});
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PUT,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_put_text,
                                              .document = rig_text(document),
                                              .body = rig_text("It was so, and more.\n"),
                                              .author = rig_text("Ada")});
@@ -221,7 +221,7 @@ Test(recovery, a_deleted_document_is_restored_with_its_history)
     cr_assert_eq(put_back(rig, epoch), 200, "twice is once");
     cr_assert(labels_say(rig, "\"label\":\"first\""));
     cr_assert_str_eq(rig->response.etag, etag);
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RESTORE,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_restore_version,
                                              .document = rig_text(document),
                                              .body = rig_text(version)});
     cr_assert_eq(rig->response.status, 200);
@@ -293,7 +293,7 @@ Test(recovery, an_impossible_restore_is_refused_and_changes_nothing)
     cr_assert_eq(put_back(rig, none), 404);
     cr_assert_eq(put_back(rig, "none"), 404);
     rig_put(rig, document, "text");
-    cr_assert_eq(rig_request(rig, NODE_ASK_RENEW, document, ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_renew_document, document, ""), 200);
     cr_assert(first_copy(rig, epoch));
     cr_assert_eq(put_back(rig, epoch), 412, "the text is there");
     cr_assert_neq(strstr(rig->response.body, "\"exists\""), NULL);
@@ -304,9 +304,9 @@ Test(recovery, an_impossible_restore_is_refused_and_changes_nothing)
     char etag[64] = "";
     for (int i = 0; i < 2; i++) {
         rig_put(rig, document, "");
-        rig_request(rig, NODE_ASK_DIGEST, document, "");
+        rig_request(rig, &endpoint_get_digest, document, "");
         strcpy(etag, rig->response.etag);
-        rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PUT,
+        rig_submit(rig, &(struct request_params){.endpoint = &endpoint_put_text,
                                                  .document = rig_text(document),
                                                  .body = rig_text(i == 0 ? "one" : "two"),
                                                  .if_match = rig_text(etag),
@@ -335,7 +335,7 @@ Test(recovery, restoring_edits_that_missed_a_renewal_does_not_duplicate_the_text
     rig_cut(a, b);
     author_type(&author, b, 0, room, " and more");
     rig_settle(b);
-    cr_assert_eq(rig_request(a, NODE_ASK_RENEW, document, ""), 200);
+    cr_assert_eq(rig_request(a, &endpoint_renew_document, document, ""), 200);
     rig_mesh(5000);
     for (int renewed = 0; renewed < 2; renewed++) {
         cr_assert(rig_keeps(a, "text and more"));
@@ -344,10 +344,10 @@ Test(recovery, restoring_edits_that_missed_a_renewal_does_not_duplicate_the_text
         cr_assert_eq(put_back(b, epoch), 412);
         cr_assert(rig_shows(b, document, renewed ? "text, again" : "text"));
         rig_put(a, document, "text, again");
-        cr_assert_eq(rig_request(a, NODE_ASK_RENEW, document, ""), 200);
+        cr_assert_eq(rig_request(a, &endpoint_renew_document, document, ""), 200);
         rig_mesh(5000);
     }
-    cr_assert_eq(rig_request(a, NODE_ASK_DELETE, document, ""), 200);
+    cr_assert_eq(rig_request(a, &endpoint_delete_document, document, ""), 200);
     cr_assert_eq(put_back(a, epoch), 201, "it goes on with nothing any more");
     cr_assert(rig_shows(a, document, "text and more"));
     author_finish(&author);
@@ -374,7 +374,7 @@ Test(recovery, a_restore_includes_the_edits_that_only_the_requester_has)
                  WEFT_OK);
     cr_assert_eq(weft_doc_delta_since(&all, author.doc, NULL, 0), WEFT_OK);
     struct request_params asked = {
-        .verb = NODE_ASK_RECOVERY_RESTORE,
+        .endpoint = &endpoint_restore_copy,
         .document = rig_text(document),
         .body = rig_text("no delta"),
         .after = rig_text("000000000000000000000000000000000000000000000000")};
@@ -409,8 +409,8 @@ Test(recovery, a_restore_is_atomic_when_memory_runs_out)
         status = put_back(rig, epoch);
         rig->memory.fail_from = UINT64_MAX;
         bool there = rig_shows(rig, document, "It was so, and more.\n");
-        cr_assert(there || rig_request(rig, NODE_ASK_TEXT, document, "") == 404, "allocation %d",
-                  (int)after);
+        cr_assert(there || rig_request(rig, &endpoint_get_text, document, "") == 404,
+                  "allocation %d", (int)after);
         if (there)
             break; // its answer may have failed
     }

@@ -40,11 +40,11 @@ static void check_shown_before_epoch(struct rig *rig, uint32_t slot, const char 
 
 static void renew(struct rig *rig)
 {
-    rig_step(rig,
-             &(struct node_event){.kind = NODE_REQUEST,
-                                  .request = {++rig->next_request},
-                                  .params = &(struct request_params){
-                                      .verb = NODE_ASK_RENEW, .document = rig_text(document)}});
+    rig_step(rig, &(struct node_event){
+                      .kind = NODE_REQUEST,
+                      .request = {++rig->next_request},
+                      .params = &(struct request_params){.endpoint = &endpoint_renew_document,
+                                                         .document = rig_text(document)}});
 }
 
 Test(renewal, edits_that_arrive_just_before_an_epoch_ends_are_shown_in_it)
@@ -96,8 +96,8 @@ Test(renewal, a_remote_renewal_waits_for_all_the_edits_in_its_text)
 
 static void ask_digest(struct rig *rig)
 {
-    rig_submit(rig,
-               &(struct request_params){.verb = NODE_ASK_DIGEST, .document = rig_text(document)});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_digest,
+                                             .document = rig_text(document)});
 }
 
 Test(renewal, clients_of_other_nodes_switch_when_the_whole_new_text_has_arrived)

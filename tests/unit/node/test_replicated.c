@@ -22,14 +22,14 @@ Test(replicated, an_edit_of_an_ended_epoch_is_not_reported_as_replicated)
     rig_step(a,
              &(struct node_event){.kind = NODE_REQUEST,
                                   .request = {++a->next_request},
-                                  .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                                  .params = &(struct request_params){.endpoint = &endpoint_put_text,
                                                                      .document = rig_text(document),
                                                                      .body = rig_text("text"),
                                                                      .wait_level = 2}});
     rig_settle(a);
     uint32_t answers = a->response.count;
-    rig_submit(a,
-               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                           .document = rig_text(document)});
     rig_wait(a, 100);
     cr_assert_eq(a->response.count, answers + 2, "it waits for who may never have it");
     cr_assert_str_eq(a->response.durability, "durable");
@@ -98,7 +98,7 @@ Test(replicated, a_disk_that_returns_at_another_address_counts_once)
     struct rig *a = rig_start("a", NULL, NULL);
     struct rig *b = rig_start("b", NULL, "a");
     rig_mesh(1000);
-    rig_submit(a, &(struct request_params){.verb = NODE_ASK_PUT,
+    rig_submit(a, &(struct request_params){.endpoint = &endpoint_put_text,
                                            .document = rig_text(document),
                                            .body = rig_text("text"),
                                            .wait_level = 3});
@@ -157,7 +157,7 @@ Test(replicated, a_request_that_changes_nothing_still_waits_for_replicas)
     rig_step(a,
              &(struct node_event){.kind = NODE_REQUEST,
                                   .request = {++a->next_request},
-                                  .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                                  .params = &(struct request_params){.endpoint = &endpoint_put_text,
                                                                      .document = rig_text(document),
                                                                      .body = rig_text("text"),
                                                                      .wait_level = 2}});

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Requests: each verb, and what each refuses.
+// Requests: each endpoint, and what each refuses.
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,7 +37,7 @@ static uint16_t patch_as(struct rig *rig, const struct request_params *id,
     }
     cr_assert_eq(pack_writer_end(&writer), WEFT_OK);
     struct request_params params = *id;
-    params.verb = NODE_ASK_PATCH;
+    params.endpoint = &endpoint_patch_text;
     params.document = rig_text(document);
     params.body = (struct span){body.data, body.size};
     params.json = true;
@@ -54,10 +54,10 @@ static uint16_t patch(struct rig *rig, uint64_t index, uint64_t deleted, const c
 Test(requests, put_creates_and_changes_documents_and_is_idempotent)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
-    cr_assert_eq(rig_request(rig, NODE_ASK_PUT, document, "one"), 201);
-    cr_assert_eq(rig_request(rig, NODE_ASK_PUT, document, "one two"), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, document, "one"), 201);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, document, "one two"), 200);
     uint64_t entries = node_metrics(rig->node)->journal_entries;
-    cr_assert_eq(rig_request(rig, NODE_ASK_PUT, document, "one two"), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, document, "one two"), 200);
     cr_assert_eq(node_metrics(rig->node)->journal_entries, entries, "nothing had to be written");
     cr_assert(rig_shows(rig, document, "one two"));
 }
@@ -66,28 +66,28 @@ Test(requests, every_refusal_has_a_detail)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     static const struct {
-        enum node_verb verb;
+        const struct endpoint *endpoint;
         const char *document;
         const char *body;
         uint16_t status;
     } bad[] = {
-        {NODE_ASK_TEXT, "none", "", 404},
-        {NODE_ASK_DIGEST, "none", "", 404},
-        {NODE_ASK_DELETE, "none", "", 404},
-        {NODE_ASK_LABEL, "none", "", 404},
-        {NODE_ASK_CREATE, "notes", "b", 412},
-        {NODE_ASK_RECOVERY_TEXT, "none", "", 400},
-        {NODE_ASK_TEXT, "a\nb", "", 400},
-        {NODE_ASK_LABEL, "notes", "zz", 400},
-        {NODE_ASK_UNLABEL, "notes", "", 404},
-        {NODE_ASK_RENEW, "none", "", 404},
-        {NODE_ASK_RESTORE, "none", "00", 404},
-        {NODE_ASK_RESTORE, "notes", "", 400},
-        {NODE_ASK_RESTORE, "notes", "01ffffffffffffffff01", 422},
+        {&endpoint_get_text, "none", "", 404},
+        {&endpoint_get_digest, "none", "", 404},
+        {&endpoint_delete_document, "none", "", 404},
+        {&endpoint_set_label, "none", "", 404},
+        {&endpoint_create_document, "notes", "b", 412},
+        {&endpoint_get_copy, "none", "", 400},
+        {&endpoint_get_text, "a\nb", "", 400},
+        {&endpoint_set_label, "notes", "zz", 400},
+        {&endpoint_remove_label, "notes", "", 404},
+        {&endpoint_renew_document, "none", "", 404},
+        {&endpoint_restore_version, "none", "00", 404},
+        {&endpoint_restore_version, "notes", "", 400},
+        {&endpoint_restore_version, "notes", "01ffffffffffffffff01", 422},
     };
-    cr_assert_eq(rig_request(rig, NODE_ASK_PUT, "notes", "a"), 201);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, "notes", "a"), 201);
     for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
-        rig_submit(rig, &(struct request_params){.verb = bad[i].verb,
+        rig_submit(rig, &(struct request_params){.endpoint = bad[i].endpoint,
                                                  .document = rig_text(bad[i].document),
                                                  .label = rig_text("label"),
                                                  .body = rig_text(bad[i].body)});
@@ -101,24 +101,25 @@ Test(requests, every_answer_about_a_document_has_its_epoch_and_digest)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     char etag[64];
-    cr_assert_eq(rig_request(rig, NODE_ASK_CREATE, document, "text"), 201);
+    cr_assert_eq(rig_request(rig, &endpoint_create_document, document, "text"), 201);
     cr_assert_str_eq(rig->response.epoch, first_epoch);
     strcpy(etag, rig->response.etag);
     cr_assert_eq(strlen(etag), 32);
-    static const enum node_verb reads[] = {NODE_ASK_TEXT, NODE_ASK_DELTA, NODE_ASK_DIGEST};
+    static const struct endpoint *const reads[] = {&endpoint_get_text, &endpoint_get_delta,
+                                                   &endpoint_get_digest};
     for (size_t i = 0; i < sizeof(reads) / sizeof(*reads); i++) {
         cr_assert_eq(rig_request(rig, reads[i], document, ""), 200);
         cr_assert_str_eq(rig->response.epoch, first_epoch);
         cr_assert_str_eq(rig->response.etag, etag);
     }
-    cr_assert_eq(rig_request(rig, NODE_ASK_DELETE, document, ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_delete_document, document, ""), 200);
     cr_assert_eq(strlen(rig->response.epoch), 2 * WIRE_EPOCH_SIZE);
     cr_assert_str_neq(rig->response.epoch, first_epoch);
     char second[64];
     strcpy(second, rig->response.epoch);
-    cr_assert_eq(rig_request(rig, NODE_ASK_PUT, document, "again"), 201);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, document, "again"), 201);
     cr_assert_str_eq(rig->response.epoch, second);
-    cr_assert_eq(rig_request(rig, NODE_ASK_WATCH, document, ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_watch_document, document, ""), 200);
     cr_assert_str_eq(rig->response.epoch, second);
 }
 
@@ -146,13 +147,14 @@ Test(requests, questions_that_need_no_text_do_not_read_it)
     for (int cold = 0; cold < 2; cold++) {
         size_t used = rig->memory.used;
         test_allocator_reset_peak(&rig->memory);
-        rig_submit(rig, &(struct request_params){
-                            .verb = NODE_ASK_TEXT, .document = rig_text(document), .head = true});
+        rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_text,
+                                                 .document = rig_text(document),
+                                                 .head = true});
         cr_assert_eq(rig->response.status, 200);
         cr_assert_eq(rig->response.body_size, sizeof(text) - 1);
         char etag[64];
         strcpy(etag, rig->response.etag);
-        rig_submit(rig, &(struct request_params){.verb = NODE_ASK_TEXT,
+        rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_text,
                                                  .document = rig_text(document),
                                                  .has = rig_text(etag)});
         cr_assert_eq(rig->response.status, 304);
@@ -171,7 +173,7 @@ Test(requests, the_answer_to_an_edit_stays_short_with_many_authors)
     char name[16];
     for (uint32_t i = 0; i < 2 * EDIT_RESPONSE_AGENTS_MAX; i++) {
         snprintf(name, sizeof(name), "person-%u", i);
-        rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PUT,
+        rig_submit(rig, &(struct request_params){.endpoint = &endpoint_put_text,
                                                  .document = rig_text(document),
                                                  .body = rig_text(name),
                                                  .author = rig_text(name)});
@@ -180,7 +182,7 @@ Test(requests, the_answer_to_an_edit_stays_short_with_many_authors)
     }
     cr_assert(strstr(rig->response.body, "\"version\":null,"), "%s", rig->response.body);
     cr_assert_lt(rig->response.body_size, 512);
-    cr_assert_eq(rig_request(rig, NODE_ASK_DIGEST, document, ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_get_digest, document, ""), 200);
     cr_assert(strstr(rig->response.body, "\"version\":\""));
 }
 
@@ -195,7 +197,7 @@ Test(requests, an_excerpt_ends_between_characters)
         {0, "t\xc3\xa4glich"}, {2, "t\xc3\xa4"}, {7, "t\xc3\xa4glich"}, {99, "t\xc3\xa4glich"}};
     for (int cold = 0; cold < 2; cold++) {
         for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-            rig_submit(rig, &(struct request_params){.verb = NODE_ASK_TEXT,
+            rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_text,
                                                      .document = rig_text(document),
                                                      .limit = cases[i].limit});
             cr_assert_str_eq(rig->response.body, cases[i].text);
@@ -210,9 +212,9 @@ Test(requests, an_excerpt_ends_between_characters)
 Test(requests, creating_the_same_text_twice_creates_it_once)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
-    cr_assert_eq(rig_request(rig, NODE_ASK_CREATE, document, "text"), 201);
-    cr_assert_eq(rig_request(rig, NODE_ASK_CREATE, document, "text"), 200);
-    cr_assert_eq(rig_request(rig, NODE_ASK_CREATE, document, "other"), 412);
+    cr_assert_eq(rig_request(rig, &endpoint_create_document, document, "text"), 201);
+    cr_assert_eq(rig_request(rig, &endpoint_create_document, document, "text"), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_create_document, document, "other"), 412);
     cr_assert(rig_shows(rig, document, "text"));
 }
 
@@ -224,7 +226,7 @@ Test(requests, patch_applies_all_changes_or_none)
     cr_assert(rig_shows(rig, document, "hi"));
     cr_assert_eq(patch(rig, 3, 0, "x"), 422);
     cr_assert_eq(patch(rig, 1, UINT64_MAX, "x"), 422);
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PATCH,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_patch_text,
                                              .document = rig_text(document),
                                              .body = rig_text("\xdd\xff\xff\xff\xff"),
                                              .json = true});
@@ -239,8 +241,8 @@ Test(requests, an_empty_patch_creates_a_missing_document)
     cr_assert_neq(rig->response.etag[0], '\0');
     cr_assert(rig_shows(rig, document, ""));
     cr_assert_eq(patch_as(rig, &(struct request_params){0}, NULL, 0), 200);
-    cr_assert_eq(rig_request(rig, NODE_ASK_PATCH, "other", ""), 201);
-    cr_assert_eq(rig_request(rig, NODE_ASK_TEXT, "other", ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_patch_text, "other", ""), 201);
+    cr_assert_eq(rig_request(rig, &endpoint_get_text, "other", ""), 200);
 }
 
 Test(requests, if_match_waits_for_a_version_that_another_node_has)
@@ -252,7 +254,7 @@ Test(requests, if_match_waits_for_a_version_that_another_node_has)
     rig_put(a, document, "one");
     memcpy(etag, a->response.etag, sizeof(etag));
     uint32_t count = b->response.count;
-    struct request_params params = {.verb = NODE_ASK_PUT,
+    struct request_params params = {.endpoint = &endpoint_put_text,
                                     .document = rig_text(document),
                                     .body = rig_text("two"),
                                     .if_match = rig_text(etag)};
@@ -275,7 +277,7 @@ Test(requests, if_match_prevents_overwriting_later_edits)
     char etag[64];
     rig_put(rig, document, "one");
     strcpy(etag, rig->response.etag);
-    struct request_params put = {.verb = NODE_ASK_PUT,
+    struct request_params put = {.endpoint = &endpoint_put_text,
                                  .document = rig_text(document),
                                  .body = rig_text("two"),
                                  .if_match = rig_text(etag)};
@@ -353,15 +355,17 @@ Test(requests, an_edit_that_failed_for_lack_of_memory_can_be_sent_again)
 Test(requests, missing_documents_are_404)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
-    static const enum node_verb verbs[] = {NODE_ASK_TEXT, NODE_ASK_DELTA, NODE_ASK_DIGEST,
-                                           NODE_ASK_DELETE};
-    for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
-        cr_assert_eq(rig_request(rig, verbs[i], document, ""), 404, "verb %d", verbs[i]);
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_TEXT,
+    static const struct endpoint *const rows[] = {&endpoint_get_text, &endpoint_get_delta,
+                                                  &endpoint_get_digest, &endpoint_delete_document};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+        cr_assert_eq(rig_request(rig, rows[i], document, ""), 404, "%s", rows[i]->name);
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_copy,
                                              .document = rig_text(document),
                                              .after = rig_text(first_epoch)});
     cr_assert_eq(rig->response.status, 404);
-    cr_assert_eq(rig_request(rig, NODE_ASK_FORGET, "nobody", ""), 404);
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_forget_node,
+                                             .target = rig_text("nobody")});
+    cr_assert_eq(rig->response.status, 404);
     rig_wait(rig, 100);
     cr_assert_eq(node_metrics(rig->node)->documents_loaded, 0, "asking leaves nothing behind");
 }
@@ -370,13 +374,13 @@ Test(requests, names_and_sizes_are_checked)
 {
     struct rig *rig = rig_start(
         "a", &(struct node_limits){.document_name_bytes_max = 8, .document_bytes_max = 16}, NULL);
-    cr_assert_eq(rig_request(rig, NODE_ASK_PUT, "", "x"), 400);
-    cr_assert_eq(rig_request(rig, NODE_ASK_PUT, "a\nb", "x"), 400);
-    cr_assert_eq(rig_request(rig, NODE_ASK_PUT, "\xff", "x"), 400);
-    cr_assert_eq(rig_request(rig, NODE_ASK_PUT, "ninechars", "x"), 413);
-    cr_assert_eq(rig_request(rig, NODE_ASK_PUT, document, "more than sixteen bytes"), 413);
-    cr_assert_eq(rig_request(rig, NODE_ASK_PUT, document, "\xff\xfe"), 400);
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_TEXT,
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, "", "x"), 400);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, "a\nb", "x"), 400);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, "\xff", "x"), 400);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, "ninechars", "x"), 413);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, document, "more than sixteen bytes"), 413);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, document, "\xff\xfe"), 400);
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_copy,
                                              .document = rig_text(document),
                                              .after = rig_text("xyz")});
     cr_assert_eq(rig->response.status, 400);
@@ -385,7 +389,7 @@ Test(requests, names_and_sizes_are_checked)
 Test(requests, with_too_few_replicas_the_answer_says_how_durable_an_edit_is)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PUT,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_put_text,
                                              .document = rig_text(document),
                                              .body = rig_text("x"),
                                              .wait_level = 2});
@@ -401,7 +405,7 @@ Test(requests, closed_requests_get_no_answer)
     rig_step(rig,
              &(struct node_event){.kind = NODE_REQUEST,
                                   .request = {++rig->next_request},
-                                  .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                                  .params = &(struct request_params){.endpoint = &endpoint_put_text,
                                                                      .document = rig_text(document),
                                                                      .body = rig_text("x")}});
     rig_step(rig,
@@ -417,13 +421,13 @@ Test(requests, a_read_with_a_time_limit_does_not_wait_for_a_hanging_disk)
     enum { WAIT_MS = 200 };
     struct rig *rig = rig_start("a", NULL, NULL);
     struct node_event event = {.kind = NODE_REQUEST,
-                               .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                               .params = &(struct request_params){.endpoint = &endpoint_put_text,
                                                                   .document = rig_text(document),
                                                                   .body = rig_text("x")}};
     event.request.value = ++rig->next_request;
     rig_step(rig, &event);
     event.params = &(struct request_params){
-        .verb = NODE_ASK_TEXT, .document = rig_text(document), .wait_ms = WAIT_MS};
+        .endpoint = &endpoint_get_text, .document = rig_text(document), .wait_ms = WAIT_MS};
     event.request.value = ++rig->next_request;
     rig_step(rig, &event);
     rig->now_ms += WAIT_MS - 1;
@@ -444,8 +448,8 @@ Test(requests, requests_over_the_limit_are_refused)
 {
     struct rig *rig = rig_start("a", &(struct node_limits){.requests_max = 1}, NULL);
     rig_put(rig, document, "x");
-    cr_assert_eq(rig_request(rig, NODE_ASK_WATCH, document, ""), 200);
-    cr_assert_eq(rig_request(rig, NODE_ASK_PUT, document, "y"), 503);
+    cr_assert_eq(rig_request(rig, &endpoint_watch_document, document, ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, document, "y"), 503);
 }
 
 Test(requests, texts_that_wait_for_a_commit_are_limited_in_bytes)
@@ -461,7 +465,7 @@ Test(requests, texts_that_wait_for_a_commit_are_limited_in_bytes)
         rig_step(rig, &(struct node_event){.kind = NODE_REQUEST,
                                            .request = {++rig->next_request},
                                            .params = &(struct request_params){
-                                               .verb = NODE_ASK_PUT,
+                                               .endpoint = &endpoint_put_text,
                                                .document = rig_text(document),
                                                .body = i ? text : rig_text("first")}});
         rig_turn(rig);
@@ -474,8 +478,9 @@ Test(requests, texts_that_wait_for_a_commit_are_limited_in_bytes)
     rig_settle(rig);
     cr_assert_eq(rig->response.count, TEXTS);
     cr_assert_eq(node_metrics(rig->node)->gathered_bytes, 0);
-    rig_submit(rig, &(struct request_params){
-                        .verb = NODE_ASK_PUT, .document = rig_text(document), .body = text});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_put_text,
+                                             .document = rig_text(document),
+                                             .body = text});
     cr_assert_eq(rig->response.status, 200);
     free(bytes);
 }
@@ -484,7 +489,7 @@ Test(requests, a_draining_node_refuses_edits)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_put(rig, document, "x");
-    cr_assert_eq(rig_request(rig, NODE_ASK_LEAVE, "", ""), 200);
-    cr_assert_eq(rig_request(rig, NODE_ASK_PUT, document, "y"), 503);
+    cr_assert_eq(rig_request(rig, &endpoint_leave_cluster, "", ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, document, "y"), 503);
     cr_assert(rig_shows(rig, document, "x"));
 }

@@ -188,11 +188,11 @@ Test(rooms, deleting_ends_the_room_once_it_is_on_disk)
     uint32_t room = rig_join(rig, 0, document);
     author_type(&author, rig, 0, room, "old");
     rig_settle(rig);
-    rig_step(rig,
-             &(struct node_event){.kind = NODE_REQUEST,
-                                  .request = {++rig->next_request},
-                                  .params = &(struct request_params){
-                                      .verb = NODE_ASK_DELETE, .document = rig_text(document)}});
+    rig_step(rig, &(struct node_event){
+                      .kind = NODE_REQUEST,
+                      .request = {++rig->next_request},
+                      .params = &(struct request_params){.endpoint = &endpoint_delete_document,
+                                                         .document = rig_text(document)}});
     rig_turn(rig);
     cr_assert_null(rig_find(rig, 0, WIRE_NEW_EPOCH));
     rig_settle(rig);
@@ -225,7 +225,7 @@ Test(rooms, edits_concurrent_with_a_deletion_wait_for_its_outcome)
         rig_step(rig, &(struct node_event){
                           .kind = NODE_REQUEST,
                           .request = {++rig->next_request},
-                          .params = &(struct request_params){.verb = NODE_ASK_DELETE,
+                          .params = &(struct request_params){.endpoint = &endpoint_delete_document,
                                                              .document = rig_text(document)}});
         author_type(&author, rig, 0, room, "new");
         if (fails)
@@ -256,8 +256,8 @@ Test(rooms, orphans_of_an_ended_epoch_are_readable_as_a_recovery_copy)
     author_init(&author, document, 7);
     rig_greet(rig, 0, 0);
     rig_put(rig, document, "other");
-    rig_submit(rig,
-               &(struct request_params){.verb = NODE_ASK_DELETE, .document = rig_text(document)});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_delete_document,
+                                             .document = rig_text(document)});
     cr_assert_eq(weft_doc_insert(author.doc, WEFT_SCALARS, 0, (const uint8_t *)"mine", 4), WEFT_OK);
     cr_assert_eq(weft_doc_delta_own(&author.delta, author.doc, 7, 0), WEFT_OK);
     rig_send(rig, 0,
@@ -272,7 +272,7 @@ Test(rooms, orphans_of_an_ended_epoch_are_readable_as_a_recovery_copy)
     const struct wire_message *ack = rig_find(rig, 0, WIRE_ACK);
     cr_assert_not_null(ack);
     cr_assert_eq(ack->number, 3);
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_RECOVERY_TEXT,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_copy,
                                              .document = rig_text(document),
                                              .after = rig_text(zeros)});
     cr_assert_eq(rig->response.status, 200);

@@ -304,12 +304,12 @@ Test(sessions, a_client_that_rejoins_gets_no_ack_for_edits_gathered_before_it_le
     author_init(&author, document, 7);
     rig_greet(rig, 0, 0);
     uint32_t room = rig_join(rig, 0, document);
-    rig_submit(rig,
-               &(struct request_params){.verb = NODE_ASK_TEXT, .document = rig_text(document)});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_text,
+                                             .document = rig_text(document)});
     rig_step(rig,
              &(struct node_event){.kind = NODE_REQUEST,
                                   .request = {++rig->next_request},
-                                  .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                                  .params = &(struct request_params){.endpoint = &endpoint_put_text,
                                                                      .document = rig_text("other"),
                                                                      .body = rig_text("text")}});
     rig_turn(rig); // a commit of another document is under way

@@ -13,13 +13,13 @@ Test(streams, a_watcher_gets_changes_once_they_are_on_disk)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     rig_put(rig, document, "one");
-    cr_assert_eq(rig_request(rig, NODE_ASK_WATCH, document, ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_watch_document, document, ""), 200);
     cr_assert_not_null(strstr(rig->response.body, "\"text\":\"one\""));
     struct request_id watch = {rig->next_request};
     rig_step(rig,
              &(struct node_event){.kind = NODE_REQUEST,
                                   .request = {++rig->next_request},
-                                  .params = &(struct request_params){.verb = NODE_ASK_PUT,
+                                  .params = &(struct request_params){.endpoint = &endpoint_put_text,
                                                                      .document = rig_text(document),
                                                                      .body = rig_text("one two")}});
     rig_turn(rig);
@@ -40,12 +40,13 @@ Test(streams, a_watcher_can_follow_the_edits_of_one_agent)
     rig_put(rig, document, "one");
     char etag[64];
     strcpy(etag, rig->response.etag);
-    rig_submit(rig, &(struct request_params){
-                        .verb = NODE_ASK_WATCH, .document = rig_text(document), .agent = 7});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_watch_document,
+                                             .document = rig_text(document),
+                                             .agent = 7});
     cr_assert_not_null(strstr(rig->response.body, "\"text\":\"one\",\"next\":0}\n\n"));
-    cr_assert_eq(rig_request(rig, NODE_ASK_WATCH, document, ""), 200);
+    cr_assert_eq(rig_request(rig, &endpoint_watch_document, document, ""), 200);
     cr_assert_null(strstr(rig->response.body, "next"));
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_PUT,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_put_text,
                                              .document = rig_text(document),
                                              .body = rig_text("One"),
                                              .if_match = rig_text(etag),
@@ -79,7 +80,8 @@ static void expect_changes(struct rig *rig, const char *expected, char *place_ou
 
 static void follow(struct rig *rig, const char *since)
 {
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_CHANGES, .after = rig_text(since)});
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_watch_changes,
+                                             .after = rig_text(since)});
     cr_assert_eq(rig->response.status, 200, "%s", rig->response.body);
     rig_wait(rig, 100);
 }
@@ -113,8 +115,8 @@ Test(streams, a_program_can_follow_changes_and_switch_nodes)
     expect_changes(b, "\"three\"", place);
     follow(b, "now");
     expect_changes(b, "", NULL);
-    rig_submit(b,
-               &(struct request_params){.verb = NODE_ASK_CHANGES, .after = rig_text("yesterday")});
+    rig_submit(b, &(struct request_params){.endpoint = &endpoint_watch_changes,
+                                           .after = rig_text("yesterday")});
     cr_assert_eq(b->response.status, 400);
 }
 
@@ -126,14 +128,14 @@ Test(streams, a_program_can_follow_changes_and_switch_nodes)
 static struct request_id begin_download(struct rig *rig, const char *credential)
 {
     static uint8_t text[LARGE_BYTES];
-    struct request_params params = {.verb = NODE_ASK_PUT,
+    struct request_params params = {.endpoint = &endpoint_put_text,
                                     .document = rig_text(document),
                                     .body = {text, sizeof text},
                                     .credential = rig_text(credential)};
     memset(text, 'x', sizeof text);
     rig_submit(rig, &params);
     rig->streams_full = true;
-    params.verb = NODE_ASK_TEXT;
+    params.endpoint = &endpoint_get_text;
     params.body = (struct span){0};
     rig_submit(rig, &params);
     cr_assert_eq(rig->response.status, 200);
@@ -170,7 +172,7 @@ Test(streams, a_download_ends_early_if_its_document_is_erased)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     struct request_id id = begin_download(rig, "");
-    cr_assert_lt(rig_request(rig, NODE_ASK_ERASE, document, ""), 300);
+    cr_assert_lt(rig_request(rig, &endpoint_erase_document, document, ""), 300);
     cr_assert_eq(finish_download(rig, id), rig->streamed.items[0].size);
 }
 
@@ -178,7 +180,7 @@ Test(streams, a_download_ends_early_if_its_reader_is_locked_out)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
     struct request_id id = begin_download(rig, "17 write:*");
-    rig_submit(rig, &(struct request_params){.verb = NODE_ASK_REVOKE,
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_revoke,
                                              .grantee = rig_text("17"),
                                              .credential = rig_text("1 manage:*")});
     cr_assert_eq(rig->response.status, 200);
