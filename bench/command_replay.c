@@ -87,7 +87,7 @@ static int report_end(const struct client *client)
 {
     uint32_t code = client_error_code(client);
     return print_error(code == WIRE_NO_DOCUMENT ? EXIT_DIFFERENT : EXIT_REFUSED, "%s",
-                       client_error(client));
+                       client_failure(client));
 }
 
 // ---------------------------------------------------------------------------------------- progress
@@ -202,7 +202,7 @@ static int breathe(struct playing *playing)
         playing->edits - playing->switched_at >= playing->switch_every) {
         playing->switched_at = playing->edits;
         playing->moves++;
-        client_move(playing->client);
+        client_switch_node(playing->client);
     }
     while (code == EXIT_FINE && playing->rate > 0) {
         uint64_t due_ms = playing->begin_ms + playing->edits * 1000 / playing->rate;

@@ -74,7 +74,7 @@ void client_lose(struct client *client, const char *why)
     client_notify(client, CLIENT_NOTICE_LOST, text);
 }
 
-void client_move(struct client *client)
+void client_switch_node(struct client *client)
 {
     if (client->state == CLIENT_ENDED)
         return;
@@ -339,7 +339,7 @@ uint32_t client_error_code(const struct client *client)
     return client->code;
 }
 
-const char *client_error(const struct client *client)
+const char *client_failure(const struct client *client)
 {
     return client->error;
 }

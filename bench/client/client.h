@@ -41,7 +41,7 @@ enum client_state {
     CLIENT_CONNECTING,
     CLIENT_JOINING,
     CLIENT_JOINED,
-    CLIENT_ENDED, // client_error() returns the reason
+    CLIENT_ENDED, // client_failure() returns the reason
 };
 
 enum client_notice_kind {
@@ -89,7 +89,7 @@ void client_flush(struct client *client);
 void client_flush_all(struct client *client);
 
 /// Leaves this node and connects to the next one.
-void client_move(struct client *client);
+void client_switch_node(struct client *client);
 /// Returns whether some edits have not been sent or are not durable yet. Also true while the client
 /// has not joined.
 bool client_sending(const struct client *client);
@@ -102,7 +102,7 @@ uint64_t client_acked_seq(const struct client *client);
 /// Returns why the client ended: a code of docs/reference/wire-protocol.md (0: none), and one line
 /// of text.
 uint32_t client_error_code(const struct client *client);
-const char *client_error(const struct client *client);
+const char *client_failure(const struct client *client);
 /// Returns the URL of the current or last connection.
 const char *client_url(const struct client *client);
 

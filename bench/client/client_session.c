@@ -207,7 +207,7 @@ void client_receive(struct client *client, struct span bytes)
         on_error(client, &message);
         return;
     case WIRE_MOVE:
-        client_move(client);
+        client_switch_node(client);
         return;
     case WIRE_PONG:
         if (client->leaving)
