@@ -166,8 +166,7 @@ WEFT_API WEFT_MUST_USE enum weft_status
 weft_text_reader_create(struct weft_text_reader **reader_out, const struct weft_doc *doc);
 /// Appends the next piece as UTF-8, or nothing at the end. Pieces end between characters.
 /// @param size_max In bytes; at least 64 KiB.
-/// @return WEFT_OK, WEFT_NO_MEMORY, or WEFT_COLLECTED if the text has been deleted and collected
-/// since. After an error, nothing was appended.
+/// @return WEFT_OK or WEFT_NO_MEMORY. After an error, nothing was appended.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_text_reader_next(struct weft_buffer *out, struct weft_text_reader *reader, size_t size_max);
 /// Frees a reader. NULL is allowed.
@@ -211,18 +210,15 @@ struct weft_apply_result {
 enum weft_apply_mode {
     WEFT_APPLY_PARK,   // park runs that depend on missing operations, within the document's limits
     WEFT_APPLY_STRICT, // skip such runs and count them in runs_missing
-    WEFT_APPLY_DOUBT,  // like STRICT, and for senders that are not trusted, such as clients: reject
-                       // undeletes of text that was collected here (WEFT_COLLECTED), because
-                       // nobody can check that the text they bring is the original
 };
 
 /// Applies a delta from any replica. The order does not matter, nor does applying a delta twice.
 ///
-/// The whole delta is decoded first: after WEFT_MALFORMED, WEFT_UNSUPPORTED or WEFT_NO_MEMORY the
+/// The whole delta is decoded first: after any error except WEFT_LIMIT, the
 /// document is unchanged. Invalid runs are skipped and counted; the others are applied.
 /// @param delta Borrowed for the call. Untrusted.
-/// @return WEFT_OK (see result), WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_LIMIT (the result shows how
-/// much was applied) or WEFT_NO_MEMORY. Cost: O(k log n) for k runs.
+/// @return WEFT_OK (see result), WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_COLLECTED, WEFT_LIMIT (the
+/// result shows how much was applied) or WEFT_NO_MEMORY. Cost: O(k log n) for k runs.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_apply(struct weft_apply_result *result_out,
                                                        struct weft_doc *doc,
                                                        enum weft_apply_mode mode,
@@ -238,7 +234,8 @@ struct weft_delta_extent {
 /// checking: a few bytes can delete millions of characters, and a Lamport time far in the future
 /// leaves none for later edits. In an honest delta it never exceeds the number of atoms that exist.
 /// @param delta Untrusted.
-/// @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED or WEFT_NO_MEMORY. Cost: O(delta_size).
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_COLLECTED or WEFT_NO_MEMORY. Cost:
+/// O(delta_size).
 WEFT_API WEFT_MUST_USE enum weft_status weft_delta_measure(struct weft_delta_extent *extent_out,
                                                            const uint8_t *delta, size_t delta_size);
 
@@ -339,7 +336,7 @@ struct weft_snapshot {
 /// @param snapshot Untrusted; borrowed for the call. Any bytes are safe. The only thing not
 /// verified is that the order of the elements follows from the operations: if somebody may have
 /// forged the snapshot, call weft_doc_check() as well.
-/// @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_LIMIT or WEFT_NO_MEMORY.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_COLLECTED, WEFT_LIMIT or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_load(struct weft_doc **doc_out,
                                                       const struct weft_snapshot *snapshot,
                                                       const struct weft_doc_options *options);
@@ -355,8 +352,7 @@ struct weft_doc_stats {
     uint64_t spans;      // pieces of the sequence
     uint64_t agents;
     uint64_t parked_runs;
-    uint64_t collected; // elements whose text was dropped
-    size_t memory;      // bytes allocated by this document
+    size_t memory; // bytes allocated by this document
 };
 /// Returns the document's statistics. Cost: O(1).
 WEFT_API struct weft_doc_stats weft_doc_stats(const struct weft_doc *doc);
@@ -371,7 +367,6 @@ enum weft_run_kind {
     WEFT_RUN_LABEL = 5,    // names a version (weft/labels.h)
     WEFT_RUN_AUTHOR = 6,   // names an agent (weft/labels.h)
     // 7..15: unknown to this build, which stores and forwards them unchanged
-    WEFT_RUN_COLLECTED = 16, // only in deltas: an insert of which some text was collected
 };
 
 /// A run of operations, as the log holds it.
@@ -391,8 +386,7 @@ struct weft_run {
 };
 
 /// Visits all operations in the order in which they arrived here, which is a causal order, until
-/// `visit` returns false. The text of collected inserts is NULL; a run that was only partly
-/// collected is visited in parts.
+/// `visit` returns false.
 WEFT_API void weft_doc_visit_runs(const struct weft_doc *doc,
                                   bool (*visit)(void *context, const struct weft_run *run),
                                   void *context);
@@ -427,7 +421,7 @@ struct weft_span {
     struct weft_id id; // of its first element
     uint64_t length;   // elements
     bool visible;
-    const uint8_t *text; // borrowed until the next change; NULL if it was collected
+    const uint8_t *text; // borrowed until the next change
     size_t text_size;
 };
 

@@ -70,13 +70,9 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_cuts_follow(bool *changed_out,
                                                          struct weft_buffer *cuts,
                                                          const uint8_t *delta, size_t delta_size);
 
-#define WEFT_CHAIN_PART 1024 // atoms
-
 /// Computes the chain over the first `next` atoms of an agent. If two replicas get different
 /// results, they hold different branches.
-/// @return WEFT_OK; WEFT_NOT_FOUND if the agent has fewer atoms; WEFT_COLLECTED if `next` lies
-/// inside a part whose text was dropped, because only the hash of the whole part remains. This
-/// cannot happen at multiples of WEFT_CHAIN_PART. Cost: O(next).
+/// @return WEFT_OK; WEFT_NOT_FOUND if the agent has fewer atoms. Cost: O(next).
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_chain_at(uint8_t chain_out[32], struct weft_doc *doc, uint64_t agent, uint64_t next);
 
@@ -105,8 +101,7 @@ struct weft_rebuilt {
 };
 
 /// Rebuilds a document without the operations that the cuts remove. Adds cuts for operations that
-/// depend on removed ones. If text after a cut, or in the last 1,023 atoms before it, was collected
-/// here, nothing of that branch survives, and the cut moves up to 1,023 atoms back.
+/// depend on removed ones.
 /// @param doc_out Owned by the caller; NULL if the cuts remove nothing and the document can stay.
 /// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY. Cost: as much as applying the whole history.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_rebuild(struct weft_doc **doc_out,
@@ -127,8 +122,8 @@ weft_doc_apply_within(struct weft_apply_result *result_out, uint32_t *runs_cut_o
 /// the document knows, or contains or refers to something that was cut.
 /// @param delta Untrusted.
 /// @param at_out The first such atom.
-/// @return WEFT_OK, WEFT_CONFLICT (it does), WEFT_MALFORMED, WEFT_UNSUPPORTED or WEFT_NO_MEMORY.
-/// Cost: O(k log n) for k runs, plus the size of known text.
+/// @return WEFT_OK, WEFT_CONFLICT (it does), WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_COLLECTED or
+/// WEFT_NO_MEMORY. Cost: O(k log n) for k runs, plus the size of known text.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_check_delta(struct weft_id *at_out, const struct weft_doc *doc, const uint8_t *cuts,
                      size_t cuts_size, const uint8_t *delta, size_t delta_size);
@@ -145,9 +140,8 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_doc_visit_unlike(
 
 /// Finds the cut that resolves a conflict between a document and a delta.
 /// @param at The atom that weft_doc_check_delta() found.
-/// @return WEFT_OK, WEFT_NOT_FOUND (the delta does not contain enough of its branch),
-/// WEFT_COLLECTED (the document no longer has enough of its own), or as weft_doc_apply(). Cost: as
-/// weft_doc_rebuild().
+/// @return WEFT_OK, WEFT_NOT_FOUND (the delta does not contain enough of its branch), or as
+/// weft_doc_apply(). Cost: as weft_doc_rebuild().
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_find_cut(struct weft_cut *cut_out,
                                                           struct weft_doc *doc, struct weft_id at,
                                                           const uint8_t *delta, size_t delta_size);

@@ -10,9 +10,6 @@
 //
 // Unless stated otherwise, a call costs O(n + r) for n spans and r runs, plus a search for each run
 // that deletes, and needs 1 bit for each element and 4 bytes for each agent.
-//
-// weft_doc_collect() drops deleted text for good, here or on the replica that a document came from.
-// Calls that need such text return WEFT_COLLECTED, or a span whose text is NULL.
 #ifndef WEFT_HISTORY_H
 #define WEFT_HISTORY_H
 
@@ -25,12 +22,12 @@ extern "C" {
 /// Appends the text at a version, as UTF-8.
 /// @param version Untrusted.
 /// @return WEFT_OK, WEFT_MALFORMED (not a version vector), WEFT_BEHIND (the document lacks some of
-/// its operations), WEFT_COLLECTED or WEFT_NO_MEMORY.
+/// its operations) or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_text_at(struct weft_buffer *out,
                                                          const struct weft_doc *doc,
                                                          const uint8_t *version, size_t size);
 
-/// Computes the length of the text at a version. Collected text counts only in WEFT_SCALARS.
+/// Computes the length of the text at a version.
 /// @return WEFT_OK, WEFT_MALFORMED, WEFT_BEHIND or WEFT_NO_MEMORY.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_length_at(uint64_t *length_out,
                                                            const struct weft_doc *doc,
@@ -49,10 +46,10 @@ struct weft_diff_span {
     enum weft_diff_kind kind;
     struct weft_id id;     // of the first element; each further one adds 1 to seq
     uint64_t length;       // in elements, that is in scalars
-    uint64_t units;        // length in the requested unit; 0 for collected text, except in scalars
+    uint64_t units;        // length in the requested unit
     uint64_t index_before; // position in the text before, in the requested unit
     uint64_t index_after;  // position in the text after
-    const uint8_t *text;   // UTF-8, borrowed until the call returns; NULL if it was collected
+    const uint8_t *text;   // UTF-8, borrowed until the call returns
     size_t text_size;
 };
 
@@ -99,47 +96,11 @@ weft_doc_visit_blame_at(const struct weft_doc *doc, const uint8_t *version, size
 /// what was, so the text keeps its ids and authors. These are ordinary edits: other replicas merge
 /// them, weft_doc_delta_own() returns them, and after weft_undo_note() they can be undone.
 /// @param version Untrusted.
-/// @return WEFT_OK, or with the document unchanged: WEFT_MALFORMED, WEFT_BEHIND, WEFT_COLLECTED
-/// (text that should come back was dropped), WEFT_INVALID (no agent set), WEFT_LIMIT or
-/// WEFT_NO_MEMORY. Cost: as above, plus O(log n) for each piece that changes.
+/// @return WEFT_OK, or with the document unchanged: WEFT_MALFORMED, WEFT_BEHIND, WEFT_INVALID (no
+/// agent set), WEFT_LIMIT or WEFT_NO_MEMORY. Cost: as above, plus O(log n) for each piece that
+/// changes.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_restore(struct weft_doc *doc,
                                                          const uint8_t *version, size_t size);
-
-/// How much weft_doc_collect() dropped.
-struct weft_collected {
-    uint64_t elements;
-    uint64_t bytes; // of their text
-};
-
-/// Drops text that was already deleted at a version, to save memory and make snapshots and deltas
-/// smaller. You decide how long deleted text is kept; replicas need not agree on it, because ids,
-/// order and digest do not change and merging still works. Afterwards, calls that need the text
-/// return WEFT_COLLECTED: reading or restoring a version that shows it, and undoing its deletion.
-/// The text comes back if a replica that still has it undoes the deletion.
-///
-/// Some deleted text is kept: text that was ever undeleted, text of reserved agents, up to the last
-/// 127 atoms of each agent, and text shorter than the hashes that would replace it (64 bytes for
-/// 1,024 atoms).
-/// @param version Untrusted. Pass the current version to drop all deleted text.
-/// @return WEFT_OK, or with the document unchanged: WEFT_MALFORMED, WEFT_BEHIND or WEFT_NO_MEMORY.
-/// Cost: O(n + r + elements).
-WEFT_API WEFT_MUST_USE enum weft_status weft_doc_collect(struct weft_collected *collected_out,
-                                                         struct weft_doc *doc,
-                                                         const uint8_t *version, size_t size);
-
-/// Counts elements that are not deleted but have no text. A replica that has collected the text may
-/// send an element first and its deletion later. Until the deletion arrives, such elements are not
-/// shown, and the digest differs from everybody else's.
-/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(1) if there are none, otherwise O(r + elements).
-WEFT_API WEFT_MUST_USE enum weft_status weft_doc_lacking(uint64_t *count_out,
-                                                         const struct weft_doc *doc);
-
-/// Deletes the elements that weft_doc_lacking() counts, as an edit of the document's agent. This is
-/// needed if a cut (weft/fork.h) has removed their deletion everywhere. Otherwise replicas that
-/// still have the text would show it, and digests would differ for ever.
-/// @return WEFT_OK, or with the document unchanged: WEFT_INVALID (no agent set), WEFT_LIMIT or
-/// WEFT_NO_MEMORY. Cost: as weft_doc_lacking().
-WEFT_API WEFT_MUST_USE enum weft_status weft_doc_delete_lacking(struct weft_doc *doc);
 
 #ifdef __cplusplus
 }

@@ -63,9 +63,7 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_undo_note(struct weft_undo *undo,
 /// Undoes the last step that still has a visible effect. Sets the document's agent.
 /// @param delta_out The edit is appended as a delta, the same as weft_doc_delta_own() returns.
 /// @return WEFT_OK; WEFT_NOT_FOUND if there is nothing to undo; WEFT_LIMIT; WEFT_NO_MEMORY, with
-/// the document unchanged, or with the step undone if only the delta found no memory;
-/// WEFT_COLLECTED if text that should come back was dropped: the document is unchanged, and the
-/// step is forgotten.
+/// the document unchanged, or with the step undone if only the delta found no memory.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_undo_undo(struct weft_buffer *delta_out, struct weft_undo *undo, struct weft_doc *doc);
 /// Redoes the step that was undone last.

@@ -196,9 +196,7 @@ static bool take_fields(struct delta_reader *reader, struct weft_run *run, uint6
     if ((bits & ROW_ROOT) != 0 &&
         (run->kind != WEFT_RUN_INSERT || (bits & (ROW_FLAG | ROW_TARGET_AGENT)) != 0))
         return false;
-    if ((bits & (ROW_GAPS | ROW_BEHIND)) != 0 && run->kind != WEFT_RUN_INSERT)
-        return false;
-    if ((bits & ROW_GAPS) != 0 && reader->text_apart)
+    if ((bits & (ROW_COLLECTED | ROW_BEHIND)) != 0 && run->kind != WEFT_RUN_INSERT)
         return false;
     if ((bits & ROW_AGENT) != 0 && !take_agent(reader, input, &reader->agent))
         return false;
@@ -240,32 +238,6 @@ static bool take_target(struct delta_reader *reader, struct weft_run *run, uint6
     state->touched = run->target.seq;
     if (run->backward)
         state->touched -= run->length - 1 < state->touched ? run->length - 1 : state->touched;
-    return true;
-}
-
-// Reads text with gaps. Each gap must lie in a part whose hash was sent. So no gap is longer than
-// the bytes spent on it allow.
-static bool take_gaps(struct delta_agent *state, struct span *input, struct weft_run *run)
-{
-    struct gaps_reader gaps = gaps_reader_make(*input, run->seq, run->length);
-    struct gaps_token token;
-    while (gaps.seq < gaps.end) {
-        uint64_t first = gaps.seq;
-        if (!gaps_take(&gaps, run->length, &token))
-            return false;
-        if (token.kind == GAPS_SUM) {
-            state->part_first = token.first;
-            state->part_end = token.part_end;
-            state->part_hash = token.hash;
-        } else if (token.kind == GAPS_GONE &&
-                   (first < state->part_first || gaps.seq > state->part_end)) {
-            return false;
-        }
-    }
-    run->kind = WEFT_RUN_COLLECTED;
-    run->text = input->data;
-    run->text_size = (size_t)(gaps.rest.data - input->data);
-    *input = gaps.rest;
     return true;
 }
 
@@ -325,39 +297,16 @@ enum weft_status delta_reader_next(struct delta_reader *reader, struct weft_run 
         return WEFT_MALFORMED;
     struct delta_agent *state = &reader->states[reader->agent];
     bool insert = run->kind == WEFT_RUN_INSERT;
-    if ((bits & ROW_GAPS) != 0) {
-        if (!gaps_are_read)
-            return WEFT_UNSUPPORTED;
-        reader->before = *state;
-        if (!take_gaps(state, column(reader, &reader->text), run))
-            return WEFT_MALFORMED;
-    } else if (!take_text(reader, run, payload_size)) {
+    if ((bits & ROW_COLLECTED) != 0)
+        return WEFT_COLLECTED;
+    if (!take_text(reader, run, payload_size))
         return WEFT_MALFORMED;
-    }
     state->next = run->seq + length;
     if (insert)
         state->touched = run->seq + length - 1;
     reader->lamport = run->lamport + length;
     reader->rows--;
     return WEFT_OK;
-}
-
-enum weft_status delta_reader_detach(const struct delta_reader *reader, struct weft_run *run,
-                                     struct weft_buffer *text)
-{
-    const struct delta_agent *before = &reader->before;
-    uint8_t sum[GAPS_SUM_SIZE_MAX];
-    size_t size = 0;
-    if (before->part_end > run->seq && before->part_first < run->seq + run->length)
-        size = gaps_put_sum(sum, before->part_first,
-                            before->part_end - before->part_first == SUMS_CHUNK_ATOMS,
-                            before->part_hash);
-    enum weft_status status = weft_buffer_append(text, sum, size);
-    if (status == WEFT_OK)
-        status = weft_buffer_append(text, run->text, run->text_size);
-    run->text = text->data;
-    run->text_size = text->size;
-    return status;
 }
 
 enum weft_status delta_check(struct delta_totals *totals_out,

@@ -9,7 +9,7 @@
 //   F  per row: varint bits, then the fields that differ from the prediction
 //   L  per row, unless its length is 1: the length; for an unknown kind: size of the payload
 //   P  per insert, delete and undelete: seq of the parent or of the first target, as a difference
-//   T  UTF-8 of inserts, perhaps with gaps, and of what undeletes name; payloads
+//   T  UTF-8 of inserts and of what undeletes name; payloads
 //
 // May include: base, crdt.
 #ifndef WEFT_CODEC_DELTA_H
@@ -18,7 +18,6 @@
 #include <weft/doc.h>
 
 #include "base/map.h"
-#include "crdt/gaps.h"
 #include "crdt/rga.h"
 
 enum {
@@ -34,10 +33,6 @@ struct delta_agent {
     uint64_t next;    // seq after its last row in this delta
     uint64_t touched; // seq of its last inserted or named element
     bool seen;        // has had a row
-    // The part whose hash came last, for gaps in it; empty: none.
-    uint64_t part_first;
-    uint64_t part_end;
-    const uint8_t *part_hash; // when reading: borrowed from the bytes
 };
 
 // ---------------------------------------------------------------------------------------- decoding
@@ -56,10 +51,9 @@ struct delta_reader {
     struct span lengths;
     struct span positions;
     struct span text;
-    uint32_t agent;            // index of the previous row's agent
-    uint64_t lamport;          // prediction; 0 before the first row
-    struct delta_agent before; // state of the agent before the last row with gaps
-    struct weft_run one;       // from a delta that begins with ONE_MARK
+    uint32_t agent;      // index of the previous row's agent
+    uint64_t lamport;    // prediction; 0 before the first row
+    struct weft_run one; // from a delta that begins with ONE_MARK
     struct delta_agent inline_states[DELTA_AGENTS_INLINE];
     struct delta_agent *states;
     struct weft_allocator allocator;
@@ -77,19 +71,10 @@ void delta_reader_finish(struct delta_reader *reader);
 uint64_t delta_count_rows(struct span bytes);
 
 /// Reads the next run. Its text is borrowed from the bytes. The text of an insert or undelete is
-/// valid UTF-8 with `length` characters, unless it is stored separately. A run of kind
-/// WEFT_RUN_COLLECTED has valid text with gaps, each in a part whose hash came earlier in this
-/// delta.
-/// @param run Undefined after WEFT_MALFORMED.
-/// @return WEFT_OK, WEFT_MALFORMED, or WEFT_NOT_FOUND after the last run.
+/// valid UTF-8 with `length` characters, unless it is stored separately.
+/// @param run Undefined after an error.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_COLLECTED, or WEFT_NOT_FOUND after the last run.
 enum weft_status delta_reader_next(struct delta_reader *reader, struct weft_run *run);
-
-/// Makes the run that was just read, of kind WEFT_RUN_COLLECTED, independent of the runs before it:
-/// copies its text, together with the hash that it needs.
-/// @param text An empty buffer that must live as long as the run.
-/// @return WEFT_OK or WEFT_NO_MEMORY.
-enum weft_status delta_reader_detach(const struct delta_reader *reader, struct weft_run *run,
-                                     struct weft_buffer *text);
 
 /// Reads the most common delta: a keystroke, or another single insert or delete.
 /// @param run Undefined after false.
@@ -105,7 +90,7 @@ struct delta_totals {
 
 /// Checks a whole delta.
 /// @param text_apart Whether its text must be stored separately.
-/// @return as delta_reader_init().
+/// @return as delta_reader_init(), and WEFT_COLLECTED.
 enum weft_status delta_check(struct delta_totals *totals_out,
                              const struct weft_allocator *allocator, struct span bytes,
                              bool text_apart);
@@ -124,7 +109,6 @@ struct delta_row {
     uint32_t target_agent;
     uint32_t target_seq;
     uint32_t payload_size;
-    bool gaps; // its text has gaps
 };
 
 /// Writes rows of a log into a delta. Reused for other deltas, so that it usually allocates
@@ -157,10 +141,6 @@ enum weft_status delta_writer_add(struct delta_writer *writer, const struct rga 
                                   const struct op *op, uint32_t first, uint32_t end);
 /// Adds the text of the last row, an undelete, or a part of this text.
 enum weft_status delta_writer_add_text(struct delta_writer *writer, struct span text);
-/// Returns how many atoms of an insert row, from `first` on, take at most `size` bytes in T. Some
-/// of them have no text.
-uint32_t delta_writer_fitting(const struct rga *rga, const struct op *op, uint32_t first,
-                              size_t size);
 /// Returns the greatest size that the delta can have.
 size_t delta_writer_size(const struct delta_writer *writer);
 /// Appends the delta, or nothing if no row was added.

@@ -30,12 +30,12 @@ enum delta_row_bits {
     ROW_ONE = 1 << 5,  // length 1
     // Number of the target's agent follows; otherwise it is the row's own.
     ROW_TARGET_AGENT = 1 << 6,
-    ROW_AGENT = 1 << 7,   // number of the agent follows; otherwise it is the previous row's
-    ROW_SEQ = 1 << 8,     // difference to the predicted seq follows
-    ROW_LAMPORT = 1 << 9, // difference to the predicted Lamport time follows
-    ROW_ROOT = 1 << 10,   // insert: the parent is the root, nothing in P
-    ROW_GAPS = 1 << 11,   // insert: some of its text was collected (crdt/gaps.h)
-    ROW_BEHIND = 1 << 12, // insert: after its siblings
+    ROW_AGENT = 1 << 7,      // number of the agent follows; otherwise it is the previous row's
+    ROW_SEQ = 1 << 8,        // difference to the predicted seq follows
+    ROW_LAMPORT = 1 << 9,    // difference to the predicted Lamport time follows
+    ROW_ROOT = 1 << 10,      // insert: the parent is the root, nothing in P
+    ROW_COLLECTED = 1 << 11, // insert: weft 0.9 dropped some of its text, so it cannot be read
+    ROW_BEHIND = 1 << 12,    // insert: after its siblings
     ROW_BITS = (1 << 13) - 1,
 };
 

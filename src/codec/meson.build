@@ -8,8 +8,6 @@ codec_sources = files(
   'snapshot_writer.c',
   'version.c',
 )
-codec_collecting_sources = files('snapshot_gone.c')
-codec_sources += codec_collecting_sources
 # The service's messages and records. libweft is built without them, and so without msgpack.
 message_sources = files(
   'cluster_ids.c',

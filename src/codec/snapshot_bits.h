@@ -21,4 +21,8 @@ enum {
     SLOT_ROW_SHIFT = 2,
 };
 
+/// weft 0.9 began the tombs with this byte, which UTF-8 never contains, if it had dropped some
+/// text.
+enum { TOMBS_COLLECTED = 0xff };
+
 #endif

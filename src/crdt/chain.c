@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/endian.h"
-#include "crdt/gaps.h"
 
 // How an atom, or several in a row, appears in the bytes that the hash of a chunk covers.
 enum atom_form {
@@ -38,12 +37,8 @@ struct chunk {
     uint32_t on_count;
     const struct op *before; // row of the previous atom, NULL at the start of the chunk
     uint32_t start;          // seq
-    uint32_t end;
-    bool careful;     // some text may be missing
-    bool text_known;  // all missing text has its hash
-    bool block_given; // the hash of `block` is known, so its text is skipped
-    uint32_t block;   // CHAIN_BLOCKS: no block yet
-    struct hash text; // over the text of `block`
+    uint32_t block;          // CHAIN_BLOCKS: no block yet
+    struct hash text;        // over the text of `block`
     uint8_t blocks[CHAIN_BLOCKS][HASH_SIZE];
 };
 
@@ -94,51 +89,15 @@ static void put_head(struct chunk *chunk, enum atom_form form, uint64_t lamport,
 
 static void end_block(struct chunk *chunk)
 {
-    if (chunk->block < CHAIN_BLOCKS && !(gaps_are_read && chunk->block_given))
+    if (chunk->block < CHAIN_BLOCKS)
         hash_finish(&chunk->text, chunk->blocks[chunk->block], HASH_SIZE);
 }
 
-// Returns the stored hash of a part whose atoms are all here, if some of its text is missing.
-// Otherwise returns NULL: the hash is computed from the text, or there is no hash.
-static const uint8_t *given_hash(struct rga *rga, struct sums_part part)
-{
-    const uint8_t *hash = sums_find(&rga->sums, part);
-    return hash && rga_part_lacks(rga, part) ? hash : NULL;
-}
-
-static void begin_block(struct rga *rga, struct chunk *chunk, uint32_t agent, uint32_t block)
+static void begin_block(struct chunk *chunk, uint32_t block)
 {
     end_block(chunk);
-    struct sums_part part = {agent, chunk->start + block * CHAIN_BLOCK_ATOMS, false};
-    const uint8_t *given = NULL;
-    if (gaps_are_read && chunk->careful && sums_end(part) <= chunk->end)
-        given = given_hash(rga, part);
     chunk->block = block;
-    chunk->block_given = given != NULL;
-    if (gaps_are_read && given)
-        memcpy(chunk->blocks[block], given, HASH_SIZE);
-    else
-        hash_init(&chunk->text, HASH_SIZE);
-}
-
-// Hashes text of one block, some of which may be missing.
-static void put_careful(const struct rga *rga, struct chunk *chunk, uint32_t iv, uint32_t length)
-{
-    static const uint8_t gone_bytes[] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
-    while (length > 0) {
-        bool gone;
-        uint32_t here = text_alike(&rga->text, iv, length, &gone);
-        if (gone) {
-            here = here < sizeof(gone_bytes) ? here : sizeof(gone_bytes);
-            hash_update(&chunk->text, gone_bytes, here);
-            chunk->text_known = false;
-        } else {
-            struct span text = text_view(&rga->text, iv, here);
-            hash_update(&chunk->text, text.data, text.size);
-        }
-        iv += here;
-        length -= here;
-    }
+    hash_init(&chunk->text, HASH_SIZE);
 }
 
 // Hashes the text of atoms [seq, end), which are elements of one row.
@@ -151,13 +110,9 @@ static void put_text(struct rga *rga, struct chunk *chunk, const struct op *op, 
         uint32_t here = (end < block_end ? end : block_end) - seq;
         uint32_t iv = op->iv + (seq - op->seq);
         if (block != chunk->block)
-            begin_block(rga, chunk, op->agent, block);
-        if (!gaps_are_read || !chunk->careful) {
-            struct span text = text_view(&rga->text, iv, here);
-            hash_update(&chunk->text, text.data, text.size);
-        } else if (!chunk->block_given) {
-            put_careful(rga, chunk, iv, here);
-        }
+            begin_block(chunk, block);
+        struct span text = text_view(&rga->text, iv, here);
+        hash_update(&chunk->text, text.data, text.size);
         seq += here;
     }
 }
@@ -266,8 +221,8 @@ static void put_row(struct rga *rga, struct chunk *chunk, const struct op *op, u
     chunk->before = op;
 }
 
-// Initializes an empty chunk for atoms [seq, end).
-static void chunk_init(const struct rga *rga, struct chunk *chunk, uint32_t seq, uint32_t end)
+// Initializes an empty chunk that begins at `seq`.
+static void chunk_init(struct chunk *chunk, uint32_t seq)
 {
     // The large arrays are written before they are read, so they need no initialization.
     chunk->forms_size = 0;
@@ -275,10 +230,6 @@ static void chunk_init(const struct rga *rga, struct chunk *chunk, uint32_t seq,
     chunk->on_count = 0;
     chunk->before = NULL;
     chunk->start = seq;
-    chunk->end = end;
-    chunk->careful = gaps_are_read && (rga->text.gone > 0 || rga->sums.hashes.count > 0);
-    chunk->text_known = true;
-    chunk->block_given = false;
     chunk->block = CHAIN_BLOCKS;
     memset(chunk->blocks, 0, sizeof(chunk->blocks));
 }
@@ -295,34 +246,12 @@ static void hash_text(struct chunk *chunk, uint8_t *out)
     hash_finish(&chunk->text, out, HASH_SIZE);
 }
 
-bool chain_text(uint8_t out[HASH_SIZE], struct rga *rga, struct sums_part part)
-{
-    struct chunk chunk;
-    uint32_t end = sums_end(part);
-    chunk_init(rga, &chunk, part.first - part.first % CHAIN_CHUNK_ATOMS, end);
-    for (uint32_t seq = part.first; seq < end;) {
-        const struct op *op = oplog_at(&rga->log, oplog_find(&rga->log, part.agent, seq));
-        uint32_t row_end = op_seq_end(op) < end ? op_seq_end(op) : end;
-        if (op_kind(op) == WEFT_RUN_INSERT)
-            put_text(rga, &chunk, op, seq, row_end);
-        seq = row_end;
-    }
-    hash_text(&chunk, out);
-    if (!part.chunk)
-        memcpy(out, chunk.blocks[part.first % CHAIN_CHUNK_ATOMS / CHAIN_BLOCK_ATOMS], HASH_SIZE);
-    return chunk.text_known;
-}
-
-// Hashes the agent's atoms [seq, end), which are one chunk or the start of one. @return whether all
-// of the text, or its hash, is here.
-static bool hash_chunk(struct rga *rga, uint32_t agent, uint32_t seq, uint32_t end, uint8_t *out)
+// Hashes the agent's atoms [seq, end), which are one chunk or the start of one.
+static void hash_chunk(struct rga *rga, uint32_t agent, uint32_t seq, uint32_t end, uint8_t *out)
 {
     struct chunk chunk;
     uint8_t text[HASH_SIZE];
-    const uint8_t *given = NULL;
-    if (gaps_are_read && end - seq == CHAIN_CHUNK_ATOMS)
-        given = given_hash(rga, (struct sums_part){agent, seq, true});
-    chunk_init(rga, &chunk, seq, end);
+    chunk_init(&chunk, seq);
     hash_init(&chunk.hash, HASH_SIZE);
     while (seq < end) {
         const struct op *op = oplog_at(&rga->log, oplog_find(&rga->log, agent, seq));
@@ -333,23 +262,21 @@ static bool hash_chunk(struct rga *rga, uint32_t agent, uint32_t seq, uint32_t e
     end_row(&chunk);
     hash_update(&chunk.hash, chunk.forms, chunk.forms_size);
     hash_text(&chunk, text);
-    hash_update(&chunk.hash, given ? given : text, sizeof(text));
+    hash_update(&chunk.hash, text, sizeof(text));
     hash_finish(&chunk.hash, out, HASH_SIZE);
-    return given || chunk.text_known;
 }
 
-// Sets `out` to H(chain, hash of [seq, end)). @return the same as hash_chunk().
-static bool link_chunk(struct rga *rga, uint32_t agent, uint32_t seq, uint32_t end,
+// Sets `out` to H(chain, hash of [seq, end)).
+static void link_chunk(struct rga *rga, uint32_t agent, uint32_t seq, uint32_t end,
                        const uint8_t *chain, uint8_t *out)
 {
     uint8_t bytes[2 * HASH_SIZE];
     struct hash hash;
     memcpy(bytes, chain, HASH_SIZE);
-    bool known = hash_chunk(rga, agent, seq, end, bytes + HASH_SIZE);
+    hash_chunk(rga, agent, seq, end, bytes + HASH_SIZE);
     hash_init(&hash, HASH_SIZE);
     hash_update(&hash, bytes, sizeof(bytes));
     hash_finish(&hash, out, HASH_SIZE);
-    return known;
 }
 
 static struct chain *chain_at(const struct rga *rga, uint32_t agent)
@@ -383,35 +310,14 @@ const struct chain *chain_update(struct rga *rga, uint32_t agent)
     return chain;
 }
 
-bool chain_over(struct rga *rga, uint32_t agent, uint32_t next, uint8_t chain_out[HASH_SIZE])
+void chain_over(struct rga *rga, uint32_t agent, uint32_t next, uint8_t chain_out[HASH_SIZE])
 {
-    bool known = true;
     memset(chain_out, 0, HASH_SIZE);
     for (uint32_t seq = 0; seq < next;) {
         uint32_t end = next - seq < CHAIN_CHUNK_ATOMS ? next : seq + CHAIN_CHUNK_ATOMS;
-        known &= link_chunk(rga, agent, seq, end, chain_out, chain_out);
+        link_chunk(rga, agent, seq, end, chain_out, chain_out);
         seq = end;
     }
-    return known;
-}
-
-void chain_forget(struct rga *rga, uint32_t agent)
-{
-    if (agents_at(&rga->agents, agent)->chain != AGENT_NONE)
-        memset(chain_at(rga, agent), 0, sizeof(struct chain));
-    rga->digest_atoms = UINT64_MAX;
-}
-
-// Adds to the hash that some elements lack their text although no delete names them, if there are
-// any.
-static bool put_lacking(struct hash *hash, struct rga *rga)
-{
-    uint64_t lacking;
-    if (!rga_count_lacking(rga, &lacking))
-        return false;
-    if (lacking > 0)
-        hash_update_u64(hash, lacking);
-    return true;
 }
 
 bool chain_digest(struct weft_digest *digest_out, struct rga *rga)
@@ -436,8 +342,6 @@ bool chain_digest(struct weft_digest *digest_out, struct rga *rga)
             hash_update_u64(&hash, agent->next);
             hash_update(&hash, chain->value, HASH_SIZE);
         }
-        if (gaps_are_read && rga->text.gone > 0 && !put_lacking(&hash, rga))
-            return false;
         hash_finish(&hash, digest.bytes, sizeof(digest.bytes));
         rga->digest = digest;
         rga->digest_atoms = rga->log.atoms;

@@ -8,19 +8,16 @@
 //   chain      c0 = 0   ->  c1 = H(c0, h(chunk 0))  ->  c2  ->  H(c2, h(rest))
 //
 // Chains are computed on demand, starting after the last complete chunk.
-//
-// If text was collected, crdt/sums.h has its hash. If that is unknown too, each element without
-// text counts as a byte ff, which no text contains. The chain then differs from all others, so that
-// unknown text never counts as equal. May include: base, crdt.
+// May include: base, crdt.
 #ifndef WEFT_CRDT_CHAIN_H
 #define WEFT_CRDT_CHAIN_H
 
 #include "crdt/rga.h"
 
 enum {
-    CHAIN_CHUNK_ATOMS = SUMS_CHUNK_ATOMS,
-    CHAIN_BLOCK_ATOMS = SUMS_BLOCK_ATOMS,
-    CHAIN_BLOCKS = SUMS_BLOCKS,
+    CHAIN_CHUNK_ATOMS = 1024,
+    CHAIN_BLOCK_ATOMS = 128, // the text of each block is hashed separately
+    CHAIN_BLOCKS = CHAIN_CHUNK_ATOMS / CHAIN_BLOCK_ATOMS,
 };
 
 /// What has been computed for an agent.
@@ -35,20 +32,10 @@ struct chain {
 /// out.
 const struct chain *chain_update(struct rga *rga, uint32_t agent);
 
-/// Computes the chain over an agent's first `next` atoms, which must be here.
-/// @return false if that is impossible, because `next` is inside a part with collected text. Cost:
-/// O(next).
-bool chain_over(struct rga *rga, uint32_t agent, uint32_t next, uint8_t chain_out[HASH_SIZE]);
+/// Computes the chain over an agent's first `next` atoms, which must be here. Cost: O(next).
+void chain_over(struct rga *rga, uint32_t agent, uint32_t next, uint8_t chain_out[HASH_SIZE]);
 
-/// Discards what was computed for an agent, because the hashes of its text have changed.
-void chain_forget(struct rga *rga, uint32_t agent);
-
-/// Computes the hash of all text inserted in a part. All its atoms must be here.
-/// @return false if it is unknown.
-bool chain_text(uint8_t out[HASH_SIZE], struct rga *rga, struct sums_part part);
-
-/// Computes the digest of the document. It differs from all others as long as an element has no
-/// text although no delete names it.
+/// Computes the digest of the document.
 /// @return false if memory runs out.
 bool chain_digest(struct weft_digest *digest_out, struct rga *rga);
 

@@ -27,9 +27,6 @@ crdt_sources = files(
   'tree_edit.c',
   'tree_load.c',
 )
-# Left out of the small WebAssembly module, whose documents have all of their text (src/web/core).
-crdt_collecting_sources = files('gaps.c', 'rga_collect.c', 'rga_gaps.c', 'sums.c', 'text_gone.c')
-crdt_sources += crdt_collecting_sources
 crdt_lib = static_library('weft_crdt', crdt_sources,
   include_directories: root_inc,
   dependencies: [base_dep],

@@ -53,7 +53,6 @@ void rga_init(struct rga *rga, const struct weft_doc_options *options,
         .epoch = options->epoch,
         .local = AGENT_NONE,
         .typing = RGA_NOT_TYPING,
-        .complete = true,
         .digest_atoms = UINT64_MAX,
     };
     init_initial(rga, options);
@@ -64,14 +63,12 @@ void rga_init(struct rga *rga, const struct weft_doc_options *options,
     parking_init(&rga->parking, allocator, rga->limits.parked_runs_max,
                  rga->limits.parked_bytes_max);
     covers_init(&rga->covers, allocator);
-    sums_init(&rga->sums, allocator);
     pool_init(&rga->chains, allocator, sizeof(struct chain), CHAINS_PAGE_SHIFT);
 }
 
 void rga_finish(struct rga *rga)
 {
     pool_finish(&rga->chains);
-    sums_finish(&rga->sums);
     covers_finish(&rga->covers);
     parking_finish(&rga->parking);
     tree_finish(&rga->tree);
@@ -89,15 +86,6 @@ void rga_need_run(struct rga_need *need, const struct weft_run *run)
     } else if (run->kind == WEFT_RUN_UNDELETE) {
         need->undeletes++;
         need->undeleted += run->length;
-        need->revived += run->text_size;
-    } else if (gaps_are_read && run->kind == WEFT_RUN_COLLECTED) {
-        struct span text = {run->text, run->text_size};
-        struct gaps_totals gaps = gaps_count(gaps_reader_make(text, run->seq, run->length));
-        need->elements += run->length;
-        need->bytes += gaps.bytes;
-        need->gaps += gaps.gaps;
-        need->gone += gaps.gone;
-        need->sums += gaps.sums;
     } else if (run->kind != WEFT_RUN_DELETE) {
         need->payloads++;
         need->payload_bytes += run->text_size;
@@ -121,28 +109,14 @@ static bool reserve_covers(struct rga *rga, const struct rga_need *need, uint64_
     return true;
 }
 
-// Reserves what is needed for text that arrives with gaps, or returns. Each gap hides elements,
-// which may cut its slot in two places.
-static bool reserve_gaps(struct rga *rga, const struct rga_need *need, uint64_t rows,
-                         uint64_t *slots)
-{
-    *slots += need->gaps > 0 ? 2 * (need->gaps + rows) : 0;
-    return sums_reserve(&rga->sums, need->sums) &&
-           (need->gaps == 0 || text_reserve_gone(&rga->text, need->elements)) &&
-           (need->revived == 0 || text_reserve_fill(&rga->text, need->revived, need->bytes));
-}
-
 bool rga_reserve(struct rga *rga, const struct rga_need *need)
 {
     uint64_t cut = 0;
     // A run is cut where a page of text ends. Each piece is a row and a slot, and may cut another
     // slot.
     uint64_t rows = need->runs + need->elements / TEXT_PAGE_ELEMENTS + 1;
-    // Elements that arrive without text may get it from the same delta.
-    uint64_t bytes = need->bytes + need->gone * (need->revived > 0 ? 4 : 1);
-    bool gaps = gaps_are_read && (need->gaps > 0 || need->sums > 0 || need->revived > 0);
-    return reserve_covers(rga, need, &cut) && text_reserve(&rga->text, need->elements, bytes) &&
-           (!gaps || reserve_gaps(rga, need, rows, &cut)) &&
+    return reserve_covers(rga, need, &cut) &&
+           text_reserve(&rga->text, need->elements, need->bytes) &&
            oplog_reserve(&rga->log, rows, need->stretches + 1) &&
            tree_reserve(&rga->tree, 2 * rows + cut, 2 * rows + cut) &&
            agents_reserve(&rga->agents, need->agents) &&
@@ -164,10 +138,6 @@ void rga_trim(struct rga *rga)
     ordmap_trim(&rga->log.starts);
     tree_trim(&rga->tree);
     covers_trim(&rga->covers);
-    if (gaps_are_read && rga->text.gone > 0) {
-        sums_trim(&rga->sums);
-        text_trim(&rga->text);
-    }
 }
 
 enum weft_status rga_batch_begin(struct rga *rga, const struct rga_batch *batch)

@@ -13,7 +13,6 @@
 //   text     text of all elements   tree   all elements in document order
 //   parking  runs that depend on missing operations
 //   chains   hashes over what each agent did         covers  what undeletes need to know
-//   sums     hashes of text that was collected
 //
 // All memory for a change is reserved before its first step. If rga_reserve() fails, nothing has
 // changed; otherwise later steps cannot run out of memory. May include: base, crdt.
@@ -25,7 +24,6 @@
 #include "base/hash.h"
 #include "crdt/covers.h"
 #include "crdt/parking.h"
-#include "crdt/sums.h"
 #include "crdt/tree.h"
 
 /// Greatest size of a run by a reserved agent, in bytes.
@@ -71,12 +69,6 @@ struct rga_observer {
     void *context;
 };
 
-/// A range of elements by iv.
-struct rga_load_range {
-    uint32_t iv;
-    uint32_t length;
-};
-
 struct rga {
     struct weft_allocator allocator;
     struct weft_doc_limits limits; // without zeros
@@ -89,13 +81,6 @@ struct rga {
     struct tree tree;
     struct parking parking;
     struct covers covers;
-    struct sums sums;
-    // While loading: elements without text that no delete names. Borrowed.
-    const struct rga_load_range *load_lacking;
-    size_t load_lacking_count;
-    bool doubting; // reject everything that cannot be checked here (WEFT_APPLY_DOUBT)
-    // Every element without text is named by a delete. See rga_count_lacking().
-    bool complete;
     struct pool chains;    // struct chain
     uint64_t digest_atoms; // what `digest` was computed for; UINT64_MAX: nothing
     struct weft_digest digest;
@@ -119,7 +104,6 @@ enum rga_outcome {
     RGA_MISSING,   // refers to something that is not here yet
     RGA_INVALID,   // breaks a rule that depends only on the run and its dependencies
     RGA_CONFLICT,  // starts inside an indivisible run that is known to be longer
-    RGA_COLLECTED, // cannot be checked here, because text was collected
     RGA_LIMIT,     // exceeds a limit of the document
     RGA_NO_MEMORY, // only from rga_apply_alone(): nothing changed
 };
@@ -148,10 +132,6 @@ struct rga_need {
     uint64_t payload_bytes;
     uint64_t undeletes; // runs of undeletes
     uint64_t undeleted; // their atoms
-    uint64_t revived;   // size of their text
-    uint64_t gaps;
-    uint64_t gone; // elements in gaps; counted in `elements`, but not in `bytes`
-    uint64_t sums; // hashes of parts
 };
 /// Adds what a run needs, except `agents` and `stretches`.
 void rga_need_run(struct rga_need *need, const struct weft_run *run);
@@ -201,47 +181,15 @@ void rga_batch_end(struct rga *rga);
 struct covers_range rga_deleted_range(const struct op *op, uint32_t first, uint32_t end);
 
 /// Undoes an agent's atoms [first, end), which must be here, with edits of the local agent.
-/// @return WEFT_OK; or, with nothing changed: WEFT_COLLECTED (text to restore was collected),
-/// WEFT_LIMIT or WEFT_NO_MEMORY.
+/// @return WEFT_OK; or, with nothing changed: WEFT_LIMIT or WEFT_NO_MEMORY.
 enum weft_status rga_undo(struct rga *rga, uint32_t agent, uint32_t first, uint32_t end);
 
 struct filter; // crdt/filter.h, after filter_build()
 /// Changes the text back to a version, with edits of the local agent: deletes what the version did
 /// not show, and undeletes what it did.
-/// @return WEFT_OK; or, with nothing changed: WEFT_INVALID (no agent set), WEFT_COLLECTED (text to
-/// restore was collected), WEFT_LIMIT or WEFT_NO_MEMORY.
-enum weft_status rga_restore(struct rga *rga, const struct filter *filter);
-
-/// How much was freed.
-struct rga_collected {
-    uint64_t elements;
-    uint64_t bytes;
-};
-/// Drops the text of elements that are deleted at a version, with the exceptions in
-/// docs/internals/crdt.md, *What is collected*.
-/// @param filter After filter_build().
-/// @return WEFT_OK, or WEFT_NO_MEMORY: nothing changed. Cost: O(elements + rows).
-enum weft_status rga_collect(struct rga *rga, const struct filter *filter,
-                             struct rga_collected *collected_out);
-/// Counts the elements without text that no delete names.
-/// @return false if memory runs out. Cost: O(1) as long as there are none, otherwise O(elements +
-/// rows).
-bool rga_count_lacking(struct rga *rga, uint64_t *count_out);
-/// Visits these elements as ascending ranges of iv, until `visit` returns false.
-/// @return false if it did, or if memory runs out.
-bool rga_visit_lacking(struct rga *rga, bool (*visit)(void *context, uint32_t iv, uint32_t length),
-                       void *context);
-/// Deletes these elements, as an edit of the local agent.
 /// @return WEFT_OK; or, with nothing changed: WEFT_INVALID (no agent set), WEFT_LIMIT or
 /// WEFT_NO_MEMORY.
-enum weft_status rga_delete_lacking(struct rga *rga);
-/// Returns whether elements without text satisfy invariants L8 and L9, and whether elements marked
-/// as such really have no text.
-bool rga_gone_is_sound(struct rga *rga);
-/// Returns whether some element of a part has no text.
-bool rga_part_lacks(struct rga *rga, struct sums_part part);
-/// Returns whether all of these known elements have their text.
-bool rga_has_text(struct rga *rga, struct covers_range elements);
+enum weft_status rga_restore(struct rga *rga, const struct filter *filter);
 
 /// Applies a run of any agent. Memory must be reserved.
 /// @param atoms_out New atoms, for RGA_APPLIED.

@@ -199,12 +199,8 @@ static enum rga_outcome apply_targets(struct rga *rga, const struct weft_run *ru
     if (!rga_targets_are_valid(rga, target_agent, &op))
         return RGA_INVALID;
     struct span text = {run->text, run->text_size};
-    if (run->kind == WEFT_RUN_UNDELETE) {
-        enum rga_outcome outcome = rga_check_revived(rga, &op, text);
-        if (outcome != RGA_APPLIED)
-            return outcome;
-        rga_fill_revived(rga, &op, text);
-    }
+    if (run->kind == WEFT_RUN_UNDELETE && !rga_revived_text_matches(rga, &op, text))
+        return RGA_INVALID;
     op.agent = admit(rga, run, agent);
     rga_log_delete(rga, &op);
     advance(rga, op.agent, run);
@@ -273,8 +269,6 @@ static uint32_t find_author(struct rga *rga, uint64_t id)
 static enum rga_outcome apply_other(struct rga *rga, const struct weft_run *run,
                                     uint32_t *atoms_out, struct weft_id *missing_out)
 {
-    if (gaps_are_read && run->kind == WEFT_RUN_COLLECTED)
-        return rga_apply_gaps(rga, run, atoms_out, missing_out);
     if (!rga_run_is_valid(rga, run, true))
         return RGA_INVALID;
     static const struct agent unknown = {.chain = AGENT_NONE};

@@ -29,8 +29,7 @@ enum {
 
 bool rga_build_fits(const struct rga *rga, const struct rga_need *need)
 {
-    return rga->log.ops.count == 0 && !rga->observer.call && need->runs >= BUILD_RUNS_MIN &&
-           need->gaps == 0 && need->sums == 0;
+    return rga->log.ops.count == 0 && !rga->observer.call && need->runs >= BUILD_RUNS_MIN;
 }
 
 static void finish(struct rga *rga, struct rga_build *build)

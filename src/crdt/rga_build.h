@@ -29,7 +29,7 @@ struct rga_build {
 bool rga_build_fits(const struct rga *rga, const struct rga_need *need);
 
 /// Makes rga_apply() leave out the tree from now on.
-/// @param need What was reserved, without gaps.
+/// @param need What was reserved.
 /// @param atoms Atoms of all runs.
 /// @return false if memory runs out; nothing has changed then.
 bool rga_build_begin(struct rga *rga, struct rga_build *build, const struct rga_need *need,

@@ -155,12 +155,11 @@ static void emit(struct walk *walk, uint32_t iv)
             at->slot++;
             at->offset = 0;
         } else {
-            bool gone = text_lacks(&walk->rga->text, iv, 1);
-            bool hidden = gone || (walk->deleted[iv / 8] & 1u << iv % 8) != 0;
+            bool hidden = (walk->deleted[iv / 8] & 1u << iv % 8) != 0;
             if (leaf->iv[at->slot] + at->offset++ != iv)
                 walk->broken = "O1: the sequence is the walk of the tree of elements";
             else if (leaf_visible(leaf, at->slot) == hidden)
-                walk->broken = "O2: exactly the deleted and textless elements are hidden";
+                walk->broken = "O2: exactly the deleted elements are hidden";
             return;
         }
     }

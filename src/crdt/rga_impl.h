@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Shared by the files of the sequence. May include: crdt/gaps.h, crdt/rga.h.
+// Shared by the files of the sequence. May include: crdt/rga.h.
 #ifndef WEFT_CRDT_RGA_IMPL_H
 #define WEFT_CRDT_RGA_IMPL_H
 
-#include "crdt/gaps.h"
 #include "crdt/rga.h"
 
 /// The place of a new element, and its parent.
@@ -50,7 +49,6 @@ struct rga_insertion {
     uint32_t lamport;
     uint32_t length;
     struct span text;
-    struct gaps_reader *gaps; // used instead of `text`; otherwise NULL
     struct rga_place place;
 };
 /// Appends rows, text and slots: one of each per page of text.
@@ -131,21 +129,9 @@ void rga_append_inverse(struct rga *rga, uint32_t kind, struct covers_range targ
 /// Deletes the visible ones among some elements, as the local agent.
 void rga_hide(struct rga *rga, struct covers_range elements);
 
-/// Appends elements with the text that they still have. Memory must be reserved.
-void rga_append_gaps(struct rga *rga, struct gaps_reader *gaps, uint32_t agent, uint32_t length);
-/// Returns whether each element without text in an insert row belongs to a part whose hash is
-/// known.
-bool rga_gone_is_hashed(const struct rga *rga, const struct op *op);
-/// rga_apply() for a run of kind WEFT_RUN_COLLECTED.
-enum rga_outcome rga_apply_gaps(struct rga *rga, const struct weft_run *run, uint32_t *atoms_out,
-                                struct weft_id *missing_out);
-
-/// Checks whether the text in an undelete, one character per atom, matches the elements that it
+/// Returns whether the text in an undelete, one character per atom, matches the elements that it
 /// names.
-/// @return RGA_APPLIED, RGA_INVALID or RGA_COLLECTED.
-enum rga_outcome rga_check_revived(struct rga *rga, const struct op *op, struct span text);
-/// Restores the text of the named elements that have none.
-void rga_fill_revived(struct rga *rga, const struct op *op, struct span text);
+bool rga_revived_text_matches(struct rga *rga, const struct op *op, struct span text);
 
 /// Sets a bit for each element to which a delete applies. Covers must be kept.
 void rga_mark_deleted(struct rga *rga, uint64_t *bits);

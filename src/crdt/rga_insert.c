@@ -18,7 +18,7 @@ struct tree_at rga_insert_run(struct rga *rga, const struct rga_insertion *inser
         size_t size = text.size;
         if (piece > room) {
             piece = room;
-            size = !insertion->gaps ? utf8_size(text.data, piece) : 0;
+            size = utf8_size(text.data, piece);
         }
         uint32_t iv = rga->text.length;
         struct op *op = oplog_next(&rga->log);
@@ -32,10 +32,7 @@ struct tree_at rga_insert_run(struct rga *rga, const struct rga_insertion *inser
             .target_seq = place->parent_seq,
             .keys = place->keys,
         };
-        if (insertion->gaps)
-            rga_append_gaps(rga, insertion->gaps, insertion->agent, piece);
-        else
-            text_append(&rga->text, (struct span){text.data, size}, piece);
+        text_append(&rga->text, (struct span){text.data, size}, piece);
         uint32_t row = oplog_append(&rga->log);
         if (rga_is_building(rga)) {
             rga_build_hang(rga->build, row, place->at.leaf);
@@ -47,8 +44,7 @@ struct tree_at rga_insert_run(struct rga *rga, const struct rga_insertion *inser
         done += piece;
         if (done == insertion->length)
             break;
-        if (size > 0)
-            text = (struct span){text.data + size, text.size - size};
+        text = (struct span){text.data + size, text.size - size};
         // The next piece is the right child of this one's last element.
         next = (struct rga_place){
             .at = {slot.leaf, slot.slot, piece},

@@ -285,11 +285,5 @@ enum weft_status rga_load_rows_end(struct rga_load *load)
             return WEFT_MALFORMED;
     if (load->undeletes && !find_deleted(load))
         return WEFT_NO_MEMORY;
-    for (size_t i = 0; i < rga->load_lacking_count; i++) {
-        const struct rga_load_range *range = &rga->load_lacking[i];
-        if (range->iv >= load->elements || range->length > load->elements - range->iv)
-            return WEFT_MALFORMED;
-        bits_set(load->deleted, range->iv, range->iv + range->length);
-    }
     return WEFT_OK;
 }

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Handles the text that undeletes carry. Checks it where the text is known, and stores it where the
-// text was collected.
+// Finds the text that an undelete restores, and checks the copy of it that the undelete carries.
 #include <string.h>
 
-#include "base/utf8.h"
 #include "crdt/rga_impl.h"
 
 struct rga_named rga_named_make(const struct op *op, uint32_t first, uint32_t end)
@@ -28,43 +26,16 @@ bool rga_named_next(struct rga *rga, struct rga_named *named, uint32_t *iv_out,
     return true;
 }
 
-enum rga_outcome rga_check_revived(struct rga *rga, const struct op *op, struct span text)
+bool rga_revived_text_matches(struct rga *rga, const struct op *op, struct span text)
 {
-    enum rga_outcome outcome = RGA_APPLIED;
-    if (!text.data) // from a snapshot of version 0, which has all text
-        return RGA_APPLIED;
+    if (!text.data) // a snapshot stores its text separately
+        return true;
     struct rga_named named = rga_named_make(op, 0, op_length(op));
     for (uint32_t iv, length; rga_named_next(rga, &named, &iv, &length);) {
-        for (uint32_t here; length > 0; iv += here, length -= here) {
-            bool gone;
-            here = text_alike(&rga->text, iv, length, &gone);
-            size_t size = utf8_size(text.data, here);
-            struct span known = {text.data, size};
-            if (!gone)
-                known = text_view(&rga->text, iv, here);
-            if (known.size != size || memcmp(known.data, text.data, size) != 0)
-                return RGA_INVALID;
-            if (gone && rga->doubting)
-                outcome = RGA_COLLECTED;
-            text = (struct span){text.data + size, text.size - size};
-        }
+        struct span known = text_view(&rga->text, iv, length);
+        if (known.size > text.size || memcmp(known.data, text.data, known.size) != 0)
+            return false;
+        text = (struct span){text.data + known.size, text.size - known.size};
     }
-    return outcome;
-}
-
-void rga_fill_revived(struct rga *rga, const struct op *op, struct span text)
-{
-    struct rga_named named = rga_named_make(op, 0, op_length(op));
-    if (!gaps_are_read || rga->text.gone == 0 || !text.data)
-        return;
-    for (uint32_t iv, length; rga_named_next(rga, &named, &iv, &length);) {
-        for (uint32_t here; length > 0; iv += here, length -= here) {
-            bool gone;
-            here = text_alike(&rga->text, iv, length, &gone);
-            size_t size = utf8_size(text.data, here);
-            if (gone)
-                text_fill(&rga->text, iv, here, (struct span){text.data, size});
-            text = (struct span){text.data + size, text.size - size};
-        }
-    }
+    return true;
 }

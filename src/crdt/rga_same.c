@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/utf8.h"
-#include "crdt/gaps.h"
 #include "crdt/rga_impl.h"
 
 static struct weft_id id_of(const struct rga *rga, uint32_t agent, uint32_t seq)
@@ -26,7 +25,7 @@ struct pair {
     const struct weft_run *run;
     uint32_t run_first;
     uint32_t length;
-    struct gaps_reader *rest; // text of the run from run_first on; moves past equal text
+    struct span *rest; // text of the run from run_first on; moves past equal text
 };
 
 static bool parents_are_equal(const struct rga *rga, const struct pair *pair)
@@ -42,34 +41,14 @@ static bool parents_are_equal(const struct rga *rga, const struct pair *pair)
     return id_equal(here, there) && side_here == side_there;
 }
 
-// Does the same when some text was collected, here or at the sender. Skips the characters that are
-// missing.
-static uint32_t same_known_text(struct rga *rga, const struct pair *pair)
-{
-    struct gaps_token token;
-    uint32_t same = 0;
-    while (same < pair->length && gaps_take(pair->rest, 1, &token)) {
-        uint32_t iv = pair->op->iv + pair->op_first + same;
-        if (token.kind == 0 && !text_lacks(&rga->text, iv, 1) &&
-            !span_equal(token.text, text_view(&rga->text, iv, 1)))
-            break;
-        same += token.length;
-    }
-    return same;
-}
-
 // Returns how many characters of an insert are equal.
 static uint32_t same_text(struct rga *rga, const struct pair *pair)
 {
-    if (pair->run->kind == WEFT_RUN_COLLECTED ||
-        text_lacks(&rga->text, pair->op->iv + pair->op_first, pair->length))
-        return same_known_text(rga, pair);
     struct span here = text_view(&rga->text, pair->op->iv + pair->op_first, pair->length);
-    const uint8_t *there = pair->rest->rest.data;
+    const uint8_t *there = pair->rest->data;
     size_t size = utf8_size(there, pair->length);
     if (size == here.size && memcmp(here.data, there, size) == 0) {
-        pair->rest->rest = (struct span){there + size, pair->rest->rest.size - size};
-        pair->rest->seq += pair->length;
+        *pair->rest = (struct span){there + size, pair->rest->size - size};
         return pair->length;
     }
     uint32_t same = 0;
@@ -114,7 +93,7 @@ static uint32_t same_atoms(struct rga *rga, const struct pair *pair)
 {
     const struct op *op = pair->op;
     const struct weft_run *run = pair->run;
-    uint32_t kind = run->kind == WEFT_RUN_COLLECTED ? WEFT_RUN_INSERT : run->kind;
+    uint32_t kind = run->kind;
     if (op_kind(op) != kind || op->lamport + pair->op_first != run->lamport + pair->run_first)
         return 0;
     if (kind == WEFT_RUN_INSERT)
@@ -126,8 +105,7 @@ uint32_t rga_same(struct rga *rga, const struct weft_run *run)
 {
     uint32_t agent = agents_find(&rga->agents, run->agent);
     uint32_t next = agent == AGENT_NONE ? 0 : agents_at(&rga->agents, agent)->next;
-    struct gaps_reader rest =
-        gaps_reader_make((struct span){run->text, run->text_size}, 0, run->length);
+    struct span rest = {run->text, run->text_size};
     uint32_t at = 0;
     while (at < run->length && run->seq + at < next) {
         uint32_t seq = (uint32_t)run->seq + at;

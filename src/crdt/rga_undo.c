@@ -100,23 +100,6 @@ static void invert(struct rga *rga, const struct op *row, uint32_t first, uint32
         revive(rga, atoms);
 }
 
-// Returns whether the text that undoing would restore is here.
-static bool can_revive(struct rga *rga, uint32_t agent, uint32_t first, uint32_t end)
-{
-    for (uint32_t seq = first; seq < end && gaps_are_read && rga->text.gone > 0;) {
-        const struct op *op = oplog_at(&rga->log, oplog_find(&rga->log, agent, seq));
-        uint32_t to = op_seq_end(op) < end ? op_seq_end(op) : end;
-        if (op_kind(op) == WEFT_RUN_DELETE) {
-            struct covers_range atoms = revived_atoms(op, seq, to, first);
-            if (atoms.first < atoms.end &&
-                !rga_has_text(rga, rga_deleted_range(op, atoms.first, atoms.end)))
-                return false;
-        }
-        seq = to;
-    }
-    return true;
-}
-
 // Reserves the most that undoing can need.
 static bool reserve_undo(struct rga *rga, uint32_t agent, uint32_t first, uint32_t end)
 {
@@ -139,8 +122,6 @@ enum weft_status rga_undo(struct rga *rga, uint32_t agent, uint32_t first, uint3
 {
     if (end - first > OP_LAMPORT_MAX - rga->lamport)
         return WEFT_LIMIT;
-    if (!can_revive(rga, agent, first, end))
-        return WEFT_COLLECTED;
     if (!reserve_undo(rga, agent, first, end))
         return WEFT_NO_MEMORY;
     rga->tree.cursor.leaf = TREE_NONE;

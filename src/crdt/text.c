@@ -20,7 +20,6 @@ static void page_finish(struct text *text, struct text_page *page)
     memory_free(&text->allocator, page->data, page->capacity);
     memory_free(&text->allocator, page->samples,
                 page->samples ? TEXT_SAMPLES * sizeof(page->samples[0]) : 0);
-    memory_free(&text->allocator, page->gone, TEXT_PAGE_ELEMENTS / 8);
 }
 
 void text_finish(struct text *text)
@@ -34,7 +33,7 @@ void text_finish(struct text *text)
 // Reserves room for `bytes` in total. A page that is almost full gets only what it needs. Every
 // page after the first gets its full size as soon as it grows: copying it again and again would
 // make some edits of a large document many times slower than others.
-bool text_page_reserve(struct text *text, struct text_page *page, uint32_t bytes)
+static bool page_reserve(struct text *text, struct text_page *page, uint32_t bytes)
 {
     if (bytes <= page->capacity)
         return true;
@@ -57,7 +56,7 @@ bool text_page_reserve(struct text *text, struct text_page *page, uint32_t bytes
 }
 
 // Adds samples to a page whose text so far is ASCII.
-bool text_page_add_samples(struct text *text, struct text_page *page)
+static bool page_add_samples(struct text *text, struct text_page *page)
 {
     if (page->samples)
         return true;
@@ -90,9 +89,9 @@ bool text_grow(struct text *text, uint64_t elements, uint64_t bytes)
         uint64_t size = here + more;
         if (size > here * CHARACTER_SIZE_MAX)
             size = here * CHARACTER_SIZE_MAX;
-        if (!text_page_reserve(text, page, page->size + (uint32_t)size))
+        if (!page_reserve(text, page, page->size + (uint32_t)size))
             return false;
-        if (more > 0 && !text_page_add_samples(text, page))
+        if (more > 0 && !page_add_samples(text, page))
             return false;
         left -= here;
         room = TEXT_PAGE_ELEMENTS;
@@ -163,8 +162,6 @@ static struct text_sample page_seek(const struct text_page *page, uint32_t eleme
         *offset_out = page->size;
         return (struct text_sample){.astral = (uint16_t)page->astral};
     }
-    if (page->gone)
-        return text_seek_gone(page, element, offset_out);
     uint32_t sample = element >> TEXT_SAMPLE_SHIFT;
     struct text_sample at = page->samples[sample];
     uint32_t offset = at.offset;
@@ -188,7 +185,7 @@ static struct utf8_extent page_measure(const struct text_page *page, uint32_t fi
                                        uint32_t length, uint32_t *offset_out)
 {
     struct text_sample from = page_seek(page, first, offset_out);
-    if (!SIZE_FIRST && length <= WALK_ELEMENTS_MAX && !page->gone)
+    if (!SIZE_FIRST && length <= WALK_ELEMENTS_MAX)
         return utf8_measure(page->data + *offset_out, length);
     uint32_t end;
     struct text_sample to = page_seek(page, first + length, &end);
@@ -211,7 +208,7 @@ static bool is_plainly_ascii(const struct text_page *page, uint32_t first, uint3
 {
     uint32_t before = first >> TEXT_SAMPLE_SHIFT;
     uint32_t after = (first + length + SAMPLE_MASK) >> TEXT_SAMPLE_SHIFT;
-    return after << TEXT_SAMPLE_SHIFT < page->elements && !page->gone &&
+    return after << TEXT_SAMPLE_SHIFT < page->elements &&
            (uint32_t)(page->samples[after].offset - page->samples[before].offset) ==
                (after - before) << TEXT_SAMPLE_SHIFT;
 }
@@ -226,8 +223,6 @@ struct weight text_weigh_indexed(const struct text_page *page, uint32_t first, u
     weight.units[WEFT_SCALARS] = length;
     weight.units[WEFT_UTF8] = (uint32_t)extent.size;
     weight.units[WEFT_UTF16] = length + (uint32_t)extent.astral;
-    if (page->gone)
-        weight.units[WEFT_UTF16] -= text_count_gone(page, first, length);
     return weight;
 }
 

@@ -10,9 +10,7 @@
 // Text that is appended in one call stays in one page (text_room() returns how much fits), so the
 // text of a run is contiguous.
 //
-// Text can be dropped (text_gone.c): its elements keep their positions, but have no bytes. Such a
-// page has one bit per element, and samples. In `text.bytes`, a dropped element counts as one byte,
-// so that this equals `text.length` exactly if all remaining text is ASCII. May include: base.
+// May include: base.
 #ifndef WEFT_CRDT_TEXT_H
 #define WEFT_CRDT_TEXT_H
 
@@ -45,7 +43,6 @@ struct text_sample {
 struct text_page {
     uint8_t *data;
     struct text_sample *samples; // TEXT_SAMPLES entries, or NULL while the page is all ASCII
-    uint64_t *gone;              // one bit per element without text; NULL: all have text
     uint32_t size;               // used bytes
     uint32_t capacity;
     uint32_t elements;
@@ -65,7 +62,6 @@ struct text {
     uint32_t length; // elements
     uint32_t bytes;
     uint32_t astral; // characters beyond U+FFFF
-    uint32_t gone;   // elements without text
     struct weft_allocator allocator;
 };
 
@@ -91,13 +87,13 @@ static inline struct text_page *text_page(const struct text *text, uint32_t iv)
 
 static inline bool text_page_is_ascii(const struct text_page *page)
 {
-    return page->size == page->elements && !page->gone;
+    return page->size == page->elements;
 }
 
-/// Returns whether all text is here and ASCII.
+/// Returns whether all text is ASCII.
 static inline bool text_is_ascii(const struct text *text)
 {
-    return text->bytes == text->length && text->gone == 0;
+    return text->bytes == text->length;
 }
 
 /// Returns how many elements still fit into the page that text_append() writes to.
@@ -147,52 +143,8 @@ static inline void text_append(struct text *text, struct span utf8, uint32_t ele
     text_take(text, elements, (uint32_t)utf8.size);
 }
 
-// ------------------------------------------------------------------------------------ dropped text
-
-/// Returns how many of `length` elements in one page, from `iv` on, are like the first one.
-/// @param gone_out Whether that one has no text.
-uint32_t text_alike(const struct text *text, uint32_t iv, uint32_t length, bool *gone_out);
-/// Returns whether any of these elements in one page has no text.
-static inline bool text_lacks(const struct text *text, uint32_t iv, uint32_t length)
-{
-    bool gone;
-    return text->gone > 0 && (text_alike(text, iv, length, &gone) < length || gone);
-}
-
-/// Drops the text of all elements whose bit is set.
-/// @return false if memory runs out; nothing has changed then.
-bool text_drop(struct text *text, const uint64_t *bits);
-
-/// Reserves what text_append_gone() needs in addition to text_reserve(), for this many elements in
-/// total.
-bool text_reserve_gone(struct text *text, uint64_t elements);
-/// Appends elements without text, at least one and at most text_room(). Memory must be reserved,
-/// with one byte for each.
-void text_append_gone(struct text *text, uint32_t elements);
-
-/// Reserves memory for `bytes` of restored text at any position, in addition to `appended` bytes
-/// after the last element.
-/// @return false if memory runs out.
-bool text_reserve_fill(struct text *text, uint64_t bytes, uint64_t appended);
-/// Restores the text of dropped elements in one page: `length` characters.
-void text_fill(struct text *text, uint32_t iv, uint32_t length, struct span utf8);
-
-/// Frees what reservations left in pages with dropped text.
-void text_trim(struct text *text);
-
-/// Returns the byte offset of an element in its page, and the number of astral characters before
-/// it.
-struct text_sample text_seek_gone(const struct text_page *page, uint32_t element,
-                                  uint32_t *offset_out);
-/// Returns how many of some elements have no text. The page must have such elements.
-uint32_t text_count_gone(const struct text_page *page, uint32_t first, uint32_t length);
-/// Reserves a total of `bytes` in a page.
-bool text_page_reserve(struct text *text, struct text_page *page, uint32_t bytes);
-/// Adds samples to a page, unless it has them. Its text so far must be ASCII then.
-bool text_page_add_samples(struct text *text, struct text_page *page);
-
-/// Returns the bytes of [iv, iv + length), which must be in one page; only elements with text
-/// count. Borrowed until the next append.
+/// Returns the bytes of [iv, iv + length), which must be in one page. Borrowed until the next
+/// append.
 struct span text_view(const struct text *text, uint32_t iv, uint32_t length);
 
 /// Returns the length of [iv, iv + length) in all units. They must be in one page.

@@ -31,7 +31,7 @@ static enum weft_status carry(struct carrying *carrying, struct weft_run *run)
     struct rga *to = carrying->to->unsettled;
     uint32_t atoms;
     struct weft_id missing;
-    if (op_kind_names(run->kind) || run->kind == WEFT_RUN_COLLECTED) {
+    if (op_kind_names(run->kind)) {
         run->target.agent = carried_id(carrying, run->target.agent);
     } else {
         carrying->payload.size = 0;

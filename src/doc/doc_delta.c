@@ -71,9 +71,6 @@ void doc_unpark_ready(struct weft_doc *doc, struct weft_apply_result *result)
         case RGA_CONFLICT:
             note_invalid(result, &run, WEFT_CONFLICT);
             break;
-        case RGA_COLLECTED:
-            note_invalid(result, &run, WEFT_COLLECTED);
-            break;
         case RGA_LIMIT:
             note(result, WEFT_LIMIT);
             break;
@@ -124,9 +121,6 @@ static enum weft_status note_fate(struct weft_doc *doc, struct weft_apply_result
     case RGA_CONFLICT:
         note_invalid(result, run, WEFT_CONFLICT);
         break;
-    case RGA_COLLECTED:
-        note_invalid(result, run, WEFT_COLLECTED);
-        break;
     case RGA_LIMIT:
         note(result, WEFT_LIMIT);
         return WEFT_LIMIT;
@@ -137,34 +131,11 @@ static enum weft_status note_fate(struct weft_doc *doc, struct weft_apply_result
     return WEFT_OK;
 }
 
-// Does the same for a run that has to wait without the rest of its delta. Its text points into the
-// delta, so it is copied first.
-static enum weft_status note_waiting(struct weft_doc *doc, struct weft_apply_result *result,
-                                     enum weft_apply_mode mode, const struct delta_reader *reader,
-                                     struct weft_run *run, const struct fate *fate)
-{
-    struct weft_buffer text;
-    weft_buffer_init(&text, &doc_rga(doc)->allocator);
-    enum weft_status status = delta_reader_detach(reader, run, &text);
-    if (status == WEFT_OK) {
-        status = note_fate(doc, result, mode, run, fate);
-    } else {
-        result->runs_missing++;
-        note(result, status);
-        status = WEFT_OK;
-    }
-    weft_buffer_finish(&text);
-    return status;
-}
-
 static enum weft_status apply_run(struct weft_doc *doc, struct weft_apply_result *result,
-                                  enum weft_apply_mode mode, const struct delta_reader *reader,
-                                  struct weft_run *run)
+                                  enum weft_apply_mode mode, const struct weft_run *run)
 {
     struct fate fate;
     fate.outcome = rga_apply(doc->unsettled, run, &fate.atoms, &fate.missing);
-    if (gaps_are_read && fate.outcome == RGA_MISSING && run->kind == WEFT_RUN_COLLECTED)
-        return note_waiting(doc, result, mode, reader, run, &fate);
     return note_fate(doc, result, mode, run, &fate);
 }
 
@@ -187,7 +158,7 @@ static enum weft_status apply_runs(struct weft_doc *doc, struct weft_apply_resul
         if (far)
             rga_build_fetch(rga, runs, count);
         for (uint32_t i = 0; i < count && status == WEFT_OK; i++)
-            status = apply_run(doc, result, mode, &reader, &runs[i]);
+            status = apply_run(doc, result, mode, &runs[i]);
     }
     delta_reader_finish(&reader);
     return status;
@@ -213,7 +184,6 @@ enum weft_status weft_doc_apply(struct weft_apply_result *result_out, struct wef
 {
     struct span bytes = {delta, delta_size};
     struct weft_run run;
-    doc->unsettled->doubting = mode == WEFT_APPLY_DOUBT;
     if (delta_read_one(&run, bytes))
         return apply_single(result_out, doc, mode, &run);
     struct rga *rga = doc_rga(doc);
@@ -353,8 +323,6 @@ static uint32_t fitting(const struct rga *rga, const struct op *op, uint32_t fir
         return length <= size / 4 ? length : (uint32_t)(size / 4);
     if (op_kind(op) != WEFT_RUN_INSERT)
         return oplog_payload(&rga->log, op).size <= size ? length : 0;
-    if (gaps_are_read && text_lacks(&rga->text, op->iv + first, length))
-        return delta_writer_fitting(rga, op, first, size);
     struct weight weight = text_weigh(&rga->text, op->iv + first, length);
     if (weight.units[WEFT_UTF8] <= size)
         return length;
@@ -388,8 +356,7 @@ static size_t rest_of_reserved(const struct rga *rga, uint32_t row)
     return size;
 }
 
-// Adds atoms [first, end) of an undelete and the text that it restores, for receivers that have
-// collected that text.
+// Adds atoms [first, end) of an undelete and the text that it restores.
 static enum weft_status add_undelete(struct delta_writer *writer, struct rga *rga,
                                      const struct op *op, uint32_t first, uint32_t end)
 {

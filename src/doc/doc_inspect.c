@@ -14,34 +14,29 @@ struct weft_doc_stats weft_doc_stats(const struct weft_doc *doc)
         .spans = rga->tree.slots,
         .agents = rga->authors,
         .parked_runs = rga->parking.count,
-        .collected = rga->text.gone,
         .memory = doc->memory->used + sizeof(*doc) + sizeof(*doc->unsettled) +
                   sizeof(*doc->writer) + sizeof(*doc->memory),
     };
 }
 
-// Returns atoms [first, first + length) of a row as a run.
-static struct weft_run run_of(const struct rga *rga, const struct op *op, uint32_t first,
-                              uint32_t length)
+// Returns a row as a run.
+static struct weft_run run_of(const struct rga *rga, const struct op *op)
 {
     struct weft_run run = {
         .kind = (uint8_t)op_kind(op),
-        .length = length,
+        .length = op_length(op),
         .agent = agents_id(&rga->agents, op->agent),
-        .seq = op->seq + first,
-        .lamport = op->lamport + first,
+        .seq = op->seq,
+        .lamport = op->lamport,
         .target = WEFT_ID_ROOT,
     };
     struct span text = {NULL, 0};
     if (op_kind_names(run.kind) && op->target_agent != AGENT_NONE)
         run.target = (struct weft_id){agents_id(&rga->agents, op->target_agent), op->target_seq};
     if (run.kind == WEFT_RUN_INSERT) {
-        run.left = op_flag(op) && first == 0;
-        run.behind = op_behind(op) && first == 0;
-        if (first > 0)
-            run.target = (struct weft_id){run.agent, run.seq - 1};
-        if (!text_lacks(&rga->text, op->iv + first, length))
-            text = text_view(&rga->text, op->iv + first, length);
+        run.left = op_flag(op);
+        run.behind = op_behind(op);
+        text = text_view(&rga->text, op->iv, run.length);
     } else if (op_kind_names(run.kind)) {
         run.backward = op_flag(op);
     } else {
@@ -57,16 +52,9 @@ void weft_doc_visit_runs(const struct weft_doc *doc,
 {
     const struct rga *rga = doc_rga(doc);
     for (uint32_t row = 0; row < rga->log.ops.count; row++) {
-        const struct op *op = oplog_at(&rga->log, row);
-        uint32_t length = op_length(op);
-        for (uint32_t first = 0, here = length; first < length; first += here) {
-            bool gone;
-            if (op_kind(op) == WEFT_RUN_INSERT)
-                here = text_alike(&rga->text, op->iv + first, length - first, &gone);
-            struct weft_run run = run_of(rga, op, first, here);
-            if (!visit(context, &run))
-                return;
-        }
+        struct weft_run run = run_of(rga, oplog_at(&rga->log, row));
+        if (!visit(context, &run))
+            return;
     }
 }
 
@@ -79,38 +67,27 @@ void doc_visit_payloads(const struct weft_doc *doc, enum weft_run_kind kind,
         const struct op *op = oplog_at(&rga->log, row);
         if (op_kind(op) != kind)
             continue;
-        struct weft_run run = run_of(rga, op, 0, op_length(op));
+        struct weft_run run = run_of(rga, op);
         if (!visit(context, &run))
             return;
         left--;
     }
 }
 
-// Visits the pieces of a slot, separately for text that is kept and text that was collected.
-// @return false when the visitor wants no more.
+// Returns false when the visitor wants no more.
 static bool visit_slot(const struct rga *rga, const struct tree_leaf *leaf, uint32_t slot,
                        bool (*visit)(void *context, const struct weft_span *span), void *context)
 {
     const struct op *op = oplog_at(&rga->log, leaf->op[slot]);
-    uint32_t length = leaf_length(leaf, slot);
-    for (uint32_t first = 0, here; first < length; first += here) {
-        bool gone;
-        uint32_t iv = leaf->iv[slot] + first;
-        here = text_alike(&rga->text, iv, length - first, &gone);
-        struct span text = {NULL, 0};
-        if (!gone)
-            text = text_view(&rga->text, iv, here);
-        struct weft_span span = {
-            .id = {agents_id(&rga->agents, op->agent), op->seq + (iv - op->iv)},
-            .length = here,
-            .visible = leaf_visible(leaf, slot),
-            .text = text.data,
-            .text_size = text.size,
-        };
-        if (!visit(context, &span))
-            return false;
-    }
-    return true;
+    struct span text = text_view(&rga->text, leaf->iv[slot], leaf_length(leaf, slot));
+    struct weft_span span = {
+        .id = {agents_id(&rga->agents, op->agent), op->seq + (leaf->iv[slot] - op->iv)},
+        .length = leaf_length(leaf, slot),
+        .visible = leaf_visible(leaf, slot),
+        .text = text.data,
+        .text_size = text.size,
+    };
+    return visit(context, &span);
 }
 
 void weft_doc_visit_spans(const struct weft_doc *doc,

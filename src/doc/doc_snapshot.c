@@ -1,31 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Saves a document as a snapshot.
-#include "codec/snapshot_gone.h"
+#include "codec/snapshot.h"
 #include "doc/doc_impl.h"
 
 enum weft_status weft_doc_snapshot(struct weft_buffer *structure_out, struct weft_buffer *text_out,
                                    struct weft_buffer *tombs_out, const struct weft_doc *doc)
 {
-    size_t size = tombs_out->size;
-    enum weft_status status = snapshot_put_gone(tombs_out, doc_rga(doc));
-    if (status == WEFT_OK)
-        status = snapshot_encode(structure_out, text_out, tombs_out, doc_rga(doc));
-    if (status != WEFT_OK)
-        tombs_out->size = size;
-    return status;
-}
-
-static enum weft_status decode(struct rga *rga, const struct weft_snapshot *snapshot)
-{
-    struct snapshot_gone gone;
-    enum weft_status status = snapshot_gone_open(&gone, snapshot, rga);
-    if (status != WEFT_OK)
-        return status;
-    status = snapshot_decode(rga, &gone.snapshot);
-    if (status == WEFT_OK)
-        status = snapshot_gone_drop(&gone, rga);
-    snapshot_gone_finish(&gone, rga);
-    return status;
+    return snapshot_encode(structure_out, text_out, tombs_out, doc_rga(doc));
 }
 
 enum weft_status weft_doc_load(struct weft_doc **doc_out, const struct weft_snapshot *snapshot,
@@ -40,7 +21,7 @@ enum weft_status weft_doc_load(struct weft_doc **doc_out, const struct weft_snap
         status = weft_doc_create(&doc, &with_epoch);
     if (status != WEFT_OK)
         return status;
-    status = decode(doc_rga(doc), snapshot);
+    status = snapshot_decode(doc_rga(doc), snapshot);
     if (status != WEFT_OK) {
         weft_doc_destroy(doc);
         return status;

@@ -54,9 +54,7 @@ enum weft_status weft_text_reader_next(struct weft_buffer *out, struct weft_text
         struct span view = text_view(text, stretch.iv, stretch.length);
         if (out->size - before + view.size > size_max)
             break;
-        enum weft_status status = text_lacks(text, stretch.iv, stretch.length)
-                                      ? WEFT_COLLECTED
-                                      : weft_buffer_append(out, view.data, view.size);
+        enum weft_status status = weft_buffer_append(out, view.data, view.size);
         if (status != WEFT_OK) {
             out->size = before;
             return status;

@@ -12,11 +12,9 @@
 
 // ---------------------------------------------------------------------------------- pieces of runs
 
-enum weft_status fork_slice(struct weft_run *piece_out, struct weft_buffer *text,
-                            const struct weft_run *run, uint32_t first, uint32_t end)
+struct weft_run fork_slice(const struct weft_run *run, uint32_t first, uint32_t end)
 {
     struct weft_run piece = *run;
-    enum weft_status status = WEFT_OK;
     piece.seq += first;
     piece.lamport += first;
     piece.length = end - first;
@@ -24,29 +22,22 @@ enum weft_status fork_slice(struct weft_run *piece_out, struct weft_buffer *text
         size_t before = utf8_size(run->text, first);
         piece.text += before;
         piece.text_size = utf8_size(piece.text, piece.length);
-    } else if (run->kind == WEFT_RUN_COLLECTED) {
-        struct span whole = {run->text, run->text_size};
-        text->size = 0;
-        status = gaps_slice(text, gaps_reader_make(whole, run->seq, run->length), first, end);
-        piece.text = text->data;
-        piece.text_size = text->size;
     }
-    if (run->kind == WEFT_RUN_INSERT || run->kind == WEFT_RUN_COLLECTED) {
+    if (run->kind == WEFT_RUN_INSERT) {
         if (first > 0) {
             piece.target = (struct weft_id){run->agent, piece.seq - 1};
             piece.left = false;
             piece.behind = false;
         }
-    } else if (fork_can_cut(run->kind)) {
+    } else if (op_kind_names(run->kind)) {
         piece.target.seq += run->backward ? -(uint64_t)first : first;
     }
-    *piece_out = piece;
-    return status;
+    return piece;
 }
 
 struct weft_id fork_named(const struct weft_run *run)
 {
-    return fork_can_cut(run->kind) ? run->target : WEFT_ID_ROOT;
+    return op_kind_names(run->kind) ? run->target : WEFT_ID_ROOT;
 }
 
 // Counts the atoms from number `at` upwards that are on the same side of `seq`.
@@ -58,14 +49,13 @@ static uint64_t side_up(uint64_t at, uint64_t seq)
 uint32_t fork_side(const struct weft_run *run, uint32_t first, uint64_t agent, uint64_t seq)
 {
     uint64_t most = run->length - first;
-    if (!fork_can_cut(run->kind))
+    if (!op_kind_names(run->kind))
         return (uint32_t)most; // only as a whole
     if (run->agent == agent) {
         uint64_t own = side_up(run->seq + first, seq);
         most = own < most ? own : most;
     }
-    if (run->kind == WEFT_RUN_INSERT || run->kind == WEFT_RUN_COLLECTED ||
-        run->target.agent != agent)
+    if (run->kind == WEFT_RUN_INSERT || run->target.agent != agent)
         return (uint32_t)most;
     uint64_t target = run->backward ? run->target.seq - first : run->target.seq + first;
     uint64_t named = !run->backward  ? side_up(target, seq)
@@ -83,7 +73,8 @@ enum weft_status weft_doc_chain_at(uint8_t chain_out[32], struct weft_doc *doc, 
     uint32_t index = agents_find(&rga->agents, agent);
     if (index == AGENT_NONE || next > agents_at(&rga->agents, index)->next)
         return WEFT_NOT_FOUND;
-    return chain_over(rga, index, (uint32_t)next, chain_out) ? WEFT_OK : WEFT_COLLECTED;
+    chain_over(rga, index, (uint32_t)next, chain_out);
+    return WEFT_OK;
 }
 
 uint64_t weft_fork_heir(const struct weft_doc *doc, uint64_t agent, uint64_t seq,
@@ -158,25 +149,6 @@ enum weft_status weft_doc_check_delta(struct weft_id *at_out, const struct weft_
     return status == WEFT_NOT_FOUND ? WEFT_OK : status;
 }
 
-// Visits the text of an insert that was partly collected, from character `first` on.
-static void visit_gaps(const struct weft_run *run, uint32_t first,
-                       void (*visit)(void *context, struct weft_id id, const uint8_t *text,
-                                     size_t size),
-                       void *context)
-{
-    struct span text = {run->text, run->text_size};
-    struct gaps_reader gaps = gaps_reader_make(text, run->seq, run->length);
-    struct gaps_token token;
-    gaps_skip(&gaps, first, NULL, NULL);
-    while (gaps.seq < gaps.end) {
-        struct weft_id id = {run->agent, gaps.seq};
-        if (!gaps_take(&gaps, run->length, &token))
-            return;
-        if (token.kind == 0)
-            visit(context, id, token.text.data, token.text.size);
-    }
-}
-
 enum weft_status weft_doc_visit_unlike(const struct weft_doc *doc, const uint8_t *delta,
                                        size_t delta_size,
                                        void (*visit)(void *context, struct weft_id id,
@@ -190,15 +162,13 @@ enum weft_status weft_doc_visit_unlike(const struct weft_doc *doc, const uint8_t
     if (status != WEFT_OK)
         return status;
     while ((status = delta_reader_next(&reader, &run)) == WEFT_OK) {
-        if (run.kind != WEFT_RUN_INSERT && run.kind != WEFT_RUN_COLLECTED)
+        if (run.kind != WEFT_RUN_INSERT)
             continue;
         uint64_t next = weft_doc_next_seq(doc, run.agent);
         uint64_t here = next > run.seq ? next - run.seq : 0;
         uint32_t like = rga_same(rga, &run);
         like = here < like ? (uint32_t)here : like;
-        if (like < run.length && run.kind == WEFT_RUN_COLLECTED) {
-            visit_gaps(&run, like, visit, context);
-        } else if (like < run.length) {
+        if (like < run.length) {
             size_t before = utf8_size(run.text, like);
             visit(context, (struct weft_id){run.agent, run.seq + like}, run.text + before,
                   run.text_size - before);
@@ -271,9 +241,6 @@ enum weft_status weft_doc_find_cut(struct weft_cut *cut_out, struct weft_doc *do
     enum weft_status status = weft_doc_chain_at(here, doc, at.agent, at.seq + 1);
     status = status ? status : weft_cuts_add(&changed, &cuts, &cut);
     status = status ? status : weft_doc_rebuild(&other, &rebuilt, &cuts, doc);
-    // The cut removed more than the branch.
-    if (status == WEFT_OK && weft_doc_next_seq(other, at.agent) < at.seq)
-        status = WEFT_COLLECTED;
     status = status ? status : weft_doc_apply(&result, other, WEFT_APPLY_STRICT, delta, delta_size);
     status = status ? status : weft_doc_chain_at(there, other, at.agent, at.seq + 1);
     weft_doc_destroy(other);
@@ -295,7 +262,6 @@ struct within {
     bool changed; // the cuts
     struct weft_apply_result *result;
     uint32_t runs_cut;
-    struct weft_buffer text; // of a piece
 };
 
 static enum weft_status note_missing(struct weft_apply_result *result)
@@ -361,10 +327,8 @@ static enum weft_status apply_within(struct within *within, const struct weft_ru
             count = side < count ? side : count;
         }
         struct weft_run piece = *run;
-        if (fork_can_cut(run->kind))
-            status = fork_slice(&piece, &within->text, run, first, first + count);
-        if (status != WEFT_OK)
-            break;
+        if (op_kind_names(run->kind))
+            piece = fork_slice(run, first, first + count);
         if (has_own && piece.seq + piece.length > own.seq) {
             within->runs_cut++;
         } else if (has_named && fork_named(&piece).seq >= named.seq) {
@@ -413,11 +377,9 @@ enum weft_status weft_cuts_follow(bool *changed_out, struct weft_buffer *cuts, c
         status = delta_reader_init(&reader, &cuts->allocator, bytes);
     if (status != WEFT_OK || !past)
         return status;
-    weft_buffer_init(&within.text, &cuts->allocator);
     while (status == WEFT_OK && delta_reader_next(&reader, &run) == WEFT_OK)
         status = apply_within(&within, &run);
     delta_reader_finish(&reader);
-    weft_buffer_finish(&within.text);
     *changed_out |= within.changed;
     return status;
 }
@@ -446,12 +408,9 @@ enum weft_status weft_doc_apply_within(struct weft_apply_result *result_out, uin
         return status;
     struct weft_apply_result result = {0};
     struct within within = {.rga = rga, .cuts = cuts, .result = &result};
-    weft_buffer_init(&within.text, &rga->allocator);
-    rga->doubting = false;
     while (status == WEFT_OK && delta_reader_next(&reader, &run) == WEFT_OK)
         status = apply_within(&within, &run);
     delta_reader_finish(&reader);
-    weft_buffer_finish(&within.text);
     *runs_cut_out = within.runs_cut;
     *result_out = result;
     return status;

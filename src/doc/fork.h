@@ -8,17 +8,8 @@
 
 #include "doc/doc_impl.h"
 
-/// Returns whether runs of a kind name atoms and can be divided anywhere.
-static inline bool fork_can_cut(uint32_t kind)
-{
-    return op_kind_names(kind) || kind == WEFT_RUN_COLLECTED;
-}
-
 /// Returns atoms [first, end) of a run that can be divided anywhere.
-/// @param text Receives the text if it has gaps; the piece borrows it.
-/// @return WEFT_OK or WEFT_NO_MEMORY.
-enum weft_status fork_slice(struct weft_run *piece_out, struct weft_buffer *text,
-                            const struct weft_run *run, uint32_t first, uint32_t end);
+struct weft_run fork_slice(const struct weft_run *run, uint32_t first, uint32_t end);
 
 /// Returns what the first atom of a run names.
 struct weft_id fork_named(const struct weft_run *run);

@@ -34,7 +34,6 @@ struct rebuild {
     uint32_t lane_count;
     bool changed; // the cuts
     struct weft_rebuilt rebuilt;
-    struct weft_buffer text; // of a piece
 };
 
 static struct lane *lane_of(const struct rebuild *rebuild, uint64_t agent)
@@ -164,18 +163,6 @@ static enum weft_status emit(struct rebuild *rebuild, const struct weft_run *run
     }
 }
 
-// Cuts all of a branch from `seq` on; another pass follows. Collected text has one hash for a whole
-// part. So without its text that part can neither be divided nor renamed.
-static enum weft_status let_go(struct rebuild *rebuild, struct lane *lane, uint64_t agent,
-                               uint64_t seq)
-{
-    struct weft_cut cut = {agent, seq, WEFT_HEIR_NONE};
-    enum weft_status status = weft_cuts_add(&rebuild->changed, rebuild->cuts, &cut);
-    if (status == WEFT_OK)
-        set_cut(rebuild, lane, &cut);
-    return status;
-}
-
 // Handles a piece past its author's cut: moves it to the heir or drops it.
 static enum weft_status inherit(struct rebuild *rebuild, struct lane *lane, struct weft_run *piece)
 {
@@ -190,11 +177,9 @@ static enum weft_status inherit(struct rebuild *rebuild, struct lane *lane, stru
         rebuild->rebuilt.atoms_dropped += piece->length;
         return WEFT_OK;
     }
-    if (piece->kind == WEFT_RUN_COLLECTED)
-        return let_go(rebuild, lane, piece->agent, lane->cut);
     piece->agent = lane->heir;
     piece->seq = place;
-    if (fork_can_cut(piece->kind))
+    if (op_kind_names(piece->kind))
         piece->target = moved;
     if (rga_same(doc_rga(rebuild->to), piece) < piece->length) {
         lane->heir_cut = place; // another branch with the same start is already here
@@ -210,11 +195,8 @@ static enum weft_status take_piece(struct rebuild *rebuild, struct weft_run *pie
 {
     struct lane *lane = lane_of(rebuild, piece->agent);
     struct weft_id moved = {0};
-    uint64_t part = lane->cut - lane->cut % SUMS_CHUNK_ATOMS;
     if (piece->seq >= lane->cut)
         return inherit(rebuild, lane, piece);
-    if (piece->kind == WEFT_RUN_COLLECTED && piece->seq + piece->length > part)
-        return let_go(rebuild, lane, piece->agent, part);
     enum named named = find_named(rebuild, fork_named(piece), &moved);
     if (named == NAMED_STAYS)
         return emit(rebuild, piece);
@@ -231,10 +213,9 @@ static enum weft_status take_run(struct rebuild *rebuild, const struct weft_run 
     for (uint32_t first = 0; first < run->length && status == WEFT_OK;) {
         uint32_t count = piece_of(rebuild, run, first);
         struct weft_run piece = *run;
-        if (fork_can_cut(run->kind) && (first > 0 || count < run->length))
-            status = fork_slice(&piece, &rebuild->text, run, first, first + count);
-        if (status == WEFT_OK)
-            status = take_piece(rebuild, &piece);
+        if (op_kind_names(run->kind) && (first > 0 || count < run->length))
+            piece = fork_slice(run, first, first + count);
+        status = take_piece(rebuild, &piece);
         first += count;
     }
     return status;
@@ -323,10 +304,8 @@ enum weft_status weft_doc_rebuild(struct weft_doc **doc_out, struct weft_rebuilt
     }
     struct rebuild rebuild = {.from = doc, .cuts = cuts, .lane_count = from->agents.pool.count};
     size_t size = rebuild.lane_count * sizeof(*rebuild.lanes);
-    weft_buffer_init(&rebuild.text, parent);
     rebuild.lanes = memory_alloc(parent, size);
     enum weft_status status = rebuild.lanes ? run_all(&rebuild) : WEFT_NO_MEMORY;
-    weft_buffer_finish(&rebuild.text);
     memory_free(parent, rebuild.lanes, rebuild.lanes ? size : 0);
     if (status != WEFT_OK) {
         weft_doc_destroy(rebuild.to);

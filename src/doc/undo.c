@@ -163,7 +163,7 @@ static enum weft_status invert_step(struct weft_buffer *delta_out, struct weft_u
             undo->noted = inverse.end;
             return weft_doc_delta_own(delta_out, doc, undo->agent, inverse.first);
         }
-        if (status == WEFT_OK || status == WEFT_COLLECTED) // no later attempt can succeed
+        if (status == WEFT_OK) // the step has no visible effect any more
             forget_step(undo, index);
     }
     return status;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The client reports the state of edits correctly however a page closes, and when storage hangs or fails.
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 
 import { connect } from "../../src/web/client/index.js";
 import { sleep, until } from "../browser/support/cluster.mjs";
@@ -156,7 +157,28 @@ async function slowStorageReturnsItsDataAndReceivesTheNewerEdits() {
   assert.equal((await at.open("late", { connect: false })).text.toString(), text);
 }
 
+async function aSavedCopyWithCollectedTextIsSkippedWithAWarning() {
+  const golden = readFileSync(new URL("../golden/collected.txt", import.meta.url), "utf8");
+  const delta = new Uint8Array(Buffer.from(/^bytes (\w+)/m.exec(golden)[1], "hex"));
+  await first.put("collected", "from the node");
+  const at = device(), before = await at.open("collected"), errors = [];
+  await synced(before);
+  await before.flush({ level: "kept" });
+  await before.storage.replace("collected", ({ meta, rows }) => ({ meta, rows: [{ ...rows[0], delta }] }));
+  crash(before, at);
+  for (const text of ["1 ", "2 "]) {
+    const doc = await openWith(at.factory, "collected", errors);
+    await synced(doc);
+    doc.text.insert(0, text);
+    await doc.flush();
+    await doc.destroy();
+  }
+  assert.equal(await first.text("collected"), "2 1 from the node");
+  assert.deepEqual(errors, ["copy_skipped"], "the first visit replaces the copy");
+}
+
 await run([
+  aSavedCopyWithCollectedTextIsSkippedWithAWarning,
   deliveredEditsAreNotPendingAfterAPageCloses,
   deliveredEditsAreNotPendingAfterAllTabsCloseAtOnce,
   deliveredEditsAreNotPendingAfterACrashAMomentLater,

@@ -95,9 +95,8 @@ static inline void target_past(struct weft_doc *doc, struct target_moment *momen
     const struct weft_buffer *version = &moment->version;
     weft_buffer_init(&text, NULL);
     enum weft_status status = weft_doc_text_at(&text, doc, version->data, version->size);
-    bool gone = status == WEFT_COLLECTED && weft_doc_stats(doc).collected > 0;
-    REQUIRE(gone || status == WEFT_OK, "text at");
-    REQUIRE(gone || target_same(&text, &moment->text), "the past has changed");
+    REQUIRE(status == WEFT_OK, "text at");
+    REQUIRE(target_same(&text, &moment->text), "the past has changed");
     REQUIRE(!restore || weft_doc_set_agent(doc, 0x5EED) == WEFT_OK, "agent");
     if (restore && weft_doc_restore(doc, version->data, version->size) == WEFT_OK) {
         text.size = 0; // else it is near the end of time
@@ -126,15 +125,12 @@ static inline void target_apply(struct weft_doc *doc, struct test_allocator *mem
     REQUIRE(memory->peak - used <= TARGET_MEMORY_FACTOR * size + TARGET_MEMORY_SLACK,
             "%zu bytes allocated for %zu", memory->peak - used, size);
     REQUIRE(status == WEFT_OK || status == WEFT_MALFORMED || status == WEFT_UNSUPPORTED ||
-                status == WEFT_LIMIT,
+                status == WEFT_COLLECTED || status == WEFT_LIMIT,
             "status %d", (int)status);
     const char *broken = weft_doc_check(doc);
     REQUIRE(broken == NULL, "%s", broken);
     struct weft_digest after = target_digest(doc);
-    // Peers are believed what they tell of collected text, also when they told something else
-    // before.
-    bool believed = mode != WEFT_APPLY_DOUBT && weft_doc_stats(doc).collected > 0;
-    REQUIRE(result.atoms_applied > 0 || believed || memcmp(&before, &after, sizeof(before)) == 0,
+    REQUIRE(result.atoms_applied > 0 || memcmp(&before, &after, sizeof(before)) == 0,
             "nothing was applied, and the digest changed");
     target_past(doc, &moment, false);
 }

@@ -60,8 +60,6 @@ static bool say_run(void *context, const struct weft_run *run)
              (number)run->seq, (number)run->lamport, run->length, target);
     if (run->kind == WEFT_RUN_DELETE || run->kind == WEFT_RUN_UNDELETE)
         golden_say(golden, "%s", line);
-    else if (run->kind == WEFT_RUN_INSERT && run->text == NULL)
-        golden_say(golden, "%s collected", line);
     else if (run->kind == WEFT_RUN_INSERT)
         golden_say_text(golden, line, (struct span){run->text, run->text_size});
     else
@@ -77,10 +75,7 @@ static bool say_span(void *context, const struct weft_span *span)
     char line[128];
     snprintf(line, sizeof line, "%s %llx:%llu length %llu", span->visible ? "visible" : "deleted",
              (number)span->id.agent, (number)span->id.seq, (number)span->length);
-    if (span->text == NULL)
-        golden_say(golden, "%s collected", line);
-    else
-        golden_say_text(golden, line, (struct span){span->text, span->text_size});
+    golden_say_text(golden, line, (struct span){span->text, span->text_size});
     return true;
 }
 
@@ -167,6 +162,29 @@ Test(golden, snapshots)
         weft_doc_destroy(doc);
     }
     golden_close(&golden, 2);
+}
+
+Test(golden, collected_text_is_refused_and_changes_nothing)
+{
+    struct golden golden;
+    golden_open(&golden, "collected.txt");
+    while (golden_next(&golden)) {
+        struct weft_doc *doc;
+        struct weft_apply_result result;
+        struct span delta = golden_bytes(&golden, "bytes");
+        struct span structure = golden_bytes(&golden, "structure");
+        struct span text = golden_bytes(&golden, "text");
+        struct span tombs = golden_bytes(&golden, "tombs");
+        struct weft_snapshot snapshot = {structure.data, structure.size, text.data,
+                                         text.size,      tombs.data,     tombs.size};
+        cr_assert_eq(weft_doc_load(&doc, &snapshot, NULL), WEFT_COLLECTED);
+        cr_assert_eq(weft_doc_create(&doc, NULL), WEFT_OK);
+        cr_assert_eq(weft_doc_apply(&result, doc, WEFT_APPLY_PARK, delta.data, delta.size),
+                     WEFT_COLLECTED);
+        cr_assert_eq(weft_doc_stats(doc).atoms, 0);
+        weft_doc_destroy(doc);
+    }
+    golden_close(&golden, 1);
 }
 
 Test(golden, documents_created_with_initial_text)

@@ -53,15 +53,14 @@ static uint32_t number_of(struct making *making, uint64_t agent)
 static void put_run(struct making *making, const struct weft_run *run)
 {
     enum { FLAG = 16, ONE = 32, TARGET = 64, AGENT = 128, SEQ = 256, LAMPORT = 512, ROOT = 1024 };
-    enum { GAPS = 2048, BEHIND = 4096 };
-    bool gaps = run->kind == WEFT_RUN_COLLECTED;
-    bool insert = run->kind == WEFT_RUN_INSERT || gaps;
-    bool names = run->kind <= WEFT_RUN_UNDELETE || gaps;
+    enum { BEHIND = 4096 };
+    bool insert = run->kind == WEFT_RUN_INSERT;
+    bool names = run->kind <= WEFT_RUN_UNDELETE;
     bool root = insert && run->target.agent == 0;
     uint32_t agent = number_of(making, run->agent);
     uint32_t target = names && !root ? number_of(making, run->target.agent) : agent;
     uint64_t lamport = making->lamport != 0 ? making->lamport : run->seq + 1;
-    uint64_t bits = gaps ? GAPS : run->kind;
+    uint64_t bits = run->kind;
     bits |= run->left || run->backward ? FLAG : 0;
     bits |= run->length == 1 ? ONE : 0;
     bits |= target != agent ? TARGET : 0;

@@ -145,10 +145,8 @@ static bool add_run(void *context, const struct weft_run *run)
     struct weft_run copy = *run;
     if (run->kind == WEFT_RUN_INSERT) {
         assert(oracle->text_size + run->text_size <= oracle->text_capacity);
-        if (run->text != NULL) { // else it was collected
-            memcpy(oracle->text + oracle->text_size, run->text, run->text_size);
-            copy.text = oracle->text + oracle->text_size;
-        }
+        memcpy(oracle->text + oracle->text_size, run->text, run->text_size);
+        copy.text = oracle->text + oracle->text_size;
         oracle->text_size += run->text_size;
         add_insert(oracle, &copy);
     } else if (run->kind == WEFT_RUN_DELETE) {

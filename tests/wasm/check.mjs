@@ -150,18 +150,12 @@ const tests = {
   },
 
   async goldenDeltasAreReadAndWritten() {
-    let read = 0, refused = 0;
+    let read = 0;
     for (const module of [small, full]) {
       const core = await Core.load(module);
       for (const entry of entries("delta.txt")) {
         if (entry[":digest"] === undefined) continue;
         const doc = core.create();
-        if (module === small && "a" in entry && entry.a.includes("collected")) {
-          assert.throws(() => doc.apply(unhex(entry.bytes)), { status: "UNSUPPORTED" });
-          doc.destroy();
-          refused++;
-          continue;
-        }
         doc.apply(unhex(entry.bytes));
         assert.equal(hex(doc.version()), entry[":version"]);
         assert.equal(hex(doc.digest()), entry[":digest"]);
@@ -172,7 +166,6 @@ const tests = {
       }
     }
     assert(read >= 10);
-    assert.equal(refused, 1, "of collected text the small module says that it does not read it");
     return `${read} read`;
   },
 

@@ -52,6 +52,10 @@ static struct refusal refusal_of(enum weft_status status, const struct weft_appl
     case WEFT_MALFORMED:
     case WEFT_UNSUPPORTED:
         return (struct refusal){.code = WIRE_BAD_REQUEST, .reason = METRICS_REJECT_MALFORMED};
+    case WEFT_COLLECTED:
+        return (struct refusal){.code = WIRE_INVALID_EDIT,
+                                .reason = METRICS_REJECT_INVALID,
+                                .detail = weft_status_text(status)};
     case WEFT_LIMIT:
         return (struct refusal){.code = WIRE_TOO_LARGE, .reason = METRICS_REJECT_LIMIT};
     default:
@@ -143,7 +147,7 @@ static struct refusal apply(struct node *node, struct room *room, struct subscri
     if (status == WEFT_CONFLICT || (subscription && subscription->forked))
         return save_branch(node, room, subscription, at, delta);
     if (status == WEFT_OK)
-        status = weft_doc_apply(result, room->doc, WEFT_APPLY_DOUBT, delta.data, delta.size);
+        status = weft_doc_apply(result, room->doc, WEFT_APPLY_STRICT, delta.data, delta.size);
     return refusal_of(status, result);
 }
 

@@ -265,7 +265,7 @@ static void join(struct node *node, struct client_id id, const struct wire_messa
     case WEFT_OK:
         break;
     case WEFT_MALFORMED:
-        refuse_join(node, id, message->ref, WIRE_QUARANTINED, NULL);
+        refuse_join(node, id, message->ref, WIRE_QUARANTINED, room_damage_detail(room));
         return;
     default:
         refuse_join(node, id, message->ref, WIRE_INTERNAL, NULL);

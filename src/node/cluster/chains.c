@@ -22,17 +22,6 @@ static struct fork_search *search_at(const struct fetch *fetch, uint32_t i)
     return (struct fork_search *)(void *)fetch->forks.data + i;
 }
 
-/// Computes the chain over the first *next atoms, or over fewer if text was collected there.
-static enum weft_status chain_near(uint64_t *next, uint8_t chain_out[32], struct room *room,
-                                   uint64_t agent)
-{
-    enum weft_status status = weft_doc_chain_at(chain_out, room->doc, agent, *next);
-    if (status != WEFT_COLLECTED)
-        return status;
-    *next -= *next % WEFT_CHAIN_PART;
-    return weft_doc_chain_at(chain_out, room->doc, agent, *next);
-}
-
 // ------------------------------------------------------------------------------------------ asking
 
 struct page {
@@ -138,7 +127,7 @@ static bool put_chain(void *context, uint64_t agent, uint64_t next)
     chains_response->count++;
     if (!chains_response->writer)
         return true;
-    if (chain_near(&item.next, item.chain, chains_response->room, agent))
+    if (weft_doc_chain_at(item.chain, chains_response->room->doc, agent, item.next))
         item = (struct peer_chain){.agent = agent}; // says nothing
     peer_put_chain(chains_response->writer, &item);
     return true;
@@ -158,37 +147,28 @@ void chains_put(struct room *room, struct pack_writer *writer, struct span versi
 
 // ------------------------------------------------------------------------------------------ taking
 
-/// Finds where to compare next. There may be no chain between the two positions.
-static void halve(struct fork_search *search, struct room *room)
+/// Finds where to compare next.
+static void halve(struct fork_search *search)
 {
-    uint8_t chain[32];
-    search->middle = search->low + (search->high - search->low) / 2;
-    if (chain_near(&search->middle, chain, room, search->agent) || search->middle <= search->low)
-        search->middle = 0;
+    uint64_t width = search->high - search->low;
+    search->middle = width > 1 ? search->low + width / 2 : 0;
 }
 
 /// Starts the search for the first difference in an agent's history.
-static enum weft_status begin_search(struct fetch *fetch, struct room *room,
-                                     const struct peer_chain *item)
+static enum weft_status begin_search(struct fetch *fetch, const struct peer_chain *item)
 {
     struct fork_search search = {.agent = item->agent, .low = 0, .high = item->next};
     memcpy(search.chain, item->chain, sizeof(search.chain));
-    halve(&search, room);
+    halve(&search);
     return weft_buffer_append(&fetch->forks, &search, sizeof(search));
 }
 
-static enum weft_status narrow(struct fetch *fetch, struct room *room,
-                               const struct peer_chain *item, bool equal)
+static enum weft_status narrow(struct fetch *fetch, const struct peer_chain *item, bool equal)
 {
     for (uint32_t i = 0; i < search_count(fetch); i++) {
         struct fork_search *search = search_at(fetch, i);
         if (search->agent != item->agent)
             continue;
-        bool collected = item->next < search->middle && item->next % WEFT_CHAIN_PART == 0;
-        if (item->next <= search->low && collected) {
-            search->middle = 0; // its node has no chain in between
-            return WEFT_OK;
-        }
         if (item->next <= search->low || item->next >= search->high)
             return WEFT_CONFLICT; // not what was asked: the other document has changed
         if (equal) {
@@ -197,7 +177,7 @@ static enum weft_status narrow(struct fetch *fetch, struct room *room,
             search->high = item->next;
             memcpy(search->chain, item->chain, sizeof(search->chain));
         }
-        halve(search, room);
+        halve(search);
         return WEFT_OK;
     }
     return WEFT_CONFLICT;
@@ -211,22 +191,18 @@ static bool all_found(const struct fetch *fetch)
     return fetch->forks.size > 0;
 }
 
-/// Adds the cut. If the first different atom is known, one branch gets an heir. Otherwise its text
-/// was collected, and everything after the last position that was certainly equal is removed.
+/// Adds the cut at the first atom that differs. One of the two branches gets an heir.
 static enum weft_status add_cut(struct weft_buffer *cuts, const struct fork_search *search,
                                 struct room *room)
 {
     uint8_t chain[32];
     bool changed = false;
-    struct weft_cut cut = {search->agent, search->low, WEFT_HEIR_NONE};
     enum weft_status status = weft_doc_chain_at(chain, room->doc, search->agent, search->low + 1);
-    if (status && status != WEFT_COLLECTED)
+    if (status)
         return status;
-    if (status == WEFT_OK && search->high - search->low == 1) {
-        uint64_t here = weft_fork_heir(room->doc, search->agent, search->low, chain);
-        uint64_t there = weft_fork_heir(room->doc, search->agent, search->low, search->chain);
-        cut.heir = here < there ? here : there;
-    }
+    uint64_t here = weft_fork_heir(room->doc, search->agent, search->low, chain);
+    uint64_t there = weft_fork_heir(room->doc, search->agent, search->low, search->chain);
+    struct weft_cut cut = {search->agent, search->low, here < there ? here : there};
     return weft_cuts_add(&changed, cuts, &cut);
 }
 
@@ -264,16 +240,15 @@ enum weft_status chains_take(struct node *node, struct fetch *fetch, struct room
         status = heal_learn(node, room, message->cuts);
     while (status == WEFT_OK && peer_next_chain(&item, &list)) {
         uint8_t chain[32];
-        uint64_t next = item.next;
-        if (chain_near(&next, chain, room, item.agent) || next != item.next) {
+        if (weft_doc_chain_at(chain, room->doc, item.agent, item.next)) {
             status = searching ? WEFT_CONFLICT : WEFT_OK; // it has more than was asked about
             continue;
         }
         bool equal = memcmp(chain, item.chain, sizeof(chain)) == 0;
         if (searching)
-            status = narrow(fetch, room, &item, equal);
+            status = narrow(fetch, &item, equal);
         else if (!equal && item.next > 0)
-            status = begin_search(fetch, room, &item);
+            status = begin_search(fetch, &item);
     }
     if (status == WEFT_OK && all_found(fetch))
         status = conclude(node, fetch, room);

@@ -118,7 +118,7 @@ struct fork_search {
     uint64_t agent;
     uint64_t low;
     uint64_t high;
-    uint64_t middle;   // where to compare next; 0: nothing more can be found out
+    uint64_t middle;   // where to compare next; 0: the first different atom is `low`
     uint8_t chain[32]; // the other node's chain over `high` atoms
 };
 

@@ -6,7 +6,6 @@
 
 #include "node/basics/basics.h"
 #include "node/cluster/fetch.h"
-#include "node/rooms/heal.h"
 #include "node/rooms/room.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
@@ -138,7 +137,6 @@ void digests_fetched(struct node *node, struct span name, const struct weft_dige
         node_log_document(node, NODE_LOG_WARNING, "digest_healed", name, NULL);
         return;
     }
-    heal_delete_lacking(node, room);
     // Either the other node lacks something and fetches it from here, or an agent id has two
     // histories.
     if (++room->strikes >= STRIKES_MAX) {

@@ -357,6 +357,16 @@ static void take_chains(struct node *node, struct fetch *fetch, const struct pee
         pull_soon(node); // asks the next request
 }
 
+/// Handles a reply that could not be used. A document with collected text may stay unreadable until
+/// somebody renews it, so it must not keep a comparison of all documents from finishing.
+static void reject_reply(struct node *node, struct fetch *fetch, bool collected)
+{
+    if (collected && fetch->reason == FETCH_COMPARE)
+        end(node, fetch, true);
+    else
+        fetch_failed(node, fetch);
+}
+
 void fetch_reply(struct node *node, struct fetch *fetch, const struct peer_message *message)
 {
     struct room *room;
@@ -378,7 +388,7 @@ void fetch_reply(struct node *node, struct fetch *fetch, const struct peer_messa
                 : status == WEFT_MALFORMED ? rebuild_take(node, fetch, message, &more)
                                            : false;
     if (!good) {
-        fetch_failed(node, fetch);
+        reject_reply(node, fetch, status == WEFT_MALFORMED && room->collected);
         return;
     }
     if (more) {
@@ -387,7 +397,7 @@ void fetch_reply(struct node *node, struct fetch *fetch, const struct peer_messa
         return;
     }
     if (status == WEFT_MALFORMED && !rebuild_install(node, fetch, room)) {
-        fetch_failed(node, fetch);
+        reject_reply(node, fetch, room->collected);
         return;
     }
     room_settle(node, room);

@@ -273,11 +273,24 @@ static bool has_nothing(const struct weft_doc *doc)
     return weft_doc_stats(doc).atoms == 0 && weft_epoch_compare(&epoch, &first) == 0;
 }
 
+/// Returns whether a peer's document has less than the stored one, which is intact except for its
+/// collected text. Replacing it would lose edits that weft 0.9 can still read.
+static bool would_lose_edits(struct node *node, const struct weft_doc *doc, const struct room *room)
+{
+    struct weft_epoch epoch = weft_doc_epoch(doc);
+    struct doc_store_head head;
+    return room->collected &&
+           doc_store_head(&head, &node->storage.doc_store, document_name(room->document)) ==
+               WEFT_OK &&
+           weft_epoch_compare(&epoch, &head.epoch) == 0 && weft_doc_stats(doc).atoms < head.atoms;
+}
+
 bool rebuild_install(struct node *node, struct fetch *fetch, struct room *room)
 {
     struct span name = document_name(room->document);
-    if (!fetch->doc || has_nothing(fetch->doc) || !journal_writable(node, NULL) ||
-        node->storage.pending->failed || !room_on_disk(room) || !replay(node, fetch, room))
+    if (!fetch->doc || has_nothing(fetch->doc) || would_lose_edits(node, fetch->doc, room) ||
+        !journal_writable(node, NULL) || node->storage.pending->failed || !room_on_disk(room) ||
+        !replay(node, fetch, room))
         return false; // staged edits cannot be read, and would count as part of the snapshot
     struct weft_epoch epoch = weft_doc_epoch(fetch->doc);
     uint64_t wall_ms = node->clock->wall_ms(node->clock);

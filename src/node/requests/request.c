@@ -355,7 +355,10 @@ static struct room *open_document(struct node *node, struct request_id id, struc
     struct room *room;
     enum weft_status status = room_open(node, name, &room);
     if (status) {
-        request_refuse(node, id, status == WEFT_MALFORMED ? WIRE_QUARANTINED : WIRE_INTERNAL, NULL);
+        if (status == WEFT_MALFORMED)
+            request_refuse(node, id, WIRE_QUARANTINED, room_damage_detail(room));
+        else
+            request_refuse(node, id, WIRE_INTERNAL, NULL);
         return NULL;
     }
     return room;

@@ -22,6 +22,9 @@
 
 // ----------------------------------------------------------------------------------------- reading
 
+/// Says why a recovery copy cannot be read after WEFT_COLLECTED.
+#define RECOVERY_COLLECTED "weft 0.9 collected text of this copy, so only that version can read it"
+
 #define RECOVERY_EPOCH_DIGITS (2 * WIRE_EPOCH_SIZE)
 
 struct listing {
@@ -97,7 +100,9 @@ void handle_get_copy(struct node *node, struct request_id id, const struct reque
     weft_buffer_init(&body, &node->allocator);
     enum weft_status status = doc_store_recovery_text(
         &body, &node->storage.doc_store, params->document, &epoch, RECOVERY_READ_BYTES);
-    if (status) {
+    if (status == WEFT_COLLECTED) {
+        request_refuse(node, id, WIRE_INVALID_EDIT, RECOVERY_COLLECTED);
+    } else if (status) {
         request_refuse(node, id, request_code_of(status),
                        status == WEFT_NOT_FOUND ? "no such recovery copy"
                        : status == WEFT_LIMIT ? "read it from the directory: weft recovery cat DIR"
@@ -172,7 +177,7 @@ static enum weft_status add_from_requester(struct node *node, struct weft_doc *d
         return status;
     if (!edit_extent_fits(node, doc, &extent))
         return WEFT_LIMIT;
-    return weft_doc_apply(&result, doc, WEFT_APPLY_DOUBT, delta.data, delta.size);
+    return weft_doc_apply(&result, doc, WEFT_APPLY_STRICT, delta.data, delta.size);
 }
 
 /// Collects everything of the copy, from this node and from the requester, in its own epoch. The
@@ -340,7 +345,7 @@ static enum weft_status put_in(struct node *node, struct room *room,
     status = check_size(node, room, copy->doc, span_of_buffer(&delta));
     if (status)
         goto out;
-    status = weft_doc_apply(&result, room->doc, WEFT_APPLY_DOUBT, delta.data, delta.size);
+    status = weft_doc_apply(&result, room->doc, WEFT_APPLY_STRICT, delta.data, delta.size);
 out:
     weft_buffer_finish(&delta);
     if (status || result.atoms_applied == 0)
@@ -407,6 +412,9 @@ void request_refuse_recovery(struct node *node, struct request_id id, enum weft_
     case WEFT_UNSUPPORTED:
         request_refuse(node, id, WIRE_BAD_REQUEST,
                        "the body is not a valid delta, or the copy is damaged");
+        break;
+    case WEFT_COLLECTED:
+        request_refuse(node, id, WIRE_INVALID_EDIT, RECOVERY_COLLECTED);
         break;
     case WEFT_LIMIT:
         request_refuse(node, id, WIRE_TOO_LARGE, NULL);

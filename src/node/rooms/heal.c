@@ -110,8 +110,6 @@ void heal_save_branch(struct node *node, struct room *room, struct weft_id at, s
     weft_buffer_init(&cuts, &node->allocator);
     enum weft_status status = weft_cuts_add(&changed, &cuts, &cut);
     status = status ? status : weft_doc_rebuild(&start, &rebuilt, &cuts, room->doc);
-    if (status == WEFT_COLLECTED)
-        status = WEFT_OK; // the branches cannot be separated, so the copy gets everything
     status = status ? status : save_whole(node, room, start ? start : room->doc, &copy);
     weft_doc_destroy(start);
     weft_buffer_finish(&cuts);
@@ -265,11 +263,6 @@ enum weft_status heal_compare(struct node *node, struct room *room, struct span 
         struct weft_cut cut;
         bool changed = false;
         status = weft_doc_find_cut(&cut, room->doc, at, delta.data, delta.size);
-        // It is unknown where the fork begins, so remove that whole part.
-        if (status == WEFT_COLLECTED) {
-            cut = (struct weft_cut){at.agent, at.seq - at.seq % WEFT_CHAIN_PART, WEFT_HEIR_NONE};
-            status = WEFT_OK;
-        }
         cuts.size = 0;
         status = status ? status : weft_cuts_add(&changed, &cuts, &cut);
         status = status ? status : heal_learn(node, room, span_of_buffer(&cuts));
@@ -328,22 +321,4 @@ bool heal_is_cut(const struct room *room, uint64_t agent)
 {
     struct weft_cut cut;
     return weft_cuts_find(&cut, room->cuts.data, room->cuts.size, agent) == WEFT_OK;
-}
-
-void heal_delete_lacking(struct node *node, struct room *room)
-{
-    uint64_t missing;
-    if (weft_doc_lacking(&missing, room->doc) || missing == 0 || !journal_writable(node, NULL))
-        return; // the next comparison tries again
-    if (heal_is_cut(room, authors_agent(node, room, (struct span){0})))
-        authors_forget(node);
-    enum weft_status status =
-        weft_doc_set_agent(room->doc, authors_agent(node, room, (struct span){0}));
-    status = status ? status : weft_doc_delete_lacking(room->doc);
-    if (status == WEFT_OK) {
-        struct span name = document_name(room->document);
-        node_log_document(node, NODE_LOG_NOTICE, "lacking_deleted", name, "characters=%llu",
-                          (unsigned long long)missing);
-        edit_stage_new(node, room, EDIT_MADE_HERE, 0);
-    }
 }

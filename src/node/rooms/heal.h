@@ -48,11 +48,6 @@ void heal_save_branch(struct node *node, struct room *room, struct weft_id at, s
 void heal_save_more(struct node *node, struct room *room, const struct weft_epoch *copy,
                     struct span delta);
 
-/// Deletes characters whose text was collected here and whose deletion was removed by a cut. No
-/// other node has the text either, so they could not be published. Call this only when nothing else
-/// is missing. The room must have its document.
-void heal_delete_lacking(struct node *node, struct room *room);
-
 /// Returns whether a cut has closed an agent, so that it may make no more edits.
 bool heal_is_cut(const struct room *room, uint64_t agent);
 

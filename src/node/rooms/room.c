@@ -35,6 +35,20 @@ static void quarantine(struct node *node, struct room *room)
     }
 }
 
+void room_report_collected(struct node *node, struct room *room)
+{
+    if (room->collected)
+        return;
+    room->collected = true;
+    node_log_document(node, NODE_LOG_ERROR, "collected_text", document_name(room->document),
+                      "reason=\"%s\"", weft_status_text(WEFT_COLLECTED));
+}
+
+const char *room_damage_detail(const struct room *room)
+{
+    return room->collected ? weft_status_text(WEFT_COLLECTED) : NULL;
+}
+
 /// Also creates a reader at the document's end, which returns everything added from now on.
 enum weft_status room_adopt(struct node *node, struct room *room, struct weft_doc *doc)
 {
@@ -48,6 +62,7 @@ enum weft_status room_adopt(struct node *node, struct room *room, struct weft_do
     }
     room->doc = doc;
     room->health = ROOM_WHOLE;
+    room->collected = false;
     room->has_copy = false; // a failed commit may have undone the beginnings of copies
     room->handed_in = (struct weft_epoch){0};
     node->metrics.documents_loaded++;
@@ -78,9 +93,11 @@ enum weft_status room_load(struct node *node, struct room *room)
         if (status)
             weft_doc_destroy(doc);
     }
-    if (status == WEFT_MALFORMED) {
+    if (status == WEFT_COLLECTED)
+        room_report_collected(node, room);
+    if (status == WEFT_MALFORMED || status == WEFT_COLLECTED) {
         quarantine(node, room);
-        return status;
+        return WEFT_MALFORMED;
     }
     if (status)
         return status;

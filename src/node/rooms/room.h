@@ -77,6 +77,11 @@ WEFT_MUST_USE enum weft_status room_read(struct room *room, struct room_reader *
 WEFT_MUST_USE enum weft_status room_read_text(struct room *room, struct room_reader *reader);
 /// Ends reading. The reader may be inactive.
 void room_read_end(struct room_reader *reader);
+/// Logs, once, that the document's history lacks text that weft 0.9 collected.
+void room_report_collected(struct node *node, struct room *room);
+/// Returns why a damaged document cannot be read, as a static string, or NULL if that is unknown.
+const char *room_damage_detail(const struct room *room);
+
 /// Collects patches of the room's document from now on, if somebody watches it.
 void room_collect_patches(struct room *room);
 

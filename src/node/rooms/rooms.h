@@ -84,6 +84,7 @@ struct room {
     struct doc_store_head head;     // including what is staged
     struct times times;             // when its operations arrived
     enum room_health health;
+    bool collected; // it is damaged or incomplete because weft 0.9 collected some of its text
     struct weft_buffer cuts; // cuts of this epoch (weft/fork.h)
     bool has_copy; // the copy of heal_save_late() holds everything later edits may refer to
     struct weft_epoch handed_in; // heal_save_orphan(): the same for this copy, the last one started

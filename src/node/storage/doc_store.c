@@ -177,8 +177,8 @@ static void replay_entry(struct replay *replay, uint64_t number, const struct re
     uint32_t runs_cut;
     enum weft_status status = weft_doc_apply_within(&result, &runs_cut, replay->doc, &replay->cuts,
                                                     entry->delta.data, entry->delta.size);
-    if (status == WEFT_NO_MEMORY) {
-        replay->status = WEFT_NO_MEMORY;
+    if (status == WEFT_NO_MEMORY || status == WEFT_COLLECTED) {
+        replay->status = status;
         return;
     }
     replay->missing |=

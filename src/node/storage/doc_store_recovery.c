@@ -327,7 +327,8 @@ static void read_part(struct reading *reading, const struct record_recovery *rec
                                                      record->delta.size, note_unplaced, reading)
                              : weft_doc_apply(&result, reading->doc, WEFT_APPLY_PARK,
                                               record->delta.data, record->delta.size);
-    reading->status = status == WEFT_NO_MEMORY ? status : reading->status;
+    if (status == WEFT_NO_MEMORY || status == WEFT_COLLECTED)
+        reading->status = status;
 }
 
 /// Returns the memory used so far. An operation of a few bytes may take some hundred in a document.

@@ -199,8 +199,7 @@ static json_t *span_json(const struct weft_diff_span *span)
     static const char *const kinds[] = {"kept", "inserted", "deleted"};
     char id[ID_BYTES];
     id_format(id, span->id);
-    json_t *text =
-        span->text ? output_text((struct span){span->text, span->text_size}) : json_null();
+    json_t *text = output_text((struct span){span->text, span->text_size});
     return json_pack("{s:s, s:s, s:I, s:I, s:I, s:o}", "kind", kinds[span->kind], "id", id,
                      "length", (json_int_t)span->length, "before", (json_int_t)span->index_before,
                      "after", (json_int_t)span->index_after, "text", text);

@@ -130,10 +130,7 @@ static void print_id(struct weft_id id)
 
 static void print_character(const struct why_element *element)
 {
-    if (element->text.size > 0)
-        print_excerpt(element->text.data, element->text.size, 1);
-    else
-        fputs("a character whose text was collected", stdout);
+    print_excerpt(element->text.data, element->text.size, 1);
     fputs(" (", stdout);
     print_id(element->id);
     putchar(')');

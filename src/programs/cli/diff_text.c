@@ -271,8 +271,6 @@ static void add_came(struct diff_text *diff)
 bool diff_text_span(struct diff_text *diff, const struct weft_diff_span *span)
 {
     struct span text = {span->text, span->text_size};
-    if (!span->text)
-        text = span_of_text("<text that was collected>");
     if (span->kind == WEFT_DIFF_INSERTED) {
         gather(diff, &diff->came, text.data, text.size);
         return !diff->failed;

@@ -137,8 +137,7 @@ static bool add_weft_run(struct history *history, const struct weft_run *run)
                                 .text_size = run->text_size};
     if (run->kind > WEFT_RUN_UNDELETE)
         return add_run(history, &whole) && add_text(history, run->text, run->text_size);
-    static const uint8_t gone[] = "\xEF\xBF\xBD"; // stands for collected text
-    const uint8_t *text = run->text ? run->text : gone;
+    const uint8_t *text = run->text ? run->text : (const uint8_t *)""; // only inserts have text
     for (uint64_t i = 0; i < run->length; i++) {
         struct history_atom atom = atom_of(&whole, i, text);
         if (!add_atom(history, &atom))

@@ -48,8 +48,7 @@ static struct why_element element_of(const struct history *history, const struct
     size_t at = 0;
     for (uint64_t i = 0; i < offset && at < text.size; i++)
         at += utf8_lead_size(text.data[at]);
-    if (at < text.size) // otherwise the text was collected
-        element.text = (struct span){text.data + at, utf8_lead_size(text.data[at])};
+    element.text = (struct span){text.data + at, utf8_lead_size(text.data[at])};
     return element;
 }
 

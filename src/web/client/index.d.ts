@@ -171,7 +171,7 @@ export interface WeftDocument {
     blame(at?: At): Promise<{ agent: bigint; index: number; length: number }[]>;
     authors(): Promise<Map<bigint, string>>;
     diff(before: At, after?: At): Promise<
-      { kind: "kept" | "inserted" | "deleted"; text: string | null; agent: bigint; before: number; after: number }[]>;
+      { kind: "kept" | "inserted" | "deleted"; text: string; agent: bigint; before: number; after: number }[]>;
     restore(at: At): Promise<void>;
     label(name: string, at?: At): Promise<void>;
     unlabel(name: string): Promise<void>;

@@ -6,6 +6,16 @@ import { writeVersion } from "./versions.js";
 
 export const REFUSED = "refused"; // the reason of a copy with edits that the user may not make
 
+/** Runs a call that applies a saved delta. Returns false if weft 0.9 collected its text, so that it cannot be read. */
+export function unlessCollected(call) {
+  try {
+    return call();
+  } catch (error) {
+    if (error.status !== "COLLECTED") throw error;
+    return false;
+  }
+}
+
 /**
  * Returns a recovery copy of a replica that ends, or null if it has nothing to keep. After a refusal, the copy has only
  * the refused edits, because the user may no longer be allowed to read the rest. The second argument says why the
@@ -23,10 +33,10 @@ export function copyOfReplica(replica, { reason, version }) {
 
 /**
  * Returns a recovery copy of one epoch's saved rows, plus what a replica held of that epoch. If they refer to missing
- * text, another tab has moved that text to an earlier copy. doc: an empty one. read(doc, delta): applies a delta.
+ * text, another tab has moved that text to an earlier copy. doc: an empty one.
  */
-export function copyOfRows(doc, read, rows, { epoch, delta = null, at = Date.now(), reason }, copies) {
-  const isMissing = (each) => read(doc, each.delta).parked > 0;
+export function copyOfRows(doc, rows, { epoch, delta = null, at = Date.now(), reason }, copies) {
+  const isMissing = (each) => unlessCollected(() => doc.apply(each.delta, { patches: false }).parked > 0);
   if ((delta === null ? rows : [{ delta }, ...rows]).filter(isMissing).length > 0)
     copies.filter((each) => sameEpoch(each.epoch, epoch)).forEach(isMissing);
   return { epoch: epoch ?? FIRST_EPOCH, text: doc.text(), delta: doc.deltaSince(), at, reason };

@@ -36,7 +36,7 @@ export function changesUpon(text, doc, agent, { version, left }) {
     for (let step; (step = own.redo()) !== null;) changes.push(...step.patches);
     return changes;
   } catch {
-    return null; // the text to restore has been garbage-collected
+    return null; // the core has reached a limit, so the edits stay in the recovery copy
   } finally {
     for (const steps of undone) steps.destroy();
   }

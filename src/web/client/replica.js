@@ -11,6 +11,7 @@
 // no other replica uses (docs/decisions/0012-each-page-is-an-agent.md).
 import { authorDelta } from "./author.js";
 import { Ledger } from "./ledger.js";
+import { unlessCollected } from "./recovery.js";
 
 const NOTHING_BYTES = 1; // of a version vector without agents
 
@@ -36,12 +37,18 @@ export class Replica {
     return this.doc.version().length <= NOTHING_BYTES;
   }
 
-  /** Applies saved rows, see store_memory.js. Returns the version after the first one; null if there are none. */
+  /**
+   * Applies saved rows, see store_memory.js. Returns { first, skipped }: the version after the first row, or null if
+   * there are none, and whether any row could not be read.
+   */
   load(rows) {
     const seen = new Map(); // where each agent's edits end: two tabs may have saved the same ones
-    let first = null;
+    let first = null, skipped = false;
     for (const { delta, own } of rows) {
-      this.doc.apply(delta, { patches: false });
+      if (!unlessCollected(() => this.doc.apply(delta, { patches: false }))) {
+        skipped = true;
+        continue;
+      }
       for (const edits of own) {
         if ((seen.get(edits.agent) ?? 0n) >= edits.end) continue;
         this.ledger.add(edits);
@@ -49,10 +56,10 @@ export class Replica {
       }
       first ??= this.doc.version();
     }
-    return first;
+    return { first, skipped };
   }
 
-  /** Moves all operations to a new document, in another epoch or another core. */
+  /** Moves all operations to a new document, in another epoch. */
   move(core, epoch) {
     const { doc, agent, undo } = this, steps = undo.steps(), whole = doc.deltaSince();
     this.free();

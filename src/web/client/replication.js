@@ -15,7 +15,7 @@ import { compareEpochs, FIRST_EPOCH, latestEpoch, rowsOf, sameEpoch } from "./ep
 import { inTime, Persistence } from "./persistence.js";
 import { Replica } from "./replica.js";
 import { Merged } from "./merged.js";
-import { copyOfReplica, copyOfRows, REFUSED } from "./recovery.js";
+import { copyOfReplica, copyOfRows, REFUSED, unlessCollected } from "./recovery.js";
 import { applyBeginning, changesUpon, makeChanges } from "./renewal.js";
 import { Room } from "./room.js";
 import { Tabs } from "./tabs.js";
@@ -31,7 +31,6 @@ export class Replication {
   #session;
   #options;
   #core;
-  #complete = null; // true: this is the complete core; false: that is being loaded; null: this is the small one
 
   replica = null; // the current one, or one that has ended while the next is filled; null until loaded
   #next = null; // the replica that is being filled; `given` says why the current one ended
@@ -77,16 +76,11 @@ export class Replication {
   // ------------------------------------------------------------------------------------------------------- loading
 
   async load() {
-    const { core, store, loadFullCore } = this.#options, { name } = this.#document;
+    const { core, store } = this.#options, { name } = this.#document;
     try {
       const saved = inTime(store.load(name), LOADING_MS).catch((error) => ({ meta: null, rows: [], error }));
       this.#core = await core;
-      await this.#loadSaved(saved).catch(async (error) => {
-        if (error.status !== "UNSUPPORTED") throw error;
-        this.#core = await loadFullCore();
-        this.#complete = true;
-        await this.#loadSaved(saved);
-      });
+      await this.#loadSaved(saved);
     } catch (error) {
       this.on.failed({ reason: "not_loaded", detail: String(error), permanent: true });
       throw error;
@@ -98,12 +92,12 @@ export class Replication {
   async #loadSaved(saved) {
     const { meta: last, rows: all, error } = await saved, replica = { clusters: [] };
     const rows = this.ours(all, replica), { clusters } = replica;
-    const meta = all.length === 0 || last?.cluster === clusters[0] ? last : null;
     this.#strays = all.filter((row) => !rows.includes(row));
     const epoch = latestEpoch(rows);
     const now = rows.filter((row) => sameEpoch(row.epoch, epoch)), over = rows.filter((row) => !now.includes(row));
     this.#begin(this.#create(epoch, clusters));
-    const { ledger } = this.replica, { name } = this.#document, first = this.replica.load(now);
+    const { ledger } = this.replica, { name } = this.#document, { first, skipped } = this.replica.load(now);
+    const meta = !skipped && (all.length === 0 || last?.cluster === clusters[0]) ? last : null;
     this.#seen = meta?.seen ?? null;
     this.#person = meta?.person ?? null;
     if (meta?.version) ledger.settle(readVersion(meta.version), meta.disks);
@@ -113,10 +107,12 @@ export class Replication {
     this.#document.refused = copies.filter(({ reason }) => reason === REFUSED);
     this.persistence = new Persistence(this.#options.store, name, this);
     this.persistence.note(now, first);
+    if (skipped) this.persistence.doubt(false); // the next write replaces the rows that cannot be read
     for (const { epoch } of over) this.persistence.setAside({ epoch, clusters }, { reason: "epoch" });
     hold(() => {
       if (this.right < MANAGE) this.#document.emit("access", this.#document.access);
       if (error) this.persistence.refused(error);
+      if (skipped) this.on.failed({ reason: "copy_skipped", detail: "weft 0.9 collected text of the saved copy" });
       if (!this.#document.destroyed) this.#startSyncing();
     });
   }
@@ -187,37 +183,6 @@ export class Replication {
     this.on.reached(true);
     this.#document.emit("epoch", { reason, deleted, recovery: changes === null ? copy : null });
     this.changed();
-  }
-
-  // Applies a delta. The small core cannot read one that refers to collected text. Then the complete core is loaded,
-  // and the node sends everything again.
-  #read(doc, delta, options) {
-    try {
-      return doc.apply(delta, options);
-    } catch (error) {
-      if (error.status === "UNSUPPORTED" && this.#complete === null) this.#changeCore();
-      throw error;
-    }
-  }
-
-  async #changeCore() {
-    this.#complete = false;
-    this.room.hold();
-    try {
-      this.#core = await this.#options.loadFullCore();
-      this.#complete = true;
-    } catch (error) {
-      this.#complete = null;
-      this.on.failed({ reason: "not_loaded", detail: String(error) });
-    }
-    if (this.#document.destroyed) return;
-    if (!this.#complete) this.room.joinLater();
-    else hold(() => {
-      this.replica.move(this.#core, this.replica.epoch);
-      if (this.#next !== null) this.#prepare(this.#next.epoch);
-      this.#tabs?.hello(this.version());
-      this.room.resume();
-    });
   }
 
   // ----------------------------------------------------------------------------------------------------- own edits
@@ -296,7 +261,8 @@ export class Replication {
   }
 
   take(rows) {
-    const news = this.#gather(() => rows.filter((row) => row.by !== this.replica.agent && this.#apply(row.delta)));
+    const isNew = (row) => row.by !== this.replica.agent && unlessCollected(() => this.#apply(row.delta));
+    const news = this.#gather(() => rows.filter(isNew));
     if (news.length > 0) this.room.widened();
   }
 
@@ -305,8 +271,7 @@ export class Replication {
     if (reason === REFUSED) return text ? lost : null;
     const doc = this.#core.create({ name: this.#document.name, epoch });
     try {
-      const read = (...delta) => this.#read(...delta, { patches: false });
-      return copyOfRows(doc, read, rows, { ...lost, epoch }, copies);
+      return copyOfRows(doc, rows, { ...lost, epoch }, copies);
     } finally {
       doc.destroy();
     }
@@ -333,7 +298,7 @@ export class Replication {
   #apply(delta) {
     const { doc } = this.replica, { length } = doc;
     const before = this.#filling && length < FILLING_LENGTH_MAX ? doc.text() : null;
-    const { atoms, parked, patches } = this.#read(doc, delta, { patches: before === null });
+    const { atoms, parked, patches } = doc.apply(delta, { patches: before === null });
     if (parked > 0) this.persistence?.saveUnmerged();
     if (atoms === 0) return parked > 0;
     const changes = before === null ? this.replica.changes(patches, length) : difference(before, doc.text());
@@ -345,19 +310,15 @@ export class Replication {
   // Applies and stores edits by others. Those of other tabs are stored, too: later rows refer to them, and the tab may
   // close before it stores them itself. own: those that no node has.
   #receive(delta, own = [], next = null) {
-    try {
-      if (next !== null) this.#read(next.doc, delta, { patches: false });
-      else if (this.#apply(delta)) {
-        this.replica.tabEdits.push(...own);
-        if (own.length > 0) this.replica.ledger.reached = 0; // only the other tab hears how far they get
-        this.persistence.add({ ...this.#home, delta, own });
-        return true;
-      }
-    } catch (error) {
-      if (error.status === "UNSUPPORTED" && !this.#complete) return false; // the complete core gets it again
-      throw error;
+    if (next !== null) {
+      next.doc.apply(delta, { patches: false });
+      return false;
     }
-    return false;
+    if (!this.#apply(delta)) return false;
+    this.replica.tabEdits.push(...own);
+    if (own.length > 0) this.replica.ledger.reached = 0; // only the other tab hears how far they get
+    this.persistence.add({ ...this.#home, delta, own });
+    return true;
   }
 
   #receiveFromTab(message) {

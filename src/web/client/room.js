@@ -171,16 +171,12 @@ export class Room {
     this.retryMs = Math.min(2 * this.retryMs, RETRY_MAX_MS);
   }
 
-  /** Stops receiving because a delta could not be read. resume() fetches everything again. */
-  hold() {
+  /** Joins again, and fetches everything. */
+  resume() {
     this.unsubscribe();
     this.reset("out");
     [this.token, this.tokenVersion] = [null, EMPTY];
     this.host.synced(false);
-  }
-
-  resume() {
-    this.hold();
     if (this.link !== null) this.join();
   }
 

@@ -304,13 +304,13 @@ export class Document {
     check(this.core.with([before, after], (at, lengths) =>
       this.exports.doc_diff(this.handle, at[0], lengths[0], lengths[1])), "diff");
     return this.records(40, (data, at, bytes) => {
-      const size = data.getUint32(at + 36, true), collected = size === 0xffffffff;
+      const size = data.getUint32(at + 36, true);
       return [{
         agent: data.getBigUint64(at, true), seq: data.getBigUint64(at + 8, true),
         kind: DIFF_KINDS[data.getUint32(at + 16, true)], length: data.getUint32(at + 24, true),
         before: data.getUint32(at + 28, true), after: data.getUint32(at + 32, true),
-        text: collected ? null : decoder.decode(bytes.subarray(at + 40, at + 40 + size)),
-      }, collected ? 0 : size];
+        text: decoder.decode(bytes.subarray(at + 40, at + 40 + size)),
+      }, size];
     });
   }
 

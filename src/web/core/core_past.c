@@ -33,8 +33,7 @@ enum weft_status doc_text_at(const struct weft_doc *doc, const uint8_t *version,
     return core_give(weft_doc_text_at(core_part(0), doc, version, size));
 }
 
-// u64 agent, seq | u32 kind, elements, units, index before, index after, text size | text. The size
-// of text that was collected is UINT32_MAX.
+// u64 agent, seq | u32 kind, elements, units, index before, index after, text size | text.
 static bool put_diff(void *context, const struct weft_diff_span *span)
 {
     struct visit *visit = context;
@@ -45,8 +44,8 @@ static bool put_diff(void *context, const struct weft_diff_span *span)
     put_u32(visit, span->units);
     put_u32(visit, span->index_before);
     put_u32(visit, span->index_after);
-    put_u32(visit, !span->text ? UINT32_MAX : span->text_size);
-    if (visit->status == WEFT_OK && span->text)
+    put_u32(visit, span->text_size);
+    if (visit->status == WEFT_OK)
         visit->status = weft_buffer_append(visit->out, span->text, span->text_size);
     return visit->status == WEFT_OK;
 }

@@ -33,12 +33,10 @@ if core_found
   fs = import('fs')
   core_objects = []
   core_full_objects = []
-  core_full_only = files('core_keep.c', 'core_past.c') + crdt_collecting_sources + codec_collecting_sources
-  core_small_only = files('core_whole.c') # replaces the garbage collection code
+  core_full_only = files('core_keep.c', 'core_past.c')
   core_left_out = ['rga_build.c', 'moment.c'] # see WEFT_SIZE_FIRST; dates would pull in half a libc
   foreach source : base_sources + crdt_sources + codec_sources + doc_sources + files(
-      'blake2b.c', 'core.c', 'core_doc.c', 'core_memory.c', 'core_undo.c') + files(
-      'core_keep.c', 'core_past.c') + core_small_only
+      'blake2b.c', 'core.c', 'core_doc.c', 'core_memory.c', 'core_undo.c') + core_full_only
     name = fs.name(source)
     if name in core_left_out
       continue
@@ -49,9 +47,7 @@ if core_found
       depfile: 'core_' + fs.stem(name) + '.d',
       command: [core_clang, core_flags, name in core_quick_files ? core_quick : core_small,
                 '-MD', '-MF', '@DEPFILE@', '-c', '@INPUT@', '-o', '@OUTPUT@'])
-    if source not in core_small_only
-      core_full_objects += object
-    endif
+    core_full_objects += object
     if source not in core_full_only
       core_objects += object
     endif

@@ -155,7 +155,7 @@ export class Past {
     const spans = await history.diff(this.before.get(version)?.version ?? NOTHING, version.version);
     if (mine !== this.wanted || this.view === null) return;
     const { text, pieces } = changesOf(spans), ends = new LineEnds(text);
-    const kept = spans.filter(({ kind }) => kind !== "deleted").map((span) => span.text ?? "").join("");
+    const kept = spans.filter(({ kind }) => kind !== "deleted").map((span) => span.text).join("");
     this.shown = { when: whenOf(version), text: kept };
     this.pieces = pieces.map((piece) => ({ ...piece, ...ends.rangeToShown(piece) }));
     this.view.dispatch({ changes: difference(this.view.state.doc.toString(), shown(text)).map((change) =>

@@ -109,6 +109,7 @@ const ADVICE = {
   storage_full: "The server is full. Your changes are saved on this device and will be sent when there's room.",
   not_saved: "This browser can't store your changes. Stay online until they reach the server, or download the text " +
     "before you close this page.",
+  copy_skipped: "This version can't read the copy on this device, so the document is loaded from the server.",
   not_loaded: "The copy on this device can't be read. Reload the page.",
   quarantined: "The server can't open this document. Trying another server…",
   too_many: "The server is busy. Trying again…",

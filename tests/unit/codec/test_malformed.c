@@ -81,7 +81,7 @@ static enum weft_status decode(decoder *decode_bytes, const uint8_t *bytes, size
     enum weft_status status = decode_bytes((struct span){copy, size});
     free(copy);
     cr_assert(status == WEFT_OK || status == WEFT_MALFORMED || status == WEFT_UNSUPPORTED ||
-              status == WEFT_LIMIT);
+              status == WEFT_COLLECTED || status == WEFT_LIMIT);
     return status;
 }
 

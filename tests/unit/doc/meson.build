@@ -33,9 +33,3 @@ test('chain', executable('test_chain', 'test_chain.c', dependencies: test_suppor
 
 test('kinds', executable('test_kinds', 'test_kinds.c', dependencies: test_support_dep, kwargs: quick_build),
   suite: 'unit', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
-
-test('collect', executable('test_collect', 'test_collect.c', dependencies: test_support_dep, kwargs: quick_build),
-  suite: 'unit', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
-
-test('lines', executable('test_lines', 'test_lines.c', dependencies: test_support_dep, kwargs: quick_build),
-  suite: 'unit', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)

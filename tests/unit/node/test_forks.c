@@ -175,54 +175,6 @@ Test(forks, a_branch_whose_commit_failed_is_not_appended_to_the_other)
     author_finish(&two);
 }
 
-/// Drops the text of all that is deleted.
-static void collect(struct rig *rig)
-{
-    struct weft_doc *doc = documents_find(rig->node, rig_text(document))->room->doc;
-    struct weft_collected collected;
-    struct weft_buffer version;
-    weft_buffer_init(&version, NULL);
-    cr_assert_eq(weft_doc_version(&version, doc), WEFT_OK);
-    cr_assert_eq(weft_doc_collect(&collected, doc, version.data, version.size), WEFT_OK);
-    cr_assert_gt(collected.elements, 0);
-    weft_buffer_finish(&version);
-}
-
-/// Appends `end` to a text that is long enough to be collected.
-static void type_much(struct author *author, struct rig *rig, uint32_t room, const char *end)
-{
-    char text[640];
-    snprintf(text, sizeof(text), "%0600d%s", 0, end);
-    author_type(author, rig, 0, room, text);
-    rig_settle(rig);
-}
-
-Test(forks, a_branch_is_saved_even_if_earlier_text_was_collected)
-{
-    struct rig *rig = rig_start("a", NULL, NULL);
-    struct author one, two;
-    author_init(&one, document, 7);
-    author_init(&two, document, 7);
-    rig_greet(rig, 0, 0);
-    rig_greet(rig, 1, 0);
-    uint32_t room = rig_join(rig, 0, document);
-    rig_join(rig, 1, document);
-    type_much(&one, rig, room, "");
-    pull(&two, &one);
-    author_type(&one, rig, 0, room, "here");
-    rig_put(rig, document, "here");
-    collect(rig);
-    author_type(&two, rig, 1, room, "there");
-    rig_put(rig, "other", "of somebody else");
-    cr_assert_eq(rig->response.status, 201, "its group failed");
-    const struct wire_message *error = rig_find(rig, 1, WIRE_ERROR);
-    cr_assert_not_null(error);
-    cr_assert_eq(error->code, WIRE_AGENT_CONFLICT);
-    cr_assert(rig_keeps(rig, "there"));
-    author_finish(&one);
-    author_finish(&two);
-}
-
 static void send_orphans(struct rig *rig, uint32_t slot, uint32_t ref, const struct author *author)
 {
     struct weft_buffer all;
@@ -608,36 +560,6 @@ Test(forks, a_batch_of_submissions_from_one_client_stores_the_document_once)
     cr_assert_gt(bytes[1], bytes[0]);
     cr_assert_eq(bytes[2] - bytes[1], bytes[1] - bytes[0]);
     halves_finish(&halves);
-}
-
-Test(forks, a_fork_in_collected_text_does_not_block_other_documents)
-{
-    struct rig *a = rig_start("a", NULL, NULL);
-    struct rig *b = rig_start("b", NULL, "a");
-    struct author at_a, at_b;
-    author_init(&at_a, document, 7);
-    author_init(&at_b, document, 7);
-    rig_wait(b, CLUSTER_WAIT_MS); // and nobody answers yet
-    rig_greet(a, 0, 0);
-    rig_greet(b, 0, 0);
-    type_much(&at_a, a, rig_join(a, 0, document), "alpha");
-    type_much(&at_b, b, rig_join(b, 0, document), "beta");
-    rig_put(a, document, "of a");
-    rig_put(b, document, "of b");
-    collect(a);
-    collect(b);
-    rig_put(a, "other", "of a");
-    rig_put(b, "another", "of b");
-    rig_mesh(60000);
-    cr_assert(rig_shows(b, "other", "of a"));
-    cr_assert(rig_shows(a, "another", "of b"));
-    // What the edits after them did not need again of "beta" and "alpha".
-    cr_assert(rig_keeps(a, "eta"), "it counts as held");
-    cr_assert(rig_keeps(b, "alph"), "it counts as held");
-    cr_assert_eq(node_metrics(a->node)->lag_entries, 0);
-    cr_assert_eq(node_metrics(b->node)->lag_entries, 0);
-    author_finish(&at_a);
-    author_finish(&at_b);
 }
 
 Test(forks, returning_and_new_nodes_agree_with_the_nodes_that_healed)

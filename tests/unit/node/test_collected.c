@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: MIT
+// What a node does with text that weft 0.9 collected. The bytes are those of
+// tests/golden/collected.txt, which that version wrote.
+#include <criterion/criterion.h>
+#include <string.h>
+
+#include "base/hex.h"
+#include "codec/record.h"
+#include "node/rooms/checkpoint.h"
+#include "node/rooms/edit.h"
+#include "node/rooms/epoch.h"
+#include "node/rooms/room.h"
+#include "node/state.h"
+#include "rig.h"
+
+TestSuite(collected, .fini = rig_finish_all);
+
+static const char delta_hex[] =
+    "000002010000000000000002000000000000000307020339801801f00101007864dd01006f6e652073656e74fe00"
+    "5a3cdd0548c9dc774ee59784c8a0796ac88337b40776f0d1b9d6a6d4545424f4ff64616e64207468656e20616e6f"
+    "2b";
+static const char structure_hex[] =
+    "01000000000000000000000000000000000000000000000000000201000000000000000200000000000000030a04"
+    "4076016200071c0101070207100f6300";
+static const char tombs_hex[] =
+    "ff01010000000000000001005a3cdd0548c9dc774ee59784c8a0796ac88337b40776f0d1b9d6a6d4545424f40100"
+    "6400";
+static const char advice[] = "renew the document";
+
+static struct span decode(uint8_t bytes[static 128], const char *hex)
+{
+    cr_assert(hex_decode(bytes, (const uint8_t *)hex, strlen(hex) / 2));
+    return (struct span){bytes, strlen(hex) / 2};
+}
+
+static struct room *open_room(struct rig *rig)
+{
+    struct room *room;
+    cr_assert_eq(room_open(rig->node, rig_text(document), &room), WEFT_OK);
+    return room;
+}
+
+/// Replaces the document's snapshot with one that has collected text, and restarts the node.
+static void store_collected(struct rig *rig)
+{
+    uint8_t structure[128];
+    uint8_t tombs[128];
+    struct record_snapshot snapshot = {.structure = decode(structure, structure_hex),
+                                       .tombs = decode(tombs, tombs_hex)};
+    struct weft_buffer value;
+    weft_buffer_init(&value, NULL);
+    checkpoint_room(rig->node, open_room(rig), true);
+    cr_assert_eq(record_snapshot_encode(&value, &snapshot), WEFT_OK);
+    cr_assert_eq(rig->node->store->put(rig->node->store, STORE_SNAPSHOTS, rig_text(document),
+                                       span_of_buffer(&value)),
+                 WEFT_OK);
+    weft_buffer_finish(&value);
+    rig_put(rig, "other", "fine");
+    rig_restart(rig);
+}
+
+Test(collected, a_stored_document_is_refused_with_advice_and_others_still_work)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    rig_put(rig, document, "text");
+    store_collected(rig);
+    cr_assert_eq(rig_request(rig, &endpoint_put_text, document, "more"), 503);
+    cr_assert_not_null(strstr(rig->response.body, advice), "%s", rig->response.body);
+    cr_assert_eq(rig_request(rig, &endpoint_get_delta, document, ""), 503);
+    cr_assert_not_null(strstr(rig->response.body, advice), "%s", rig->response.body);
+    rig_put(rig, "other", "still fine");
+    cr_assert(rig_shows(rig, "other", "still fine"));
+}
+
+Test(collected, a_peer_repairs_the_document_only_if_no_edit_is_lost)
+{
+    for (int behind = 0; behind < 2; behind++) {
+        struct rig *a = rig_start("a", NULL, NULL);
+        struct rig *b = rig_start("b", NULL, "a");
+        rig_put(a, document, "text");
+        rig_mesh(3000);
+        if (behind) {
+            rig_cut(a, b);
+            rig_put(a, document, "text that only a has");
+        }
+        store_collected(a);
+        cr_assert_eq(rig_request(a, &endpoint_put_text, document, "more"), 503);
+        a->parted[b->index] = b->parted[a->index] = false;
+        rig_mesh(5000);
+        rig_request(a, &endpoint_get_delta, document, "");
+        cr_assert(a->response.status == 200 || behind, "%s", a->response.body);
+        cr_assert(rig_shows(a, document, behind ? "text that only a has" : "text"));
+        cr_assert(rig_shows(b, "other", "fine"));
+        rig_finish_all();
+    }
+}
+
+Test(collected, a_delta_from_a_client_is_refused_with_advice)
+{
+    uint8_t bytes[128];
+    struct rig *rig = rig_start("a", NULL, NULL);
+    rig_greet(rig, 0, 0);
+    struct wire_message message = {.type = WIRE_DELTA,
+                                   .room = rig_join(rig, 0, document),
+                                   .number = 1,
+                                   .deltas[0] = decode(bytes, delta_hex),
+                                   .delta_count = 1};
+    rig_send(rig, 0, &message);
+    rig_settle(rig);
+    const struct wire_message *error = rig_find(rig, 0, WIRE_ERROR);
+    cr_assert_not_null(error);
+    cr_assert_eq(error->code, WIRE_INVALID_EDIT);
+    cr_assert_not_null(memmem(error->detail.data, error->detail.size, advice, strlen(advice)));
+}
+
+Test(collected, a_delta_from_a_peer_is_left_out)
+{
+    uint8_t bytes[128];
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct room *room = open_room(rig);
+    cr_assert_eq(edit_admit_loose(rig->node, room, decode(bytes, delta_hex), true), EDIT_LEFT_OUT);
+    cr_assert_not_null(room_damage_detail(room));
+    rig_put(rig, "other", "fine");
+    cr_assert(rig_shows(rig, "other", "fine"));
+}
+
+Test(collected, a_recovery_copy_is_refused_with_the_reason)
+{
+    uint8_t bytes[128];
+    struct rig *rig = rig_start("a", NULL, NULL);
+    rig_put(rig, document, "text");
+    rig_request(rig, &endpoint_delete_document, document, "");
+    epoch_save_to_recovery(rig->node, open_room(rig), &(struct weft_epoch){0},
+                           decode(bytes, delta_hex));
+    rig_put(rig, "other", "fine");
+    rig_submit(rig, &(struct request_params){
+                        .endpoint = &endpoint_get_copy,
+                        .document = rig_text(document),
+                        .after = rig_text("000000000000000000000000000000000000000000000000")});
+    cr_assert_eq(rig->response.status, 422);
+    cr_assert_not_null(strstr(rig->response.body, "weft 0.9 collected"), "%s", rig->response.body);
+}
