@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: MIT
-// Checkpoints single documents. checkpoint_prune.c prunes the journal.
+// Writes documents' snapshots, and then removes their entries from the journal.
 #include "node/rooms/checkpoint.h"
 
 #include <assert.h>
 
+#include "node/basics/basics.h"
+#include "node/rooms/room.h"
 #include "node/rooms/stage.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
+#include "node/storage/feeds.h"
 #include "node/storage/journal.h"
 
 /// Saves a snapshot of everything that the document has in memory, which is all on disk or staged.
@@ -65,4 +68,151 @@ void checkpoint_drop_retained(struct node *node, struct room *room)
             journal_fail(node);
     }
     document->retained = false; // its numbers are dropped once this is on disk
+}
+
+// ----------------------------------------------------------------------------------------- pruning
+
+struct prune {
+    struct node *node;
+    uint64_t end;   // everything below it can be removed
+    uint64_t bytes; // size of the removable entries
+    uint32_t entries;
+    uint32_t retained; // of these, stay in the table
+    uint32_t checkpoints;
+    uint64_t synced; // later entries are not on disk yet
+    enum weft_status status;
+};
+
+/// What to do with an entry at the journal's low end.
+enum fate {
+    ENTRY_STAYS,    // its document must be checkpointed first
+    ENTRY_GOES,     // it is in a snapshot
+    ENTRY_RETAINED, // its document is damaged, and the entry may be all that is left of some edits
+};
+
+static enum fate fate_of(struct prune *prune, struct span name, uint64_t number)
+{
+    struct node *node = prune->node;
+    struct document *document = documents_find(node, name);
+    if (!document)
+        return ENTRY_GOES; // the node knows no document of this name
+    if (document->room && document->room->health == ROOM_DAMAGED)
+        return ENTRY_RETAINED;
+    if (document->through == UINT64_MAX && !document->room) {
+        struct doc_store_head head;
+        if (doc_store_head(&head, &node->storage.doc_store, name) == WEFT_OK)
+            document->through = head.current ? head.through : 0;
+    }
+    // The journal kept entries of a damaged document. Load it to see whether it is still damaged.
+    if (!document->retained && document->through != UINT64_MAX && document->through >= number)
+        return ENTRY_GOES;
+    struct room *room;
+    if (prune->checkpoints++ >= JOURNAL_PRUNE_CHECKPOINTS)
+        return ENTRY_STAYS;
+    enum weft_status status = room_open(node, name, &room);
+    if (status)
+        return status == WEFT_MALFORMED ? ENTRY_RETAINED : ENTRY_STAYS;
+    if (room->changed_number < number)
+        room->changed_number = number; // the entry's epoch lost, or it was left out
+    checkpoint_room(node, room, true);
+    room_settle(node, room);
+    return document->through != UINT64_MAX && document->through >= number ? ENTRY_GOES
+                                                                          : ENTRY_STAYS;
+}
+
+/// Keeps an entry of a damaged document where it is, below the journal's beginning. It belongs to
+/// the document but to no feed. A record in CHANGES makes comparisons look at the document.
+static enum weft_status retain(struct node *node, struct document *document, uint64_t number)
+{
+    static const uint8_t nil = 0xc0;
+    struct record_key change = record_key_change(number, document_name(document));
+    document->retained = true;
+    node->metrics.journal_retained++;
+    return node->store->put(node->store, STORE_CHANGES, record_key_span(&change),
+                            (struct span){&nil, 1});
+}
+
+static bool prune_visit(void *context, uint64_t number, const struct record_entry *entry,
+                        struct span value)
+{
+    struct prune *prune = context;
+    struct node *node = prune->node;
+    struct record_key key = record_key_u64(number);
+    if (number > prune->synced || prune->entries >= JOURNAL_PRUNE_ENTRIES)
+        return false;
+    enum fate fate = entry ? fate_of(prune, entry->document, number) : ENTRY_GOES;
+    struct document *document = entry ? documents_find(node, entry->document) : NULL;
+    if (fate == ENTRY_STAYS ||
+        (fate == ENTRY_GOES && document && journal_list_pruned(node, document)))
+        return false;
+    prune->status = fate == ENTRY_RETAINED
+                        ? retain(node, document, number)
+                        : node->store->remove(node->store, STORE_JOURNAL, record_key_span(&key));
+    if (prune->status)
+        return false;
+    prune->retained += fate == ENTRY_RETAINED;
+    prune->end = number + 1;
+    prune->bytes += value.size;
+    prune->entries++;
+    return true;
+}
+
+void checkpoint_prune_journal(struct node *node)
+{
+    bool crowded = feeds_crowded(node); // feeds in the journal cannot be retired
+    bool erases = node->storage.journal_low < node->storage.journal_erase;
+    if ((node->storage.journal_bytes <= node->limits.journal_bytes_max && !crowded && !erases) ||
+        !journal_writable(node, NULL))
+        return;
+    struct prune prune = {
+        .node = node, .end = node->storage.journal_low, .synced = journal_synced(node)};
+    enum weft_status status =
+        doc_store_journal(&node->storage.doc_store, node->storage.journal_low, prune_visit, &prune);
+    status = status ? status : prune.status;
+    if (prune.end > node->storage.journal_low && status == WEFT_OK)
+        status = journal_put_meta(node, RECORD_META_JOURNAL, prune.end);
+    if (status) {
+        if (status != WEFT_STORAGE || prune.entries > 0) // part of it is staged
+            journal_fail(node);
+        return;
+    }
+    if (prune.retained > 0)
+        node_log(node, NODE_LOG_WARNING, "journal_kept", "entries=%u", prune.retained);
+    journal_pruned(node, prune.end, prune.bytes, prune.entries);
+    node->metrics.journal_removed += prune.entries - prune.retained;
+    if (crowded && prune.entries < JOURNAL_PRUNE_ENTRIES)
+        feeds_retire(node);
+}
+
+// ------------------------------------------------------------------- entries that cannot be checkpointed
+
+struct damaged {
+    struct node *node;
+    uint64_t low;
+    enum weft_status status;
+};
+
+static bool damaged_visit(void *context, uint64_t number, const struct record_entry *entry,
+                          struct span value)
+{
+    struct damaged *damaged = context;
+    struct node *node = damaged->node;
+    struct record_key key = record_key_u64(number);
+    (void)value;
+    if (number >= damaged->low)
+        return false;
+    if (!entry)
+        damaged->status = node->store->remove(node->store, STORE_JOURNAL, record_key_span(&key));
+    return damaged->status == WEFT_OK;
+}
+
+void checkpoint_drop_damaged(struct node *node)
+{
+    struct damaged damaged = {node, 0, WEFT_OK};
+    if (!journal_writable(node, NULL) || journal_read_low(node, &damaged.low))
+        return; // try again after the next start
+    if ((doc_store_journal(&node->storage.doc_store, 0, damaged_visit, &damaged) ||
+         damaged.status) &&
+        damaged.status == WEFT_NO_MEMORY)
+        journal_fail(node);
 }

@@ -7,11 +7,9 @@ node_sources += files(
   'epoch.c',
   'heal.c',
   'checkpoint.c',
-  'checkpoint_prune.c',
   'recovery.c',
   'renewal.c',
   'room.c',
-  'room_flags.c',
   'room_patches.c',
   'stage.c',
 )

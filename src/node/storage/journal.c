@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: MIT
-// Stages journal entries. journal_batch.c commits them.
+// Stages journal entries, commits them in batches, and reads them back at start.
 #include "node/storage/journal.h"
 
 #include <assert.h>
 #include <string.h>
 
 #include "node/basics/basics.h"
+#include "node/basics/erasure.h"
 #include "node/basics/idmap.h"
 #include "node/basics/queue.h"
+#include "node/storage/disk.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/feeds.h"
 
@@ -192,4 +195,256 @@ enum weft_status journal_list_pruned(struct node *node, struct document *documen
         *listed = true;
     }
     return status;
+}
+
+// ----------------------------------------------------------------------------------------- batches
+
+static void stage_incarnation(struct node *node)
+{
+    if (node->storage.incarnation_due) {
+        feeds_touch(node, feeds_own(node));
+        if (journal_put_meta(node, RECORD_META_INCARNATION, node->storage.incarnation))
+            journal_fail(node);
+    }
+}
+
+bool journal_is_empty(const struct node *node)
+{
+    return node->store->staged(node->store) == 0 && node->storage.dirty_feed_count == 0 &&
+           !node->storage.pending->failed;
+}
+
+void journal_note_foreign(struct node *node, size_t before)
+{
+    struct batch *batch = node->storage.pending;
+    if (batch->foreign == before)
+        batch->foreign = node->store->staged(node->store);
+}
+
+bool journal_may_gather(const struct node *node)
+{
+    const struct storage *storage = &node->storage;
+    const struct batch *last = &storage->batches[storage->pending == &storage->batches[0]];
+    return storage->pending->foreign > 0 && storage->pending->foreign < FOREIGN_BYTES_MAX &&
+           storage->pending->foreign == node->store->staged(node->store) &&
+           !storage->pending->failed && node->now_ms - last->started_ms < FOREIGN_MS;
+}
+
+/// Passes the pending batch to the store and opens the other one.
+static void hand_over(struct node *node)
+{
+    struct storage *storage = &node->storage;
+    storage->inflight = storage->pending;
+    storage->inflight->number = node->store->commit(node->store);
+    storage->inflight->started_ms = node->now_ms;
+    storage->pending =
+        storage->inflight == &storage->batches[0] ? &storage->batches[1] : &storage->batches[0];
+    storage->pending->journal_low = storage->journal_low;
+}
+
+void journal_close(struct node *node)
+{
+    struct batch *batch = node->storage.pending;
+    stage_incarnation(node);
+    feeds_stage(node, batch);
+    size_t bytes = node->store->staged(node->store);
+    if (batch->failed)
+        node->store->doom(node->store); // changes that are undone in memory must not reach the disk
+    hand_over(node);
+    node->metrics.commits++;
+    node->metrics.committed_entries += batch->entries;
+    node->metrics.committed_bytes += bytes;
+}
+
+void journal_on_disk(struct node *node)
+{
+    const struct batch *batch = node->storage.inflight;
+    metrics_observe(&node->metrics.commit_ms, node->now_ms - batch->started_ms);
+    disk_note_commit(node, node->now_ms - batch->started_ms);
+    feeds_committed(batch);
+    node->storage.incarnation_due = false; // every batch includes it until one is on disk
+    for (uint32_t i = 0; i < batch->pruned_count; i++)
+        if (!batch->pruned[i]->retained) // otherwise the entries that stay are still needed
+            document_shift(batch->pruned[i], node->storage.pending->journal_low);
+}
+
+static void clear(struct node *node, struct batch *batch)
+{
+    for (uint32_t i = 0; i < batch->pruned_count; i++) {
+        batch->pruned[i]->pruned[batch - node->storage.batches] = false;
+        documents_settle(node, batch->pruned[i]);
+    }
+    batch->number = 0;
+    batch->bytes = 0;
+    batch->foreign = 0;
+    batch->entries = 0;
+    batch->feed_count = 0;
+    batch->pruned_count = 0;
+    batch->pruned_bytes = 0;
+    batch->pruned_entries = 0;
+    batch->own_entries.size = 0;
+    batch->failed = false;
+    batch->fenced = false;
+}
+
+void journal_end(struct node *node)
+{
+    clear(node, node->storage.inflight);
+    node->storage.inflight = NULL;
+}
+
+uint64_t journal_take_back(struct node *node)
+{
+    struct storage *storage = &node->storage;
+    const struct batch *inflight = storage->inflight;
+    const struct batch *pending = storage->pending;
+    uint64_t first = inflight->entries  ? inflight->first_number
+                     : pending->entries ? pending->first_number
+                                        : storage->journal_next;
+    feeds_failed(node, inflight);
+    storage->journal_low = inflight->journal_low;
+    storage->journal_bytes +=
+        inflight->pruned_bytes + pending->pruned_bytes - inflight->bytes - pending->bytes;
+    storage->journal_entries +=
+        inflight->pruned_entries + pending->pruned_entries - inflight->entries - pending->entries;
+    return first;
+}
+
+void journal_end_both(struct node *node)
+{
+    journal_end(node);
+    clear(node, node->storage.pending);
+    node->storage.pending->journal_low = node->storage.journal_low;
+    if (node->store->staged(node->store) > 0)
+        hand_over(node); // fails as well, and nothing may be added to it
+}
+
+void journal_fence(struct node *node)
+{
+    node->storage.batches[0].fenced = true;
+    node->storage.batches[1].fenced = true;
+}
+
+// ---------------------------------------------------------------------------------------- at start
+
+static enum weft_status read_u64(struct node *node, const char *key, uint64_t *value_out)
+{
+    struct span value;
+    enum weft_status status = node->store->get(node->store, &value, STORE_META, span_of_text(key));
+    return status ? status : record_u64_decode(value_out, value);
+}
+
+enum weft_status journal_read_low(struct node *node, uint64_t *low_out)
+{
+    enum weft_status status = read_u64(node, RECORD_META_JOURNAL, low_out);
+    if (status == WEFT_NOT_FOUND)
+        *low_out = 1; // nothing has been pruned yet
+    return status == WEFT_NOT_FOUND ? WEFT_OK : status;
+}
+
+struct load {
+    struct node *node;
+    enum weft_status status;
+};
+
+static bool load_feed(void *context, struct span key, struct span value)
+{
+    struct load *load = context;
+    struct record_feed record;
+    uint64_t incarnation = 0;
+    if (!record_key_u64_decode(&incarnation, key) || !value.data ||
+        record_feed_decode(&record, value)) {
+        // Treat its prefix as 0: the entries are fetched again, and turn out to be known.
+        node_log(load->node, NODE_LOG_ERROR, "feed_damaged", "feed=%016llx",
+                 (unsigned long long)incarnation);
+        return true;
+    }
+    if (!record.retired && !feeds_load(load->node, incarnation, &record)) {
+        load->status = WEFT_NO_MEMORY;
+        return false;
+    }
+    return true;
+}
+
+static bool load_entry(void *context, uint64_t number, const struct record_entry *entry,
+                       struct span value)
+{
+    struct load *load = context;
+    struct node *node = load->node;
+    bool retained = number < node->storage.journal_low;
+    if (!retained) {
+        node->storage.journal_next = number + 1;
+        node->storage.journal_bytes += value.size;
+        node->storage.journal_entries++;
+    }
+    if (!entry) {
+        node->storage.damaged = true; // nobody can tell whose entry it was
+        node_log(node, NODE_LOG_ERROR, "entry_damaged", "number=%llu", (unsigned long long)number);
+        return true;
+    }
+    struct document *document = documents_get(node, entry->document);
+    if (!document || document_reserve(node, document)) {
+        load->status = WEFT_NO_MEMORY;
+        return false;
+    }
+    document_push(document, number);
+    document->emptied = entry->kind == RECORD_EPOCH;
+    uint64_t erased = document->emptied ? erasure_before(&entry->epoch) : 0;
+    if (erased > 0 && erased == entry->epoch.counter)
+        node->storage.journal_erase = number;
+    // It has a new epoch, which other nodes may not know yet.
+    if (document->emptied)
+        documents_remember(node, document);
+    document->retained |= retained;
+    node->metrics.journal_retained += retained;
+    if (entry->incarnation && !retained)
+        feeds_replay(node, entry->incarnation, entry->sequence, number);
+    return true;
+}
+
+enum weft_status journal_load(struct node *node)
+{
+    struct load load = {node, WEFT_OK};
+    struct record_key first = record_key_u64(0);
+    enum weft_status status = journal_read_low(node, &node->storage.journal_low);
+    if (status)
+        return status;
+    node->storage.journal_next = node->storage.journal_low;
+    node->storage.pending->journal_low = node->storage.journal_low;
+    status = node->store->scan(node->store, STORE_FEEDS, record_key_span(&first), load_feed, &load);
+    if (status || load.status)
+        return status ? status : load.status;
+    // Includes entries that were kept below the journal's beginning.
+    status = doc_store_journal(&node->storage.doc_store, 0, load_entry, &load);
+    return status ? status : load.status;
+}
+
+enum weft_status journal_mint(struct node *node)
+{
+    uint64_t before = node->storage.incarnation;
+    struct peer_feed declared = {0};
+    if (before == 0) {
+        enum weft_status status = read_u64(node, RECORD_META_INCARNATION, &before);
+        if (status && status != WEFT_NOT_FOUND)
+            return status;
+    }
+    struct feed *last = before ? feeds_find(node, before) : NULL;
+    do {
+        declared.incarnation = node_random(node);
+    } while (declared.incarnation == 0 || feeds_find(node, declared.incarnation));
+    if (last) {
+        declared.continues = last->incarnation;
+        declared.continued_to = last->prefix;
+    }
+    struct feed *feed = feeds_get(node, &declared);
+    if (!feed)
+        return WEFT_NO_MEMORY;
+    feed->own = true;
+    feed->journal_start = node->storage.journal_next;
+    feeds_set_own(node, feed);
+    feeds_touch(node, feed);
+    node->storage.incarnation = feed->incarnation;
+    node->storage.pending->own_sequence = 0;
+    node->storage.incarnation_due = true;
+    return WEFT_OK;
 }
