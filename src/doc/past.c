@@ -105,15 +105,18 @@ enum weft_status past_version(struct weft_buffer *out, const struct weft_doc *do
     weft_buffer_init(&whole, &out->allocator);
     weft_buffer_init(&moment.bytes, &out->allocator);
     enum weft_status status = weft_doc_version(&whole, doc);
-    status = status ? status : read_entries(&moment, span_of_buffer(&whole));
-    if (status == WEFT_OK) {
-        filter_arrived(&moment, times, second);
-        do {
-            moment.changed = false;
-            weft_doc_visit_runs(doc, cut_run, &moment);
-        } while (moment.changed);
-        status = put_moment(out, &moment);
-    }
+    if (status)
+        goto out;
+    status = read_entries(&moment, span_of_buffer(&whole));
+    if (status)
+        goto out;
+    filter_arrived(&moment, times, second);
+    do {
+        moment.changed = false;
+        weft_doc_visit_runs(doc, cut_run, &moment);
+    } while (moment.changed);
+    status = put_moment(out, &moment);
+out:
     weft_buffer_finish(&moment.bytes);
     weft_buffer_finish(&whole);
     return status;

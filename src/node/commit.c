@@ -2,6 +2,7 @@
 // Implements node/commit.h.
 #include "node/commit.h"
 
+#include <assert.h>
 #include <stdio.h>
 
 #include "node/basics/basics.h"
@@ -27,7 +28,7 @@ bool commit_is_idle(const struct node *node)
 }
 
 /// Returns whether the commit can wait. That is so when everything staged is already on another
-/// node's disk, and nobody waits to hear that it is on this one. The commit is most of the cost of
+/// node's disk, and nobody is waiting for it to reach this one. The commit is most of the cost of
 /// such edits, so several of them share one.
 static bool may_wait(const struct node *node)
 {
@@ -69,6 +70,7 @@ static void publish_room(struct node *node, struct room *room)
 static void succeed(struct node *node)
 {
     struct batch *batch = node->storage.inflight;
+    assert(batch != node->storage.pending);
     uint64_t sequence = batch->fenced ? 0 : batch->own_sequence;
     journal_on_disk(node);
     bool urgent = node->draining;

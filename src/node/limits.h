@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// All limits of a node, with units and reasons. An operator can change the first batch, the
+// All limits of a node, with units and reasons. An operator can change the first section, the
 // defaults of struct node_limits; the others are fixed. Includes nothing.
 #ifndef WEFT_NODE_LIMITS_H
 #define WEFT_NODE_LIMITS_H
@@ -34,7 +34,7 @@
 #define CLIENT_BLOCKED_MS 60000U          // without reading anything: slow_consumer
 #define CLIENT_BACKLOG_BYTES (256U << 10) // messages (not edits) queued for a blocked client
 #define CLIENT_PUMP_FRAMES 64U            // sent to a joining client in one go
-#define CLIENT_WAITS_MAX 16U              // then replicated:n acks of a client and room checkpoint
+#define CLIENT_WAITS_MAX 16U              // further replicated:n acks of a client are checkpointed
 #define CLIENT_REPLICAS_MAX 64U
 // No HELLO is larger, and credentials are not verified before it.
 #define CLIENT_GREETING_BYTES (24U << 10)

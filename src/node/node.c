@@ -156,12 +156,19 @@ static enum weft_status open_store(struct node *node, const struct node_config *
         !take_name(node->build, config->build))
         return WEFT_MALFORMED;
     enum weft_status status = check_format(node);
-    status = status ? status : set_name(node, config->name);
-    status = status ? status : journal_load(node);
-    status = status ? status : journal_mint(node);
-    if (status == WEFT_OK)
-        cluster_id_load(node, config);
-    return status ? status : members_start(node, config);
+    if (status)
+        return status;
+    status = set_name(node, config->name);
+    if (status)
+        return status;
+    status = journal_load(node);
+    if (status)
+        return status;
+    status = journal_mint(node);
+    if (status)
+        return status;
+    cluster_id_load(node, config);
+    return members_start(node, config);
 }
 
 enum weft_status node_create(struct node **node_out, const struct node_config *config)

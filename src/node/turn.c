@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: MIT
 // The steps of a node, and the order in which it acts.
 //
-//   event    goes to the layer that it concerns, which changes its own state and marks the rest
-//   marks    news for higher layers, handled right after the event
-//   turn     after all events that were ready: publish what arrived, store what was staged, then send
-//   commit   once that is on disk: publish, ack and broadcast it (commit.h), and process what waited
+//   event    goes to one layer, which changes its own state and sets pending flags for the others
+//   flags    are handled right after the event
+//   turn     ends after all ready events: publish what arrived, commit what was staged, then send
+//   commit   once a batch is on disk: publish, ack and broadcast it (commit.h), then run the queues
 //
 // Only the files in this folder know the order. Each layer knows only the layers below it.
 #include "node/turn.h"
+
+#include <assert.h>
 
 #include "node/access/list.h"
 #include "node/access/writers.h"
@@ -41,10 +43,10 @@
 #include "node/storage/disk.h"
 #include "node/storage/journal.h"
 
-// ------------------------------------------------------------------------------------------- marks
+// ----------------------------------------------------------------------------------- pending flags
 
 /// Acts on the pending flags of rooms.
-static void act_on_rooms(struct node *node)
+static void handle_room_flags(struct node *node)
 {
     uint32_t pending_flags;
     for (struct room *room; (room = room_pop_flagged(node, &pending_flags));) {
@@ -74,7 +76,7 @@ static void end_exposure(struct node *node)
     node_drain(node);
 }
 
-/// Tells higher layers about news that lower layers marked while handling an event.
+/// Notifies higher layers of the flags that lower layers set while handling an event.
 static void handle_pending_flags(struct node *node)
 {
     uint32_t pending_flags = node->pending_flags;
@@ -101,7 +103,7 @@ static void handle_pending_flags(struct node *node)
     }
     while (node->cluster.parted_count > 0)
         presence_part(node, node->cluster.parted[--node->cluster.parted_count]);
-    act_on_rooms(node);
+    handle_room_flags(node);
 }
 
 // ---------------------------------------------------------------------------------------- the turn
@@ -158,7 +160,7 @@ static void end_turn(struct node *node)
 // ------------------------------------------------------------------------------------ waiting work
 
 /// Processes edits that waited (`gathered`), or reads.
-static void work_off(struct node *node, bool gathered)
+static void run_queue(struct node *node, bool gathered)
 {
     struct queue_item item;
     struct span bytes;
@@ -185,14 +187,14 @@ static void committed(struct node *node, const struct node_event *event)
     handle_pending_flags(node);
     node->opened = true;
     cluster_id_check(node);
-    work_off(node, false);
+    run_queue(node, false);
     if (!node->storage.inflight)
-        work_off(node, true);
+        run_queue(node, true);
 }
 
 /// Moves clients to another node while only that one can store edits. After an I/O error this
 /// process can never store again, so it shuts down.
-static void move_people(struct node *node)
+static void move_clients(struct node *node)
 {
     bool moving = !node->draining && !disk_is_well(node) && members_take_edits(node);
     client_move(node, moving);
@@ -219,14 +221,14 @@ static void tick(struct node *node, uint64_t late_ms)
     room_evict(node);
     disk_tick(node);
     members_tick(node);
-    move_people(node);
+    move_clients(node);
     cluster_id_check(node);
     presence_repeat(node);
     here_tick(node);
     node->metrics.recovery_bytes = recovery_bytes(node);
-    if (journal_accepts(node)) { // some waited until a room was told of an epoch
-        work_off(node, false);
-        work_off(node, true);
+    if (journal_accepts(node)) { // some items wait for a room's epoch notice
+        run_queue(node, false);
+        run_queue(node, true);
     }
     pull_schedule(node);
     compare_tick(node);
@@ -287,6 +289,8 @@ void node_step(struct node *node, const struct node_event *event)
         break;
     }
     handle_pending_flags(node);
+    assert(node->storage.pending != node->storage.inflight);
+    assert(node->storage.inflight || node->rooms.inflight.count == 0);
     if (node->leaving)
         node_drain(node);
 }
@@ -295,5 +299,5 @@ void turn_finish(struct node *node)
 {
     node->now_ms = UINT64_MAX; // nothing needs to wait any more
     publish_rooms(node);
-    act_on_rooms(node);
+    handle_room_flags(node);
 }

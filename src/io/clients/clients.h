@@ -3,9 +3,8 @@
 //
 //   listener --> front: reads the head without consuming it
 //                  |  GET with Upgrade: websocket, subprotocol weft.v1, allowed origin
-//                  |--> accept queue: a queue --> libwebsockets (adopted socket) --> NODE_CLIENT_* events,
-//                  |                                                        transport.send/close
-//                  `--> http_api                       --> NODE_REQUEST events
+//                  |--> accept queue --> libwebsockets --> NODE_CLIENT_* events
+//                  `--> http_api -----------------------> NODE_REQUEST events
 //
 // libwebsockets completes the handshake and decodes incoming WebSocket frames. It is told when a
 // connection is ready (ready.c), because its own event loops are slow. Outgoing frames are encoded

@@ -49,7 +49,7 @@ struct client_slot {
 struct pending_conn {
     uv_poll_t poll;
     struct clients *clients;
-    struct list_node link; // in clients->pending connections
+    struct list_node link; // in clients->pending_conns
     int fd;
     int seen; // bytes available when last checked
     uint64_t end_ms;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // A limit shared by all clients, and how much of it each of them uses.
 //
-//   address --> owner --> usages, oldest first        amount   owners
+//   address --> owner --> usages, oldest first          amount   owners
 //   (/64 for IPv6)                                       1         o o o
 //                                                        2-3       o
 //                                                        4-7
-//   over the limit: the first usage of the first  <--  8-15      o
+//   over the limit: the first usage of the first    <--  8-15      o
 //   owner in the last row that has one
 //
 // Until the limit is reached, each owner may use any amount, so an office behind one address

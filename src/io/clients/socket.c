@@ -347,7 +347,7 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
     }
 }
 
-// ---------------------------------------------------------------------------------- the transport port
+// ------------------------------------------------------------------------------ the transport port
 
 static void write_header(struct frame *frame)
 {

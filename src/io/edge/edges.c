@@ -355,7 +355,7 @@ void edges_flush(struct edges *edges)
         edge_conn_flush(LIST_ITEM(each, struct edge, connected)->conn);
 }
 
-// ---------------------------------------------------------------------------------- the connections port
+// ------------------------------------------------------------------------------ the transport port
 
 bool edges_have(const struct edges *edges, struct client_id client)
 {

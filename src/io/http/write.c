@@ -174,7 +174,7 @@ static uv_buf_t buffer_of(struct span bytes)
     return uv_buf_init(cast.base, (unsigned)bytes.size);
 }
 
-// --------------------------------------------------------------------------------- after a
+// ----------------------------------------------------------------------------------------- after a
 // response
 
 static void shut_down(uv_shutdown_t *shutdown, int status)

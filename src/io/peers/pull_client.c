@@ -117,7 +117,7 @@ static struct pull_target *open_target(struct pull_client *client,
     return target;
 }
 
-// --------------------------------------------------------------------------------------- requests
+// ---------------------------------------------------------------------------------------- requests
 
 /// Opens a reply. If that fails, the request has failed.
 static void take_reply(struct pull_request *request, nng_msg *reply)

@@ -2,6 +2,7 @@
 // Implements node/clients/acks.h.
 #include "node/clients/acks.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "node/basics/basics.h"
@@ -86,7 +87,7 @@ void acks_send_received(struct node *node)
 
 // ------------------------------------------------------------------------------------ replicated:n
 
-/// Tells a client how many disks have its edits, if a member is away and the requested number
+/// Reports how many disks have a client's edits, if a member is down and the requested number
 /// cannot be reached.
 static void check_partly(struct node *node, struct subscription *subscription)
 {
@@ -169,6 +170,7 @@ static void expect(struct node *node, struct subscription *subscription, uint64_
 
 void acks_durable(struct node *node, struct subscription *subscription, uint64_t sequence)
 {
+    assert(subscription->wait_count <= CLIENT_WAITS_MAX);
     subscription->durable = subscription->applied;
     if (subscription->waiting_ms) {
         metrics_observe(&node->metrics.ack_ms[METRICS_DURABLE],

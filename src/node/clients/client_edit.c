@@ -162,7 +162,8 @@ static uint32_t apply_orphan(struct node *node, struct room *room, struct client
         return refusal.code;
     // With an undiscovered fork, no part of the delta may count as known.
     enum weft_status status = weft_doc_check_delta(&at, room->doc, NULL, 0, delta.data, delta.size);
-    status = status ? status : heal_apply(node, room, &result, &runs_cut, delta, false);
+    if (status == WEFT_OK)
+        status = heal_apply(node, room, &result, &runs_cut, delta, false);
     if (result.atoms_applied > 0) {
         node->metrics.atoms_from_clients += result.atoms_applied;
         edit_stage_new(node, room, EDIT_MADE_HERE, 0);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Sends changes of rooms: creates frames, keeps the recent ones in a ring, and creates POINTs.
+// Sends changes of rooms: creates frames and sync points, and holds the recent ones in a ring.
 #include <assert.h>
 #include <string.h>
 
@@ -21,7 +21,9 @@
 
 static void drop_first(struct room *room)
 {
+    assert(room->ring_first < room->ring_end);
     struct frame *frame = room->ring[room->ring_first++ % room->ring_capacity];
+    assert(room->ring_bytes >= frame->size);
     room->ring_bytes -= frame->size;
     frame_release(frame);
 }
@@ -53,6 +55,7 @@ static void push_frame(struct node *node, struct room *room, struct frame *frame
         }
         drop_first(room);
     }
+    assert(room->ring_end - room->ring_first < room->ring_capacity);
     room->ring[room->ring_end++ % room->ring_capacity] = frame;
     room->ring_bytes += frame->size;
     while (room->ring_bytes > node->limits.room_ring_bytes_max &&
@@ -80,6 +83,7 @@ static size_t gather(const struct node *node, const struct weft_buffer *deltas, 
     while (at < deltas->size && message->delta_count < WIRE_DELTAS_MAX) {
         struct unpublished_head head;
         memcpy(&head, deltas->data + at, sizeof(head));
+        assert(at + sizeof(head) + head.size <= deltas->size);
         if (head.size + 5 > left)
             break;
         *by_out = message->delta_count == 0 || head.by == *by_out ? head.by : 0;
@@ -188,6 +192,7 @@ static void expel(struct node *node, struct room *room, struct wire_message *mes
 
 void fanout_end_epoch(struct node *node, struct room *room)
 {
+    assert(room->epoch_notice);
     struct wire_message message = {
         .type = WIRE_NEW_EPOCH,
         .epoch = room->head.epoch,

@@ -94,7 +94,9 @@ enum weft_status subscription_sync(struct node *node, struct subscription *subsc
 {
     struct room *room = subscription->room;
     enum weft_status status = room_load(node, room);
-    status = status ? status : room_read(room, &subscription->reader, version);
+    if (status)
+        return status;
+    status = room_read(room, &subscription->reader, version);
     if (status)
         return status;
     subscription->mode = SUBSCRIPTION_JOINING;

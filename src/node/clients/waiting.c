@@ -2,6 +2,8 @@
 // Implements node/clients/waiting.h.
 #include "node/clients/waiting.h"
 
+#include <assert.h>
+
 #include "node/basics/basics.h"
 #include "node/clients/acks.h"
 #include "node/clients/client.h"
@@ -13,27 +15,27 @@
 
 void waiting_add(struct node *node, struct subscription *subscription)
 {
-    struct waiting *open = &node->clients.pending;
+    struct waiting *pending = &node->clients.pending;
     if (subscription->pending_index)
         return;
-    if (node_grow(node, &open->subscriptions, &open->subscription_capacity,
-                  open->subscription_count, sizeof(struct subscription *))) {
+    if (node_grow(node, &pending->subscriptions, &pending->subscription_capacity,
+                  pending->subscription_count, sizeof(struct subscription *))) {
         journal_fail(node);
         return;
     }
-    open->subscriptions[open->subscription_count++] = subscription;
-    subscription->pending_index = open->subscription_count;
+    pending->subscriptions[pending->subscription_count++] = subscription;
+    subscription->pending_index = pending->subscription_count;
 }
 
 static void add_orphan(struct node *node, const struct waiting_orphan *orphan)
 {
-    struct waiting *open = &node->clients.pending;
-    if (node_grow(node, &open->orphans, &open->orphan_capacity, open->orphan_count,
-                  sizeof(*open->orphans))) {
+    struct waiting *pending = &node->clients.pending;
+    if (node_grow(node, &pending->orphans, &pending->orphan_capacity, pending->orphan_count,
+                  sizeof(*pending->orphans))) {
         journal_fail(node);
         return;
     }
-    open->orphans[open->orphan_count++] = *orphan;
+    pending->orphans[pending->orphan_count++] = *orphan;
 }
 
 void waiting_add_orphan(struct node *node, struct client_id client, uint32_t ref)
@@ -54,7 +56,7 @@ void waiting_drop(struct node *node, struct subscription *subscription)
         node->clients.inflight.subscriptions[subscription->inflight_index - 1] = NULL;
 }
 
-// -------------------------------------------------------------------------------------- the batches
+// ----------------------------------------------------------------------------------------- batches
 
 bool waiting_is_empty(const struct node *node)
 {
@@ -63,12 +65,15 @@ bool waiting_is_empty(const struct node *node)
 
 void waiting_closed(struct node *node)
 {
+    assert(node->clients.inflight.subscription_count == 0); // only one batch is written at a time
+    assert(node->clients.inflight.orphan_count == 0);
     struct waiting inflight = node->clients.pending;
-    node->clients.pending = node->clients.inflight; // is empty
+    node->clients.pending = node->clients.inflight;
     node->clients.inflight = inflight;
     for (uint32_t i = 0; i < inflight.subscription_count; i++) {
         struct subscription *subscription = inflight.subscriptions[i];
         if (subscription) {
+            assert(subscription->pending_index == i + 1 && subscription->inflight_index == 0);
             subscription->inflight_index = subscription->pending_index;
             subscription->pending_index = 0;
         }
@@ -81,7 +86,7 @@ static void clear(struct waiting *waiting)
     waiting->orphan_count = 0;
 }
 
-/// Tells a client that the edits it handed in, or that were refused, are on disk.
+/// Notifies a client that its orphaned or refused edits are saved in a recovery copy.
 static void ack_orphan(struct node *node, const struct waiting_orphan *orphan)
 {
     if (orphan->ref == WIRE_NONE) {
@@ -100,6 +105,7 @@ void waiting_ack(struct node *node, uint64_t sequence, bool fenced)
     for (uint32_t i = 0; i < inflight->subscription_count; i++) {
         struct subscription *subscription = inflight->subscriptions[i];
         if (subscription) {
+            assert(subscription->inflight_index == i + 1);
             subscription->inflight_index = 0;
             subscription->resent |= fenced;
             acks_durable(node, subscription, sequence);

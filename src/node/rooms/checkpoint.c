@@ -15,6 +15,8 @@
 /// Saves a snapshot of everything that the document has in memory, which is all on disk or staged.
 static void save(struct node *node, struct room *room)
 {
+    assert(room->doc && room_clean(room));
+    assert(room->changed_number > room->head.through);
     // A partly staged record would be worse than none, so give up the batch.
     if (doc_store_save(&node->storage.doc_store, document_name(room->document), room->doc,
                        &room->head, &room->times, room->changed_number,
@@ -85,8 +87,8 @@ struct prune {
 
 /// What to do with an entry at the journal's low end.
 enum fate {
-    ENTRY_STAYS,    // its document must be checkpointed first
-    ENTRY_GOES,     // it is in a snapshot
+    ENTRY_WAITS,    // its document must be checkpointed first
+    ENTRY_REMOVED,  // it is in a snapshot
     ENTRY_RETAINED, // its document is damaged, and the entry may be all that is left of some edits
 };
 
@@ -95,7 +97,7 @@ static enum fate fate_of(struct prune *prune, struct span name, uint64_t number)
     struct node *node = prune->node;
     struct document *document = documents_find(node, name);
     if (!document)
-        return ENTRY_GOES; // the node knows no document of this name
+        return ENTRY_REMOVED; // the node knows no document of this name
     if (document->room && document->room->health == ROOM_DAMAGED)
         return ENTRY_RETAINED;
     if (document->through == UINT64_MAX && !document->room) {
@@ -105,19 +107,19 @@ static enum fate fate_of(struct prune *prune, struct span name, uint64_t number)
     }
     // The journal kept entries of a damaged document. Load it to see whether it is still damaged.
     if (!document->retained && document->through != UINT64_MAX && document->through >= number)
-        return ENTRY_GOES;
+        return ENTRY_REMOVED;
     struct room *room;
     if (prune->checkpoints++ >= JOURNAL_PRUNE_CHECKPOINTS)
-        return ENTRY_STAYS;
+        return ENTRY_WAITS;
     enum weft_status status = room_open(node, name, &room);
     if (status)
-        return status == WEFT_MALFORMED ? ENTRY_RETAINED : ENTRY_STAYS;
+        return status == WEFT_MALFORMED ? ENTRY_RETAINED : ENTRY_WAITS;
     if (room->changed_number < number)
         room->changed_number = number; // the entry's epoch lost, or it was left out
     checkpoint_room(node, room, true);
     room_settle(node, room);
-    return document->through != UINT64_MAX && document->through >= number ? ENTRY_GOES
-                                                                          : ENTRY_STAYS;
+    return document->through != UINT64_MAX && document->through >= number ? ENTRY_REMOVED
+                                                                          : ENTRY_WAITS;
 }
 
 /// Keeps an entry of a damaged document where it is, below the journal's beginning. It belongs to
@@ -140,10 +142,10 @@ static bool prune_visit(void *context, uint64_t number, const struct record_entr
     struct record_key key = record_key_u64(number);
     if (number > prune->synced || prune->entries >= JOURNAL_PRUNE_ENTRIES)
         return false;
-    enum fate fate = entry ? fate_of(prune, entry->document, number) : ENTRY_GOES;
+    enum fate fate = entry ? fate_of(prune, entry->document, number) : ENTRY_REMOVED;
     struct document *document = entry ? documents_find(node, entry->document) : NULL;
-    if (fate == ENTRY_STAYS ||
-        (fate == ENTRY_GOES && document && journal_list_pruned(node, document)))
+    if (fate == ENTRY_WAITS ||
+        (fate == ENTRY_REMOVED && document && journal_list_pruned(node, document)))
         return false;
     prune->status = fate == ENTRY_RETAINED
                         ? retain(node, document, number)
@@ -168,7 +170,8 @@ void checkpoint_prune_journal(struct node *node)
         .node = node, .end = node->storage.journal_low, .synced = journal_synced(node)};
     enum weft_status status =
         doc_store_journal(&node->storage.doc_store, node->storage.journal_low, prune_visit, &prune);
-    status = status ? status : prune.status;
+    if (status == WEFT_OK)
+        status = prune.status;
     if (prune.end > node->storage.journal_low && status == WEFT_OK)
         status = journal_put_meta(node, RECORD_META_JOURNAL, prune.end);
     if (status) {
@@ -184,7 +187,7 @@ void checkpoint_prune_journal(struct node *node)
         feeds_retire(node);
 }
 
-// ------------------------------------------------------------------- entries that cannot be checkpointed
+// --------------------------------------------------------------------------------- damaged entries
 
 struct damaged {
     struct node *node;

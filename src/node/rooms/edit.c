@@ -2,6 +2,8 @@
 // Stages edits, whoever made them, and notes that they must be published.
 #include "node/rooms/edit.h"
 
+#include <assert.h>
+
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
 #include "node/storage/journal.h"
@@ -21,6 +23,7 @@ static enum weft_status stage(struct node *node, struct room *room, enum edit_so
 
 void edit_stage_new(struct node *node, struct room *room, enum edit_source source, uint64_t by)
 {
+    assert(room->doc && room->news);
     struct weft_buffer *delta = &node->message;
     bool own = source == EDIT_MADE_HERE;
     for (;;) {
@@ -58,6 +61,7 @@ static bool has_memory(const struct node *node, const struct room *room)
 bool edit_fits(const struct node *node, const struct room *room, size_t more_bytes,
                uint32_t *code_out)
 {
+    assert(room->doc);
     if (weft_doc_length(room->doc, WEFT_UTF8) + more_bytes > node->limits.document_bytes_max ||
         weft_doc_stats(room->doc).atoms > node->limits.document_atoms_max) {
         *code_out = WIRE_TOO_LARGE;

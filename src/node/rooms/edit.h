@@ -13,7 +13,7 @@ enum edit_source {
 };
 /// Stages and publishes everything that was added to a document since the last call. If memory runs
 /// out, the pending batch fails.
-/// @param by The subscription (its serial) that sent all of it and so need not be published it; 0:
+/// @param by The subscription (its serial) that sent all of it and so needs no copy of it; 0:
 /// none.
 void edit_stage_new(struct node *node, struct room *room, enum edit_source source, uint64_t by);
 /// Returns whether a document may grow by this much text. If not, *code_out is the reason.

@@ -36,6 +36,7 @@ void edit_incomplete(struct node *node, struct room *room, const char *reason)
 static enum edit_admission apply_logged(struct node *node, struct room *room,
                                         const struct record_entry *entry)
 {
+    assert(room->doc && weft_epoch_compare(&entry->epoch, &room->head.epoch) == 0);
     struct weft_apply_result result = {0};
     uint32_t runs_cut = 0;
     enum weft_status status = heal_compare(node, room, entry->delta);
@@ -64,6 +65,7 @@ static enum edit_admission apply_logged(struct node *node, struct room *room,
 static enum edit_admission admit_to_room(struct node *node, struct room *room, struct feed *feed,
                                          const struct record_entry *entry, struct span value)
 {
+    assert(entry->sequence == feed->prefix + 1); // a feed has no gaps
     if (room->health == ROOM_DAMAGED) {
         // Journal it anyway: the feed then holds it, and so will the document once it is repaired.
         struct weft_epoch now;

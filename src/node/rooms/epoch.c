@@ -2,6 +2,7 @@
 // Starts epochs, and keeps the content of those that ended.
 #include "node/rooms/epoch.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "base/hex.h"
@@ -67,7 +68,7 @@ static enum weft_status save_whole(struct node *node, struct room *room,
 static enum weft_status enter(struct node *node, struct room *room, const struct weft_epoch *before,
                               struct span from)
 {
-    bool unsent = room->epoch_notice; // subscribers do not even know of the last one
+    bool unsent = room->epoch_notice; // subscribers were not notified of the previous epoch
     uint32_t number_before = unsent ? room->number_before : room->number;
     struct weft_doc *former = NULL;
     room->epoch_notice = false; // otherwise unloading would restore its old number
@@ -98,32 +99,40 @@ static enum weft_status enter(struct node *node, struct room *room, const struct
 enum weft_status epoch_begin(struct node *node, struct room *room, const struct weft_epoch *epoch,
                              bool own, struct span from)
 {
+    assert(room->doc);
+    assert(weft_epoch_compare(epoch, &room->head.epoch) > 0); // epochs never go back
     struct weft_epoch before = room->head.epoch;
     struct span name = document_name(room->document);
     bool renewed = from.size > 0 && epoch->counter == before.counter + 1;
     bool erased = before.counter < erasure_before(epoch);
-    enum weft_status status = erased ? WEFT_OK : save_whole(node, room, renewed ? epoch : NULL);
-    status = status ? status
-                    : doc_store_save_epoch(&node->storage.doc_store, name, &room->head, epoch,
-                                           node->clock->wall_ms(node->clock));
-    status = status ? status : enter(node, room, &before, from);
     stage_room(node, room);
-    if (status == WEFT_OK && erased) {
+    enum weft_status status = erased ? WEFT_OK : save_whole(node, room, renewed ? epoch : NULL);
+    if (status)
+        goto fail;
+    status = doc_store_save_epoch(&node->storage.doc_store, name, &room->head, epoch,
+                                  node->clock->wall_ms(node->clock));
+    if (status)
+        goto fail;
+    status = enter(node, room, &before, from);
+    if (status)
+        goto fail;
+    if (erased) {
         journal_erase(node);
         epoch_erase_copies(node, room);
     }
-    if (status == WEFT_OK && own)
+    if (own)
         status = stage_own(node, room, RECORD_EPOCH, from);
-    if (status) {
-        journal_fail(node); // part of it is staged, or the room has no document
-        return status;
-    }
+    if (status)
+        goto fail;
     node_log_document(node, NODE_LOG_NOTICE, "epoch_began", name, "counter=%llu own=%d",
                       (unsigned long long)epoch->counter, own);
     // Notifies subscribers at the end of the turn.
     if (!own)
         room_publish(node, room, (struct span){0}, true, 0);
     return WEFT_OK;
+fail:
+    journal_fail(node); // part of the change is staged, or the room has no document
+    return status;
 }
 
 void epoch_save_to_recovery(struct node *node, struct room *room, const struct weft_epoch *epoch,

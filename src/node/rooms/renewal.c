@@ -2,6 +2,8 @@
 // Keeps the old document of a room until its subscribers are notified of the new one.
 #include "node/rooms/renewal.h"
 
+#include <assert.h>
+
 #include "codec/version.h"
 #include "node/limits.h"
 #include "node/rooms/room.h"
@@ -46,6 +48,7 @@ struct comparison_of_ends {
 static bool compare_ends(struct node *node, const struct room *room,
                          struct comparison_of_ends *ends_out)
 {
+    assert(room->former);
     ends_out->version = &node->version;
     ends_out->version->size = 0;
     weft_buffer_init(&ends_out->beginning, &node->allocator);

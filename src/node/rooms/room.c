@@ -52,6 +52,7 @@ const char *room_damage_detail(const struct room *room)
 /// Also creates a reader at the document's end, which returns everything added from now on.
 enum weft_status room_adopt(struct node *node, struct room *room, struct weft_doc *doc)
 {
+    assert(!room->doc && !room->news);
     node->version.size = 0;
     enum weft_status status = weft_doc_version(&node->version, doc);
     if (status == WEFT_OK)
@@ -77,7 +78,7 @@ enum weft_status room_load(struct node *node, struct room *room)
     if (room->doc)
         return WEFT_OK;
     if (room->health == ROOM_DAMAGED) {
-        // Once more, because there may have been no room for it before.
+        // Request it again: the queue of fetches may have been full the last time.
         room_set_flag(node, room, ROOM_WANTED);
         return WEFT_MALFORMED;
     }
@@ -165,6 +166,7 @@ enum weft_status room_renew(struct node *node, struct room *room, struct weft_do
 
 static struct room *create(struct node *node, struct document *document)
 {
+    assert(!document->room);
     if (stage_reserve(node, node->rooms.count))
         return NULL;
     struct room *room = node_alloc(node, sizeof(*room));
@@ -221,6 +223,7 @@ static void add_reader(struct room *room, struct room_reader *reader, struct roo
 
 enum weft_status room_read(struct room *room, struct room_reader *reader, struct span version)
 {
+    assert(room->doc);
     struct room_reader fresh = {0};
     enum weft_status status =
         weft_delta_reader_create(&fresh.deltas, room->doc, version.data, version.size);
@@ -231,6 +234,7 @@ enum weft_status room_read(struct room *room, struct room_reader *reader, struct
 
 enum weft_status room_read_text(struct room *room, struct room_reader *reader)
 {
+    assert(room->doc);
     struct room_reader fresh = {0};
     enum weft_status status = weft_text_reader_create(&fresh.text, room->doc);
     if (status == WEFT_OK)
@@ -250,7 +254,7 @@ void room_read_end(struct room_reader *reader)
     }
 }
 
-// ----------------------------------------------------------------------------------------- keeping
+// ---------------------------------------------------------------------------------------- eviction
 
 static bool is_idle(const struct room *room)
 {
@@ -259,7 +263,7 @@ static bool is_idle(const struct room *room)
            !room->pending_flags;
 }
 
-/// Returns whether a document was only asked for and does not exist.
+/// Returns whether a document was opened but does not exist.
 static bool is_empty(const struct room *room)
 {
     return room->doc && !room->head.recorded && room->document->tail_count == 0;
@@ -293,6 +297,8 @@ static void room_destroy(struct node *node, struct room *room)
 {
     struct document *document = room->document;
     assert(is_idle(room));
+    assert(room->staged == 0); // batches pin their rooms
+    assert(document->room == room);
     list_remove(&node->rooms.idle, &room->idle);
     list_remove(&node->rooms.quiet, &room->quiet);
     room_unload(node, room);
@@ -383,7 +389,7 @@ void room_token(struct node *node, const struct room *room, const struct weft_di
     memcpy(bytes_out + 16, digest->bytes, sizeof(digest->bytes));
 }
 
-// ------------------------------------------------------------------------------------------- marks
+// ----------------------------------------------------------------------------------- pending flags
 
 void room_set_flag(struct node *node, struct room *room, enum room_flag flag)
 {
@@ -440,6 +446,7 @@ struct room *room_next_turn(struct room **list)
 {
     struct room *room = *list;
     if (room) {
+        assert(room->lists & ROOM_IN_TURN);
         *list = room->turn_next;
         room->turn_next = NULL;
         room->lists &= (uint8_t)~ROOM_IN_TURN;
@@ -447,7 +454,7 @@ struct room *room_next_turn(struct room **list)
     return room;
 }
 
-// ------------------------------------------------------------------------------------------- published
+// -------------------------------------------------------------------------------------- publishing
 
 static void queue_for_publishing(struct node *node, struct room *room, struct weft_buffer *deltas,
                                  struct span delta, uint64_t by)
@@ -473,5 +480,6 @@ void room_publish(struct node *node, struct room *room, struct span delta, bool 
 
 void room_publish_former(struct node *node, struct room *room, struct span delta)
 {
+    assert(room->former);
     queue_for_publishing(node, room, &room->held, delta, 0); // sent before subscribers are notified
 }

@@ -15,10 +15,10 @@
 
 enum weft_status stage_reserve(struct node *node, uint32_t count)
 {
-    struct staged_rooms *open = &node->rooms.pending;
+    struct staged_rooms *pending = &node->rooms.pending;
     struct staged_rooms *inflight = &node->rooms.inflight;
     enum weft_status status =
-        node_grow(node, &open->items, &open->capacity, count, sizeof(*open->items));
+        node_grow(node, &pending->items, &pending->capacity, count, sizeof(*pending->items));
     return status ? status
                   : node_grow(node, &inflight->items, &inflight->capacity, count,
                               sizeof(*inflight->items));
@@ -26,11 +26,11 @@ enum weft_status stage_reserve(struct node *node, uint32_t count)
 
 void stage_room(struct node *node, struct room *room)
 {
-    struct staged_rooms *open = &node->rooms.pending;
+    struct staged_rooms *pending = &node->rooms.pending;
     if (room->staged & BATCH_PENDING)
         return;
-    assert(open->count < open->capacity);
-    open->items[open->count++] = room;
+    assert(pending->count < pending->capacity);
+    pending->items[pending->count++] = room;
     room->staged |= BATCH_PENDING;
     room_pin(node, room);
 }
@@ -38,6 +38,7 @@ void stage_room(struct node *node, struct room *room)
 /// Notes that an entry of the room's document is in the journal.
 static void note_entry(struct node *node, struct room *room, size_t size, uint64_t number)
 {
+    assert(number == document_last(room->document));
     room->tail_bytes += size;
     room->changed_number = number;
     stage_room(node, room);
@@ -63,7 +64,7 @@ enum weft_status stage_own(struct node *node, struct room *room, enum record_ent
     if (journal_put_own(node, room->document, span_of_buffer(&node->scratch), &number))
         return WEFT_NO_MEMORY;
     note_entry(node, room, node->scratch.size, number);
-    // Times are only a help. If memory runs out, they stay unknown here.
+    // Arrival times are optional. If memory runs out, this node does without them.
     if (kind == RECORD_DELTA &&
         times_note_delta(&room->times, delta, entry.wall_ms / 1000) != WEFT_OK)
         node->metrics.limit_hits++;
@@ -75,6 +76,7 @@ enum weft_status stage_own(struct node *node, struct room *room, enum record_ent
 enum weft_status stage_foreign(struct node *node, struct room *room, struct feed *feed,
                                struct span value)
 {
+    assert(feed != feeds_own(node));
     uint64_t number;
     size_t before = node->store->staged(node->store);
     enum weft_status status = journal_put(node, room->document, value, &number);
@@ -99,25 +101,28 @@ enum weft_status stage_loose(struct node *node, struct room *room, enum record_e
     uint64_t number;
     node->scratch.size = 0;
     enum weft_status status = record_entry_encode(&node->scratch, &entry);
-    status = status ? status
-                    : journal_put(node, room->document, span_of_buffer(&node->scratch), &number);
-    if (status == WEFT_OK) {
-        note_entry(node, room, node->scratch.size, number);
-        catalog_changed(node, room);
-    }
-    return status;
+    if (status)
+        return status;
+    status = journal_put(node, room->document, span_of_buffer(&node->scratch), &number);
+    if (status)
+        return status;
+    note_entry(node, room, node->scratch.size, number);
+    catalog_changed(node, room);
+    return WEFT_OK;
 }
 
-// -------------------------------------------------------------------------------------- the batches
+// ----------------------------------------------------------------------------------------- batches
 
 void stage_closed(struct node *node)
 {
+    assert(node->rooms.inflight.count == 0); // only one batch is written at a time
     node->rooms.checkpoint_bytes = 0;
     struct staged_rooms inflight = node->rooms.pending;
-    node->rooms.pending = node->rooms.inflight; // is empty
+    node->rooms.pending = node->rooms.inflight;
     node->rooms.inflight = inflight;
     for (uint32_t i = 0; i < inflight.count; i++) {
         struct room *room = inflight.items[i];
+        assert(room->staged == BATCH_PENDING && room->pins > 0);
         room->staged = BATCH_INFLIGHT;
         room->dirty = room->dirty & BATCH_PENDING ? BATCH_INFLIGHT : 0;
     }
@@ -125,6 +130,7 @@ void stage_closed(struct node *node)
 
 bool stage_on_disk(struct room *room)
 {
+    assert(room->staged & BATCH_INFLIGHT);
     bool own = room->dirty & BATCH_INFLIGHT;
     room->dirty &= ~(uint32_t)BATCH_INFLIGHT;
     return own;
@@ -132,6 +138,7 @@ bool stage_on_disk(struct room *room)
 
 void stage_take_back(struct node *node, struct room *room, uint64_t first_number)
 {
+    assert(room->staged);
     struct document *document = room->document;
     document_pop(document, first_number);
     document->through = UINT64_MAX; // checkpoints since then are lost
@@ -143,6 +150,7 @@ void stage_take_back(struct node *node, struct room *room, uint64_t first_number
 static void clear(struct node *node, struct staged_rooms *staged, enum batch_side side)
 {
     for (uint32_t i = 0; i < staged->count; i++) {
+        assert(staged->items[i]->staged & side);
         staged->items[i]->staged &= ~(uint32_t)side;
         room_unpin(node, staged->items[i]);
     }

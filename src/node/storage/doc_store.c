@@ -238,16 +238,19 @@ static enum weft_status replay_numbers(struct replay *replay, const uint64_t *nu
 /// entries are checkpointed and removed.
 static enum weft_status replay_all(struct replay *replay, const uint64_t *numbers, size_t count)
 {
-    enum weft_status status = WEFT_OK;
     do {
         replay->missing = replay->progress = false;
-        status = numbers ? replay_numbers(replay, numbers, count)
-                         : doc_store_journal(replay->doc_store, replay->head->through + 1,
-                                             replay_visit, replay);
-        status = status ? status : replay->status;
+        enum weft_status status =
+            numbers ? replay_numbers(replay, numbers, count)
+                    : doc_store_journal(replay->doc_store, replay->head->through + 1, replay_visit,
+                                        replay);
+        if (status)
+            return status;
+        if (replay->status)
+            return replay->status;
         replay->again = true;
-    } while (status == WEFT_OK && replay->missing && replay->progress);
-    return status == WEFT_OK && replay->missing ? WEFT_MALFORMED : status;
+    } while (replay->missing && replay->progress);
+    return replay->missing ? WEFT_MALFORMED : WEFT_OK;
 }
 
 enum weft_status doc_store_load(struct weft_doc **doc_out, struct doc_store_head *head_out,
@@ -268,7 +271,10 @@ enum weft_status doc_store_load(struct weft_doc **doc_out, struct doc_store_head
         .doc_store = doc_store, .doc = doc, .head = &head, .name = name, .times = times_out};
     weft_buffer_init(&replay.cuts, &doc_store->allocator);
     status = doc_store_cuts(&replay.cuts, doc_store, name);
-    status = status ? status : replay_all(&replay, numbers, number_count);
+    if (status)
+        goto out;
+    status = replay_all(&replay, numbers, number_count);
+out:
     weft_buffer_finish(&replay.cuts);
     if (status) {
         weft_doc_destroy(doc);
@@ -297,8 +303,8 @@ struct listing {
     void *context;
 };
 
-static bool show(const struct listing *listing, struct span name,
-                 const struct record_document *record)
+static bool visit_record(const struct listing *listing, struct span name,
+                         const struct record_document *record)
 {
     struct doc_store_head head = {.epoch = record->epoch, // rewritten with every epoch
                                   .changed_by = record->changed_by,
@@ -317,7 +323,7 @@ static bool list_visit(void *context, struct span key, struct span value)
         return false;
     if (!value.data || record_document_decode(&record, value))
         return listing->visit(listing->context, key, NULL);
-    return show(listing, key, &record);
+    return visit_record(listing, key, &record);
 }
 
 enum weft_status
@@ -332,7 +338,7 @@ doc_store_list(const struct doc_store *doc_store, struct span after, struct span
     return doc_store->store->scan(doc_store->store, STORE_DOCUMENTS, from, list_visit, &listing);
 }
 
-/// Skips places that their documents have left.
+/// Skips outdated index entries, whose documents have changed again since.
 static bool recent_visit(void *context, struct span key, struct span value)
 {
     struct listing *listing = context;
@@ -347,7 +353,7 @@ static bool recent_visit(void *context, struct span key, struct span value)
         return true;
     if (status || record_document_decode(&record, value))
         return listing->visit(listing->context, name, NULL);
-    return !record.listed || record.wall_ms != wall_ms || show(listing, name, &record);
+    return !record.listed || record.wall_ms != wall_ms || visit_record(listing, name, &record);
 }
 
 enum weft_status
@@ -431,10 +437,17 @@ static enum weft_status put_head(const struct doc_store *doc_store, struct span 
     weft_buffer_init(&value, &doc_store->allocator);
     if (before->listed && !(head->listed && head->wall_ms == before->wall_ms))
         status = doc_store->store->remove(doc_store->store, STORE_RECENT, record_key_span(&old));
-    if (status == WEFT_OK && head->listed)
+    if (status)
+        goto out;
+    if (head->listed)
         status = put(doc_store, STORE_RECENT, record_key_span(&place), (struct span){&nil, 1});
-    status = status ? status : record_document_encode(&value, &record);
-    status = status ? status : put(doc_store, STORE_DOCUMENTS, name, span_of_buffer(&value));
+    if (status)
+        goto out;
+    status = record_document_encode(&value, &record);
+    if (status)
+        goto out;
+    status = put(doc_store, STORE_DOCUMENTS, name, span_of_buffer(&value));
+out:
     weft_buffer_finish(&value);
     return status;
 }
@@ -491,7 +504,9 @@ static enum weft_status save_parts(const struct doc_store *doc_store, struct spa
 {
     enum weft_status status =
         weft_doc_snapshot(&parts->structure, &parts->text, &parts->tombs, doc);
-    status = status ? status : weft_doc_digest(&head->digest, doc);
+    if (status)
+        return status;
+    status = weft_doc_digest(&head->digest, doc);
     if (status)
         return status;
     struct weft_doc_stats stats = weft_doc_stats(doc);
@@ -502,9 +517,12 @@ static enum weft_status save_parts(const struct doc_store *doc_store, struct spa
     head->text_size = parts->text.size;
     head->structure_size = parts->structure.size + parts->tombs.size;
     status = record_snapshot_encode(&parts->record, &record);
-    status =
-        status ? status : put(doc_store, STORE_SNAPSHOTS, name, span_of_buffer(&parts->record));
-    return status ? status : put(doc_store, STORE_TEXTS, name, span_of_buffer(&parts->text));
+    if (status)
+        return status;
+    status = put(doc_store, STORE_SNAPSHOTS, name, span_of_buffer(&parts->record));
+    if (status)
+        return status;
+    return put(doc_store, STORE_TEXTS, name, span_of_buffer(&parts->text));
 }
 
 /// Stages the record of a document. `next` describes its snapshot, if it has one.
@@ -531,9 +549,16 @@ enum weft_status doc_store_save(const struct doc_store *doc_store, struct span n
     next.through = through;
     parts_init(&parts, &doc_store->allocator);
     enum weft_status status = times_count(times) ? times_encode(&parts.times, times) : WEFT_OK;
-    status = status ? status : save_parts(doc_store, name, doc, &next, &parts);
-    status = status ? status : put_change(doc_store, name, &next, through);
-    status = status ? status : put_summary(doc_store, name, doc, head, &next, times, wall_ms);
+    if (status)
+        goto out;
+    status = save_parts(doc_store, name, doc, &next, &parts);
+    if (status)
+        goto out;
+    status = put_change(doc_store, name, &next, through);
+    if (status)
+        goto out;
+    status = put_summary(doc_store, name, doc, head, &next, times, wall_ms);
+out:
     parts_finish(&parts);
     if (status == WEFT_OK)
         *head = next;
@@ -558,7 +583,10 @@ enum weft_status doc_store_save_cuts(const struct doc_store *doc_store, struct s
     struct weft_buffer value;
     weft_buffer_init(&value, &doc_store->allocator);
     enum weft_status status = record_epoch_encode(&value, &record);
-    status = status ? status : put(doc_store, STORE_EPOCHS, name, span_of_buffer(&value));
+    if (status)
+        goto out;
+    status = put(doc_store, STORE_EPOCHS, name, span_of_buffer(&value));
+out:
     weft_buffer_finish(&value);
     return status;
 }
@@ -572,9 +600,15 @@ enum weft_status doc_store_save_epoch(const struct doc_store *doc_store, struct 
     next.change = head->change;
     next.wall_ms = wall_ms;
     enum weft_status status = doc_store_save_cuts(doc_store, name, epoch, (struct span){0});
-    status = status ? status : store->remove(store, STORE_SNAPSHOTS, name);
-    status = status ? status : store->remove(store, STORE_TEXTS, name);
-    status = status ? status : put_head(doc_store, name, head, &next, NULL);
+    if (status)
+        return status;
+    status = store->remove(store, STORE_SNAPSHOTS, name);
+    if (status)
+        return status;
+    status = store->remove(store, STORE_TEXTS, name);
+    if (status)
+        return status;
+    status = put_head(doc_store, name, head, &next, NULL);
     if (status == WEFT_OK)
         *head = next;
     return status;

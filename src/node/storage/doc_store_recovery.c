@@ -101,9 +101,11 @@ enum weft_status doc_store_save_recovery_times(const struct doc_store *doc_store
         copy.epoch = *renewed;
     weft_buffer_init(&bytes, &doc_store->allocator);
     enum weft_status status = times_encode(&bytes, times);
-    status = status ? status
-                    : doc_store_save_recovery(doc_store, name, &copy, TIMES_PART,
-                                              span_of_buffer(&bytes), wall_ms);
+    if (status)
+        goto out;
+    status = doc_store_save_recovery(doc_store, name, &copy, TIMES_PART, span_of_buffer(&bytes),
+                                     wall_ms);
+out:
     weft_buffer_finish(&bytes);
     return status;
 }
@@ -150,7 +152,8 @@ enum weft_status doc_store_remove_recovery(bool *more_out, const struct doc_stor
     weft_buffer_init(&removal.parts, &doc_store->allocator);
     enum weft_status status = doc_store->store->scan(
         doc_store->store, STORE_RECOVERY, record_key_span(&key), removal_visit, &removal);
-    status = status ? status : removal.status;
+    if (status == WEFT_OK)
+        status = removal.status;
     size_t count = removal.parts.size / sizeof(uint64_t);
     *more_out = count > RECOVERY_REMOVED_MAX;
     for (size_t i = 0; i < count && i < RECOVERY_REMOVED_MAX && status == WEFT_OK; i++) {
@@ -311,8 +314,10 @@ static void note_unplaced(void *context, struct weft_id id, const uint8_t *text,
     struct reading *reading = context;
     struct piece piece = {id, reading->unplaced.size, size};
     enum weft_status status = weft_buffer_append(&reading->unplaced, text, size);
-    status = status ? status : weft_buffer_append(&reading->pieces, &piece, sizeof(piece));
-    reading->status = status ? status : reading->status;
+    if (status == WEFT_OK)
+        status = weft_buffer_append(&reading->pieces, &piece, sizeof(piece));
+    if (status)
+        reading->status = status;
 }
 
 static void read_part(struct reading *reading, const struct record_recovery *record)
@@ -429,10 +434,28 @@ static enum weft_status put_unplaced(struct weft_buffer *out, struct reading *re
             continue;
         if (!last || last->id.agent != piece->id.agent)
             status = weft_buffer_append(out, "\n\n", last ? 1 : 2);
-        status = status ? status : weft_buffer_append(out, text, piece->size);
+        if (status)
+            return status;
+        status = weft_buffer_append(out, text, piece->size);
         last = piece;
     }
     return status;
+}
+
+/// Appends the text of a copy whose parts were all applied, and then the text that has no place.
+static enum weft_status put_text(struct weft_buffer *out, struct reading *reading)
+{
+    reading->placed = true;
+    enum weft_status status = read_parts(reading);
+    if (status)
+        return status;
+    status = read_deleted(reading);
+    if (status)
+        return status;
+    status = weft_doc_text(out, reading->doc);
+    if (status)
+        return status;
+    return put_unplaced(out, reading);
 }
 
 enum weft_status doc_store_recovery_document(struct weft_doc **doc_out, struct times *times,
@@ -467,17 +490,13 @@ enum weft_status doc_store_recovery_text(struct weft_buffer *text_out,
     enum weft_status status = read_parts(&reading);
     if (status == WEFT_OK && reading.parts == 0)
         status = WEFT_NOT_FOUND;
-    if (status == WEFT_OK && reading.doc) { // otherwise all of its parts are damaged
-        reading.placed = true;
-        status = read_parts(&reading);
-        status = status ? status : read_deleted(&reading);
-        status = status ? status : weft_doc_text(text_out, reading.doc);
-        status = status ? status : put_unplaced(text_out, &reading);
-    }
+    if (status == WEFT_OK && reading.doc) // otherwise all of its parts are damaged
+        status = put_text(text_out, &reading);
     weft_buffer_finish(&reading.pieces);
     weft_buffer_finish(&reading.unplaced);
     weft_buffer_finish(&reading.cuts);
     weft_doc_destroy(reading.doc);
-    text_out->size = status ? before : text_out->size;
+    if (status)
+        text_out->size = before;
     return status;
 }

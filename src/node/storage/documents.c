@@ -2,6 +2,7 @@
 // The documents that a node keeps in memory, by name.
 #include "node/storage/documents.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include <xxhash.h>
@@ -58,7 +59,7 @@ static void unlink_document(struct node *node, struct document *document)
         // The key exists already, so this needs no memory and cannot fail.
         enum weft_status status =
             idmap_set(&node->storage.documents, document->hash, document->chain);
-        (void)status;
+        assert(status == WEFT_OK);
     } else {
         idmap_remove(&node->storage.documents, document->hash);
     }
@@ -121,6 +122,8 @@ enum weft_status document_reserve(struct node *node, struct document *document)
 
 void document_push(struct document *document, uint64_t number)
 {
+    assert(document->tail_first + document->tail_count < document->tail_capacity);
+    assert(number > document_last(document));
     document->tail[document->tail_first + document->tail_count++] = number;
 }
 

@@ -41,6 +41,7 @@ struct feed *feeds_own(struct node *node)
 
 static struct feed *feed_add(struct node *node, uint64_t incarnation)
 {
+    assert(!feeds_find(node, incarnation));
     if (node->storage.feed_count >= FEEDS_MAX && node->opened) {
         node->metrics.limit_hits++;
         return NULL;
@@ -178,6 +179,7 @@ static void add_to_index(struct node *node, struct feed *feed, uint64_t sequence
 
 void feeds_advance(struct node *node, struct feed *feed, uint64_t number)
 {
+    assert(feed->synced <= feed->prefix);
     feed->prefix++;
     if (feed->first == 0) {
         feed->first = feed->prefix;
@@ -234,7 +236,7 @@ void feeds_shift(struct node *node, uint64_t number)
 {
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
         struct feed *feed = node->storage.feeds[i];
-        // The rest begins at the first remaining mark; entries before it count as gone.
+        // The rest begins at the first remaining index entry; entries before it count as gone.
         while (feed->index_count > 0 && feed->index[feed->index_first].number < number) {
             feed->index_first++;
             feed->index_count--;
@@ -274,6 +276,7 @@ void feeds_stage(struct node *node, struct batch *batch)
 {
     for (uint32_t i = 0; i < node->storage.dirty_feed_count; i++) {
         struct feed *feed = node->storage.dirty_feeds[i];
+        assert(feed->dirty);
         feed->dirty = false;
         if (feeds_stage_one(node, feed) || node_grow(node, &batch->feeds, &batch->feed_capacity,
                                                      batch->feed_count, sizeof(*batch->feeds))) {
@@ -287,8 +290,11 @@ void feeds_stage(struct node *node, struct batch *batch)
 
 void feeds_committed(const struct batch *batch)
 {
-    for (uint32_t i = 0; i < batch->feed_count; i++)
-        batch->feeds[i].feed->synced = batch->feeds[i].prefix;
+    for (uint32_t i = 0; i < batch->feed_count; i++) {
+        struct feed *feed = batch->feeds[i].feed;
+        assert(feed->synced <= batch->feeds[i].prefix && batch->feeds[i].prefix <= feed->prefix);
+        feed->synced = batch->feeds[i].prefix;
+    }
 }
 
 static void return_to_disk(struct feed *feed)

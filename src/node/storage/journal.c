@@ -64,6 +64,7 @@ size_t journal_waiting_bytes(const struct node *node)
 
 void journal_note_body(struct node *node, size_t added, size_t removed)
 {
+    assert(removed <= node->storage.body_bytes + added);
     node->storage.body_bytes += added - removed;
 }
 
@@ -87,6 +88,7 @@ void journal_filter_deferred(struct node *node,
 
 const struct queue *journal_take_queue(struct node *node, bool gathered)
 {
+    assert(node->storage.working.count == 0); // the previous queue was processed
     struct queue *queue = gathered ? &node->storage.gather : &node->storage.deferred;
     struct queue empty = node->storage.working;
     node->storage.working = *queue; // items that must wait again are added to the empty queue
@@ -157,6 +159,7 @@ enum weft_status journal_put_own(struct node *node, struct document *document, s
         own_entries->size += sizeof(size) + size;
     }
     feeds_advance(node, own, *number_out);
+    assert(own->own && own->incarnation == node->storage.incarnation);
     batch->own_sequence = own->prefix;
     return WEFT_OK;
 }
@@ -173,6 +176,7 @@ void journal_erase(struct node *node)
 
 void journal_pruned(struct node *node, uint64_t low, uint64_t bytes, uint32_t entries)
 {
+    assert(node->storage.journal_low <= low && low <= node->storage.journal_next);
     struct storage *storage = &node->storage;
     storage->journal_low = low;
     storage->journal_bytes -= bytes < storage->journal_bytes ? bytes : storage->journal_bytes;
@@ -233,6 +237,7 @@ bool journal_may_gather(const struct node *node)
 /// Passes the pending batch to the store and opens the other one.
 static void hand_over(struct node *node)
 {
+    assert(!node->storage.inflight && node->storage.pending->number == 0);
     struct storage *storage = &node->storage;
     storage->inflight = storage->pending;
     storage->inflight->number = node->store->commit(node->store);
@@ -244,6 +249,7 @@ static void hand_over(struct node *node)
 
 void journal_close(struct node *node)
 {
+    assert(!node->storage.inflight); // only one batch is written at a time
     struct batch *batch = node->storage.pending;
     stage_incarnation(node);
     feeds_stage(node, batch);
@@ -258,6 +264,7 @@ void journal_close(struct node *node)
 
 void journal_on_disk(struct node *node)
 {
+    assert(node->storage.inflight && !node->storage.inflight->failed);
     const struct batch *batch = node->storage.inflight;
     metrics_observe(&node->metrics.commit_ms, node->now_ms - batch->started_ms);
     disk_note_commit(node, node->now_ms - batch->started_ms);
@@ -289,12 +296,14 @@ static void clear(struct node *node, struct batch *batch)
 
 void journal_end(struct node *node)
 {
+    assert(node->storage.inflight);
     clear(node, node->storage.inflight);
     node->storage.inflight = NULL;
 }
 
 uint64_t journal_take_back(struct node *node)
 {
+    assert(node->storage.inflight);
     struct storage *storage = &node->storage;
     const struct batch *inflight = storage->inflight;
     const struct batch *pending = storage->pending;
@@ -378,7 +387,7 @@ static bool load_entry(void *context, uint64_t number, const struct record_entry
         node->storage.journal_entries++;
     }
     if (!entry) {
-        node->storage.damaged = true; // nobody can tell whose entry it was
+        node->storage.damaged = true; // its feed and its document are unknown
         node_log(node, NODE_LOG_ERROR, "entry_damaged", "number=%llu", (unsigned long long)number);
         return true;
     }
@@ -404,6 +413,7 @@ static bool load_entry(void *context, uint64_t number, const struct record_entry
 
 enum weft_status journal_load(struct node *node)
 {
+    assert(!node->opened);
     struct load load = {node, WEFT_OK};
     struct record_key first = record_key_u64(0);
     enum weft_status status = journal_read_low(node, &node->storage.journal_low);

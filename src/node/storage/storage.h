@@ -81,7 +81,7 @@ static inline bool feed_origin_is_known(const struct feed *feed)
     return feed->continues != 0 || feed->continued_to != FEED_ORIGIN_UNKNOWN;
 }
 
-// ------------------------------------------------------------------------------------------ batches
+// ----------------------------------------------------------------------------------------- batches
 
 /// How far a feed will be on disk with a batch.
 struct batch_feed {
