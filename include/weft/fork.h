@@ -6,7 +6,7 @@
 // rebuild the document without the operations that the cuts remove.
 //
 //   A  0 1 2 3 4 5      here          the cut (A, 3) removes atoms 3 and later of A, everything
-//   that A  0 1 2 x y        elsewhere     refers to them, and everything its author did afterwards
+//   A  0 1 2 x y        elsewhere     that refers to them, and what its author did afterwards
 //
 // One branch survives under a new agent id, its *heir*, which is a hash of the branch. A replica
 // that holds this branch moves the atoms to the heir, together with everything that refers to them.
