@@ -2,7 +2,7 @@
 # The node with in-memory ports (rig.h), including the simulator's store and entropy.
 # The calls that test_edit_path.c records.
 traced = []
-foreach name : ['client_edit_arrived', 'edit_admit', 'edit_stage_new', 'fanout_flush', 'gossip_fresh',
+foreach name : ['client_edit_arrived', 'edit_admit', 'edit_stage_new', 'fanout_flush', 'gossip_send_entries',
     'gossip_message', 'journal_close', 'journal_on_disk', 'journal_put', 'journal_put_own', 'stage_on_disk',
     'waiting_ack']
   traced += '-Wl,--wrap=' + name
