@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# From the lowest floor to the highest one: calls only go down, which tests/tidy checks.
+# From the lowest layer to the highest one: calls only go down, which tests/tidy checks.
 node_sources = []
 subdir('basics')
 subdir('storage')

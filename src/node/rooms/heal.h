@@ -15,7 +15,7 @@ WEFT_MUST_USE enum weft_status heal_learn(struct node *node, struct room *room, 
 
 /// Checks whether a peer's delta belongs to the same branches as this document. If not, cuts both
 /// and rebuilds this document.
-/// @return WEFT_OK: continue; WEFT_CONFLICT: the delta differs, but nothing here shows why;
+/// @return WEFT_OK: continue; WEFT_CONFLICT: the delta differs, but nothing here publishes why;
 /// continue, and store the delta; WEFT_BEHIND: not now; WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status heal_compare(struct node *node, struct room *room,
                                             struct span delta);

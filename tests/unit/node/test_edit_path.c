@@ -49,28 +49,28 @@ static void add_sent(void)
         add("", "-> the other nodes: ENTRIES");
 }
 
-static void enter(const char *floor, const char *function)
+static void enter(const char *layer, const char *function)
 {
     if (traced) {
         add_sent();
-        add(floor, function);
+        add(layer, function);
     }
 }
 
-#define TRACED(floor, type, name, parameters, arguments)                                           \
+#define TRACED(layer, type, name, parameters, arguments)                                           \
     type __real_##name parameters;                                                                 \
     type __wrap_##name parameters;                                                                 \
     type __wrap_##name parameters                                                                  \
     {                                                                                              \
-        enter(floor, #name);                                                                       \
+        enter(layer, #name);                                                                       \
         return __real_##name arguments;                                                            \
     }
-#define TRACED_VOID(floor, name, parameters, arguments)                                            \
+#define TRACED_VOID(layer, name, parameters, arguments)                                            \
     void __real_##name parameters;                                                                 \
     void __wrap_##name parameters;                                                                 \
     void __wrap_##name parameters                                                                  \
     {                                                                                              \
-        enter(floor, #name);                                                                       \
+        enter(layer, #name);                                                                       \
         __real_##name arguments;                                                                   \
     }
 
