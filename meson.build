@@ -33,7 +33,7 @@ endif
 
 # The required packages; subprojects/ holds wraps for systems that lack one.
 lmdb = dependency('lmdb')
-msgpack = dependency('msgpack')
+msgpack = dependency('msgpack-c', 'msgpack') # version 6 changed the name
 libwebsockets = dependency('libwebsockets')
 nng = disabler()
 if get_option('wrap_mode') != 'forcefallback' and 'nng' not in get_option('force_fallback_for')
