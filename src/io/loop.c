@@ -81,6 +81,7 @@ void loop_run(struct loop *loop)
     uv_timer_start(&loop->tick, loop_ticked, LOOP_TICK_MS, LOOP_TICK_MS);
     loop->ticked_ns = loop->begun_ns = uv_hrtime();
     uv_run(&loop->uv, UV_RUN_DEFAULT);
+    turn(loop); // for the events of the last iteration that came after its check
     uv_prepare_stop(&loop->prepare);
     uv_check_stop(&loop->check);
     uv_timer_stop(&loop->tick);

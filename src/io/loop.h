@@ -6,6 +6,7 @@
 //   sockets, store, peers   -> loop_step()...  check:   NODE_TURN if anything was stepped
 //
 // All events of the node go through loop_step(), so a turn is exactly one iteration of the loop.
+// Since libuv 1.45 timers run at the end of an iteration, so their turn ends in the next one.
 // NODE_TICK comes every LOOP_TICK_MS; its delay is the loop's lag. May include: node/, libuv.
 #ifndef WEFT_IO_LOOP_H
 #define WEFT_IO_LOOP_H
@@ -63,7 +64,8 @@ struct loop {
 /// Initializes a loop.
 /// @return false if the system refuses.
 WEFT_MUST_USE bool loop_init(struct loop *loop, loop_receiver *receiver, void *context);
-/// Runs until loop_stop(). NODE_TICK and NODE_TURN come only while it runs.
+/// Runs until loop_stop(). NODE_TICK and NODE_TURN come only while it runs. It ends the last turn
+/// before it returns.
 void loop_run(struct loop *loop);
 /// Makes loop_run() return after this iteration.
 void loop_stop(struct loop *loop);

@@ -140,8 +140,9 @@ def people_and_programs():
         began = time.monotonic()
         first.disconnect()
         second.disconnect()
-        if node.stop() != 0 or time.monotonic() - began > 12:
-            raise Failed(f"it took {time.monotonic() - began:.1f} s to end")
+        code, seconds = node.stop(), time.monotonic() - began  # the clients that do not read delay it
+        if code != 0 or seconds > 12:
+            raise Failed(f"it ended with exit code {code} after {seconds:.1f} s")
 
 
 def certificates():

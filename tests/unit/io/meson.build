@@ -11,7 +11,7 @@ foreach name : ['peers', 'pull', 'relay']
     suite: 'unit', timeout: 300, protocol: 'tap')
 endforeach
 
-foreach name : ['access', 'audit', 'budget', 'edge', 'http_head', 'log', 'memory', 'quota', 'client_ip']
+foreach name : ['access', 'audit', 'budget', 'edge', 'http_head', 'log', 'loop', 'memory', 'quota', 'client_ip']
   test(name,
     executable('test_' + name, 'test_' + name + '.c', dependencies: [io_dep, criterion], kwargs: quick_build),
     suite: 'unit', timeout: 300, protocol: 'tap', args: ['--tap=/dev/stdout', '--quiet'])
