@@ -16,6 +16,7 @@
 #define TEXT 0x81
 #define CLOSE 0x88
 #define PING 0x89
+#define POLLS_MAX 12000 // of 5 ms each: a minute, which only a failing test waits
 
 static struct fake_node *fake;
 
@@ -42,7 +43,7 @@ static void wait_for_all_closed(void)
 {
     struct timespec pause = {.tv_nsec = 5000000};
     struct fake_node_counts counts = fake_node_count(fake);
-    for (int i = 0; i < 2000 && counts.opened != counts.closed; i++) {
+    for (int i = 0; i < POLLS_MAX && counts.opened != counts.closed; i++) {
         nanosleep(&pause, NULL);
         counts = fake_node_count(fake);
     }
@@ -347,7 +348,7 @@ static void a_reader_that_stopped_reading_can_be_closed(void)
     fake_websocket_send(fd, BINARY, "close 4508", 10);
     struct timespec pause = {.tv_nsec = 5000000};
     uint64_t closed = 0;
-    for (int i = 0; i < 2000; i++) {
+    for (int i = 0; i < POLLS_MAX; i++) {
         struct fake_node_counts counts = fake_node_count(fake);
         closed = counts.opened - counts.closed;
         if (closed == 1)
@@ -502,26 +503,24 @@ static void stopping_with_clients_of_all_kinds_is_clean(void)
         close(fds[i]);
 }
 
-/// Twenty clients of one address send what takes two seconds. Another one is answered meanwhile.
+/// Twenty clients of one address send 1,000 messages that take 2 ms each. Another client gets ten
+/// responses before half of these are handled.
 static void a_client_with_expensive_messages_waits_for_all_others(void)
 {
     int costly[20];
     for (size_t i = 0; i < sizeof(costly) / sizeof(costly[0]); i++)
         costly[i] = fake_websocket_from(fake_node_port(fake), 2);
     int fd = fake_websocket(fake_node_port(fake));
+    uint64_t frames_before = fake_node_count(fake).frames;
     for (size_t i = 0; i < sizeof(costly) / sizeof(costly[0]); i++)
         for (int message = 0; message < 50; message++)
             fake_websocket_send(costly[i], BINARY, "burn 2", 6);
-    struct timespec began, ended;
-    clock_gettime(CLOCK_MONOTONIC, &began);
     for (int i = 0; i < 10; i++) {
         fake_websocket_send(fd, BINARY, "quick", 5);
         expect_echo(fd, "quick", 5);
     }
-    clock_gettime(CLOCK_MONOTONIC, &ended);
-    double seconds =
-        (double)(ended.tv_sec - began.tv_sec) + (double)(ended.tv_nsec - began.tv_nsec) / 1e9;
-    tap_checks(seconds < 1, "%.2f s", seconds);
+    uint64_t handled = fake_node_count(fake).frames - frames_before;
+    tap_checks(handled < 500, "%lu messages were handled first", (unsigned long)handled);
     fake_websocket_send(costly[0], BINARY, "last", 4); // and nothing of theirs is lost
     expect_echo(costly[0], "last", 4);
     for (size_t i = 0; i < sizeof(costly) / sizeof(costly[0]); i++)
