@@ -259,6 +259,8 @@ async function textIsReadableBeforeTheEditorLoadsAndDoesNotShift() {
     });
     await page.waitForSelector("#early");
     expect(await page.textContent("#name") === "early", "it has no name");
+    const nested = await page.locator("#early .md-strong").first().textContent(); // leftover signs would widen the line
+    expect(nested === "Thursdays at ten", `the bold text is "${nested}"`);
     const moved = await page.evaluate(() => document.querySelector("#early").getBoundingClientRect().top - first);
     expect(moved === 0, `the text moved by ${moved} pixels when the rest of the page came`);
     await page.evaluate((more) => (document.querySelector("#early").scrollTop += more), down);

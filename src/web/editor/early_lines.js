@@ -14,8 +14,8 @@ const ITEM = /^(\s*)([-*+]|\d+[.)])( \[[ xX]\])?\s/;
 const PHRASE = new RegExp([
   /\\[!-/:-@[-`{-~]/, /[A-Za-z\d\u00c0-\uffff]+(?:_+[A-Za-z\d\u00c0-\uffff]+)+/, new RegExp(ADDRESS.source),
   /(?<ticks>`+)(?<code>.*?[^`])\k<ticks>(?!`)/, /(?<image>!?)\[(?<label>[^\]]*)\]\((?<url>[^\s)]*)(?:\s+"[^"]*")?\)/,
-  /(?<strong>\*\*|__)(?=\S)(?<bold>.*?\S)\k<strong>/, /(?<em>[*_])(?=[^\s*_])(?<italic>.*?[^\s*_])\k<em>/,
-  /~~(?=\S)(?<struck>.*?\S)~~/,
+  /(?<strong>(?<sign>[*_])\k<sign>)(?=\S)(?<bold>.*?\S)\k<strong>(?!\k<sign>)/, // in ***, the last two signs close it
+  /(?<em>[*_])(?=[^\s*_])(?<italic>.*?[^\s*_])\k<em>/, /~~(?=\S)(?<struck>.*?\S)~~/,
 ].map(({ source }) => source).join("|"), "g");
 
 const MARKED = /[\\*_`~[]|https?:/;
