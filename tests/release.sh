@@ -78,14 +78,49 @@ fallback_build() {
       --force-fallback-for=$wrapped && meson compile -C $dir weft:shared_library &&
       meson test -C $dir clients peers store" >$dir/fallback.log 2>&1 &&
     ! ldd $dir/libweft.so $dir/tests/unit/io/test_{clients,peers} $dir/tests/contract/test_store |
-      grep -E 'lib(lmdb|nng|msgpackc|websockets)\.so' >&2 ||
+      grep -E 'lib(lmdb|nng|msgpack-?c|websockets)\.so' >&2 ||
     { tail -n 30 $dir/fallback.log >&2; return 1; }
+}
+
+# Runs ./dev up and ./dev test on the last commit, in a fresh and minimal Debian: test_on_debian CODENAME. The system
+# gets this machine's extra certificates and its npm registry, and is removed afterwards.
+test_on_debian() {
+  local root result=0
+  need mmdebstrap debian-archive-keyring
+  root=$(mktemp -d /var/tmp/weft-debian-XXXXXX)
+  as_root mmdebstrap --quiet --variant=minbase --include=mount,git,ca-certificates "$1" "$root" &&
+    as_root git -c safe.directory='*' clone --quiet --no-local . "$root/root/weft" &&
+    as_root cp -r /usr/local/share/ca-certificates "$root/usr/local/share" &&
+    in_root "$root" env npm_config_registry="$(npm_here config get registry)" \
+      NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt \
+      sh -ec 'update-ca-certificates; cd /root/weft; ./dev up; ./dev down; ./dev test' >&2 || result=$?
+  as_root rm -rf --one-file-system "$root"
+  return $result
+}
+
+# Runs a command in another system's root folder: in_root ROOT COMMAND... Its mounts and processes end with it. Unlike
+# chroot, pivot_root lets the tests make their own namespaces.
+in_root() {
+  # shellcheck disable=SC2016  # for the inner shell
+  as_root unshare --mount --pid --fork --kill-child bash -ec '
+    mount --bind "$0" "$0"
+    cd "$0"
+    mount --rbind /dev dev
+    mount --rbind /sys sys
+    mount -t proc proc proc
+    pivot_root . mnt
+    hash -r
+    umount --lazy /mnt
+    env -i HOME=/root LANG=C.UTF-8 PATH=/usr/sbin:/usr/bin "$@"
+    exit $? # stays process 1, which collects the orphans' "$@"
 }
 
 test_release() {
   test_default
   test_rest
   other_browsers
+  phase "./dev up and ./dev test on Debian 13"
+  if test_on_debian trixie; then check "Debian 13" 0; else check "Debian 13" 1; fi
   phase "building the last release"
   if (build_last_release); then check "last release" 0; else check "last release" 1; fi
   phase "installing the packages, upgrading a cluster"
