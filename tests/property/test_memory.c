@@ -424,11 +424,6 @@ static enum weft_status call_redo(struct scene *scene)
     return weft_undo_redo(&scene->outs[0], scene->undo, scene->doc);
 }
 
-static void after_delete(struct scene *scene)
-{
-    must(weft_doc_delete(scene->doc, WEFT_SCALARS, 20, 90));
-}
-
 static void after_reader(struct scene *scene)
 {
     must(call_reader_create(scene));
