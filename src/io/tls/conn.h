@@ -34,6 +34,7 @@ struct tls_conn {
     struct list_node all;        // in the list of all connections of a thread
     struct tls_conn *again_next; // in the list of connections that have more to do
     bool again;
+    struct list_node handshake; // in the queue of handshakes
     enum tls_conn_state state;
     int outer; // the peer's socket
     int inner; // our end of the socket pair; -1 before it is handed over

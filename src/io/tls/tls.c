@@ -22,13 +22,18 @@
 #define EVENTS 256
 #define ACCEPTED_AT_ONCE 64
 #define SCAN_MS 250
+// A handshake takes about a millisecond, during which open connections wait. So each turn starts
+// handshakes only for this long.
+#define HANDSHAKES_MS 2
 
 struct tls {
     struct tls_config config;
-    struct tls_conn_owner owner; // with the current keys
-    struct quota waiting;        // connections that have not been handed over yet
-    struct list all;             // connections, newest first
-    struct tls_conn *again;      // have more to do, or are gone
+    struct tls_conn_owner owner;   // with the current keys
+    struct quota waiting;          // connections that have not been handed over yet
+    struct list all;               // connections, newest first
+    struct tls_conn *again;        // have more to do, or are gone
+    struct list handshakes;        // connections whose handshake can continue, in order of arrival
+    struct list_node accept_place; // the listener's place in that queue
     uint32_t count;
     int epoll;
     int wake;
@@ -38,7 +43,7 @@ struct tls {
     atomic_bool stop;
     atomic_bool reload;
     bool accepting; // there may be more connections to accept
-    bool hurry;     // there are more
+    bool starved;   // no connection could be accepted, because there are too many
     struct tls_stamp loaded;
     struct tls_stamp seen; // when last checked
     uint64_t scan_ms;
@@ -117,7 +122,10 @@ static void work_on(struct tls *tls, struct tls_conn *conn, uint32_t events)
     // The node has closed, but there may be data left for a peer that does not read.
     if ((events & EPOLLHUP) != 0 && conn->state == CONN_OPEN && conn->end_ms == 0)
         conn->end_ms = clock_monotonic_ms() + TLS_STALL_MS;
-    work(tls, conn);
+    if (conn->state > CONN_HANDSHAKE)
+        work(tls, conn);
+    else if (!list_has(&tls->handshakes, &conn->handshake))
+        list_append(&tls->handshakes, &conn->handshake);
 }
 
 static void cut(struct tls *tls, struct tls_conn *conn)
@@ -129,6 +137,7 @@ static void cut(struct tls *tls, struct tls_conn *conn)
 static void forget(struct tls *tls, struct tls_conn *conn)
 {
     list_remove(&tls->all, &conn->all);
+    list_remove(&tls->handshakes, &conn->handshake);
     quota_set(&tls->waiting, &conn->place, 0);
     tls_conn_finish(conn);
     free(conn);
@@ -186,24 +195,41 @@ static void take(struct tls *tls, int fd, const struct sockaddr_storage *peer)
 
 static void accept_some(struct tls *tls)
 {
-    tls->hurry = false;
-    for (int i = 0; i < ACCEPTED_AT_ONCE; i++) {
-        if (tls->count >= tls->config.connections_max)
+    for (int i = 0; i < ACCEPTED_AT_ONCE && tls->accepting && !tls->starved; i++) {
+        if (tls->count >= tls->config.connections_max) {
+            tls->starved = true;
             return;
+        }
         struct sockaddr_storage peer = {.ss_family = AF_UNSPEC};
         socklen_t size = sizeof(peer);
         int fd =
             accept4(tls->listener, (struct sockaddr *)&peer, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
-        if (fd >= 0) {
+        if (fd >= 0)
             take(tls, fd, &peer);
-        } else if (errno == EAGAIN) {
+        else if (errno == EAGAIN)
             tls->accepting = false;
-            return;
-        } else if (errno != ECONNABORTED) {
-            return; // no descriptors left: connections wait in the kernel's queue
-        }
+        else if (errno != ECONNABORTED)
+            tls->starved = true; // no descriptors left: connections wait in the kernel's queue
     }
-    tls->hurry = true;
+}
+
+/// Continues handshakes until this turn's time for them is used up. The listener waits in the same
+/// queue, so a crowd stays in the kernel's queue, where it does not count against TLS_WAITING_MAX.
+static void work_on_handshakes(struct tls *tls)
+{
+    uint64_t end_ms = clock_monotonic_ms() + HANDSHAKES_MS;
+    tls->starved = false;
+    if (tls->accepting && !list_has(&tls->handshakes, &tls->accept_place))
+        list_append(&tls->handshakes, &tls->accept_place);
+    while (!list_is_empty(&tls->handshakes)) {
+        struct list_node *next = list_pop(&tls->handshakes);
+        if (next == &tls->accept_place)
+            accept_some(tls);
+        else
+            work(tls, LIST_ITEM(next, struct tls_conn, handshake));
+        if (clock_monotonic_ms() >= end_ms)
+            return;
+    }
 }
 
 static void cut_late(struct tls *tls, uint64_t now_ms)
@@ -219,7 +245,8 @@ static void cut_late(struct tls *tls, uint64_t now_ms)
 
 static int patience_ms(const struct tls *tls)
 {
-    return tls->again || tls->hurry ? 0 : SCAN_MS;
+    bool busy = tls->again || !list_is_empty(&tls->handshakes) || (tls->accepting && !tls->starved);
+    return busy ? 0 : SCAN_MS;
 }
 
 static void turn(struct tls *tls)
@@ -237,8 +264,7 @@ static void turn(struct tls *tls)
         }
     }
     work_again(tls);
-    if (tls->accepting && tls->listener >= 0)
-        accept_some(tls);
+    work_on_handshakes(tls);
 }
 
 static void *run(void *context)
@@ -257,7 +283,7 @@ static void *run(void *context)
             end_ms = now_ms + TLS_CLOSE_MS;
             close(tls->listener);
             tls->listener = -1;
-            tls->hurry = false;
+            tls->accepting = false;
         }
     }
     return NULL;
