@@ -68,6 +68,8 @@ bool loop_init(struct loop *loop, loop_receiver *receiver, void *context)
     uv_prepare_init(&loop->uv, &loop->prepare);
     uv_check_init(&loop->uv, &loop->check);
     uv_timer_init(&loop->uv, &loop->tick);
+    uv_timer_init(&loop->uv, &loop->wake);
+    loop->wake.data = loop;
     loop->prepare.data = loop;
     loop->check.data = loop;
     loop->tick.data = loop;
@@ -85,6 +87,7 @@ void loop_run(struct loop *loop)
     uv_prepare_stop(&loop->prepare);
     uv_check_stop(&loop->check);
     uv_timer_stop(&loop->tick);
+    uv_timer_stop(&loop->wake);
 }
 
 void loop_stop(struct loop *loop)
@@ -97,6 +100,7 @@ void loop_finish(struct loop *loop)
     uv_close((uv_handle_t *)&loop->prepare, NULL);
     uv_close((uv_handle_t *)&loop->check, NULL);
     uv_close((uv_handle_t *)&loop->tick, NULL);
+    uv_close((uv_handle_t *)&loop->wake, NULL);
     uv_run(&loop->uv, UV_RUN_DEFAULT);
     int failed = uv_loop_close(&loop->uv);
     assert(failed == 0); // a handle is still open
@@ -114,6 +118,20 @@ void loop_step(struct loop *loop, const struct node_event *event)
     loop->stepped = true;
     loop->receiver(loop->context, event);
     loop->stepping = false;
+}
+
+static void woken(uv_timer_t *timer)
+{
+    struct loop *loop = timer->data;
+    loop->stepped = true;
+}
+
+void loop_turn_after(struct loop *loop, uint32_t delay_ms)
+{
+    if (delay_ms > 0)
+        uv_timer_start(&loop->wake, woken, delay_ms, 0);
+    else
+        uv_timer_stop(&loop->wake);
 }
 
 uint64_t loop_now_ms(const struct loop *loop)

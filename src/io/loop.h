@@ -46,6 +46,7 @@ struct loop {
     uv_prepare_t prepare;
     uv_check_t check;
     uv_timer_t tick;
+    uv_timer_t wake; // see loop_turn_after()
     loop_receiver *receiver;
     void *context;
     uint64_t seen_ms;    // when the last iteration began
@@ -74,6 +75,10 @@ void loop_finish(struct loop *loop);
 
 /// Passes one event to the node. Never call this inside a port call.
 void loop_step(struct loop *loop, const struct node_event *event);
+
+/// Schedules a NODE_TURN that comes even if no event arrives. Replaces the last such call.
+/// @param delay_ms 0 cancels it.
+void loop_turn_after(struct loop *loop, uint32_t delay_ms);
 
 /// Returns monotonic milliseconds for deadlines of seconds. Time stands still while this process is
 /// behind: an iteration counts for at most LOOP_ITERATION_MS. Each iteration reads everything that

@@ -20,6 +20,7 @@
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
 #include "node/storage/journal.h"
+#include "node/storage/pace.h"
 
 bool commit_is_idle(const struct node *node)
 {
@@ -36,14 +37,39 @@ static bool may_wait(const struct node *node)
            node->requests.pending.count == 0 && waiting_is_empty(node);
 }
 
+static void close_batch(struct node *node)
+{
+    pace_commit(node);
+    journal_close(node);
+    stage_closed(node);
+    waiting_closed(node);
+    request_batch_closed(node);
+}
+
 void commit_begin(struct node *node)
 {
-    if (!node->storage.inflight && !(journal_is_empty(node) && commit_is_idle(node)) &&
-        !may_wait(node)) {
-        journal_close(node);
-        stage_closed(node);
-        waiting_closed(node);
-        request_batch_closed(node);
+    node->turn_delay_ms = 0;
+    if (node->storage.inflight || (journal_is_empty(node) && commit_is_idle(node)) ||
+        may_wait(node))
+        return;
+    node->turn_delay_ms = pace_delay_ms(node);
+    if (node->turn_delay_ms == 0)
+        close_batch(node);
+}
+
+void commit_make_room(struct node *node)
+{
+    struct storage *storage = &node->storage;
+    uint64_t low = storage->journal_low;
+    node->cluster.pull_due |= storage->journal_full;
+    storage->journal_full = false;
+    if (storage->inflight || !journal_exceeds(node, JOURNAL_FULL_SHARE))
+        return;
+    checkpoint_prune_journal(node, JOURNAL_FULL_CHECKPOINTS);
+    // If nothing could be pruned, edits must not wait, or they might wait for ever.
+    if (storage->journal_low > low && journal_exceeds(node, JOURNAL_FULL_SHARE)) {
+        storage->journal_full = true;
+        close_batch(node);
     }
 }
 

@@ -9,9 +9,12 @@
 
 /// Returns whether nothing waits for the pending batch.
 bool commit_is_idle(const struct node *node);
-/// Closes the pending batch and starts to write it to disk, unless it is empty or another one is in
-/// progress.
+/// Closes the pending batch and starts to write it to disk, unless it is empty, should wait for
+/// more edits, or another one is in progress.
 void commit_begin(struct node *node);
+/// Prunes the journal if it is nearly full. If that is not enough, commits the pruning at once, so
+/// that the edits that wait for the disk keep waiting. Call it after each commit.
+void commit_make_room(struct node *node);
 /// Handles the store's answer: the batch is on disk, or failed.
 void commit_done(struct node *node, uint64_t number, enum weft_status status);
 

@@ -112,10 +112,23 @@
 
 #define JOURNAL_PRUNE_ENTRIES 512U   // removed per turn
 #define JOURNAL_PRUNE_CHECKPOINTS 4U // documents checkpointed per turn to remove their entries
+// The same while edits wait, if they fit in BATCH_CHECKPOINT_BYTES.
+#define JOURNAL_FULL_CHECKPOINTS 128U
+// Pruning begins when less than a quarter of max_journal_bytes is free. With less than an eighth,
+// edits wait. The rest is for the batch that crosses that line.
+#define JOURNAL_PRUNE_SHARE 4U
+#define JOURNAL_FULL_SHARE 8U
 // The journal number of a feed's entry is remembered after this many of its entries, or this many
 // entries of any feed.
 #define JOURNAL_INDEX_STEP 64U
 #define JOURNAL_INDEX_NUMBERS 1024U
+
+#define PACE_INTERVAL_MS 4U        // between small commits under load: about 8 MB a second
+#define PACE_BURST_MS 200U         // a quiet node saves up the commits of this much time
+#define PACE_ENTRIES_MAX 16U       // a batch with this many entries does not wait
+#define PACE_BYTES_MAX (32U << 10) // nor does one of this size
+#define PACE_USELESS_MAX 8U        // waits in a row that may gather nothing
+#define PACE_EXEMPT_COMMITS 128U   // after another one, this many commits do not wait
 
 #define FOREIGN_MS 30U                 // between commits that contain only edits from other nodes
 #define FOREIGN_BYTES_MAX (256U << 10) // such edits are committed earlier when there are this many

@@ -133,6 +133,7 @@ static void init(struct node *node, const struct node_config *config)
     node->audit = config->audit;
     node->audit_context = config->audit_context;
     node->heartbeat_ms = config->heartbeat_ms ? config->heartbeat_ms : HEARTBEAT_MS;
+    node->commit_interval_ms = config->commit_interval_ms;
     node->now_ms = node->clock->now_ms(node->clock);
     node->started_ms = node->now_ms;
     set_limits(node, &config->limits);
@@ -256,6 +257,11 @@ bool node_drained(const struct node *node)
     return node->draining && !node->storage.inflight && node->storage.gather.count == 0 &&
            node->storage.deferred.count == 0 && commit_is_idle(node) && journal_is_empty(node) &&
            node->cluster.own_entries.size == 0;
+}
+
+uint32_t node_turn_delay_ms(const struct node *node)
+{
+    return node->turn_delay_ms;
 }
 
 const char *node_name(const struct node *node)

@@ -79,6 +79,8 @@ struct node_config {
     bool store_copied; // this node is the first to use the store at its present place
     struct node_limits limits;
     uint32_t heartbeat_ms; // between peers; default 1,000
+    // Under load, small commits are this far apart; 0: no pacing. See node_turn_delay_ms().
+    uint32_t commit_interval_ms;
     /// Logs a notable event: level, stable event name, `key=value` details. May be NULL.
     void (*log)(void *context, int level, const char *event, const char *details);
     void *log_context;
@@ -173,6 +175,10 @@ void node_destroy(struct node *node);
 /// Handles one event. Cannot fail: errors are reported to the client, request or peer that they
 /// concern.
 void node_step(struct node *node, const struct node_event *event);
+
+/// Returns in how many milliseconds the node needs another NODE_TURN, even if no event arrives; 0
+/// if it needs none. Call it after each NODE_TURN.
+uint32_t node_turn_delay_ms(const struct node *node);
 
 /// Starts to drain: the node is not ready any more, tells clients to move and takes no new edits.
 /// node_drained() returns true once everything is on disk and was sent to the other nodes.

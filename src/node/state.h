@@ -48,6 +48,7 @@ struct node {
     // Configuration.
     struct node_limits limits;
     uint32_t heartbeat_ms;
+    uint32_t commit_interval_ms;
     char name[PEER_NAME_BYTES_MAX + 1];
     char gossip_address[PEER_NAME_BYTES_MAX + 1];
     char pull_address[PEER_NAME_BYTES_MAX + 1];
@@ -65,6 +66,7 @@ struct node {
 
     // The step.
     uint64_t now_ms;
+    uint32_t turn_delay_ms; // see node_turn_delay_ms()
     uint32_t pending_flags; // enum node_flag
     struct node_metrics metrics;
     struct weft_buffer scratch; // for one message at a time

@@ -137,7 +137,7 @@ static void end_turn(struct node *node)
         spread_run(node);
     }
     presence_turn(node);
-    checkpoint_prune_journal(node);
+    checkpoint_prune_journal(node, JOURNAL_PRUNE_CHECKPOINTS);
     handle_pending_flags(node);
     cluster_id_stage(node);
     commit_begin(node);
@@ -188,6 +188,7 @@ static void committed(struct node *node, const struct node_event *event)
     node->opened = true;
     cluster_id_check(node);
     run_queue(node, false);
+    commit_make_room(node);
     if (!node->storage.inflight)
         run_queue(node, true);
 }

@@ -15,6 +15,7 @@
 #include "sim_request.h"
 #include "work.h"
 
+#define COMMIT_INTERVAL_MS 50 // far longer than usual, so that a few clients cause pacing
 #define TICK_US 100000
 #define TICK_JITTER_US 5000
 #define TURN_US_MAX 400 // how long a turn gathers events
@@ -170,6 +171,16 @@ static void turn(void *context, uint64_t boot, uint64_t b, void *owned)
     sim_node_step(node, &(struct node_event){.kind = NODE_TURN});
 }
 
+/// Gives a node the turn that it asked for. Events may cause other turns before it.
+static void wake(void *context, uint64_t boot, uint64_t b, void *owned)
+{
+    struct sim_node *node = context;
+    if (sim_node_lives(node, boot) && !node->turn_pending && node_turn_delay_ms(node->node) > 0) {
+        node->turn_pending = true;
+        turn(node, boot, b, owned);
+    }
+}
+
 static void tick(void *context, uint64_t boot, uint64_t b, void *owned)
 {
     struct sim_node *node = context;
@@ -208,6 +219,7 @@ static enum weft_status create(struct sim_node *node)
         .seeds = seeds,
         .seed_count = node->seed_count,
         .limits = cluster->plan.limits,
+        .commit_interval_ms = cluster->plan.tight_limits ? COMMIT_INTERVAL_MS : 0,
         .log = log_line,
         .log_context = node,
     };
@@ -396,6 +408,9 @@ void sim_node_step(struct sim_node *node, const struct node_event *event)
     node->stepping = false;
     if (event->kind == NODE_TURN)
         judge_turn(node);
+    if (event->kind == NODE_TURN && node_turn_delay_ms(node->node) > 0)
+        world_after(world, node_turn_delay_ms(node->node) * UINT64_C(1000), wake, node, node->boot,
+                    0, NULL);
     if (event->kind != NODE_TURN && !node->turn_pending) {
         node->turn_pending = true;
         world_after(world, world_random(world, TURN_US_MAX), turn, node, node->boot, 0, NULL);

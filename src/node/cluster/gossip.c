@@ -187,6 +187,10 @@ static void receive_entries(struct node *node, const struct peer_message *messag
     struct span value;
     node->metrics.gossip_entries_received++;
     node->cluster.synced_due |= message->wants_synced;
+    if (node->storage.journal_full && member) {
+        member->behind = true; // the entries are pulled when the journal has room again
+        return;
+    }
     while (peer_next_bytes(&value, &entries)) {
         enum edit_admission admission = edit_admit(node, &message->self, value);
         if (admission == EDIT_ADMITTED || admission == EDIT_KNOWN)

@@ -62,7 +62,8 @@ static bool may_request(const struct node *node, const struct member *member)
 void pull_schedule(struct node *node)
 {
     node->cluster.pull_due = false;
-    if (!node->opened || !journal_writable(node, NULL) || node->storage.pending->failed)
+    if (!node->opened || !journal_writable(node, NULL) || node->storage.pending->failed ||
+        node->storage.journal_full)
         return;
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         struct member *member = node->cluster.members[i];

@@ -9,6 +9,7 @@
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
+#include "node/storage/pace.h"
 
 /// Stages the document's entry in the catalog. If the room is evicted before the entry is on disk,
 /// or the entry never gets there, an outdated place remains among the recent documents. Lists skip
@@ -27,8 +28,11 @@ void catalog_changed(struct node *node, struct room *room)
     if (room->health == ROOM_DAMAGED || !room->doc)
         return;
     room->catalog_due = true;
-    if (!room->head.recorded || !list_has(&node->rooms.quiet, &room->quiet) ||
-        node->now_ms - room->catalog_ms >= CATALOG_MS)
+    // Each document has its own pages in the catalog. A busy node leaves them to the next pause,
+    // when the documents of a whole tick share a commit.
+    bool first =
+        !list_has(&node->rooms.quiet, &room->quiet) && !(room->head.listed && pace_is_busy(node));
+    if (!room->head.recorded || first || node->now_ms - room->catalog_ms >= CATALOG_MS)
         save(node, room);
     room->catalog_due = true; // the next operation may name its author
 }

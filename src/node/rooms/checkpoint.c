@@ -81,6 +81,7 @@ struct prune {
     uint32_t entries;
     uint32_t retained; // of these, stay in the table
     uint32_t checkpoints;
+    uint32_t checkpoints_max;
     uint64_t synced; // later entries are not on disk yet
     enum weft_status status;
 };
@@ -109,8 +110,10 @@ static enum fate fate_of(struct prune *prune, struct span name, uint64_t number)
     if (!document->retained && document->through != UINT64_MAX && document->through >= number)
         return ENTRY_REMOVED;
     struct room *room;
-    if (prune->checkpoints++ >= JOURNAL_PRUNE_CHECKPOINTS)
+    if (prune->checkpoints >= prune->checkpoints_max ||
+        (prune->checkpoints >= JOURNAL_PRUNE_CHECKPOINTS && !checkpoint_has_time(node)))
         return ENTRY_WAITS;
+    prune->checkpoints++;
     enum weft_status status = room_open(node, name, &room);
     if (status)
         return status == WEFT_MALFORMED ? ENTRY_RETAINED : ENTRY_WAITS;
@@ -159,15 +162,17 @@ static bool prune_visit(void *context, uint64_t number, const struct record_entr
     return true;
 }
 
-void checkpoint_prune_journal(struct node *node)
+void checkpoint_prune_journal(struct node *node, uint32_t checkpoints_max)
 {
     bool crowded = feeds_crowded(node); // feeds in the journal cannot be retired
     bool erases = node->storage.journal_low < node->storage.journal_erase;
-    if ((node->storage.journal_bytes <= node->limits.journal_bytes_max && !crowded && !erases) ||
+    if ((!journal_exceeds(node, JOURNAL_PRUNE_SHARE) && !crowded && !erases) ||
         !journal_writable(node, NULL))
         return;
-    struct prune prune = {
-        .node = node, .end = node->storage.journal_low, .synced = journal_synced(node)};
+    struct prune prune = {.node = node,
+                          .checkpoints_max = checkpoints_max,
+                          .end = node->storage.journal_low,
+                          .synced = journal_synced(node)};
     enum weft_status status =
         doc_store_journal(&node->storage.doc_store, node->storage.journal_low, prune_visit, &prune);
     if (status == WEFT_OK)

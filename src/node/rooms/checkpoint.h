@@ -24,8 +24,9 @@ bool checkpoint_has_time(const struct node *node);
 /// snapshot, which is on disk or staged.
 void checkpoint_drop_retained(struct node *node, struct room *room);
 
-/// Removes checkpointed entries from the low end while the journal is larger than allowed.
-void checkpoint_prune_journal(struct node *node);
+/// Removes checkpointed entries from the low end if the journal is getting full.
+/// @param checkpoints_max How many documents may be checkpointed for this.
+void checkpoint_prune_journal(struct node *node, uint32_t checkpoints_max);
 /// Removes damaged entries below the journal's beginning, which nothing else removes. Whatever they
 /// contained has been fetched from other nodes.
 void checkpoint_drop_damaged(struct node *node);

@@ -101,6 +101,12 @@ void journal_end_queue(struct node *node)
     queue_clear(&node->storage.working);
 }
 
+bool journal_exceeds(const struct node *node, uint32_t share)
+{
+    uint64_t limit = node->limits.journal_bytes_max;
+    return node->storage.journal_bytes > limit - limit / share;
+}
+
 uint64_t journal_synced(const struct node *node)
 {
     return (node->storage.inflight && node->storage.inflight->entries

@@ -49,6 +49,8 @@ size_t journal_waiting_bytes(const struct node *node);
 /// @param code_out The wire code of the reason if it does not; may be NULL.
 bool journal_writable(const struct node *node, uint32_t *code_out);
 
+/// Returns whether less than 1/`share` of max_journal_bytes is free.
+bool journal_exceeds(const struct node *node, uint32_t share);
 /// Returns the number of the last entry on disk.
 uint64_t journal_synced(const struct node *node);
 /// Reads where the journal begins in the store's current view. node->storage.journal_low is ahead

@@ -6,5 +6,6 @@ node_sources += files(
   'documents.c',
   'feeds.c',
   'journal.c',
+  'pace.c',
   'summary.c',
 )

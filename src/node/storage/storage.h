@@ -114,6 +114,17 @@ struct batch {
 
 // --------------------------------------------------------------------------------------- the layer
 
+/// The state of pace.h.
+struct pace {
+    uint64_t used_ms;  // each commit uses up one interval; all time before this is used up
+    bool waiting;      // the pending batch has been delayed
+    uint64_t began_ms; // since then
+    uint64_t grown_ms; // when it last got an entry
+    uint32_t entries;  // how many it had then
+    uint32_t useless;  // waits in a row that gathered nothing
+    uint32_t exempt;   // the next so many commits do not wait
+};
+
 struct recent {
     uint64_t hash;
     struct document *document; // has a room or journal entries; NULL: free
@@ -139,6 +150,8 @@ struct storage {
     uint64_t journal_erase; // entries below it have erased text and are removed soon
     uint64_t journal_bytes;
     uint64_t journal_entries;
+    bool journal_full; // the current batch makes room in the journal, and all edits wait for it
+    struct pace pace;
     struct batch batches[2];
     struct batch *pending;
     struct batch *inflight; // the batch that is being written; NULL: none

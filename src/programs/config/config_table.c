@@ -98,7 +98,7 @@ static const struct config_option table[] = {
      .help = "memory for open documents"},
     {"max_journal_bytes", CONFIG_SIZE,
      NUMBER(limits.journal_bytes_max, MIB(1), GIB(64), LIMIT_JOURNAL_BYTES), .value = "SIZE",
-     .help = "size of the journal, which is read at each start"},
+     .help = "size of the journal, which is read at each start; edits wait if it is nearly full"},
     {"max_recovery_bytes", CONFIG_SIZE,
      NUMBER(limits.recovery_bytes_max, KIB(1), GIB(1024), LIMIT_RECOVERY_BYTES), .value = "SIZE",
      .help = "recovery copies; when they are full, clients can add no more"},

@@ -69,8 +69,10 @@ static void receive(void *context, const struct node_event *event)
 {
     struct serve *serve = context;
     node_step(serve->node, event);
-    if (event->kind == NODE_TURN)
+    if (event->kind == NODE_TURN) {
         edges_flush(serve->edges);
+        loop_turn_after(&serve->loop, node_turn_delay_ms(serve->node));
+    }
 }
 
 static bool open_loop(struct serve *serve)
@@ -290,6 +292,7 @@ static int open_node(struct serve *serve)
                                  .store_copied = store_lmdb_is_copy(serve->store),
                                  .limits = limits,
                                  .heartbeat_ms = options->heartbeat_ms,
+                                 .commit_interval_ms = PACE_INTERVAL_MS,
                                  .log = log_write,
                                  .log_context = serve->log,
                                  .audit = serve->audit ? serve_audit : NULL,

@@ -297,6 +297,16 @@ void rig_turn(struct rig *rig)
     rig_step(rig, &(struct node_event){.kind = NODE_TURN});
 }
 
+bool rig_commit(struct rig *rig)
+{
+    struct node_event event = {.kind = NODE_COMMITTED};
+    (void)sim_store_sync(rig->store);
+    if (!sim_store_next(rig->store, &event.batch, &event.status))
+        return false;
+    rig_step(rig, &event);
+    return true;
+}
+
 void rig_settle(struct rig *rig)
 {
     struct node_event event = {.kind = NODE_COMMITTED};

@@ -105,6 +105,9 @@ void rig_finish_all(void);
 
 void rig_step(struct rig *rig, const struct node_event *event);
 void rig_turn(struct rig *rig);
+/// The oldest batch that is under way reaches the disk, and the node is told. No turn follows.
+/// @return false if there is none.
+bool rig_commit(struct rig *rig);
 /// All batches reach the disk and the node is told, until nothing is under way.
 void rig_settle(struct rig *rig);
 /// Time passes, a tick and a turn.

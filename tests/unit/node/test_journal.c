@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/limits.h"
+#include "node/state.h"
 #include "rig.h"
 
 TestSuite(journal, .fini = rig_finish_all);
@@ -334,4 +335,69 @@ Test(journal, every_edit_is_answered_even_when_memory_runs_out)
         cr_assert_eq(rig->response.count, answered + EDITS, "allocation %d", (int)after);
         rig_finish_all();
     }
+}
+
+/// Starts a PUT without waiting for its response.
+static void begin_put(struct rig *rig, int number, const char *text)
+{
+    char name[16];
+    snprintf(name, sizeof(name), "note-%d", number);
+    struct request_params put = {
+        .endpoint = &endpoint_put_text, .document = rig_text(name), .body = rig_text(text)};
+    rig_step(rig, &(struct node_event){
+                      .kind = NODE_REQUEST, .request = {++rig->next_request}, .params = &put});
+}
+
+Test(journal, its_limit_holds_during_an_import_because_writers_wait)
+{
+    enum { limit = 64 << 10, writers = 32, documents = 4000 };
+    struct rig *rig = rig_start("a", &(struct node_limits){.journal_bytes_max = limit}, NULL);
+    for (int sent = 0, turns = 0; rig->response.count < documents; turns++) {
+        while (sent < documents && sent < (int)rig->response.count + writers)
+            begin_put(rig, sent++, "one of many notes that a script imports");
+        rig_turn(rig);
+        cr_assert_leq(node_metrics(rig->node)->journal_bytes, limit);
+        cr_assert_lt(turns, documents);
+        rig_commit(rig);
+        cr_assert_lt(rig->response.status, 300);
+    }
+    rig_restart(rig);
+    cr_expect(rig_shows(rig, "note-0", "one of many notes that a script imports"));
+}
+
+/// Makes an edit every `gap_ms` for two seconds.
+/// @param after_ack Whether each edit also waits until the one before it is on disk.
+/// @return The number of edits.
+static uint32_t edit_for_two_seconds(struct rig *rig, int gap_ms, bool after_ack)
+{
+    uint32_t sent = 0;
+    rig->node->commit_interval_ms = PACE_INTERVAL_MS;
+    for (int ms = 0; ms < 2000; ms++, rig->now_ms++) {
+        if (ms % gap_ms == 0 && (!after_ack || rig->response.count == sent))
+            begin_put(rig, (int)sent++, "x");
+        rig_settle(rig);
+        cr_assert_leq(sent - rig->response.count, PACE_INTERVAL_MS / gap_ms);
+        cr_assert_eq(node_turn_delay_ms(rig->node) > 0, rig->response.count < sent);
+    }
+    return sent;
+}
+
+Test(journal, a_busy_node_lets_edits_share_commits)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    uint32_t edits = edit_for_two_seconds(rig, 1, false);
+    cr_expect_lt(node_metrics(rig->node)->commits, edits * 3 / 10);
+}
+
+Test(journal, a_quiet_node_commits_at_once)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    uint32_t edits = edit_for_two_seconds(rig, 10, false);
+    cr_expect_geq(node_metrics(rig->node)->commits, edits);
+}
+
+Test(journal, a_writer_that_waits_for_each_ack_is_hardly_slowed_down)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    cr_expect_gt(edit_for_two_seconds(rig, 1, true), 1900);
 }
