@@ -6,12 +6,16 @@ An attacker may use a node's processor, as anybody who works with it does. So th
 those of a run in which something else burns as much processor time. WEFT_SECONDS sets how long each run takes,
 WEFT_ROUNDS how often the two runs repeat, and WEFT_ATTACKS, as delete_again,crowd, picks some of the attacks.
 """
+import contextlib
+import http.client
+import itertools
 import json
 import math
 import os
 import random
 import resource
 import socket
+import ssl
 import struct
 import subprocess
 import sys
@@ -22,7 +26,7 @@ from statistics import median
 from support import libweft, msgpack
 from support.client import DELTA, HELLO, JOIN, JOINED, new_agent
 from support.cluster import BINARY, Cluster, Failed, environment
-from support.tap import run, say
+from support.tap import run, say, slow
 from support.websocket import Closed, WebSocket, frame
 
 SECONDS = int(os.environ.get("WEFT_SECONDS", "20"))
@@ -320,9 +324,62 @@ def an_attacker_harms_nobody_else():
         raise Failed(f"a node took {memory} MB")
 
 
-if sys.argv[1:2] == ["attack"]:
+# -------------------------------------------------------------------------------------------------------------- TLS
+
+def begin_handshakes(host):
+    """Sends the first message of a handshake, which costs the node most of it, on one connection after the other. Every
+    other batch waits between connecting and sending, so that a limit on accepting alone does not help."""
+    outgoing = ssl.MemoryBIO()
+    with contextlib.suppress(ssl.SSLWantReadError):
+        ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), outgoing, server_hostname=host).do_handshake()
+    hello = outgoing.read()
+    for pause in itertools.cycle([0, 0.2]):
+        with contextlib.ExitStack() as stack:
+            batch = [stack.enter_context(socket.create_connection((host, 9338), 30, ("127.99.0.1", 0)))
+                     for _ in range(500)]
+            time.sleep(pause)
+            for connection in batch:
+                connection.sendall(hello)
+            for connection in batch:
+                connection.recv(1)
+
+
+def handshakes_stall_nobody():
+    """while an attacker begins thousands of TLS handshakes, an open connection gets its responses within 20 ms"""
+    with Cluster(1) as cluster:
+        node, key, certificate = cluster[0], f"{cluster.folder}/key", f"{cluster.folder}/certificate"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=weft", "-keyout", key,
+                        "-out", certificate], check=True, capture_output=True)
+        node.options = ["--tls-cert", certificate, "--tls-key", key]
+        node.start()
+        context = ssl.create_default_context(cafile=certificate)
+        context.check_hostname = False
+        person = http.client.HTTPSConnection(node.address, 9338, context=context, timeout=30)
+        person.connect()
+        attacker, waits = subprocess.Popen(command("handshakes", node.address)), []
+        try:
+            for _ in range(50 * SECONDS):
+                began = time.monotonic()
+                person.request("HEAD", "/readyz")
+                person.getresponse().read()
+                waits.append(1000 * (time.monotonic() - began))
+                time.sleep(0.01)
+            if attacker.poll() is not None:
+                raise Failed("the attacker gave up")
+        finally:
+            attacker.kill()
+            attacker.wait()
+    p99 = sorted(waits)[len(waits) * 99 // 100]
+    say(f"responses took {median(waits):.1f} ms, and {p99:.1f} ms at the 99th percentile")
+    if p99 > 20 * slow():
+        raise Failed(f"one response in a hundred took {p99:.0f} ms or more")
+
+
+if sys.argv[1:2] == ["handshakes"]:
+    begin_handshakes(sys.argv[2])
+elif sys.argv[1:2] == ["attack"]:
     attack(sys.argv[2:])
 elif sys.argv[1:2] == ["burn"]:
     burn(float(sys.argv[2]))
 else:
-    run(an_attacker_harms_nobody_else)
+    run(an_attacker_harms_nobody_else, handshakes_stall_nobody)
