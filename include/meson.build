@@ -6,6 +6,7 @@ public_headers = files(
   'weft/history.h',
   'weft/labels.h',
   'weft/memory.h',
+  'weft/rich.h',
   'weft/status.h',
   'weft/undo.h',
   'weft/version.h',

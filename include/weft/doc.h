@@ -362,11 +362,12 @@ enum weft_run_kind {
     WEFT_RUN_INSERT = 0,
     WEFT_RUN_DELETE = 1,
     WEFT_RUN_UNDELETE = 2, // cancels deletes
-    WEFT_RUN_MARK = 3,     // reserved
+    WEFT_RUN_NOTES = 3,    // formatting, structure and small data (weft/rich.h)
     WEFT_RUN_NOP = 4,      // uses up seqs and does nothing
     WEFT_RUN_LABEL = 5,    // names a version (weft/labels.h)
     WEFT_RUN_AUTHOR = 6,   // names an agent (weft/labels.h)
-    // 7..15: unknown to this build, which stores and forwards them unchanged
+    WEFT_RUN_COMMENTS = 8, // comments (weft/rich.h)
+    // 7 and 9..15: unknown to this build, which stores and forwards them
 };
 
 /// A run of operations, as the log holds it.

@@ -92,7 +92,8 @@ weft_doc_visit_blame_at(const struct weft_doc *doc, const uint8_t *version, size
                         bool (*visit)(void *context, const struct weft_blame_run *run),
                         void *context);
 
-/// Restores the text of a version. The document's agent deletes what was not there and undeletes
+/// Restores the text and the notes of a version, but not its comments.
+/// The document's agent deletes what was not there and undeletes
 /// what was, so the text keeps its ids and authors. These are ordinary edits: other replicas merge
 /// them, weft_doc_delta_own() returns them, and after weft_undo_note() they can be undone.
 /// @param version Untrusted.

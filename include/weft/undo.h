@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Undo and redo for one agent's own edits. An undo is an ordinary edit: it deletes what was
 // inserted and undeletes what was deleted. Undeleted text keeps its ids and authors, and text that
-// somebody else deleted as well stays deleted.
+// somebody else deleted as well stays deleted. The notes of a step (weft/rich.h) are cancelled;
+// comments and labels are not part of any step.
 //
 // Text that is typed in one place without a pause is one step. Steps refer to operations and not to
 // the document in memory, so they still work after the document was saved and loaded again.

@@ -9,6 +9,7 @@
 #include <weft/history.h>
 #include <weft/labels.h>
 #include <weft/memory.h>
+#include <weft/rich.h>
 #include <weft/status.h>
 #include <weft/undo.h>
 #include <weft/version.h>

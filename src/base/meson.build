@@ -3,6 +3,7 @@ base_sources = files(
   'buffer.c',
   'fold.c',
   'hash.c',
+  'json_scan.c',
   'map.c',
   'memory.c',
   'moment.c',

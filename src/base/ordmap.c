@@ -79,6 +79,12 @@ struct ordmap_at ordmap_seek(const struct ordmap *map, uint64_t key)
     return slot < 0 ? nowhere : (struct ordmap_at){.node = index, .slot = (uint32_t)slot};
 }
 
+struct ordmap_at ordmap_seek_from(const struct ordmap *map, uint64_t key)
+{
+    struct ordmap_at before = key == 0 ? nowhere : ordmap_seek(map, key - 1);
+    return before.node == ORDMAP_NONE ? ordmap_first(map) : ordmap_next(map, before);
+}
+
 struct ordmap_at ordmap_first(const struct ordmap *map)
 {
     return map->root == ORDMAP_NONE ? nowhere : (struct ordmap_at){.node = 0, .slot = 0};

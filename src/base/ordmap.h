@@ -69,6 +69,8 @@ void ordmap_trim(struct ordmap *map);
 
 /// Finds the entry with the greatest key <= `key`, if any.
 struct ordmap_at ordmap_seek(const struct ordmap *map, uint64_t key);
+/// Finds the entry with the lowest key >= `key`, if any.
+struct ordmap_at ordmap_seek_from(const struct ordmap *map, uint64_t key);
 /// Finds the entry with the lowest key, if any.
 struct ordmap_at ordmap_first(const struct ordmap *map);
 /// Returns the entry after `at`, if any.

@@ -4,6 +4,7 @@ codec_sources = files(
   'cuts.c',
   'delta.c',
   'delta_writer.c',
+  'notes.c',
   'snapshot.c',
   'snapshot_writer.c',
   'version.c',

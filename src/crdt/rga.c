@@ -232,10 +232,30 @@ uint64_t rga_initial_agent(const struct rga *rga, struct weft_id parent, uint64_
     return initial_end(&hash);
 }
 
+// Returns what takes the place of the parent in the hash of a run of notes. No insert has such a
+// parent.
+static struct weft_id payload_parent(uint32_t kind, uint32_t length)
+{
+    return (struct weft_id){0, (uint64_t)length << 8 | kind};
+}
+
+uint64_t rga_initial_run_agent(const struct rga *rga, const struct weft_run *run)
+{
+    struct weft_id parent =
+        run->kind == WEFT_RUN_INSERT ? run->target : payload_parent(run->kind, run->length);
+    return rga_initial_agent(rga, parent, run->lamport, (struct span){run->text, run->text_size});
+}
+
 bool rga_check_initial(struct rga *rga, uint32_t agent)
 {
     uint32_t next = agents_at(&rga->agents, agent)->next;
     const struct op *first = oplog_at(&rga->log, oplog_find(&rga->log, agent, 0));
+    if (op_kind(first) != WEFT_RUN_INSERT) {
+        struct span payload = oplog_payload(&rga->log, first);
+        return op_length(first) == next && payload.size <= RGA_INITIAL_SIZE_MAX &&
+               rga_initial_agent(rga, payload_parent(op_kind(first), next), first->lamport,
+                                 payload) == agents_id(&rga->agents, agent);
+    }
     struct weft_id parent = WEFT_ID_ROOT;
     if (first->target_agent != AGENT_NONE)
         parent = (struct weft_id){agents_id(&rga->agents, first->target_agent), first->target_seq};

@@ -222,7 +222,16 @@ bool rga_named_next(struct rga *rga, struct rga_named *named, uint32_t *iv_out,
 uint64_t rga_initial_agent(const struct rga *rga, struct weft_id parent, uint64_t lamport,
                            struct span text);
 
-/// Returns whether the insert run of a known reserved agent matches the agent's id.
+/// Returns the same for a whole run of text, notes or comments. Its agent and seq do not matter.
+uint64_t rga_initial_run_agent(const struct rga *rga, const struct weft_run *run);
+
+/// Returns whether a reserved agent may have a run of this kind, other than text.
+static inline bool rga_is_initial_payload(uint32_t kind)
+{
+    return kind == WEFT_RUN_NOTES || kind == WEFT_RUN_COMMENTS;
+}
+
+/// Returns whether the run of a known reserved agent matches the agent's id.
 bool rga_check_initial(struct rga *rga, uint32_t agent);
 
 /// Returns the row of the element with this id, or OP_NONE if there is no such element.

@@ -4,6 +4,7 @@
 
 #include "base/bits.h"
 #include "base/utf8.h"
+#include "crdt/names.h"
 #include "crdt/rga_build.h"
 #include "crdt/rga_impl.h"
 
@@ -219,10 +220,20 @@ static enum rga_outcome apply_targets(struct rga *rga, const struct weft_run *ru
     return RGA_APPLIED;
 }
 
-// Applies a run of an unknown kind. It is stored so that it can be forwarded, and it uses up its
-// seqs.
-static enum rga_outcome apply_unknown(struct rga *rga, const struct weft_run *run, uint32_t agent)
+// Applies a run with a payload, once the atoms that its header names are here. It is stored so that
+// it can be read and forwarded, and it uses up its seqs.
+static enum rga_outcome apply_payload(struct rga *rga, const struct weft_run *run, uint32_t agent,
+                                      struct weft_id *missing_out)
 {
+    struct names_reader names;
+    names_reader_init(&names, run);
+    for (struct weft_id name; names_reader_next(&names, &name);) {
+        uint32_t named_agent;
+        if (name.agent != 0 && !rga_is_known(rga, name, &named_agent)) {
+            *missing_out = name;
+            return RGA_MISSING;
+        }
+    }
     struct op *op = oplog_next(&rga->log);
     *op = (struct op){
         .agent = admit(rga, run, agent),
@@ -247,7 +258,7 @@ static enum rga_outcome apply_new(struct rga *rga, const struct weft_run *run, u
     else if (op_kind_names(run->kind))
         outcome = apply_targets(rga, run, agent, missing_out);
     else
-        outcome = apply_unknown(rga, run, agent);
+        outcome = apply_payload(rga, run, agent, missing_out);
     if (outcome == RGA_APPLIED) {
         *atoms_out = run->length;
         rga->tree.cursor.leaf = TREE_NONE;

@@ -126,6 +126,11 @@ void rga_undelete(struct rga *rga, const struct op *op);
 /// shows elements to which no delete applies any more. For a delete, the caller must update the
 /// tree.
 void rga_append_inverse(struct rga *rga, uint32_t kind, struct covers_range targets);
+/// Adds what `count` calls of rga_append_cancel() need.
+void rga_need_cancels(struct rga_need *need, uint64_t count);
+/// Appends a note by the local agent that cancels the notes among some atoms. Memory must be
+/// reserved.
+void rga_append_cancel(struct rga *rga, struct covers_range atoms);
 /// Deletes the visible ones among some elements, as the local agent.
 void rga_hide(struct rga *rga, struct covers_range elements);
 

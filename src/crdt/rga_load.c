@@ -60,6 +60,8 @@ enum weft_status rga_load_payload(struct rga_load *load, struct op *op, struct s
 // been cut at the ends of pages of text.
 static bool reserved_is_valid(const struct agent *agent, const struct op *op)
 {
+    if (rga_is_initial_payload(op_kind(op)))
+        return op->seq == 0;
     return op_kind(op) == WEFT_RUN_INSERT && !op_flag(op) && !op_behind(op) &&
            (op->seq == 0 || (op->target_agent == op->agent && op->target_seq == op->seq - 1 &&
                              op->lamport == agent->lamport + 1));

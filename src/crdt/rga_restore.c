@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Restores an earlier version with new operations. They delete what that version did not show, and
-// undelete what was deleted since. The functions first find everything, then reserve memory, and
-// then make the changes.
+// Restores an earlier version with new operations. They delete what that version did not show,
+// undelete what was deleted since, and cancel the notes that were written since. The functions
+// first find everything, then reserve memory, and then make the changes.
 #include "crdt/filter.h"
 #include "crdt/rga_impl.h"
 
@@ -10,7 +10,8 @@ struct restore {
     const struct filter *filter;
     struct weft_buffer shown;  // struct covers_range each: elements that the version does not show
     struct weft_buffer hidden; // delete atoms that hide elements of the version
-    uint64_t atoms;            // in both
+    struct weft_buffer notes;  // for each agent, the atoms from its first to its last later note
+    uint64_t atoms;            // that restoring appends
     uint64_t undeleted;        // in `hidden`
 };
 
@@ -86,6 +87,34 @@ static uint64_t count_of(const struct weft_buffer *ranges)
     return ranges->size / sizeof(struct covers_range);
 }
 
+// Finds the notes that were written after the version.
+static bool find_notes(struct restore *restore)
+{
+    const struct rga *rga = restore->rga;
+    size_t size = rga->agents.pool.count * sizeof(struct covers_range);
+    if (rga->log.payloads.count == 0)
+        return true;
+    if (weft_buffer_reserve(&restore->notes, size) != WEFT_OK)
+        return false;
+    struct covers_range *ranges = memset(restore->notes.data, 0, size);
+    for (uint32_t row = 0; row < rga->log.ops.count; row++) {
+        const struct op *op = oplog_at(&rga->log, row);
+        if (op_kind(op) != WEFT_RUN_NOTES || filter_end(restore->filter, op) == op_seq_end(op))
+            continue;
+        if (ranges[op->agent].end == 0)
+            ranges[op->agent] = (struct covers_range){op->agent, op->seq, 0};
+        ranges[op->agent].end = op_seq_end(op);
+    }
+    for (uint32_t agent = 0; agent < rga->agents.pool.count; agent++) {
+        if (ranges[agent].end == 0)
+            continue;
+        ranges[count_of(&restore->notes)] = ranges[agent];
+        restore->notes.size += sizeof(*ranges);
+        restore->atoms++;
+    }
+    return true;
+}
+
 static bool reserve(const struct restore *restore)
 {
     struct rga_need need = {
@@ -94,6 +123,7 @@ static bool reserve(const struct restore *restore)
         .undeletes = count_of(&restore->hidden),
         .undeleted = restore->undeleted,
     };
+    rga_need_cancels(&need, count_of(&restore->notes));
     return rga_reserve(restore->rga, &need);
 }
 
@@ -101,10 +131,13 @@ static void apply(const struct restore *restore)
 {
     const struct covers_range *shown = (const void *)restore->shown.data;
     const struct covers_range *hidden = (const void *)restore->hidden.data;
+    const struct covers_range *notes = (const void *)restore->notes.data;
     for (uint64_t i = 0; i < count_of(&restore->shown); i++)
         rga_hide(restore->rga, shown[i]);
     for (uint64_t i = 0; i < count_of(&restore->hidden); i++)
         rga_append_inverse(restore->rga, WEFT_RUN_UNDELETE, hidden[i]);
+    for (uint64_t i = 0; i < count_of(&restore->notes); i++)
+        rga_append_cancel(restore->rga, notes[i]);
 }
 
 enum weft_status rga_restore(struct rga *rga, const struct filter *filter)
@@ -116,8 +149,9 @@ enum weft_status rga_restore(struct rga *rga, const struct filter *filter)
     struct restore restore = {.rga = rga, .filter = filter};
     weft_buffer_init(&restore.shown, &rga->allocator);
     weft_buffer_init(&restore.hidden, &rga->allocator);
+    weft_buffer_init(&restore.notes, &rga->allocator);
     enum weft_status status = WEFT_OK;
-    if (!find_shown(&restore) || !find_hidden(&restore))
+    if (!find_shown(&restore) || !find_hidden(&restore) || !find_notes(&restore))
         status = WEFT_NO_MEMORY;
     else if (restore.atoms > OP_LAMPORT_MAX - rga->lamport)
         status = WEFT_LIMIT;
@@ -131,5 +165,6 @@ enum weft_status rga_restore(struct rga *rga, const struct filter *filter)
     }
     weft_buffer_finish(&restore.shown);
     weft_buffer_finish(&restore.hidden);
+    weft_buffer_finish(&restore.notes);
     return status;
 }

@@ -8,10 +8,10 @@
 
 static bool initial_is_valid(const struct rga *rga, const struct weft_run *run, bool text_known)
 {
-    struct span text = {run->text, run->text_size};
-    return run->kind == WEFT_RUN_INSERT && run->seq == 0 && !run->left && !run->behind &&
-           (!text_known || (text.size <= RGA_INITIAL_SIZE_MAX &&
-                            run->agent == rga_initial_agent(rga, run->target, run->lamport, text)));
+    return (run->kind == WEFT_RUN_INSERT || rga_is_initial_payload(run->kind)) && run->seq == 0 &&
+           !run->left && !run->behind &&
+           (!text_known || (run->text_size <= RGA_INITIAL_SIZE_MAX &&
+                            run->agent == rga_initial_run_agent(rga, run)));
 }
 
 // Returns the greatest seq that a delete or undelete names.
@@ -43,10 +43,10 @@ bool rga_run_is_valid(const struct rga *rga, const struct weft_run *run, bool te
     if (run->agent == 0 || run->length == 0 || run->length > OP_LENGTH_MAX ||
         run->lamport > OP_LAMPORT_MAX - (run->length - 1) || run->lamport <= run->seq)
         return false;
-    if (!op_kind_names(run->kind))
-        return !rga_is_reserved(run->agent) && (run->kind != WEFT_RUN_NOP || run->text_size == 0);
-    return target_is_valid(run) &&
-           (!rga_is_reserved(run->agent) || initial_is_valid(rga, run, text_known));
+    if (op_kind_names(run->kind) ? !target_is_valid(run)
+                                 : run->kind == WEFT_RUN_NOP && run->text_size > 0)
+        return false;
+    return !rga_is_reserved(run->agent) || initial_is_valid(rga, run, text_known);
 }
 
 // ----------------------------------------------------------------------------- rules with the past

@@ -100,14 +100,16 @@ static void invert(struct rga *rga, const struct op *row, uint32_t first, uint32
         revive(rga, atoms);
 }
 
-// Reserves the most that undoing can need.
-static bool reserve_undo(struct rga *rga, uint32_t agent, uint32_t first, uint32_t end)
+// Reserves the most that undoing can need, and finds out whether there are notes to undo.
+static bool reserve_undo(bool *notes_out, struct rga *rga, uint32_t agent, uint32_t first,
+                         uint32_t end)
 {
     struct rga_need need = {.stretches = 1, .undeleted = end - first};
     uint64_t rows = 0;
     for (uint32_t seq = first; seq < end; rows++) {
         const struct op *op = oplog_at(&rga->log, oplog_find(&rga->log, agent, seq));
         need.undeletes += op_kind(op) == WEFT_RUN_DELETE;
+        *notes_out |= op_kind(op) == WEFT_RUN_NOTES;
         seq = op_seq_end(op);
     }
     if (need.undeletes > 0 && !rga_keep_covers(rga))
@@ -115,14 +117,16 @@ static bool reserve_undo(struct rga *rga, uint32_t agent, uint32_t first, uint32
     uint64_t nodes = rga->covers.deletes.nodes.count + rga->covers.cancelled.nodes.count;
     uint64_t pieces = rga->tree.slots + nodes * ORDMAP_FANOUT + 4 * rows;
     need.runs = rows + (pieces < end - first ? pieces : end - first);
+    rga_need_cancels(&need, *notes_out);
     return rga_reserve(rga, &need);
 }
 
 enum weft_status rga_undo(struct rga *rga, uint32_t agent, uint32_t first, uint32_t end)
 {
+    bool notes = false;
     if (end - first > OP_LAMPORT_MAX - rga->lamport)
         return WEFT_LIMIT;
-    if (!reserve_undo(rga, agent, first, end))
+    if (!reserve_undo(&notes, rga, agent, first, end))
         return WEFT_NO_MEMORY;
     rga->tree.cursor.leaf = TREE_NONE;
     rga->typing = RGA_NOT_TYPING;
@@ -132,6 +136,8 @@ enum weft_status rga_undo(struct rga *rga, uint32_t agent, uint32_t first, uint3
         invert(rga, op, from, seq, first);
         seq = from;
     }
+    if (notes)
+        rga_append_cancel(rga, (struct covers_range){agent, first, end});
     rga_trim(rga);
     return WEFT_OK;
 }

@@ -11,6 +11,7 @@ struct whole {
     struct rga rga;
     struct delta_writer writer;
     struct memory memory;
+    struct doc_rich rich;
 };
 
 enum weft_status weft_doc_create(struct weft_doc **doc_out, const struct weft_doc_options *options)
@@ -24,9 +25,25 @@ enum weft_status weft_doc_create(struct weft_doc **doc_out, const struct weft_do
     struct weft_allocator allocator = memory_allocator(&whole->memory);
     rga_init(&whole->rga, options, &allocator);
     delta_writer_init(&whole->writer, &allocator);
-    whole->doc = (struct weft_doc){&whole->rga, &whole->writer, &whole->memory};
+    whole->rich = (struct doc_rich){NULL, NULL};
+    whole->doc = (struct weft_doc){&whole->rga, &whole->writer, &whole->memory, &whole->rich};
     *doc_out = &whole->doc;
     return WEFT_OK;
+}
+
+enum weft_status doc_create_like(struct weft_doc **doc_out, const struct weft_doc *doc)
+{
+    const struct rga *rga = doc_rga(doc);
+    struct weft_doc_options options = {
+        .allocator = &doc->memory->parent,
+        .epoch = rga->epoch,
+        .policy = rga->policy,
+        .limits = rga->limits,
+    };
+    enum weft_status status = weft_doc_create(doc_out, &options);
+    if (status == WEFT_OK) // the name is only stored as this hash
+        memcpy((*doc_out)->unsettled->initial, rga->initial, sizeof(rga->initial));
+    return status;
 }
 
 void weft_doc_destroy(struct weft_doc *doc)
@@ -35,6 +52,8 @@ void weft_doc_destroy(struct weft_doc *doc)
         return;
     struct whole *whole = (struct whole *)(void *)doc;
     struct weft_allocator parent = whole->memory.parent;
+    if (whole->rich.index)
+        whole->rich.destroy(whole->rich.index);
     delta_writer_finish(&whole->writer);
     rga_finish(&whole->rga);
     memory_free(&parent, whole, sizeof(*whole));

@@ -7,6 +7,7 @@
 // text that someone created there again meanwhile appears only once.
 #include <string.h>
 
+#include "crdt/names.h"
 #include "doc/doc_impl.h"
 
 struct carrying {
@@ -14,6 +15,7 @@ struct carrying {
     struct weft_doc *to;
     uint64_t *ids; // of reserved agents, by local index in `from`; 0: unchanged
     struct weft_buffer payload;
+    struct weft_buffer names;    // struct weft_id each
     struct weft_buffer *renamed; // may be NULL
 };
 
@@ -26,6 +28,28 @@ static uint64_t carried_id(void *context, uint64_t agent)
     return index != AGENT_NONE && carrying->ids[index] != 0 ? carrying->ids[index] : agent;
 }
 
+// Writes the payload of a run with a header of names to `payload`, with the ids that they have in
+// the new epoch.
+static enum weft_status carry_names(struct carrying *carrying, const struct weft_run *run,
+                                    struct names_reader *names)
+{
+    bool changed = false;
+    carrying->names.size = 0;
+    for (struct weft_id name; names_reader_next(names, &name);) {
+        struct weft_id carried = {carried_id(carrying, name.agent), name.seq};
+        changed |= carried.agent != name.agent;
+        if (weft_buffer_append(&carrying->names, &carried, sizeof(carried)) != WEFT_OK)
+            return WEFT_NO_MEMORY;
+    }
+    if (!changed)
+        return weft_buffer_append(&carrying->payload, run->text, run->text_size);
+    enum weft_status status = names_encode(&carrying->payload, names->run,
+                                           (const void *)carrying->names.data, names->count);
+    if (status != WEFT_OK)
+        return status;
+    return weft_buffer_append(&carrying->payload, names->body.data, names->body.size);
+}
+
 static enum weft_status carry(struct carrying *carrying, struct weft_run *run)
 {
     struct rga *to = carrying->to->unsettled;
@@ -35,15 +59,18 @@ static enum weft_status carry(struct carrying *carrying, struct weft_run *run)
         run->target.agent = carried_id(carrying, run->target.agent);
     } else {
         carrying->payload.size = 0;
-        enum weft_status status = labels_rename(&carrying->payload, run, carried_id, carrying);
+        struct names_reader names;
+        enum weft_status status =
+            names_reader_init(&names, run)
+                ? carry_names(carrying, run, &names)
+                : labels_rename(&carrying->payload, run, carried_id, carrying);
         if (status != WEFT_OK)
             return status;
         run->text = carrying->payload.data;
         run->text_size = carrying->payload.size;
     }
     if (rga_is_reserved(run->agent)) {
-        uint64_t id = rga_initial_agent(to, run->target, run->lamport,
-                                        (struct span){run->text, run->text_size});
+        uint64_t id = rga_initial_run_agent(to, run);
         uint64_t pair[] = {run->agent, id};
         if (carrying->renamed &&
             weft_buffer_append(carrying->renamed, pair, sizeof(pair)) != WEFT_OK)
@@ -91,6 +118,7 @@ enum weft_status weft_doc_carry_over(struct weft_doc **doc_out, struct weft_buff
     }
     weft_buffer_init(&history, &from->allocator);
     weft_buffer_init(&carrying.payload, &from->allocator);
+    weft_buffer_init(&carrying.names, &from->allocator);
     carrying.ids = memory_alloc(&from->allocator, size);
     if (carrying.ids) {
         memset(carrying.ids, 0, size);
@@ -101,6 +129,7 @@ enum weft_status weft_doc_carry_over(struct weft_doc **doc_out, struct weft_buff
     if (status == WEFT_OK && history.size > 0)
         status = carry_all(&carrying, span_of_buffer(&history));
     memory_free(&from->allocator, carrying.ids, carrying.ids ? size : 0);
+    weft_buffer_finish(&carrying.names);
     weft_buffer_finish(&carrying.payload);
     weft_buffer_finish(&history);
     if (status != WEFT_OK) {

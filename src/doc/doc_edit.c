@@ -31,9 +31,12 @@ static struct span inserted_by(const struct diff_words_edit *edit)
     return (struct span){edit->new_start, (size_t)(edit->new_end - edit->new_start)};
 }
 
-static enum weft_status replace(struct rga *rga, const uint8_t *text,
-                                const struct diff_words_edit *edits, size_t count)
+enum weft_status doc_edit_text(struct weft_doc *doc, const uint8_t *text,
+                               const struct weft_buffer *list)
 {
+    struct rga *rga = doc_rga(doc);
+    const struct diff_words_edit *edits = (const void *)list->data;
+    size_t count = list->size / sizeof(*edits);
     struct rga_batch batch = {.edits = count};
     for (size_t i = 0; i < count; i++) {
         struct utf8_counts gone;
@@ -69,8 +72,7 @@ enum weft_status weft_doc_replace_text(struct weft_doc *doc, const uint8_t *text
     if (status == WEFT_OK)
         status = diff_words(&edits, span_of_buffer(&old), wanted);
     if (status == WEFT_OK)
-        status = replace(doc_rga(doc), old.data, (const void *)edits.data,
-                         edits.size / sizeof(struct diff_words_edit));
+        status = doc_edit_text(doc, old.data, &edits);
     weft_buffer_finish(&edits);
     weft_buffer_finish(&old);
     return status;

@@ -9,12 +9,22 @@
 #include "codec/delta.h"
 #include "crdt/rga.h"
 
+struct rich_index;
+
+/// The index of a document's notes, once something has read them. It brings its own destructor, so
+/// programs that never read notes link none of that code.
+struct doc_rich {
+    struct rich_index *index;
+    void (*destroy)(struct rich_index *index);
+};
+
 /// A document. The parts that may be updated while reading (delayed counts, caches) are behind
 /// pointers, so that reading works with a const document.
 struct weft_doc {
     struct rga *unsettled;       // only edits use it directly; see doc_rga()
     struct delta_writer *writer; // working memory for encoding
     struct memory *memory;       // counts the document's memory
+    struct doc_rich *rich;
 };
 
 /// Returns the document's sequence with all edits counted. Everything except the edits themselves
@@ -29,6 +39,24 @@ static inline struct rga *doc_rga(const struct weft_doc *doc)
 /// @return false if these are not within the text, or end inside a character.
 bool doc_find_range(struct rga *rga, enum weft_unit unit, uint64_t index, uint64_t length,
                     uint64_t *first_out, uint64_t *end_out);
+
+/// Creates an empty document with the name, epoch, options and allocator of another one.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+enum weft_status doc_create_like(struct weft_doc **doc_out, const struct weft_doc *doc);
+
+/// Makes edits that diff_words() has found, all or none.
+/// @param text The document's text, as diff_words() got it.
+/// @return As weft_doc_insert().
+enum weft_status doc_edit_text(struct weft_doc *doc, const uint8_t *text,
+                               const struct weft_buffer *edits);
+
+struct filter; // crdt/filter.h
+/// Initializes a filter with the atoms of a version. After WEFT_OK the caller calls
+/// filter_finish().
+/// @param version Untrusted.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_BEHIND or WEFT_NO_MEMORY.
+enum weft_status history_admit(struct filter *filter, const struct weft_doc *doc,
+                               struct span version);
 
 /// doc_unpark() for the case that runs are ready.
 void doc_unpark_ready(struct weft_doc *doc, struct weft_apply_result *result);

@@ -15,7 +15,7 @@ struct weft_doc_stats weft_doc_stats(const struct weft_doc *doc)
         .agents = rga->authors,
         .parked_runs = rga->parking.count,
         .memory = doc->memory->used + sizeof(*doc) + sizeof(*doc->unsettled) +
-                  sizeof(*doc->writer) + sizeof(*doc->memory),
+                  sizeof(*doc->writer) + sizeof(*doc->memory) + sizeof(*doc->rich),
     };
 }
 

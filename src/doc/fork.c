@@ -8,6 +8,7 @@
 #include "base/utf8.h"
 #include "codec/version.h"
 #include "crdt/chain.h"
+#include "crdt/names.h"
 #include "crdt/rga_same.h"
 
 // ---------------------------------------------------------------------------------- pieces of runs
@@ -104,6 +105,17 @@ static bool is_past(const uint8_t *cuts, size_t size, struct weft_id id)
            id.seq >= cut.seq;
 }
 
+// Returns whether the header of a run names anything past a cut.
+static bool header_is_past(const uint8_t *cuts, size_t size, const struct weft_run *run)
+{
+    struct names_reader names;
+    names_reader_init(&names, run);
+    for (struct weft_id name; names_reader_next(&names, &name);)
+        if (is_past(cuts, size, name))
+            return true;
+    return false;
+}
+
 // Returns whether a run contains or names anything past a cut.
 static bool run_is_past(const uint8_t *cuts, size_t size, const struct weft_run *run)
 {
@@ -113,7 +125,8 @@ static bool run_is_past(const uint8_t *cuts, size_t size, const struct weft_run 
     struct weft_id named = fork_named(run);
     if (run->kind != WEFT_RUN_INSERT && op_kind_names(run->kind) && !run->backward)
         named.seq += run->length - 1;
-    return is_past(cuts, size, own) || is_past(cuts, size, named);
+    return is_past(cuts, size, own) || is_past(cuts, size, named) ||
+           header_is_past(cuts, size, run);
 }
 
 // Opens a delta that nobody has checked yet. A delta without its text is part of a snapshot.
@@ -331,7 +344,8 @@ static enum weft_status apply_within(struct within *within, const struct weft_ru
             piece = fork_slice(run, first, first + count);
         if (has_own && piece.seq + piece.length > own.seq) {
             within->runs_cut++;
-        } else if (has_named && fork_named(&piece).seq >= named.seq) {
+        } else if ((has_named && fork_named(&piece).seq >= named.seq) ||
+                   header_is_past(cuts->data, cuts->size, &piece)) {
             struct weft_cut cut = {piece.agent, piece.seq, WEFT_HEIR_UNKNOWN};
             status = weft_cuts_add(&within->changed, within->cuts, &cut);
             within->runs_cut++;

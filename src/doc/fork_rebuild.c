@@ -7,12 +7,17 @@
 // run that names something past a cut is cut there itself. The rest gets its own heir, as long as
 // everything that it names stays. Such new cuts may concern runs that were already applied, and
 // then another pass follows.
+//
+// A run with a header of names is different in one way: if an atom that it names is dropped, the
+// run stays, and that name becomes the name of nothing. So whoever formatted the dropped text does
+// not lose everything that they wrote afterwards.
 #include "doc/fork.h"
 
 #include <string.h>
 
 #include "base/endian.h"
 #include "crdt/chain.h"
+#include "crdt/names.h"
 #include "crdt/rga_same.h"
 
 enum state { LANE_UNDECIDED, LANE_STAYS, LANE_GONE };
@@ -34,6 +39,8 @@ struct rebuild {
     uint32_t lane_count;
     bool changed; // the cuts
     struct weft_rebuilt rebuilt;
+    struct weft_buffer names;   // struct weft_id each: the new header of a piece
+    struct weft_buffer payload; // of that piece
 };
 
 static struct lane *lane_of(const struct rebuild *rebuild, uint64_t agent)
@@ -71,6 +78,78 @@ static enum named find_named(const struct rebuild *rebuild, struct weft_id id,
         return NAMED_GONE;
     *moved_out = (struct weft_id){lane->heir, place};
     return NAMED_MOVED;
+}
+
+// Returns the id that a name of a header has in the new document.
+static struct weft_id translate(const struct rebuild *rebuild, struct weft_id name)
+{
+    return find_named(rebuild, name, &name) == NAMED_GONE ? NAMES_NOTHING : name;
+}
+
+// Finds out what became of the atoms that a piece names. If a header changes, that counts as moved,
+// and `moved_out->agent` is a hash of its new names.
+static enum named find_causes(const struct rebuild *rebuild, const struct weft_run *piece,
+                              struct weft_id *moved_out)
+{
+    struct names_reader names;
+    struct hash hash;
+    uint8_t bytes[HASH_SIZE];
+    bool changed = false;
+    if (!names_reader_init(&names, piece))
+        return find_named(rebuild, fork_named(piece), moved_out);
+    hash_init(&hash, sizeof(bytes));
+    for (struct weft_id name; names_reader_next(&names, &name);) {
+        struct weft_id translated = translate(rebuild, name);
+        changed |= !names_equal(translated, name);
+        hash_update_u64(&hash, translated.agent);
+        hash_update_u64(&hash, translated.seq);
+    }
+    hash_finish(&hash, bytes, sizeof(bytes));
+    *moved_out = (struct weft_id){endian_get_u64(bytes), 0};
+    return changed ? NAMED_MOVED : NAMED_STAYS;
+}
+
+// Appends the last atom before an agent's cut to the new header, unless that has been done or the
+// header is full. A range of atoms that the cut divides then still has both of its ends.
+static enum weft_status name_cut(struct rebuild *rebuild, uint64_t agent, uint32_t first_added)
+{
+    const struct weft_id *names = (const void *)rebuild->names.data;
+    size_t count = rebuild->names.size / sizeof(*names);
+    struct weft_id last = {agent, lane_of(rebuild, agent)->cut - 1};
+    bool named = false;
+    for (size_t i = 0; i < count; i++)
+        named = names[i].agent == agent ? i < first_added : named;
+    if (!named || count == NAMES_COUNT_MAX)
+        return WEFT_OK;
+    return weft_buffer_append(&rebuild->names, &last, sizeof(last));
+}
+
+// Rewrites the header of a piece that moves to `first`, if it has one.
+static enum weft_status translate_header(struct rebuild *rebuild, struct weft_run *piece,
+                                         struct weft_id first)
+{
+    struct names_reader names;
+    struct weft_id name;
+    enum weft_status status = WEFT_OK;
+    if (!names_reader_init(&names, piece))
+        return WEFT_OK;
+    struct names_reader again = names;
+    rebuild->names.size = rebuild->payload.size = 0;
+    while (status == WEFT_OK && names_reader_next(&names, &name)) {
+        name = translate(rebuild, name);
+        status = weft_buffer_append(&rebuild->names, &name, sizeof(name));
+    }
+    while (status == WEFT_OK && names_reader_next(&again, &name))
+        if (!names_equal(translate(rebuild, name), name))
+            status = name_cut(rebuild, name.agent, names.count);
+    if (status != WEFT_OK ||
+        names_encode(&rebuild->payload, first, (const void *)rebuild->names.data,
+                     rebuild->names.size / sizeof(name)) != WEFT_OK ||
+        weft_buffer_append(&rebuild->payload, names.body.data, names.body.size) != WEFT_OK)
+        return WEFT_NO_MEMORY;
+    piece->text = rebuild->payload.data;
+    piece->text_size = rebuild->payload.size;
+    return WEFT_OK;
 }
 
 // Returns how many atoms from `first` on can be treated alike. They lie on one side of their
@@ -120,7 +199,7 @@ static enum state decide(const struct rebuild *rebuild, const struct lane *lane,
         return LANE_GONE;
     if (heir_of(rebuild, atom, 0) == lane->heir)
         return LANE_STAYS;
-    if (find_named(rebuild, fork_named(piece), &moved) == NAMED_MOVED &&
+    if (find_causes(rebuild, piece, &moved) == NAMED_MOVED &&
         heir_of(rebuild, atom, moved.agent) == lane->heir)
         return LANE_STAYS;
     return LANE_GONE;
@@ -177,6 +256,8 @@ static enum weft_status inherit(struct rebuild *rebuild, struct lane *lane, stru
         rebuild->rebuilt.atoms_dropped += piece->length;
         return WEFT_OK;
     }
+    if (translate_header(rebuild, piece, (struct weft_id){lane->heir, place}) != WEFT_OK)
+        return WEFT_NO_MEMORY;
     piece->agent = lane->heir;
     piece->seq = place;
     if (op_kind_names(piece->kind))
@@ -197,7 +278,7 @@ static enum weft_status take_piece(struct rebuild *rebuild, struct weft_run *pie
     struct weft_id moved = {0};
     if (piece->seq >= lane->cut)
         return inherit(rebuild, lane, piece);
-    enum named named = find_named(rebuild, fork_named(piece), &moved);
+    enum named named = find_causes(rebuild, piece, &moved);
     if (named == NAMED_STAYS)
         return emit(rebuild, piece);
     enum weft_status status = cut_author(rebuild, lane, piece, named, moved.agent);
@@ -226,20 +307,11 @@ static enum weft_status take_run(struct rebuild *rebuild, const struct weft_run 
 static enum weft_status begin_pass(struct rebuild *rebuild)
 {
     const struct rga *from = doc_rga(rebuild->from);
-    struct weft_doc_options options = {
-        .allocator = &rebuild->from->memory->parent,
-        .epoch = from->epoch,
-        .policy = from->policy,
-        .limits = from->limits,
-    };
     weft_doc_destroy(rebuild->to);
     rebuild->to = NULL;
-    enum weft_status status = weft_doc_create(&rebuild->to, &options);
+    enum weft_status status = doc_create_like(&rebuild->to, rebuild->from);
     if (status != WEFT_OK)
         return status;
-    struct rga *to = doc_rga(rebuild->to);
-    // Both documents have the same name.
-    memcpy(to->initial, from->initial, sizeof(to->initial));
     rebuild->rebuilt = (struct weft_rebuilt){0, 0};
     rebuild->changed = false;
     for (uint32_t i = 0; i < rebuild->lane_count; i++) {
@@ -304,8 +376,12 @@ enum weft_status weft_doc_rebuild(struct weft_doc **doc_out, struct weft_rebuilt
     }
     struct rebuild rebuild = {.from = doc, .cuts = cuts, .lane_count = from->agents.pool.count};
     size_t size = rebuild.lane_count * sizeof(*rebuild.lanes);
+    weft_buffer_init(&rebuild.names, parent);
+    weft_buffer_init(&rebuild.payload, parent);
     rebuild.lanes = memory_alloc(parent, size);
     enum weft_status status = rebuild.lanes ? run_all(&rebuild) : WEFT_NO_MEMORY;
+    weft_buffer_finish(&rebuild.payload);
+    weft_buffer_finish(&rebuild.names);
     memory_free(parent, rebuild.lanes, rebuild.lanes ? size : 0);
     if (status != WEFT_OK) {
         weft_doc_destroy(rebuild.to);

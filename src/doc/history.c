@@ -6,9 +6,8 @@
 #include "crdt/filter.h"
 #include "doc/doc_impl.h"
 
-// Opens the document at a version. After WEFT_OK the caller calls filter_finish().
-static enum weft_status open_version(struct filter *filter, const struct weft_doc *doc,
-                                     struct span version)
+enum weft_status history_admit(struct filter *filter, const struct weft_doc *doc,
+                               struct span version)
 {
     struct version_reader reader;
     struct version_entry entry;
@@ -22,11 +21,20 @@ static enum weft_status open_version(struct filter *filter, const struct weft_do
     while (status == WEFT_OK && version_reader_next(&reader, &entry) == WEFT_OK)
         if (!filter_admit(filter, entry.agent, entry.next))
             status = WEFT_BEHIND;
-    if (status == WEFT_OK && !filter_build(filter))
-        status = WEFT_NO_MEMORY;
     if (status != WEFT_OK)
         filter_finish(filter);
     return status;
+}
+
+// Opens the document at a version. After WEFT_OK the caller calls filter_finish().
+static enum weft_status open_version(struct filter *filter, const struct weft_doc *doc,
+                                     struct span version)
+{
+    enum weft_status status = history_admit(filter, doc, version);
+    if (status != WEFT_OK || filter_build(filter))
+        return status;
+    filter_finish(filter);
+    return WEFT_NO_MEMORY;
 }
 
 static uint64_t units_of(const struct rga *rga, enum weft_unit unit, uint32_t iv, uint32_t length)

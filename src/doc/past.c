@@ -5,6 +5,8 @@
 #include <weft/history.h>
 #include <weft/labels.h>
 
+#include "crdt/names.h"
+
 /// What had arrived by a certain moment, for each agent. Later without anything that builds on
 /// missing operations.
 struct moment {
@@ -49,14 +51,35 @@ static void filter_arrived(struct moment *moment, const struct times *times, uin
     }
 }
 
+/// Returns whether the version has all atoms that the header of a run names.
+static bool has_names(const struct moment *moment, const struct weft_run *run)
+{
+    struct names_reader names;
+    names_reader_init(&names, run);
+    for (struct weft_id name; names_reader_next(&names, &name);) {
+        const struct version_entry *entry =
+            past_entry_of(moment->entries, moment->count, name.agent);
+        if (name.agent != 0 && (!entry || name.seq >= entry->next))
+            return false;
+    }
+    return true;
+}
+
 /// Cuts a run off where it names something outside the version.
 static bool cut_run(void *context, const struct weft_run *run)
 {
     struct moment *moment = context;
     struct version_entry *own = past_entry_of(moment->entries, moment->count, run->agent);
     bool root = run->kind == WEFT_RUN_INSERT && run->target.agent == 0;
-    if (!own || own->next <= run->seq || run->kind > WEFT_RUN_UNDELETE || root)
+    if (!own || own->next <= run->seq || root)
         return true;
+    if (run->kind > WEFT_RUN_UNDELETE) {
+        if (!has_names(moment, run)) {
+            own->next = run->seq;
+            moment->changed = true;
+        }
+        return true;
+    }
     const struct version_entry *target =
         past_entry_of(moment->entries, moment->count, run->target.agent);
     uint64_t have = target ? target->next : 0;

@@ -72,6 +72,34 @@ static struct weft_id element_of(struct rga *rga, uint64_t agent, uint64_t seq)
     return (struct weft_id){agents_id(&rga->agents, range.agent), range.first};
 }
 
+// What a series of operations has done.
+struct extent {
+    bool undoable; // it has more than comments, labels and the like
+    bool text;     // it has changed the text; then `first` and `last` are set
+    struct weft_id first;
+    struct weft_id last;
+};
+
+static struct extent extent_of(struct rga *rga, struct weft_undo_step step)
+{
+    struct extent extent = {0};
+    uint32_t agent = agents_find(&rga->agents, step.agent);
+    uint64_t last = 0;
+    for (uint64_t seq = step.first; seq < step.end;) {
+        const struct op *op = oplog_at(&rga->log, oplog_find(&rga->log, agent, (uint32_t)seq));
+        bool text = op_kind_names(op_kind(op));
+        if (text && !extent.text)
+            extent.first = element_of(rga, step.agent, seq);
+        extent.undoable |= text || op_kind(op) == WEFT_RUN_NOTES;
+        extent.text |= text;
+        seq = op_seq_end(op);
+        last = text ? seq - 1 : last;
+    }
+    if (extent.text)
+        extent.last = element_of(rga, step.agent, last);
+    return extent;
+}
+
 // Returns whether an edit, from its first to its last element, continues where the last one ended.
 // Typed text may stand before the text that was deleted there.
 static bool is_near(const struct weft_undo *undo, const struct weft_doc *doc, struct weft_id first,
@@ -117,10 +145,14 @@ enum weft_status weft_undo_note(struct weft_undo *undo, const struct weft_doc *d
     struct weft_undo_step step = {undo->agent, undo->noted, weft_doc_next_seq(doc, undo->agent)};
     if (step.first >= step.end)
         return WEFT_OK;
-    struct rga *rga = doc_rga(doc);
-    struct weft_id last = element_of(rga, undo->agent, step.end - 1);
-    bool on = undo->open && undo->done > 0 && now_ms - undo->time_ms <= undo->pause_ms &&
-              is_near(undo, doc, element_of(rga, undo->agent, step.first), last);
+    struct extent extent = extent_of(doc_rga(doc), step);
+    if (!extent.undoable) {
+        undo->noted = step.end;
+        return WEFT_OK;
+    }
+    bool on = undo->open && extent.text && undo->done > 0 &&
+              now_ms - undo->time_ms <= undo->pause_ms &&
+              is_near(undo, doc, extent.first, extent.last);
     if (!on) {
         enum weft_status status = weft_buffer_reserve(&undo->steps, sizeof(step));
         if (status != WEFT_OK)
@@ -132,9 +164,9 @@ enum weft_status weft_undo_note(struct weft_undo *undo, const struct weft_doc *d
     if (undo->done > undo->steps_max)
         forget_step(undo, 0);
     undo->noted = step.end;
-    undo->open = true;
+    undo->open = extent.text;
     undo->time_ms = now_ms;
-    undo->anchor = last;
+    undo->anchor = extent.last;
     return WEFT_OK;
 }
 

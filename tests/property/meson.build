@@ -2,11 +2,11 @@
 # Properties, checked in random rounds. tests/support/property.h explains how to reproduce a failure.
 properties = {}
 foreach name : ['algebra', 'build', 'fork', 'history', 'hostile', 'initial', 'interleaving', 'memory', 'model',
-                'rejection', 'undo', 'units']
+                'rejection', 'rich', 'undo', 'units']
   properties += {name: executable('test_property_' + name, 'test_' + name + '.c', dependencies: test_support_dep)}
 endforeach
 # The same properties, with small tree nodes and short text pages.
-foreach name : ['build', 'history', 'interleaving', 'memory', 'model']
+foreach name : ['build', 'history', 'interleaving', 'memory', 'model', 'rich']
   properties += {name + '_small':
     executable('test_property_' + name + '_small', 'test_' + name + '.c', dependencies: test_small_dep)}
 endforeach

@@ -5,7 +5,7 @@ criterion = declare_dependency(dependencies: criterion,
 
 # Shared by the suites: documents, oracles, properties. Only what a test uses is linked into it.
 test_support_sources = files('allocator.c', 'deltas.c', 'documents.c', 'guard.c', 'oracle.c', 'past.c',
-  'property.c', 'texts.c')
+  'property.c', 'rich.c', 'texts.c')
 test_support_lib = static_library('test_support', test_support_sources,
   include_directories: root_inc,
   dependencies: [doc_dep, criterion],

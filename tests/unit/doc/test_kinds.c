@@ -40,7 +40,7 @@ static struct script all_kinds(void)
 {
     struct script script = {.count = 0};
     add_letter(&script, "a", WEFT_ID_ROOT);
-    for (uint8_t kind = WEFT_RUN_MARK; kind <= KIND_LAST; kind++) {
+    for (uint8_t kind = WEFT_RUN_NOTES; kind <= KIND_LAST; kind++) {
         bool nop = kind == WEFT_RUN_NOP;
         size_t size = nop ? 0 : kind == 9 ? LARGE : kind == 10 ? 0 : (size_t)kind * 3;
         add(&script, (struct weft_run){.kind = kind,
@@ -101,7 +101,7 @@ static void check_same(struct weft_doc *doc, const struct script *script, struct
     struct weft_digest now = digest(doc);
     weft_doc_visit_runs(doc, is_next, &visit);
     cr_assert_eq(visit.at, script->count);
-    cr_assert_eq(weft_doc_length(doc, WEFT_SCALARS), KIND_LAST - WEFT_RUN_MARK + 1);
+    cr_assert_eq(weft_doc_length(doc, WEFT_SCALARS), KIND_LAST - WEFT_RUN_NOTES + 1);
     cr_assert_eq(memcmp(&now, &same, sizeof(now)), 0, "the digest is another one");
     cr_assert_null(weft_doc_check(doc));
 }
@@ -211,7 +211,7 @@ Test(kinds, all_kinds_survive_a_snapshot_and_the_document_stays_editable)
     cr_assert_eq(memcmp(&here, &there, sizeof(here)), 0);
     text.size = 0;
     cr_assert_eq(weft_doc_text(&text, first), WEFT_OK);
-    cr_assert_eq(text.size, KIND_LAST - WEFT_RUN_MARK + 1 + 2);
+    cr_assert_eq(text.size, KIND_LAST - WEFT_RUN_NOTES + 1 + 2);
     weft_buffer_finish(&structure);
     weft_buffer_finish(&text);
     weft_buffer_finish(&tombs);
@@ -228,7 +228,7 @@ Test(kinds, changing_one_payload_byte_changes_the_digest)
     for (size_t i = 0; i < script.count; i++) {
         struct script other = script;
         static uint8_t changed[LARGE];
-        if (script.runs[i].kind < WEFT_RUN_MARK || script.runs[i].text_size == 0)
+        if (script.runs[i].kind < WEFT_RUN_NOTES || script.runs[i].text_size == 0)
             continue;
         memcpy(changed, bytes, sizeof(changed));
         changed[script.runs[i].text_size - 1] ^= 1;
