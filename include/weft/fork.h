@@ -122,8 +122,9 @@ weft_doc_apply_within(struct weft_apply_result *result_out, uint32_t *runs_cut_o
 /// the document knows, or contains or refers to something that was cut.
 /// @param delta Untrusted.
 /// @param at_out The first such atom.
-/// @return WEFT_OK, WEFT_CONFLICT (it does), WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_COLLECTED or
-/// WEFT_NO_MEMORY. Cost: O(k log n) for k runs, plus the size of known text.
+/// @return WEFT_OK, WEFT_CONFLICT (it does), WEFT_MALFORMED, WEFT_UNSUPPORTED, WEFT_COLLECTED,
+/// WEFT_LIMIT (it repeats the same known operations many times) or WEFT_NO_MEMORY. Cost: O(k log n)
+/// for k runs, plus the known runs and text that it repeats.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_check_delta(struct weft_id *at_out, const struct weft_doc *doc, const uint8_t *cuts,
                      size_t cuts_size, const uint8_t *delta, size_t delta_size);

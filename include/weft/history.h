@@ -98,8 +98,9 @@ weft_doc_visit_blame_at(const struct weft_doc *doc, const uint8_t *version, size
 /// them, weft_doc_delta_own() returns them, and after weft_undo_note() they can be undone.
 /// @param version Untrusted.
 /// @return WEFT_OK, or with the document unchanged: WEFT_MALFORMED, WEFT_BEHIND, WEFT_INVALID (no
-/// agent set), WEFT_LIMIT or WEFT_NO_MEMORY. Cost: as above, plus O(log n) for each piece that
-/// changes.
+/// agent set), WEFT_LIMIT (also if the text was deleted so many times over that undeleting it would
+/// far exceed the document's size) or WEFT_NO_MEMORY. Cost: as above, plus O(log n) for each piece
+/// that changes.
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_restore(struct weft_doc *doc,
                                                          const uint8_t *version, size_t size);
 

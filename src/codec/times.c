@@ -5,6 +5,7 @@
 //       steps x ( varint next - that of the step before | varint zigzag second - the one before ) )
 #include "codec/times.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/endian.h"
@@ -17,6 +18,7 @@ enum {
     HOUR = 3600,
     DAY = 86400,
     STEP_SIZE_MIN = 2,
+    FEW_AGENTS = 8, // a delta with more is added in one sweep
 };
 
 void times_init(struct times *times, const struct weft_allocator *allocator)
@@ -168,8 +170,9 @@ static enum weft_status note_over(struct times *times, uint64_t agent, uint64_t 
     return WEFT_OK;
 }
 
-enum weft_status times_note(struct times *times, uint64_t agent, uint64_t from, uint64_t next,
-                            uint64_t second)
+/// times_note() without limiting the size.
+static enum weft_status note(struct times *times, uint64_t agent, uint64_t from, uint64_t next,
+                             uint64_t second)
 {
     if (from >= next)
         return WEFT_OK;
@@ -180,10 +183,92 @@ enum weft_status times_note(struct times *times, uint64_t agent, uint64_t from, 
         last->next = next; // the last step continues
         return WEFT_OK;
     }
-    enum weft_status status = note_over(times, agent, from, next, second);
+    return note_over(times, agent, from, next, second);
+}
+
+enum weft_status times_note(struct times *times, uint64_t agent, uint64_t from, uint64_t next,
+                            uint64_t second)
+{
+    enum weft_status status = note(times, agent, from, next, second);
     if (times_count(times) > times->limit)
         limit_size(times);
     return status;
+}
+
+// --------------------------------------------------------------------------- times of many agents
+
+/// Adds times of many agents, in ascending order. Inserting each one would move the steps of all
+/// greater agents, so these wait in a copy until their turn comes.
+struct sweep {
+    struct times *times;
+    struct times before; // the table as it was
+    size_t taken;        // steps of `before` that are in `times` again
+};
+
+static enum weft_status sweep_begin(struct sweep *sweep, struct times *times)
+{
+    *sweep = (struct sweep){.times = times, .before = *times};
+    weft_buffer_init(&times->steps, &sweep->before.steps.allocator);
+    return weft_buffer_reserve(&times->steps, sweep->before.steps.size);
+}
+
+/// Takes back the steps of all agents up to this one.
+static enum weft_status sweep_to(struct sweep *sweep, uint64_t agent)
+{
+    size_t first = sweep->taken;
+    size_t end = find(&sweep->before, agent, UINT64_MAX);
+    if (end <= first)
+        return WEFT_OK;
+    sweep->taken = end;
+    return weft_buffer_append(&sweep->times->steps, times_at(&sweep->before, first),
+                              (end - first) * sizeof(struct times_step));
+}
+
+/// Completes the table, or restores it if `status` is an error. Returns the final status.
+static enum weft_status sweep_end(struct sweep *sweep, enum weft_status status)
+{
+    struct times *times = sweep->times;
+    if (status == WEFT_OK)
+        status = sweep_to(sweep, UINT64_MAX);
+    if (status) {
+        times_finish(times);
+        *times = sweep->before;
+        return status;
+    }
+    times_finish(&sweep->before);
+    if (times_count(times) > times->limit)
+        limit_size(times);
+    return WEFT_OK;
+}
+
+/// Operations [from, next) of an agent.
+struct range {
+    uint64_t agent;
+    uint64_t from;
+    uint64_t next;
+};
+
+static int compare_ranges(const void *left, const void *right)
+{
+    const struct range *a = left;
+    const struct range *b = right;
+    if (a->agent != b->agent)
+        return a->agent < b->agent ? -1 : 1;
+    return (a->from > b->from) - (a->from < b->from);
+}
+
+static enum weft_status note_ranges(struct times *times, struct range *ranges, size_t count,
+                                    uint64_t second)
+{
+    struct sweep sweep;
+    qsort(ranges, count, sizeof(*ranges), compare_ranges);
+    enum weft_status status = sweep_begin(&sweep, times);
+    for (size_t i = 0; i < count && status == WEFT_OK; i++) {
+        status = sweep_to(&sweep, ranges[i].agent);
+        if (status == WEFT_OK)
+            status = note(times, ranges[i].agent, ranges[i].from, ranges[i].next, second);
+    }
+    return sweep_end(&sweep, status);
 }
 
 enum weft_status times_note_delta(struct times *times, struct span delta, uint64_t second)
@@ -191,11 +276,22 @@ enum weft_status times_note_delta(struct times *times, struct span delta, uint64
     struct weft_allocator allocator = weft_allocator_libc();
     struct delta_reader reader;
     struct weft_run run;
+    struct weft_buffer ranges;
     enum weft_status status = delta_reader_init(&reader, &allocator, delta);
     if (status != WEFT_OK)
         return status == WEFT_NO_MEMORY ? status : WEFT_OK;
-    while (status == WEFT_OK && delta_reader_next(&reader, &run) == WEFT_OK)
-        status = times_note(times, run.agent, run.seq, run.seq + run.length, second);
+    weft_buffer_init(&ranges, &allocator);
+    while (status == WEFT_OK && delta_reader_next(&reader, &run) == WEFT_OK) {
+        struct range range = {run.agent, run.seq, run.seq + run.length};
+        if (reader.agent_count > FEW_AGENTS)
+            status = weft_buffer_append(&ranges, &range, sizeof(range));
+        else
+            status = times_note(times, range.agent, range.from, range.next, second);
+    }
+    if (status == WEFT_OK && ranges.size > 0)
+        status =
+            note_ranges(times, (void *)ranges.data, ranges.size / sizeof(struct range), second);
+    weft_buffer_finish(&ranges);
     delta_reader_finish(&reader);
     return status;
 }
@@ -243,7 +339,7 @@ enum weft_status times_encode(struct weft_buffer *out, const struct times *times
     return status;
 }
 
-static enum weft_status merge_agent(struct times *times, struct span *rest, uint64_t *second)
+static enum weft_status merge_agent(struct sweep *sweep, struct span *rest, uint64_t *second)
 {
     uint64_t steps;
     uint64_t next = 0;
@@ -253,6 +349,9 @@ static enum weft_status merge_agent(struct times *times, struct span *rest, uint
     *rest = (struct span){rest->data + 8, rest->size - 8};
     if (!varint_take(&steps, rest) || steps > rest->size / STEP_SIZE_MIN)
         return WEFT_MALFORMED;
+    enum weft_status status = sweep_to(sweep, agent);
+    if (status)
+        return status;
     for (uint64_t i = 0; i < steps; i++) {
         uint64_t length;
         uint64_t code;
@@ -260,7 +359,7 @@ static enum weft_status merge_agent(struct times *times, struct span *rest, uint
             length > DELTA_SEQ_MAX || next > DELTA_SEQ_MAX)
             return WEFT_MALFORMED;
         *second = zigzag_decode(code, *second);
-        enum weft_status status = times_note(times, agent, next, next + length, *second);
+        status = note(sweep->times, agent, next, next + length, *second);
         if (status != WEFT_OK)
             return status;
         next += length;
@@ -280,8 +379,9 @@ enum weft_status times_merge(struct times *times, struct span bytes)
     rest = (struct span){rest.data + 1, rest.size - 1};
     if (!varint_take(&agents, &rest))
         return WEFT_MALFORMED;
-    enum weft_status status = WEFT_OK;
+    struct sweep sweep;
+    enum weft_status status = sweep_begin(&sweep, times);
     for (uint64_t i = 0; i < agents && status == WEFT_OK; i++)
-        status = merge_agent(times, &rest, &second);
-    return status == WEFT_OK && rest.size > 0 ? WEFT_MALFORMED : status;
+        status = merge_agent(&sweep, &rest, &second);
+    return sweep_end(&sweep, status == WEFT_OK && rest.size > 0 ? WEFT_MALFORMED : status);
 }

@@ -64,7 +64,7 @@ uint64_t times_newest(const struct times *times);
 WEFT_MUST_USE enum weft_status times_encode(struct weft_buffer *out, const struct times *times);
 /// Adds an encoded table.
 /// @param bytes Untrusted.
-/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY, after which a part of it may have been added.
+/// @return WEFT_OK, or with the table unchanged: WEFT_MALFORMED or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status times_merge(struct times *times, struct span bytes);
 
 #endif

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Counts how many deletes apply to each element, and remembers which delete atoms were cancelled.
-// This starts with the first undelete. Before it, the tree alone says what is deleted, and nothing
-// is stored here.
+// This starts with the first undelete, or when there are very many deletes (rga_has_many_deletes()).
+// Before that, the tree alone says what is deleted, and nothing is stored here.
 //
 //   deletes     (agent, seq) of elements     -> number of deletes that are not cancelled
 //   cancelled   (agent, seq) of delete atoms -> 1, or 0
 //
 // Both are step functions: the value of an entry is valid up to the next entry. Steps are never
-// joined, so a run adds at most two to each. May include: base/ordmap.h.
+// joined, so a run adds at most two to each.
+//
+// `others` has the first atom of each row that is not an insert. So one search shows whether a
+// range has only elements. May include: base/ordmap.h.
 #ifndef WEFT_CRDT_COVERS_H
 #define WEFT_CRDT_COVERS_H
 
@@ -16,6 +19,8 @@
 struct covers {
     struct ordmap deletes;
     struct ordmap cancelled;
+    struct ordmap others;
+    uint32_t indexed_rows; // rows of the log that `others` covers
     bool kept;
 };
 
@@ -43,7 +48,17 @@ uint32_t *covers_step(const struct ordmap *steps, struct covers_range range, uin
 /// @param end_out How far it is valid, at most to the end of the range.
 uint32_t covers_value(const struct ordmap *steps, struct covers_range range, uint32_t *end_out);
 
+/// Called for a longest range of elements to which no delete applied. It must not change covers.
+typedef void covers_visitor(void *context, struct covers_range elements);
+
 /// Adds one delete for each element of a range.
-void covers_add(struct covers *covers, struct covers_range range);
+/// @param visit_visible May be NULL.
+void covers_add(struct covers *covers, struct covers_range range, covers_visitor *visit_visible,
+                void *context);
+
+/// Notes a row that is not an insert. Reserve a put in `others` first.
+void covers_add_other(struct covers *covers, uint32_t agent, uint32_t seq);
+/// Returns whether a row that is not an insert begins in a range, which must not be empty.
+bool covers_has_other(const struct covers *covers, struct covers_range range);
 
 #endif

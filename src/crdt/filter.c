@@ -2,6 +2,7 @@
 // Shows a version by filtering the history.
 #include "crdt/filter.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/bits.h"
@@ -101,23 +102,60 @@ static void hide(struct filter *filter, struct covers_range elements)
     }
 }
 
-// Finds the elements that the version's deletes hide.
-static void read_deletes(struct filter *filter)
+static int compare_ranges(const void *left, const void *right)
 {
-    const struct oplog *log = &filter->rga->log;
+    const struct covers_range *a = left;
+    const struct covers_range *b = right;
+    if (a->agent != b->agent)
+        return a->agent < b->agent ? -1 : 1;
+    return (a->first > b->first) - (a->first < b->first);
+}
+
+// Hides ranges that may overlap, and visits each element only once.
+static void hide_union(struct filter *filter, struct covers_range *ranges, size_t count)
+{
+    struct covers_range done = {AGENT_NONE, 0, 0};
+    qsort(ranges, count, sizeof(*ranges), compare_ranges);
+    for (size_t i = 0; i < count; i++) {
+        struct covers_range range = ranges[i];
+        if (range.agent == done.agent && range.first < done.end)
+            range.first = done.end;
+        if (range.first < range.end) {
+            hide(filter, range);
+            done = range;
+        }
+    }
+}
+
+// Finds the elements that the version's deletes hide. Returns false if memory runs out.
+static bool read_deletes(struct filter *filter)
+{
+    const struct rga *rga = filter->rga;
     bool any = filter->cancelled.nodes.count > 0;
-    for (uint32_t row = 0; row < log->ops.count; row++) {
-        const struct op *op = oplog_at(log, row);
+    bool many = rga_has_many_deletes(rga, rga->text.length, 0);
+    bool ok = true;
+    struct weft_buffer ranges; // struct covers_range each; only used for many deletes
+    weft_buffer_init(&ranges, &rga->allocator);
+    for (uint32_t row = 0; row < rga->log.ops.count && ok; row++) {
+        const struct op *op = oplog_at(&rga->log, row);
         if (op_kind(op) != WEFT_RUN_DELETE)
             continue;
         struct covers_range atoms = {op->agent, op->seq, filter_end(filter, op)};
-        while (atoms.first < atoms.end) {
-            uint32_t end = atoms.end;
-            if (!any || covers_value(&filter->cancelled, atoms, &end) == 0)
-                hide(filter, rga_deleted_range(op, atoms.first, end));
-            atoms.first = end;
+        for (uint32_t end; atoms.first < atoms.end && ok; atoms.first = end) {
+            end = atoms.end;
+            if (any && covers_value(&filter->cancelled, atoms, &end) != 0)
+                continue;
+            struct covers_range elements = rga_deleted_range(op, atoms.first, end);
+            if (many && end - atoms.first > 1)
+                ok = weft_buffer_append(&ranges, &elements, sizeof(elements)) == WEFT_OK;
+            else
+                hide(filter, elements);
         }
     }
+    if (ok && ranges.size > 0)
+        hide_union(filter, (void *)ranges.data, ranges.size / sizeof(struct covers_range));
+    weft_buffer_finish(&ranges);
+    return ok;
 }
 
 bool filter_build(struct filter *filter)
@@ -133,10 +171,7 @@ bool filter_build(struct filter *filter)
     memset(hidden, 0, size);
     filter->hidden = hidden;
     filter->elements = rga->text.length;
-    if (!read_undeletes(filter))
-        return false;
-    read_deletes(filter);
-    return true;
+    return read_undeletes(filter) && read_deletes(filter);
 }
 
 uint32_t filter_see(const struct filter *filter, const struct op *op, uint32_t iv, uint32_t length,

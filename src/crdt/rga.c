@@ -86,7 +86,9 @@ void rga_need_run(struct rga_need *need, const struct weft_run *run)
     } else if (run->kind == WEFT_RUN_UNDELETE) {
         need->undeletes++;
         need->undeleted += run->length;
-    } else if (run->kind != WEFT_RUN_DELETE) {
+    } else if (run->kind == WEFT_RUN_DELETE) {
+        need->deleted += run->length;
+    } else {
         need->payloads++;
         need->payload_bytes += run->text_size;
     }
@@ -97,11 +99,13 @@ void rga_need_run(struct rga_need *need, const struct weft_run *run)
 // than its atoms.
 static bool reserve_covers(struct rga *rga, const struct rga_need *need, uint64_t *slots_out)
 {
-    if (need->undeletes > 0 && !rga_keep_covers(rga))
+    bool many = need->deleted > 0 && rga_has_many_deletes(rga, rga->text.length, need->deleted);
+    if ((need->undeletes > 0 || many) && !rga_keep_covers(rga))
         return false;
     if (!rga->covers.kept)
         return true;
-    if (!covers_reserve(&rga->covers, need->runs + 1))
+    if (!covers_reserve(&rga->covers, need->runs + 1) ||
+        (need->deleted > 0 && !rga_index_others(rga, need->runs)))
         return false;
     uint64_t nodes = rga->covers.deletes.nodes.count;
     uint64_t pieces = rga->tree.slots + nodes * ORDMAP_FANOUT + 4 * need->runs;

@@ -29,6 +29,13 @@
 /// Greatest size of a run by a reserved agent, in bytes.
 enum { RGA_INITIAL_SIZE_MAX = 16384 };
 
+/// While a document has at most this many delete atoms, each delete may visit all its targets.
+#ifdef WEFT_SMALL_NODES // for tests
+enum { RGA_FEW_DELETES = 64 };
+#else
+enum { RGA_FEW_DELETES = 1 << 21 };
+#endif
+
 /// The visible index when no typing can be continued.
 #define RGA_NOT_TYPING UINT32_MAX
 
@@ -81,7 +88,9 @@ struct rga {
     struct tree tree;
     struct parking parking;
     struct covers covers;
-    struct pool chains;    // struct chain
+    uint64_t rejected_atoms; // of deletes whose targets were invalid
+    uint64_t visited;   // rows and slots visited for ranges of atoms; budgets compare it over time
+    struct pool chains; // struct chain
     uint64_t digest_atoms; // what `digest` was computed for; UINT64_MAX: nothing
     struct weft_digest digest;
     uint32_t lamport; // the greatest of all atoms
@@ -130,6 +139,7 @@ struct rga_need {
     uint64_t stretches; // stretches of consecutive runs of one agent
     uint64_t payloads;  // runs of unknown kinds
     uint64_t payload_bytes;
+    uint64_t deleted;   // atoms of deletes by other agents
     uint64_t undeletes; // runs of undeletes
     uint64_t undeleted; // their atoms
 };

@@ -150,6 +150,7 @@ static void delete_elements(struct rga *rga, const struct rga_targets *piece)
         const struct tree_leaf *leaf = tree_leaf(&rga->tree, at.leaf);
         uint32_t here = leaf_length(leaf, at.slot) - at.offset;
         here = here < length ? here : length;
+        rga->visited++;
         if (leaf_visible(leaf, at.slot)) {
             uint64_t index = 0;
             if (rga->observer.call)
@@ -159,6 +160,18 @@ static void delete_elements(struct rga *rga, const struct rga_targets *piece)
         }
         iv += here;
         length -= here;
+    }
+}
+
+// Deletes elements of one agent, whatever their state.
+static void delete_range(void *context, struct covers_range elements)
+{
+    struct rga *rga = context;
+    while (elements.first < elements.end) {
+        struct rga_targets piece =
+            rga_targets_at(rga, elements.agent, elements.first, elements.end);
+        delete_elements(rga, &piece);
+        elements.first = piece.end;
     }
 }
 
@@ -197,8 +210,12 @@ static enum rga_outcome apply_targets(struct rga *rga, const struct weft_run *ru
         .target_agent = target_agent,
         .target_seq = (uint32_t)run->target.seq,
     };
-    if (!rga_targets_are_valid(rga, target_agent, &op))
+    bool indexed = rga->covers.kept && run->kind == WEFT_RUN_DELETE;
+    if (!(indexed ? rga_delete_is_valid(rga, &op)
+                  : rga_targets_are_valid(rga, target_agent, &op))) {
+        rga->rejected_atoms += run->length;
         return RGA_INVALID;
+    }
     struct span text = {run->text, run->text_size};
     if (run->kind == WEFT_RUN_UNDELETE && !rga_revived_text_matches(rga, &op, text))
         return RGA_INVALID;
@@ -210,13 +227,11 @@ static enum rga_outcome apply_targets(struct rga *rga, const struct weft_run *ru
         return RGA_APPLIED;
     }
     uint32_t end = (uint32_t)highest.seq + 1;
+    struct covers_range elements = {target_agent, end - run->length, end};
     if (rga->covers.kept)
-        covers_add(&rga->covers, (struct covers_range){target_agent, end - run->length, end});
-    for (uint32_t seq = end - run->length; seq < end;) {
-        struct rga_targets piece = rga_targets_at(rga, target_agent, seq, end);
-        delete_elements(rga, &piece);
-        seq = piece.end;
-    }
+        covers_add(&rga->covers, elements, delete_range, rga);
+    else
+        delete_range(rga, elements);
     return RGA_APPLIED;
 }
 
@@ -370,7 +385,8 @@ void rga_settle_observed_deletes(struct rga *rga)
 static bool reserve(struct rga *rga, const struct weft_run *run)
 {
     bool insert = run->kind == WEFT_RUN_INSERT;
-    if (!SIZE_FIRST && (insert || (run->kind == WEFT_RUN_DELETE && !rga->covers.kept)))
+    if (!SIZE_FIRST && (insert || (run->kind == WEFT_RUN_DELETE && !rga->covers.kept &&
+                                   !rga_has_many_deletes(rga, rga->text.length, run->length))))
         return agents_reserve(&rga->agents, 1) &&
                rga_reserve_run(rga, insert ? run->length : 0, run->text_size);
     struct rga_need need = {.agents = 1, .stretches = 1};

@@ -41,44 +41,40 @@ static bool to_scalars(struct rga *rga, enum weft_unit unit, uint32_t index, uin
     return tree_index(tree, unit, at) == index;
 }
 
-// Returns the next visible slot after `at`.
-static struct tree_at next_visible(const struct rga *rga, struct tree_at at)
+// Returns the next visible slot after `at`. It begins at visible scalar `index`. A search finds it
+// if it is in another leaf, because any number of tombstones may lie in between.
+static struct tree_at next_visible(struct rga *rga, struct tree_at at, uint32_t index)
 {
-    uint32_t index = at.leaf;
-    uint32_t slot = at.slot;
-    const struct tree_leaf *leaf = tree_leaf(&rga->tree, index);
-    do {
-        if (++slot >= leaf->count) {
-            index = leaf->next;
-            assert(index != TREE_NONE);
-            leaf = tree_leaf(&rga->tree, index);
-            slot = 0;
-        }
-    } while (!leaf_visible(leaf, slot));
-    return (struct tree_at){.leaf = index, .slot = slot};
+    const struct tree_leaf *leaf = tree_leaf(&rga->tree, at.leaf);
+    for (uint32_t slot = at.slot + 1; slot < leaf->count; slot++)
+        if (leaf_visible(leaf, slot))
+            return (struct tree_at){.leaf = at.leaf, .slot = slot};
+    uint32_t start;
+    return tree_seek(&rga->tree, &start, WEFT_SCALARS, index);
 }
 
-// Counts the slots that hold [at, at + length) of the visible text.
-static uint32_t count_slots(const struct rga *rga, struct tree_at at, uint32_t length)
+// Counts the slots that hold [index, index + length) of the visible text, which begins at `at`.
+static uint32_t count_slots(struct rga *rga, struct tree_at at, uint32_t index, uint32_t length)
 {
     for (uint32_t slots = 1;; slots++) {
         uint32_t here = tree_leaf(&rga->tree, at.leaf)->len[at.slot] - at.offset;
         if (here >= length)
             return slots;
         length -= here;
-        at = next_visible(rga, at);
+        index += here;
+        at = next_visible(rga, at, index);
     }
 }
 
 // Reserves a row for every slot. Only the first and the last slot are cut.
-static bool reserve(struct rga *rga, struct tree_at at, uint32_t length)
+static bool reserve(struct rga *rga, struct tree_at at, uint32_t index, uint32_t length)
 {
     if (rga->batch)
         return true;
     // There are at most as many slots as elements. They are counted only when reserving for every
     // element would be too much.
     bool room = !rga->covers.kept && pool_has_room(&rga->log.ops, length);
-    uint32_t slots = length == 1 || room ? length : count_slots(rga, at, length);
+    uint32_t slots = length == 1 || room ? length : count_slots(rga, at, index, length);
     return oplog_reserve(&rga->log, slots, 1) && tree_reserve(&rga->tree, 2, 2) &&
            (!rga->covers.kept || covers_reserve(&rga->covers, slots));
 }
@@ -101,7 +97,8 @@ static void delete_piece(struct rga *rga, struct tree_at *at, uint32_t length, b
     };
     rga_log_delete(rga, &op);
     if (rga->covers.kept)
-        covers_add(&rga->covers, (struct covers_range){op.target_agent, first, first + length});
+        covers_add(&rga->covers, (struct covers_range){op.target_agent, first, first + length},
+                   NULL, NULL);
     rga_advance(rga, rga->local, op.seq + length, op.lamport + length - 1);
     *at = tree_delete(&rga->tree, *at, length);
 }
@@ -151,7 +148,7 @@ static void delete_range(struct rga *rga, struct tree_at at, uint32_t index, uin
         length -= here;
         if (length == 0)
             break;
-        at = next_visible(rga, at);
+        at = next_visible(rga, at, index);
     }
     set_tombstone(rga, at, index);
 }
@@ -181,7 +178,7 @@ enum weft_status rga_delete_new(struct rga *rga, enum weft_unit unit, uint64_t i
         uint32_t start;
         at = tree_seek(&rga->tree, &start, WEFT_SCALARS, first);
     }
-    if (!reserve(rga, at, count))
+    if (!reserve(rga, at, first, count))
         return WEFT_NO_MEMORY;
     if (count > 1 || !note_delete(rga, first, at))
         delete_range(rga, at, first, count);

@@ -115,6 +115,20 @@ struct rga_targets {
 struct rga_targets rga_targets_at(struct rga *rga, uint32_t agent, uint32_t seq, uint32_t end);
 /// Returns whether a delete or undelete may name the atoms in a piece.
 bool rga_piece_is_valid(const struct op *op, const struct rga_targets *piece);
+/// Returns whether deletes must skip what is already deleted. Five bytes can name a million rows,
+/// and any number of deletes can name the same ones.
+/// @param elements All elements of the sequence.
+/// @param more Delete atoms that are about to be applied.
+static inline bool rga_has_many_deletes(const struct rga *rga, uint32_t elements, uint64_t more)
+{
+    return rga->log.atoms - elements + rga->rejected_atoms + more > RGA_FEW_DELETES;
+}
+/// Brings `covers.others` up to date, and reserves memory for `more` rows.
+/// @return false if memory runs out.
+bool rga_index_others(struct rga *rga, uint64_t more);
+/// rga_targets_are_valid() for a delete, in O(log n). Call rga_index_others() first; rows that it
+/// reserved memory for may have been added since.
+bool rga_delete_is_valid(struct rga *rga, const struct op *op);
 /// Returns whether all targets of a delete or undelete are elements or delete atoms, with lower
 /// Lamport times. They must be known atoms.
 bool rga_targets_are_valid(struct rga *rga, uint32_t agent, const struct op *op);

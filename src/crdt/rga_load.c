@@ -202,8 +202,8 @@ static const struct op *find_near(struct rga_load *load, const struct op *row, u
 }
 
 // Checks targets in several rows. All of them must stand before the row that names them. Marks the
-// elements that it deletes.
-static bool load_late(struct rga_load *load, struct rga_load_late late)
+// elements that it deletes, unless there are `many` deletes: then find_deleted() does that.
+static bool load_late(struct rga_load *load, struct rga_load_late late, bool many)
 {
     const struct op *op = &load->rows[late.row];
     const struct op *row = &load->rows[late.target];
@@ -212,7 +212,13 @@ static bool load_late(struct rga_load *load, struct rga_load_late late)
     uint32_t seq = op->target_seq; // the next one, upwards or downwards
     if (!op_flag(op) && left > agents_at(&load->rga->agents, agent)->next - seq)
         return false;
+    if (many && op_kind(op) == WEFT_RUN_DELETE) {
+        uint32_t last = op_flag(op) ? seq : seq + left - 1;
+        return oplog_find(&load->rga->log, agent, last) < late.row &&
+               rga_delete_is_valid(load->rga, op);
+    }
     while (left > 0) {
+        load->rga->visited++;
         row = find_near(load, row, agent, seq);
         uint32_t count = op_flag(op) ? seq - row->seq + 1 : op_seq_end(row) - seq;
         if (count > left)
@@ -256,7 +262,7 @@ void rga_mark_deleted(struct rga *rga, uint64_t *bits)
     }
 }
 
-// Finds the deleted elements when some deletes are cancelled.
+// Finds the deleted elements when some deletes are cancelled, or when there are many.
 static bool find_deleted(struct rga_load *load)
 {
     if (!rga_keep_covers(load->rga))
@@ -282,10 +288,13 @@ enum weft_status rga_load_rows_end(struct rga_load *load)
     }
     if (!oplog_load_starts(&rga->log, load->stretches, rga->agents.pool.count))
         return WEFT_NO_MEMORY;
+    bool many = load->late_count > 0 && rga_has_many_deletes(rga, load->elements, 0);
+    if (many && !rga_index_others(rga, 0))
+        return WEFT_NO_MEMORY;
     for (uint32_t i = 0; i < load->late_count; i++)
-        if (!load_late(load, load->late[i]))
+        if (!load_late(load, load->late[i], many))
             return WEFT_MALFORMED;
-    if (load->undeletes && !find_deleted(load))
+    if ((load->undeletes || many) && !find_deleted(load))
         return WEFT_NO_MEMORY;
     return WEFT_OK;
 }

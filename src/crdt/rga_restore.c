@@ -5,6 +5,14 @@
 #include "crdt/filter.h"
 #include "crdt/rga_impl.h"
 
+// To show an element again, every delete that names it must be cancelled, and each undelete carries
+// the text. So text that was deleted hundreds of times over would take hundreds of times the work
+// and the bytes. A restore may exceed the size of the sequence only by this much.
+enum {
+    EXTRA_VISITS_MAX = 1 << 18,
+    EXTRA_UNDELETED_MAX = 1 << 24,
+};
+
 struct restore {
     struct rga *rga;
     const struct filter *filter;
@@ -13,7 +21,15 @@ struct restore {
     struct weft_buffer notes;  // for each agent, the atoms from its first to its last later note
     uint64_t atoms;            // that restoring appends
     uint64_t undeleted;        // in `hidden`
+    uint64_t visited_max;      // rga->visited may not exceed this
 };
+
+static bool is_over_budget(const struct restore *restore)
+{
+    const struct rga *rga = restore->rga;
+    return rga->visited > restore->visited_max ||
+           restore->undeleted > (uint64_t)rga->text.length + EXTRA_UNDELETED_MAX;
+}
 
 static bool add(struct restore *restore, struct weft_buffer *ranges, struct covers_range range)
 {
@@ -45,7 +61,9 @@ static struct covers_range atoms_of(const struct op *op, uint32_t first, uint32_
 static bool find_in_force(struct restore *restore, const struct op *op, struct covers_range atoms)
 {
     struct covers_range left = rga_deleted_range(op, atoms.first, atoms.end);
-    while (left.first < left.end) {
+    if (left.end > restore->filter->next[left.agent]) // the version lacks later elements
+        left.end = restore->filter->next[left.agent];
+    while (left.first < left.end && !is_over_budget(restore)) {
         struct rga_targets piece = rga_targets_at(restore->rga, left.agent, left.first, left.end);
         uint32_t iv = piece.op->iv + (piece.first - piece.op->seq);
         bool visible;
@@ -146,14 +164,18 @@ enum weft_status rga_restore(struct rga *rga, const struct filter *filter)
         return WEFT_INVALID;
     if (filter->now)
         return WEFT_OK;
-    struct restore restore = {.rga = rga, .filter = filter};
+    struct restore restore = {
+        .rga = rga,
+        .filter = filter,
+        .visited_max = rga->visited + 2 * (rga->log.ops.count + rga->tree.slots) + EXTRA_VISITS_MAX,
+    };
     weft_buffer_init(&restore.shown, &rga->allocator);
     weft_buffer_init(&restore.hidden, &rga->allocator);
     weft_buffer_init(&restore.notes, &rga->allocator);
     enum weft_status status = WEFT_OK;
     if (!find_shown(&restore) || !find_hidden(&restore) || !find_notes(&restore))
         status = WEFT_NO_MEMORY;
-    else if (restore.atoms > OP_LAMPORT_MAX - rga->lamport)
+    else if (is_over_budget(&restore) || restore.atoms > OP_LAMPORT_MAX - rga->lamport)
         status = WEFT_LIMIT;
     else if (restore.atoms > 0 && !reserve(&restore))
         status = WEFT_NO_MEMORY;

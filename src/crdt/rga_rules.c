@@ -86,6 +86,7 @@ struct rga_targets rga_targets_at(struct rga *rga, uint32_t agent, uint32_t seq,
 {
     const struct op *op = oplog_at(&rga->log, oplog_find(&rga->log, agent, seq));
     uint32_t row_end = op_seq_end(op);
+    rga->visited++;
     return (struct rga_targets){op, seq, row_end < end ? row_end : end};
 }
 
@@ -115,4 +116,39 @@ bool rga_targets_are_valid(struct rga *rga, uint32_t agent, const struct op *op)
         first = piece.end;
     }
     return true;
+}
+
+static void index_new_rows(struct rga *rga)
+{
+    struct covers *covers = &rga->covers;
+    for (; covers->indexed_rows < rga->log.ops.count; covers->indexed_rows++) {
+        const struct op *op = oplog_at(&rga->log, covers->indexed_rows);
+        if (op_kind(op) != WEFT_RUN_INSERT)
+            covers_add_other(covers, op->agent, op->seq);
+    }
+}
+
+bool rga_index_others(struct rga *rga, uint64_t more)
+{
+    for (uint32_t row = rga->covers.indexed_rows; row < rga->log.ops.count; row++)
+        more += op_kind(oplog_at(&rga->log, row)) != WEFT_RUN_INSERT;
+    if (!ordmap_reserve(&rga->covers.others, more))
+        return false;
+    index_new_rows(rga);
+    return true;
+}
+
+// An agent's Lamport times grow at least as fast as its seqs. So if the target with the greatest
+// seq is older than the atom that names it, all targets are.
+bool rga_delete_is_valid(struct rga *rga, const struct op *op)
+{
+    struct covers_range range = rga_deleted_range(op, op->seq, op_seq_end(op));
+    struct rga_targets first = rga_targets_at(rga, range.agent, range.first, range.end);
+    if (!rga_piece_is_valid(op, &first))
+        return false;
+    if (first.end == range.end)
+        return true;
+    struct rga_targets last = rga_targets_at(rga, range.agent, range.end - 1, range.end);
+    index_new_rows(rga);
+    return rga_piece_is_valid(op, &last) && !covers_has_other(&rga->covers, range);
 }

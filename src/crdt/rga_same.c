@@ -111,6 +111,7 @@ uint32_t rga_same(struct rga *rga, const struct weft_run *run)
         uint32_t seq = (uint32_t)run->seq + at;
         const struct op *op = oplog_at(&rga->log, oplog_find(&rga->log, agent, seq));
         uint32_t length = op_seq_end(op) - seq;
+        rga->visited++;
         if (length > run->length - at)
             length = run->length - at;
         struct pair pair = {op, seq - op->seq, run, at, length, &rest};

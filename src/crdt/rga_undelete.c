@@ -93,7 +93,7 @@ bool rga_keep_covers(struct rga *rga)
     for (uint32_t row = 0; row < rows; row++) {
         const struct op *op = oplog_at(&rga->log, row);
         if (op_kind(op) == WEFT_RUN_DELETE)
-            covers_add(&rga->covers, rga_deleted_range(op, op->seq, op_seq_end(op)));
+            covers_add(&rga->covers, rga_deleted_range(op, op->seq, op_seq_end(op)), NULL, NULL);
         else if (op_kind(op) == WEFT_RUN_UNDELETE)
             cancel(rga,
                    (struct covers_range){op->target_agent, op->target_seq,

@@ -18,7 +18,7 @@ void rga_append_inverse(struct rga *rga, uint32_t kind, struct covers_range targ
     if (kind == WEFT_RUN_UNDELETE)
         rga_undelete(rga, &op);
     else if (rga->covers.kept)
-        covers_add(&rga->covers, targets);
+        covers_add(&rga->covers, targets, NULL, NULL);
 }
 
 void rga_hide(struct rga *rga, struct covers_range elements)

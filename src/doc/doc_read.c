@@ -107,10 +107,15 @@ enum weft_status weft_doc_read(const struct weft_doc *doc, enum weft_unit unit, 
     struct tree_at at;
     if (first == end || !seek(rga, WEFT_SCALARS, first, &at))
         return WEFT_OK;
+    uint64_t left_before = 0; // when the leaf was entered
     for (uint64_t left = end - first; left > 0;) {
         const struct tree_leaf *leaf = tree_leaf(&rga->tree, at.leaf);
         if (at.slot == leaf->count) {
+            uint32_t start;
             at = (struct tree_at){.leaf = leaf->next};
+            if (left == left_before) // any number of leaves with only tombstones may follow
+                at = tree_seek(&rga->tree, &start, WEFT_SCALARS, (uint32_t)(end - left));
+            left_before = left;
             continue;
         }
         if (leaf_visible(leaf, at.slot)) {

@@ -98,6 +98,8 @@ uint64_t weft_fork_heir(const struct weft_doc *doc, uint64_t agent, uint64_t seq
 
 // ------------------------------------------------------------------------------------------ deltas
 
+enum { REPEATED_ROWS_PER_RUN = 8 }; // comparing this many costs about as much as decoding the run
+
 static bool is_past(const uint8_t *cuts, size_t size, struct weft_id id)
 {
     struct weft_cut cut;
@@ -150,7 +152,14 @@ enum weft_status weft_doc_check_delta(struct weft_id *at_out, const struct weft_
     enum weft_status status = read_unchecked(&reader, rga, (struct span){delta, delta_size});
     if (status != WEFT_OK)
         return status;
+    // A run of a few bytes may repeat a million rows. No replica repeats a row within one delta.
+    uint64_t visited_max = rga->visited + 2 * (uint64_t)rga->log.ops.count;
     while ((status = delta_reader_next(&reader, &run)) == WEFT_OK) {
+        if (rga->visited > visited_max) {
+            status = WEFT_LIMIT;
+            break;
+        }
+        visited_max += REPEATED_ROWS_PER_RUN;
         uint32_t same = rga_same(rga, &run);
         if (run_is_past(cuts, cuts_size, &run) || same < run.length) {
             *at_out = (struct weft_id){run.agent, run.seq + same};

@@ -291,7 +291,8 @@ struct reading {
     struct weft_doc *doc;    // NULL: no part was read yet
     uint64_t parts;
     uint64_t bytes;
-    uint64_t bytes_max;
+    uint64_t atoms;
+    uint64_t bytes_max;        // also limits the atoms
     struct times *times;       // NULL: not needed
     bool placed;               // all parts were applied, so what is missing now has no place
     struct weft_buffer cuts;   // of the document, if it is still in the copy's epoch
@@ -328,6 +329,15 @@ static void read_part(struct reading *reading, const struct record_recovery *rec
         reading->status = begin(reading, record->branch ? &record->epoch : &reading->epoch);
     if (reading->status)
         return;
+    // Nothing checked the parts when they were saved, and a few bytes can be millions of atoms.
+    struct weft_delta_extent extent;
+    if (!reading->placed &&
+        weft_delta_measure(&extent, record->delta.data, record->delta.size) == WEFT_OK)
+        reading->atoms += extent.atoms;
+    if (reading->atoms > reading->bytes_max) {
+        reading->status = WEFT_LIMIT;
+        return;
+    }
     status = reading->placed ? weft_doc_visit_unlike(reading->doc, record->delta.data,
                                                      record->delta.size, note_unplaced, reading)
                              : weft_doc_apply(&result, reading->doc, WEFT_APPLY_PARK,

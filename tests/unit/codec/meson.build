@@ -3,7 +3,7 @@ foreach name, sources : {
   'cluster_ids': [],
   'malformed': ['../../golden/golden.c'],
   'pack': ['../../support/allocator.c'],
-  'times': [],
+  'times': ['../../support/deltas.c'],
 }
   test('codec_' + name,
     executable('test_codec_' + name, 'test_' + name + '.c', sources,

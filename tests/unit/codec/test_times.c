@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "codec/times.h"
+#include "tests/support/deltas.h"
 
 static void note(struct times *times, uint64_t agent, uint64_t from, uint64_t next, uint64_t second)
 {
@@ -118,6 +119,27 @@ Test(times, the_table_stays_small_and_recent_times_stay_exact)
     cr_assert_eq(times_encode(&bytes, &times), WEFT_OK);
     cr_assert_leq(bytes.size, 6u * TIMES_STEPS_MAX);
     weft_buffer_finish(&bytes);
+    times_finish(&times);
+}
+
+Test(times, a_delta_of_many_agents_is_added_between_those_that_are_known)
+{
+    struct weft_run runs[12];
+    struct weft_buffer delta;
+    struct times times;
+    times_init(&times, NULL);
+    weft_buffer_init(&delta, NULL);
+    note(&times, 1, 0, 1, 50);
+    note(&times, 7, 0, 1, 60);
+    note(&times, 99, 0, 1, 70);
+    for (uint64_t i = 0; i < 12; i++)
+        runs[i] =
+            (struct weft_run){.kind = WEFT_RUN_NOP, .length = 2, .agent = 13 - i, .lamport = 1};
+    delta_of_runs(&delta, runs, 12);
+    cr_assert_eq(times_note_delta(&times, span_of_buffer(&delta), 80), WEFT_OK);
+    expect(&times, "1<1@50 2<2@80 3<2@80 4<2@80 5<2@80 6<2@80 7<1@60 7<2@80 8<2@80 9<2@80 10<2@80 "
+                   "11<2@80 12<2@80 13<2@80 99<1@70 ");
+    weft_buffer_finish(&delta);
     times_finish(&times);
 }
 

@@ -33,3 +33,6 @@ test('chain', executable('test_chain', 'test_chain.c', dependencies: test_suppor
 
 test('kinds', executable('test_kinds', 'test_kinds.c', dependencies: test_support_dep, kwargs: quick_build),
   suite: 'unit', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
+
+test('work', executable('test_work', 'test_work.c', dependencies: test_support_dep, kwargs: quick_build),
+  suite: 'unit', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
