@@ -19,7 +19,9 @@ async function update(name) {
 
 async function take(event) {
   const field = (name) => event.match(new RegExp(`^${name}: (.*)$`, "m"))?.[1];
-  for (const name of JSON.parse(field("data") ?? "{}").documents ?? []) await update(name);
+  const { documents = [], reset } = JSON.parse(field("data") ?? "{}");
+  if (reset) words.clear(); // all documents that still exist follow
+  for (const name of documents) await update(name);
   since = field("id") ?? since;
 }
 

@@ -186,12 +186,26 @@
 #define LIST_DEFAULT 100U
 #define LIST_MAX 1000U
 #define LIST_SCAN_MAX 10000U             // records read for one page, including deleted documents
+#define LIST_BUDGET_MIN 256U             // steps for each way to find someone's latest documents
+#define LIST_BUDGET_MAX 16384U           // beyond this, the search continues in a later turn
 #define LIST_SEARCH_BYTES_MAX 256U       // longest text to search for
 #define LIST_RECOVERY_BYTES (64U << 20)  // recovery copies read for one page
-#define CHANGES_MS 1000U                 // between two rounds for one follower of all documents
-#define CHANGES_PAGES 64U                // sent in one tick to all followers
-#define CHANGES_TICK_MS 1U               // time for that; pages take longer when edits are large
 #define WATCH_TEXT_BYTES_MAX (1U << 20)  // longer texts are not part of the first event
 #define WATCH_PATCH_BYTES_MAX (1U << 20) // per room and turn; beyond it the event has no patches
+
+// The followers of all documents.
+#define CHANGES_MS 1000U          // between two rounds for one follower
+#define CHANGES_WAIT_MS 5000U     // for this node to catch up with a follower's position
+#define CHANGES_EVENT_NAMES 1024U // looked at for one event
+#define CHANGES_SCAN_MAX 2048U    // records read in one step
+#define CHANGES_SCAN_BYTES 2048U  // a record counts once more for this many bytes
+#define CHANGES_LOG_MAX 32768U    // changes in each of the two shared logs: usually 2 MB
+#define CHANGES_STEPS 256U        // in one turn, however little time they take
+// Followers who are up to date get 2 ms in a row, and up to half of the time. The others, who need
+// scans of their own, get a tenth.
+#define CHANGES_CURRENT_MS 2U
+#define CHANGES_CURRENT_PAUSE_MS 2U
+#define CHANGES_OTHERS_MS 1U
+#define CHANGES_OTHERS_PAUSE_MS 9U
 
 #endif

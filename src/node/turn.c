@@ -33,6 +33,7 @@
 #include "node/cluster/replicas.h"
 #include "node/cluster/spread.h"
 #include "node/commit.h"
+#include "node/requests/changes.h"
 #include "node/requests/request.h"
 #include "node/requests/watch.h"
 #include "node/rooms/catalog.h"
@@ -154,6 +155,10 @@ static void end_turn(struct node *node)
     node->metrics.feeds = node->storage.feed_count;
     node->metrics.journal_bytes = node->storage.journal_bytes;
     node->metrics.journal_entries = node->storage.journal_entries;
+    node->store->release(node->store);
+    uint32_t delay_ms = changes_turn(node);
+    if (delay_ms > 0 && (node->turn_delay_ms == 0 || delay_ms < node->turn_delay_ms))
+        node->turn_delay_ms = delay_ms;
     node->store->release(node->store);
 }
 

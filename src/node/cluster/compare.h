@@ -40,10 +40,6 @@ WEFT_MUST_USE enum weft_status compare_collect(struct node *node,
                                                bool *dirty_out);
 /// Returns whether this node's journal ever reached that number during that incarnation.
 bool compare_knows(struct node *node, uint64_t incarnation, uint64_t number);
-/// Collects only the names of documents on disk: u32 size, name, ...
-WEFT_MUST_USE enum weft_status compare_names(struct node *node, const struct peer_message *request,
-                                             struct weft_buffer *names_out,
-                                             struct weft_buffer *cursor_out);
 /// Reads one item of a page.
 /// @return The position of the next one.
 size_t compare_next_collected(const struct weft_buffer *page, size_t at,

@@ -282,15 +282,6 @@ static uint32_t put_items(struct page *page, uint32_t *count_out, bool *dirty_ou
     return done;
 }
 
-enum weft_status compare_names(struct node *node, const struct peer_message *request,
-                               struct weft_buffer *names_out, struct weft_buffer *cursor_out)
-{
-    struct page page = {.node = node, .count_max = PULL_PAGE_DOCUMENTS, .names = *names_out};
-    enum weft_status status = collect(&page, request, cursor_out);
-    *names_out = page.names;
-    return status;
-}
-
 enum weft_status compare_collect(struct node *node, const struct peer_message *request,
                                  uint32_t *count_out, struct weft_buffer *cursor_out,
                                  bool *dirty_out)

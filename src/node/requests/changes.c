@@ -11,205 +11,481 @@
 #include "node/basics/basics.h"
 #include "node/basics/json.h"
 #include "node/cluster/compare.h"
+#include "node/cluster/members.h"
 #include "node/cluster/pull.h"
+#include "node/requests/change_log.h"
 #include "node/requests/request.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
 
-/// How far a follower has got: a checkpoint of this node's journal.
-struct changes_place {
-    uint64_t incarnation; // 0: nothing yet
-    uint64_t number;
-    uint64_t next_ms;          // when the next round may start
-    uint64_t round_end;        // the checkpoint at which this round ends
-    struct weft_buffer cursor; // where its next page starts; empty: no round is in progress
-    bool sent;                 // at least one round has ended
+enum phase { PHASE_WAITING, PHASE_LISTING, PHASE_BEHIND, PHASE_CURRENT };
+
+/// What a follower has got.
+struct follower {
+    enum phase phase;
+    uint64_t number;  // the changes up to this journal number were sent, or are being listed
+    uint64_t next_ms; // WAITING: when to give up; otherwise when it may get the next event
+    bool id_due;      // the next complete round sends an id, even if nothing changed
+    bool reset_due;   // the next event says "reset"
+    struct weft_buffer start; // LISTING: the position at which the list began
+    struct weft_buffer after; // LISTING: the last name that was looked at
 };
 
-// ------------------------------------------------------------------------------------------ places
+/// What all followers share. It exists while there are any.
+struct shared_changes {
+    struct change_log older; // ends where `newer` begins
+    struct change_log newer;
+    struct weft_buffer position; // of the end of `newer`; empty while the scan is behind
+    struct list current; // followers in PHASE_CURRENT, in the order in which they are served
+    struct list others;
+    bool current_due; // some of them may have something to get
+    bool others_due;
+    uint64_t current_ms; // when they get time again
+    uint64_t others_ms;
+};
 
-/// Writes a place as text: the page of a comparison without documents, in hex.
-static void put_place(struct node *node, struct json *json, uint64_t number)
+// --------------------------------------------------------------------------------------- positions
+
+/// Writes the position of everything on disk: the page of a comparison without documents, in hex.
+/// During a list, a dot and the last name in hex are appended to it.
+/// @return false if memory runs out; `out` is empty then.
+static bool write_position(struct weft_buffer *out, struct node *node)
 {
-    struct peer_message place = {.type = PEER_CHANGED,
-                                 .response = PEER_STATUS_OK,
-                                 .checkpoint_incarnation = node->storage.incarnation,
-                                 .checkpoint = number};
-    struct pack_writer writer = node_begin_message(node, &place);
+    struct peer_message position = {.type = PEER_CHANGED,
+                                    .response = PEER_STATUS_OK,
+                                    .checkpoint_incarnation = node->storage.incarnation,
+                                    .checkpoint = journal_synced(node)};
+    struct pack_writer writer = node_begin_message(node, &position);
     pack_array(&writer, 0);
     feeds_put_list(node, &writer, true, FEEDS_NEEDED);
-    json->failed |= pack_writer_end(&writer) != WEFT_OK;
-    json_raw_hex(json, node->message.data, node->message.size);
+    struct json json = {out, pack_writer_end(&writer) != WEFT_OK};
+    out->size = 0;
+    json_raw_hex(&json, node->message.data, node->message.size);
+    if (json.failed)
+        out->size = 0;
+    return !json.failed;
 }
 
-/// Translates a place of another node, or one that this node does not recognize, to a journal
-/// number here.
-static uint64_t number_of_feeds(struct node *node, struct peer_list feeds)
+static enum weft_status decode_hex(struct weft_buffer *out, struct span digits)
+{
+    out->size = 0;
+    if (digits.size == 0)
+        return WEFT_OK;
+    if (digits.size % 2 != 0)
+        return WEFT_MALFORMED;
+    if (weft_buffer_reserve(out, digits.size / 2))
+        return WEFT_NO_MEMORY;
+    if (!hex_decode(out->data, digits.data, digits.size / 2))
+        return WEFT_MALFORMED;
+    out->size = digits.size / 2;
+    return WEFT_OK;
+}
+
+/// Returns whether a position includes edits that this node does not have: it is behind, or was
+/// restored from a backup.
+static bool is_ahead(struct node *node, struct peer_list feeds)
+{
+    struct peer_feed item;
+    uint64_t prefix;
+    while (peer_next_feed(&item, &feeds)) {
+        if (!feeds_find(node, item.incarnation) && !feeds_retired(node, item.incarnation, &prefix))
+            return true;
+        if (feeds_prefix(node, item.incarnation) < item.prefix ||
+            (item.continues && feeds_prefix(node, item.continues) < item.continued_to))
+            return true;
+    }
+    return false;
+}
+
+/// Translates a position to a journal number here.
+/// @return false if the journal does not go back that far.
+static bool find_number(uint64_t *number_out, struct node *node, struct peer_list feeds)
 {
     uint64_t start;
     feeds_read_list(node, feeds, NULL);
     if (!pull_range_start(node, feeds, &start))
-        return 0;
-    return start == UINT64_MAX ? journal_synced(node) : start - 1;
+        return false;
+    *number_out = start == UINT64_MAX ? journal_synced(node) : start - 1;
+    return true;
 }
 
-/// @return false if it is not a place.
-static bool read_place(struct changes_place *place, struct node *node, struct span words)
+static enum weft_status start_listing(struct node *node, struct follower *follower, bool reset)
 {
-    struct peer_message message;
-    if (words.size == 0)
-        return true;
-    place->incarnation = node->storage.incarnation;
-    place->number = journal_synced(node);
-    if (span_is(words, "now"))
-        return true;
-    node->message.size = 0;
-    if (words.size % 2 != 0 || weft_buffer_reserve(&node->message, words.size / 2) ||
-        !hex_decode(node->message.data, words.data, words.size / 2) ||
-        peer_decode(&message, (struct span){node->message.data, words.size / 2}) ||
-        message.type != PEER_CHANGED)
+    if (!write_position(&follower->start, node))
+        return WEFT_NO_MEMORY;
+    follower->phase = PHASE_LISTING;
+    follower->number = journal_synced(node);
+    follower->after.size = 0;
+    follower->reset_due = reset;
+    return WEFT_OK;
+}
+
+/// Finds out where a waiting follower continues. It may have to wait longer.
+/// @param since A position, "now", or nothing.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
+static enum weft_status resume(struct node *node, struct follower *follower, struct span since)
+{
+    struct peer_message position;
+    assert(follower->phase == PHASE_WAITING);
+    if (since.size == 0)
+        return start_listing(node, follower, false);
+    if (span_is(since, "now")) {
+        follower->phase = PHASE_CURRENT;
+        follower->number = journal_synced(node);
+        return WEFT_OK;
+    }
+    struct span start = span_split(&since, '.');
+    enum weft_status status = decode_hex(&follower->after, since);
+    if (status)
+        return status;
+    status = decode_hex(&node->message, start);
+    if (status)
+        return status;
+    if (peer_decode(&position, span_of_buffer(&node->message)) || position.type != PEER_CHANGED)
+        return WEFT_MALFORMED;
+    if (compare_knows(node, position.checkpoint_incarnation, position.checkpoint)) {
+        follower->number = position.checkpoint;
+    } else if (is_ahead(node, position.feeds)) {
+        bool may_catch_up = members_any(node) && node->now_ms < follower->next_ms;
+        return may_catch_up ? WEFT_OK : start_listing(node, follower, true);
+    } else if (!find_number(&follower->number, node, position.feeds)) {
+        return start_listing(node, follower, true);
+    }
+    if (follower->after.size == 0 && follower->number == 0)
+        return start_listing(node, follower, false); // which is faster than the whole journal
+    follower->start.size = 0;
+    if (follower->after.size > 0 && weft_buffer_append(&follower->start, start.data, start.size))
+        return WEFT_NO_MEMORY;
+    follower->phase = follower->after.size > 0 ? PHASE_LISTING : PHASE_CURRENT;
+    return WEFT_OK;
+}
+
+// ------------------------------------------------------------------------------------------ events
+
+/// An event that is being written for one follower.
+struct event {
+    struct node *node;
+    struct request *request;
+    struct weft_buffer text;
+    struct json json;
+    uint32_t count;                      // of its names
+    uint8_t last[RECORD_NAME_BYTES_MAX]; // LISTING: the last of them
+    size_t last_size;
+    uint32_t visited; // LISTING: names that were looked at
+    bool more;        // LISTING: there are others
+};
+
+static void event_begin(struct event *event, struct node *node, struct request *request)
+{
+    *event = (struct event){.node = node, .request = request, .json = {&event->text, false}};
+    weft_buffer_init(&event->text, &node->allocator);
+    json_raw(&event->json, "event: changes\ndata: {\"documents\":[");
+}
+
+/// Adds a name if the follower asked for it and may see it.
+/// @return Whether it was added.
+static bool event_add(struct event *event, struct span name)
+{
+    const struct request_params *params = &event->request->params;
+    if (!span_begins(name, params->prefix) ||
+        principal_right(event->node, params->who, name) < RIGHT_VIEW)
         return false;
-    if (compare_knows(node, message.checkpoint_incarnation, message.checkpoint)) {
-        place->incarnation = message.checkpoint_incarnation;
-        place->number = message.checkpoint;
+    if (event->count++ > 0)
+        json_raw(&event->json, ",");
+    json_put_string(&event->json, name);
+    return true;
+}
+
+/// Sends an event unless it has nothing to say, and frees it.
+/// @param position NULL if the event has no id.
+/// @return false if memory ran out, so that nothing was sent.
+static bool event_send(struct event *event, const struct weft_buffer *position)
+{
+    struct request *request = event->request;
+    struct follower *follower = request->follower;
+    struct transport *transport = event->node->transport;
+    struct json *json = &event->json;
+    bool complete = position && !event->more;
+    json_raw(json, follower->reset_due ? "],\"reset\":true}\n" : "]}\n");
+    if (complete || (position && event->count > 0)) {
+        json_raw(json, "id: ");
+        json->failed |= weft_buffer_append(json->out, position->data, position->size) != WEFT_OK;
+        if (!complete) { // only a name that the follower may see is revealed
+            json_raw(json, ".");
+            json_raw_hex(json, event->last, event->last_size);
+        }
+        json_raw(json, "\n");
+    }
+    json_raw(json, "\n");
+    if (!json->failed &&
+        (event->count > 0 || follower->reset_due || (complete && follower->id_due))) {
+        request->blocked = !transport->stream(transport, request->id, span_of_buffer(json->out));
+        follower->reset_due = false;
+        follower->id_due = !complete;
+    }
+    if (!json->failed && complete)
+        follower->next_ms = event->node->now_ms + CHANGES_MS;
+    weft_buffer_finish(&event->text);
+    return !json->failed;
+}
+
+// The following functions send one event each, and return whether they made progress.
+
+static bool visit_name(void *context, struct span name, const struct doc_store_head *head)
+{
+    struct event *event = context;
+    (void)head;
+    if (!record_name_valid(name))
+        return true;
+    event->more = event->visited++ == CHANGES_EVENT_NAMES;
+    if (event->more)
+        return false;
+    if (event_add(event, name)) {
+        memcpy(event->last, name.data, name.size);
+        event->last_size = name.size;
+    }
+    struct weft_buffer *passed = &event->node->scratch;
+    passed->size = 0;
+    event->json.failed |= weft_buffer_append(passed, name.data, name.size) != WEFT_OK;
+    return true;
+}
+
+static bool send_names(struct node *node, struct request *request)
+{
+    struct follower *follower = request->follower;
+    struct event event;
+    if (weft_buffer_reserve(&follower->after, RECORD_NAME_BYTES_MAX))
+        return false;
+    event_begin(&event, node, request);
+    event.json.failed |= doc_store_list(&node->storage.doc_store, span_of_buffer(&follower->after),
+                                        request->params.prefix, visit_name, &event) != WEFT_OK;
+    if (!event_send(&event, &follower->start))
+        return false;
+    if (event.more) {
+        memcpy(follower->after.data, node->scratch.data, node->scratch.size);
+        follower->after.size = node->scratch.size;
     } else {
-        place->number = number_of_feeds(node, message.feeds);
-        place->incarnation = place->number ? node->storage.incarnation : 0;
+        follower->phase = PHASE_CURRENT;
     }
     return true;
 }
 
-// ----------------------------------------------------------------------------------------- sending
-
-/// Adds the names in a page that the follower asked for and may see.
-/// @return How many.
-static uint32_t put_names(const struct node *node, struct json *json, const struct request *request,
-                          const struct weft_buffer *names)
+/// @param position Of the end of the log; NULL if more changes follow.
+/// @param names_max How many names to look at.
+static bool send_changes(struct node *node, struct request *request, const struct change_log *log,
+                         const struct weft_buffer *position, uint32_t names_max)
 {
-    uint32_t count = 0;
-    for (size_t at = 0; at < names->size;) {
-        struct span name = span_next(names, &at);
-        if (!span_begins(name, request->params.prefix))
-            continue;
-        if (principal_right(node, request->params.who, name) < RIGHT_VIEW)
-            continue;
-        json_raw(json, count++ ? "," : "");
-        json_put_string(json, name);
+    struct follower *follower = request->follower;
+    struct event event;
+    assert(log->from <= follower->number && follower->number <= log->through);
+    event_begin(&event, node, request);
+    uint32_t at = change_log_find(log, follower->number);
+    for (uint32_t names = 0; at < log->count; at++) {
+        const struct change *change = &log->changes[at];
+        if (names >= names_max && change->number != change[-1].number)
+            break;
+        if (!change->superseded) {
+            event_add(&event, change_log_name(log, change));
+            names++;
+        }
     }
-    return count;
+    if (!event_send(&event, at == log->count ? position : NULL))
+        return false;
+    follower->number = at == log->count ? log->through : log->changes[at - 1].number;
+    return true;
 }
 
-/// Sends a page. The last one of a round includes the follower's new place.
-static void send_page(struct node *node, struct request *request, const struct weft_buffer *names)
+static bool send_older_changes(struct node *node, struct request *request)
 {
-    struct changes_place *place = request->place;
-    struct weft_buffer event;
-    weft_buffer_init(&event, &node->allocator);
-    struct json json = {&event, false};
-    bool last = place->cursor.size == 0;
-    json_raw(&json, "event: changes\ndata: {\"documents\":[");
-    uint32_t count = put_names(node, &json, request, names);
-    json_raw(&json, "]}\n");
-    if (last) {
-        json_raw(&json, "id: ");
-        put_place(node, &json, place->round_end);
-        json_raw(&json, "\n");
-    }
-    json_raw(&json, "\n");
-    if (!json.failed && (count > 0 || (last && !place->sent)))
-        request->blocked =
-            !node->transport->stream(node->transport, request->id, span_of_buffer(&event));
-    weft_buffer_finish(&event);
+    struct follower *follower = request->follower;
+    struct change_log log;
+    change_log_init(&log, node, follower->number);
+    bool done = change_log_scan(&log, node) == WEFT_OK;
+    bool complete =
+        done && log.through >= journal_synced(node) && write_position(&follower->start, node);
+    done =
+        done && send_changes(node, request, &log, complete ? &follower->start : NULL, UINT32_MAX);
+    change_log_finish(&log, node);
+    if (follower->number >= node->requests.changes->older.from)
+        follower->phase = PHASE_CURRENT;
+    return done;
 }
 
-/// Sends the next page of a round.
-/// @return Whether there are more.
-static bool send_next_page(struct node *node, struct request *request)
+// --------------------------------------------------------------------------------------- followers
+
+static struct list *list_of(struct node *node, const struct follower *follower)
 {
-    struct changes_place *place = request->place;
-    struct peer_message copy = {.checkpoint_incarnation = place->incarnation,
-                                .checkpoint = place->number,
-                                .cursor = span_of_buffer(&place->cursor)};
-    struct weft_buffer names;
-    struct weft_buffer cursor;
-    weft_buffer_init(&names, &node->allocator);
-    weft_buffer_init(&cursor, &node->allocator);
-    bool done = compare_names(node, &copy, &names, &cursor) == WEFT_OK;
-    if (done) {
-        weft_buffer_finish(&place->cursor);
-        place->cursor = cursor;
-        send_page(node, request, &names);
-    } else {
-        weft_buffer_finish(&cursor);
-    }
-    if (done && place->cursor.size == 0) {
-        place->incarnation = node->storage.incarnation;
-        place->number = place->round_end;
-        place->sent = true;
-    }
-    weft_buffer_finish(&names);
-    return done && place->cursor.size > 0;
+    struct shared_changes *shared = node->requests.changes;
+    return follower->phase == PHASE_CURRENT ? &shared->current : &shared->others;
 }
 
-/// @param pages How many may still be sent in this tick; updated.
-/// @param end_ms None after this.
-static void send_due(struct node *node, struct request *request, uint32_t *pages, uint64_t end_ms)
+/// Does the next step for a follower.
+/// @return Whether it may have more to get right now.
+static bool serve(struct node *node, struct request *request)
 {
-    struct changes_place *place = request->place;
-    if (place->cursor.size == 0) {
-        uint64_t end = journal_synced(node);
-        bool news = !place->sent || end != place->number;
-        if (!news || node->now_ms < place->next_ms)
-            return;
-        place->round_end = end;
-        place->next_ms = node->now_ms + CHANGES_MS;
+    struct shared_changes *shared = node->requests.changes;
+    struct follower *follower = request->follower;
+    if (follower->phase == PHASE_WAITING) {
+        if (resume(node, follower, request->params.after) || follower->phase == PHASE_WAITING)
+            return false;
+        follower->next_ms = 0;
+        return true;
     }
-    for (bool more = true; more && *pages > 0 && !request->blocked;) {
-        more = send_next_page(node, request);
-        *pages = node->clock->now_ms(node->clock) < end_ms ? *pages - 1 : 0;
+    if (request->blocked || node->now_ms < follower->next_ms)
+        return false;
+    if (follower->phase == PHASE_LISTING)
+        return send_names(node, request);
+    if (follower->phase == PHASE_BEHIND)
+        return send_older_changes(node, request);
+    if (follower->number < shared->older.from) {
+        follower->phase = PHASE_BEHIND;
+        return true;
     }
+    if (follower->number < shared->newer.from)
+        return send_changes(node, request, &shared->older, NULL, CHANGES_EVENT_NAMES);
+    if (shared->position.size == 0 || follower->number > shared->newer.through ||
+        (follower->number == shared->newer.through && !follower->id_due))
+        return false;
+    return send_changes(node, request, &shared->newer, &shared->position, CHANGES_EVENT_NAMES);
+}
+
+/// Serves the followers of a list in turn, until none has more to get or the time is up.
+/// @return Whether some may have more to get.
+static bool serve_list(struct node *node, struct list *list, uint32_t time_ms)
+{
+    struct shared_changes *shared = node->requests.changes;
+    uint64_t end_ms = node->clock->now_ms(node->clock) + time_ms;
+    const struct list_node *first_idle = NULL; // of those in a row that had nothing to get
+    for (uint32_t steps = 0; list->first && list->first != first_idle;) {
+        if (steps == CHANGES_STEPS || node->clock->now_ms(node->clock) >= end_ms)
+            return true;
+        struct request *request = LIST_ITEM(list_pop(list), struct request, stream);
+        bool busy = serve(node, request);
+        struct list *next = list_of(node, request->follower);
+        list_append(next, &request->stream);
+        steps += busy;
+        if (next != list)
+            *(next == &shared->current ? &shared->current_due : &shared->others_due) = true;
+        else if (busy)
+            first_idle = NULL;
+        else if (!first_idle)
+            first_idle = &request->stream;
+    }
+    return false;
+}
+
+/// Extends the shared logs, and drops their older half if they are full.
+/// @return Whether there is more to scan.
+static bool scan(struct node *node, struct shared_changes *shared)
+{
+    if (shared->position.size > 0 && shared->newer.through == journal_synced(node))
+        return false;
+    if (shared->newer.count >= CHANGES_LOG_MAX) {
+        change_log_finish(&shared->older, node);
+        shared->older = shared->newer;
+        change_log_init(&shared->newer, node, shared->older.through);
+    }
+    shared->position.size = 0;
+    if (change_log_scan(&shared->newer, node))
+        return false; // the next tick tries again
+    if (shared->newer.through < journal_synced(node))
+        return true;
+    write_position(&shared->position, node);
+    return false;
 }
 
 void changes_tick(struct node *node)
 {
-    struct list *followers = &node->requests.followers;
-    const struct list_node *last = followers->last;
-    uint32_t pages = CHANGES_PAGES;
-    uint64_t end_ms = node->clock->now_ms(node->clock) + CHANGES_TICK_MS;
-    for (struct list_node *link = NULL; link != last && pages > 0;) {
-        link = list_pop(followers);
-        list_append(followers, link); // the next tick begins with those who got nothing
-        struct request *request = LIST_ITEM(link, struct request, stream);
-        if (!request->blocked)
-            send_due(node, request, &pages, end_ms);
+    if (node->requests.changes)
+        node->requests.changes->current_due = node->requests.changes->others_due = true;
+}
+
+uint32_t changes_turn(struct node *node)
+{
+    struct shared_changes *shared = node->requests.changes;
+    if (!shared)
+        return 0;
+    if (shared->current_due && node->now_ms >= shared->current_ms) {
+        shared->current_due =
+            scan(node, shared) || serve_list(node, &shared->current, CHANGES_CURRENT_MS);
+        shared->current_ms = node->clock->now_ms(node->clock) + CHANGES_CURRENT_PAUSE_MS;
     }
+    if (shared->others_due && node->now_ms >= shared->others_ms) {
+        shared->others_due = serve_list(node, &shared->others, CHANGES_OTHERS_MS);
+        shared->others_ms = node->clock->now_ms(node->clock) + CHANGES_OTHERS_PAUSE_MS;
+    }
+    if (shared->current_due)
+        return CHANGES_CURRENT_PAUSE_MS;
+    return shared->others_due ? CHANGES_OTHERS_PAUSE_MS : 0;
 }
 
 // ----------------------------------------------------------------------------------------- streams
 
-/// Starts a stream after `params->after`: a place, "now", or nothing, which means all documents.
+static enum weft_status create_shared(struct node *node)
+{
+    struct shared_changes *shared = node_alloc(node, sizeof(*shared));
+    if (!shared)
+        return WEFT_NO_MEMORY;
+    change_log_init(&shared->older, node, journal_synced(node));
+    change_log_init(&shared->newer, node, journal_synced(node));
+    weft_buffer_init(&shared->position, &node->allocator);
+    node->requests.changes = shared;
+    return WEFT_OK;
+}
+
+/// Frees what the followers share if none is left.
+static void release_shared(struct node *node)
+{
+    struct shared_changes *shared = node->requests.changes;
+    if (!shared || !list_is_empty(&shared->current) || !list_is_empty(&shared->others))
+        return;
+    change_log_finish(&shared->older, node);
+    change_log_finish(&shared->newer, node);
+    weft_buffer_finish(&shared->position);
+    node_free(node, shared, sizeof(*shared));
+    node->requests.changes = NULL;
+}
+
+static void destroy_follower(struct node *node, struct follower *follower)
+{
+    weft_buffer_finish(&follower->start);
+    weft_buffer_finish(&follower->after);
+    node_free(node, follower, sizeof(*follower));
+    release_shared(node);
+}
+
+/// Starts a stream after `params->after`: a position, "now", or nothing, which means all documents.
 void handle_watch_changes(struct node *node, struct request_id id,
                           const struct request_params *params)
 {
     static const char hello[] = ": the documents that change\n\n";
-    struct changes_place place = {0};
-    if (!read_place(&place, node, params->after)) {
+    struct follower *follower = node_alloc(node, sizeof(*follower));
+    if (!follower) {
+        request_refuse_memory(node, id);
+        return;
+    }
+    *follower = (struct follower){.next_ms = node->now_ms + CHANGES_WAIT_MS, .id_due = true};
+    weft_buffer_init(&follower->start, &node->allocator);
+    weft_buffer_init(&follower->after, &node->allocator);
+    enum weft_status status = resume(node, follower, params->after);
+    if (status == WEFT_OK && !node->requests.changes)
+        status = create_shared(node);
+    if (status == WEFT_MALFORMED)
         request_refuse(node, id, WIRE_BAD_REQUEST,
                        "since must be the id of an event of this stream, or now");
+    else if (status)
+        request_refuse_memory(node, id);
+    struct request *request = status ? NULL : request_create(node, id, params);
+    if (!request) {
+        destroy_follower(node, follower);
         return;
     }
-    struct request *request = request_create(node, id, params);
-    if (!request)
-        return;
-    request->place = node_alloc(node, sizeof(place));
-    if (!request->place) {
-        request_fail_memory(node, request);
-        return;
-    }
-    *request->place = place;
-    weft_buffer_init(&request->place->cursor, &node->allocator);
+    if (follower->phase != PHASE_WAITING)
+        follower->next_ms = 0;
+    request->follower = follower;
     request->state = REQUEST_FOLLOWING;
-    list_prepend(&node->requests.followers, &request->stream);
+    list_prepend(list_of(node, follower), &request->stream);
     node->metrics.watchers++;
     struct node_response response = {.status = 200,
                                      .content_type = "text/event-stream",
@@ -220,10 +496,8 @@ void handle_watch_changes(struct node *node, struct request_id id,
 
 void changes_end(struct node *node, struct request *request)
 {
-    assert(request->state == REQUEST_FOLLOWING && node->metrics.watchers > 0);
-    list_remove(&node->requests.followers, &request->stream);
+    list_remove(list_of(node, request->follower), &request->stream);
     node->metrics.watchers--;
-    weft_buffer_finish(&request->place->cursor);
-    node_free(node, request->place, sizeof(*request->place));
+    destroy_follower(node, request->follower);
     request_destroy(node, request);
 }

@@ -3,10 +3,18 @@
 // every document, such as a search index. Private to node/.
 //
 //   event: changes       data: {"documents":["notes","todo"]}       at most once a second
-//   id: PLACE            after the last event of a round: everything up to here was sent
+//   id: POSITION         everything up to here was sent
 //
-// A place is valid at every node. A node other than the one that created it may repeat some
-// documents, or all of them if its journal does not go back that far. May include: node/state.h.
+// A follower goes through these phases, and skips those that it does not need:
+//
+//   WAITING    its position is ahead of this node, which may still catch up
+//   LISTING    it gets all documents, by name
+//   BEHIND     it gets older changes, with a scan of its own
+//   CURRENT    it gets recent changes from the logs that all followers share
+//
+// A position is valid at every node. Another node may repeat some documents. If it cannot tell what
+// changed, or has less than the follower has seen, it sends "reset" and all documents. May include:
+// node/state.h.
 #ifndef WEFT_NODE_CHANGES_H
 #define WEFT_NODE_CHANGES_H
 
@@ -14,7 +22,11 @@
 
 /// Ends a stream, because the requester disconnected or the node shuts down.
 void changes_end(struct node *node, struct request *request);
-/// Sends everything that is due. Called every tick.
+/// Notes that it is time to look for news. Called every tick.
 void changes_tick(struct node *node);
+/// Sends what is due, for a few milliseconds at most. Called at the end of each turn, when the
+/// store has no view that is older than the last commit.
+/// @return In how many milliseconds it needs another turn; 0 if it is done until the next tick.
+uint32_t changes_turn(struct node *node);
 
 #endif

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 node_sources += files(
+  'change_log.c',
   'changes.c',
   'download.c',
   'endpoints.c',

@@ -20,7 +20,8 @@ enum request_state {
     REQUEST_DOWNLOADING, // a large text is sent in pieces
 };
 
-struct changes_place;
+struct follower;
+struct shared_changes;
 
 /// A request that could not be answered at once. The table owns it until it is answered.
 struct request {
@@ -44,11 +45,11 @@ struct request {
     uint64_t match_ms; // how long it waits for the text that If-Match names; 0: not yet
     struct request *await_next;
     // REQUEST_WATCHING, REQUEST_FOLLOWING
-    struct list_node stream; // in room->watchers or requests.followers
+    struct list_node stream; // in room->watchers or a list of requests.changes
     bool blocked;
-    struct changes_place *place; // REQUEST_FOLLOWING: what has been sent
-    bool behind;                 // missed something while blocked, so it gets the whole text
-    struct room_reader reader;   // REQUEST_DOWNLOADING
+    struct follower *follower; // REQUEST_FOLLOWING: what has been sent
+    bool behind;               // missed something while blocked, so it gets the whole text
+    struct room_reader reader; // REQUEST_DOWNLOADING
     size_t bytes_size;
     uint8_t bytes[];
 };
@@ -65,8 +66,8 @@ struct requests {
     struct request_batch inflight;
     struct idmap table; // by id
     struct request *awaiting;
-    struct list followers; // of all documents
-    uint64_t reviewed_ms;  // when event streams were last checked for expired rights
+    struct shared_changes *changes; // for the followers of all documents; NULL: there are none
+    uint64_t reviewed_ms;           // when event streams were last checked for expired rights
 };
 
 #endif

@@ -147,6 +147,9 @@ void rig_submit(struct rig *rig, const struct request_params *params);
 uint16_t rig_request(struct rig *rig, const struct endpoint *endpoint, const char *name,
                      const char *body);
 void rig_put(struct rig *rig, const char *name, const char *text);
+/// Writes the documents PREFIX0, PREFIX1 and so on, many in each batch.
+void rig_put_many(struct rig *rig, const char *prefix, uint32_t count, const char *text,
+                  const char *credential);
 /// Whether the document's text, as a request reads it, is this one.
 bool rig_shows(struct rig *rig, const char *name, const char *text);
 /// Whether two nodes have the same digest of a document.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Actions of clients, programs and authors on a node with in-memory ports.
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "rig.h"
@@ -119,6 +120,25 @@ void rig_put(struct rig *rig, const char *name, const char *text)
     rig_submit(rig, &(struct request_params){.endpoint = &endpoint_put_text,
                                              .document = rig_text(name),
                                              .body = rig_text(text)});
+}
+
+void rig_put_many(struct rig *rig, const char *prefix, uint32_t count, const char *text,
+                  const char *credential)
+{
+    char name[64];
+    for (uint32_t i = 0; i < count; i++) {
+        snprintf(name, sizeof(name), "%s%u", prefix, i);
+        struct request_params put = {.endpoint = &endpoint_put_text,
+                                     .document = rig_text(name),
+                                     .body = rig_text(text),
+                                     .credential = rig_text(credential)};
+        rig_step(rig, &(struct node_event){
+                          .kind = NODE_REQUEST, .request = {++rig->next_request}, .params = &put});
+        if (i % 1000 == 999 || i == count - 1) {
+            rig_settle(rig);
+            cr_assert_lt(rig->response.status, 300, "%s", rig->response.body);
+        }
+    }
 }
 
 bool rig_shows(struct rig *rig, const char *name, const char *text)

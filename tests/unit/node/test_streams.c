@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/limits.h"
 #include "rig.h"
 
 TestSuite(streams, .fini = rig_finish_all);
@@ -118,6 +119,128 @@ Test(streams, a_program_can_follow_changes_and_switch_nodes)
     rig_submit(b, &(struct request_params){.endpoint = &endpoint_watch_changes,
                                            .after = rig_text("yesterday")});
     cr_assert_eq(b->response.status, 400);
+}
+
+/// What a follower has received.
+struct received {
+    uint32_t names;
+    uint32_t resets;
+    char id[1000];
+};
+
+/// Adds the events of one request to `received`.
+static void count_events(struct received *received, const struct rig *rig, uint64_t request)
+{
+    for (uint32_t i = 0; i < rig->streamed.count; i++) {
+        const struct rig_bytes *piece = &rig->streamed.items[i];
+        char *event = (char *)piece->data;
+        if (piece->tag != request)
+            continue;
+        event[piece->size] = '\0';
+        for (const char *at = event; *at; at++)
+            received->names += at[0] == '"' && at[1] == 'n';
+        received->resets += strstr(event, "\"reset\":true") != NULL;
+        if (strstr(event, "id: "))
+            sscanf(strstr(event, "id: "), "id: %999s", received->id);
+    }
+}
+
+Test(streams, all_followers_get_a_burst_of_changes_within_two_seconds)
+{
+    enum { followers = 150, documents = CHANGES_EVENT_NAMES + 50 };
+    struct rig *rig = rig_start("a", NULL, NULL);
+    uint64_t first = rig->next_request + 1;
+    for (int i = 0; i < followers; i++)
+        rig_submit(rig, &(struct request_params){.endpoint = &endpoint_watch_changes,
+                                                 .after = rig_text("now")});
+    rig_wait(rig, 100);
+    rig_put_many(rig, "n", documents, "first", "");
+    rig_put_many(rig, "n", documents, "second", "");
+    for (int i = 0; i < 19; i++)
+        rig_wait(rig, 100);
+    for (uint64_t request = first; request < first + followers; request++) {
+        struct received received = {0};
+        count_events(&received, rig, request);
+        cr_assert_eq(received.names, documents, "each one once, not %u", received.names);
+    }
+}
+
+Test(streams, a_first_read_of_all_documents_can_be_resumed)
+{
+    enum { rest = 10 };
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct received first = {0};
+    struct received second = {0};
+    rig_put_many(rig, "n", CHANGES_EVENT_NAMES + rest, "text", "");
+    rig->streams_full = true;
+    follow(rig, "");
+    count_events(&first, rig, rig->next_request);
+    cr_assert_eq(first.names, CHANGES_EVENT_NAMES);
+    rig_put(rig, "n0", "changed after it was named");
+    rig->streams_full = false;
+    rig_restart(rig);
+    follow(rig, first.id);
+    for (int i = 0; i < 15; i++)
+        rig_wait(rig, 100);
+    count_events(&second, rig, rig->next_request);
+    cr_expect_eq(second.names, rest + 1);
+    cr_expect_eq(second.resets, 0);
+}
+
+Test(streams, a_follower_misses_nothing_that_has_left_the_journal)
+{
+    enum { documents = CHANGES_SCAN_MAX + 100 };
+    struct rig *rig = rig_start("a", &(struct node_limits){.journal_bytes_max = 8192}, NULL);
+    struct received live = {0};
+    struct received resumed = {0};
+    rig_put(rig, "n-old", "text");
+    follow(rig, "now");
+    uint64_t request = rig->next_request;
+    count_events(&resumed, rig, request);
+    rig_put_many(rig, "n", documents, "text", "");
+    for (int i = 0; i < 15; i++)
+        rig_wait(rig, 100);
+    count_events(&live, rig, request);
+    cr_expect_eq(live.names, documents);
+    rig_restart(rig);
+    follow(rig, resumed.id);
+    count_events(&resumed, rig, rig->next_request);
+    cr_expect_eq(resumed.names, documents);
+}
+
+Test(streams, after_a_restore_followers_learn_that_documents_went_back)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct rig *backup = rig_start("b", NULL, NULL);
+    struct received before = {0};
+    struct received after = {0};
+    rig_put(rig, "notes", "monday");
+    rig_restart_on(backup, rig);
+    rig_put(rig, "notes", "tuesday");
+    rig_put(rig, "new", "tuesday");
+    follow(rig, "");
+    count_events(&before, rig, rig->next_request);
+    follow(backup, before.id);
+    count_events(&after, backup, backup->next_request);
+    cr_expect_eq(after.resets, 1);
+    cr_expect_eq(after.names, 1);
+}
+
+Test(streams, a_follower_waits_for_a_node_that_is_a_little_behind)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    struct received received = {0};
+    rig_mesh(3000);
+    rig_put(a, "notes", "text");
+    follow(a, "");
+    count_events(&received, a, a->next_request);
+    follow(b, received.id);
+    cr_expect_eq(b->streamed.count, 0);
+    rig_mesh(7000);
+    count_events(&received, b, b->next_request);
+    cr_expect_gt(b->streamed.count, 0);
+    cr_expect_eq(received.resets, 0);
 }
 
 // --------------------------------------------------------------------------------------- downloads
