@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Lists documents by name, or with the latest change first. It loads none of them.
+//
+// There are two ways to find someone's latest documents: read the index of all recent changes and
+// skip the documents of others, or read all of their own documents and sort them. Which is cheaper
+// is not known in advance, so both get a budget that grows until one of them is done. A list then
+// costs a few times as much as the cheaper way, and no page ends at somebody else's document.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,9 +22,16 @@
 #include "node/storage/summary.h"
 
 #define MS_DIGITS_MAX 20U
+#define PLACE_BYTES_MAX (MS_DIGITS_MAX + 1 + RECORD_NAME_BYTES_MAX)
 #define TEXT_BYTES_MAX (4U * SUMMARY_LINE_CHARACTERS) // of what is searched; names are shorter
 
 _Static_assert(RECORD_NAME_BYTES_MAX <= TEXT_BYTES_MAX, "names are searched, too");
+
+/// The position of a document in a list with the latest change first.
+struct place {
+    uint64_t wall_ms;
+    struct span name;
+};
 
 struct listing {
     struct node *node;
@@ -31,9 +43,15 @@ struct listing {
     uint32_t limit;
     uint32_t visited;
     bool more;
-    uint8_t last[MS_DIGITS_MAX + 1 + RECORD_NAME_BYTES_MAX]; // where the next page continues
+    uint8_t last[PLACE_BYTES_MAX]; // where the next page continues
     size_t last_size;
+    uint32_t budget; // steps that are left
+    bool exhausted;  // the budget was not enough
+    // The rest is for lists with the latest change first.
+    struct place passed; // everything up to here is dealt with; the name is in `passed_name`
+    uint8_t passed_name[RECORD_NAME_BYTES_MAX];
     struct weft_buffer *gathered; // used by gather_visit(): struct place and name, ...
+    uint32_t gathered_count;
 };
 
 // -------------------------------------------------------------------------------------------- rows
@@ -143,17 +161,36 @@ static bool is_wanted(const struct listing *listing, struct span name,
             (head && contains(head->first_line, listing->search)));
 }
 
+/// Writes a place as the value of `after`.
+/// @return Its size.
+static size_t write_place(uint8_t out[PLACE_BYTES_MAX], struct place place)
+{
+    size_t size =
+        (size_t)snprintf((char *)out, PLACE_BYTES_MAX, "%llu ", (unsigned long long)place.wall_ms);
+    memcpy(out + size, place.name.data, place.name.size);
+    return size + place.name.size;
+}
+
+/// Takes one step from the budget.
+/// @return false if there is none left.
+static bool spend(struct listing *listing)
+{
+    listing->exhausted = listing->budget == 0;
+    listing->budget -= !listing->exhausted;
+    return !listing->exhausted;
+}
+
 /// Records where the page ends: after a document that the requester may view.
 static void note_last(struct listing *listing, struct span name, const struct doc_store_head *head)
 {
     if (listing->params->latest && !head)
         return; // it is damaged, so its place is not known: it may be shown twice
-    listing->last_size = 0;
-    if (listing->params->latest)
-        listing->last_size = (size_t)snprintf((char *)listing->last, sizeof(listing->last), "%llu ",
-                                              (unsigned long long)head->wall_ms);
-    memcpy(listing->last + listing->last_size, name.data, name.size);
-    listing->last_size += name.size;
+    if (listing->params->latest) {
+        listing->last_size = write_place(listing->last, (struct place){head->wall_ms, name});
+    } else {
+        memcpy(listing->last, name.data, name.size);
+        listing->last_size = name.size;
+    }
 }
 
 static bool list_visit(void *context, struct span name, const struct doc_store_head *head)
@@ -187,15 +224,27 @@ static enum weft_status list_allowed(struct listing *listing, struct span after,
     uint8_t passed[RECORD_NAME_BYTES_MAX + 1];
     struct span pattern;
     enum weft_status status = WEFT_OK;
-    while (status == WEFT_OK && !listing->more &&
-           principal_next(node, params->who, after, &pattern)) {
+    // Begin just before the prefix, to skip the patterns that end earlier.
+    if (params->prefix.size > 0 && params->prefix.size <= RECORD_NAME_BYTES_MAX &&
+        params->prefix.data[params->prefix.size - 1] > 0 &&
+        span_compare(after, params->prefix) < 0) {
+        memcpy(passed, params->prefix.data, params->prefix.size);
+        passed[params->prefix.size - 1]--;
+        passed[params->prefix.size] = 0xff;
+        after = (struct span){passed, params->prefix.size + 1};
+    }
+    while (status == WEFT_OK && !listing->more && !listing->exhausted &&
+           principal_next(node, params->who, after, &pattern) && spend(listing)) {
         bool open = pattern.data[pattern.size - 1] == '*';
         struct span start = {pattern.data, pattern.size - open};
         size_t common = start.size < params->prefix.size ? start.size : params->prefix.size;
+        int order = common == 0 ? 0 : memcmp(start.data, params->prefix.data, common);
+        if (order > 0)
+            break; // this pattern and all later ones come after the prefix
         if (start.size > RECORD_NAME_BYTES_MAX) { // no name is so long: skip all that begin alike
             start.size = RECORD_NAME_BYTES_MAX;
             open = true;
-        } else if (common == 0 || memcmp(start.data, params->prefix.data, common) == 0) {
+        } else if (order == 0) {
             listing->only = open ? (struct span){0} : start;
             status = doc_store_list(&node->storage.doc_store, after,
                                     start.size > common ? start : params->prefix, visit, listing);
@@ -208,12 +257,6 @@ static enum weft_status list_allowed(struct listing *listing, struct span after,
 }
 
 // ------------------------------------------------------------------------------------ latest first
-
-/// The position of a document in such a list.
-struct place {
-    uint64_t wall_ms;
-    struct span name;
-};
 
 static int compare_places(const void *a, const void *b)
 {
@@ -241,74 +284,117 @@ static bool read_place(struct place *place, struct span words)
 static bool gather_visit(void *context, struct span name, const struct doc_store_head *head)
 {
     struct listing *listing = context;
-    struct place place = {head ? head->wall_ms : 0, {NULL, name.size}};
-    if (listing->only.size > 0 && !span_equal(name, listing->only))
+    struct place place = {head ? head->wall_ms : 0, name};
+    if ((listing->only.size > 0 && !span_equal(name, listing->only)) || !spend(listing))
         return false;
-    if (record_name_valid(name) && is_wanted(listing, name, head) &&
-        principal_right(listing->node, listing->params->who, name) >= RIGHT_VIEW) {
-        listing->count++;
+    if (record_name_valid(name) && compare_places(&place, &listing->passed) > 0 &&
+        is_wanted(listing, name, head)) {
+        listing->gathered_count++;
         listing->json->failed |=
             weft_buffer_append(listing->gathered, &place, sizeof(place)) != WEFT_OK ||
             weft_buffer_append(listing->gathered, name.data, name.size) != WEFT_OK;
     }
-    listing->more = ++listing->visited == LIST_SCAN_MAX;
-    return !listing->json->failed && !listing->more;
+    return !listing->json->failed;
 }
 
-/// Writes the rows of a page from sorted positions.
-static void put_places(struct listing *listing, const struct place *places, uint32_t count,
-                       const struct place *after)
-{
-    for (uint32_t i = 0; i < count && !listing->more && !listing->json->failed; i++) {
-        if (listing->params->after.size > 0 && compare_places(&places[i], after) <= 0)
-            continue;
-        listing->only = places[i].name;
-        listing->visited = 0;
-        listing->json->failed |= doc_store_list(&listing->node->storage.doc_store, (struct span){0},
-                                                places[i].name, list_visit, listing) != WEFT_OK;
-    }
-}
-
-/// Lists documents for a person who may see only some. It looks them up by name, up to
-/// LIST_SCAN_MAX, and sorts them. So neither the response nor its timing reveals anything about
-/// other documents.
-static enum weft_status list_allowed_latest(struct listing *listing, const struct place *after)
+/// Sorts the gathered documents, and completes the page with the first of them.
+static enum weft_status put_gathered(struct listing *listing)
 {
     struct node *node = listing->node;
-    struct weft_buffer gathered;
-    weft_buffer_init(&gathered, &node->allocator);
-    listing->gathered = &gathered;
-    enum weft_status status = list_allowed(listing, (struct span){0}, gather_visit);
-    uint32_t count = listing->count;
-    struct place *places = count > 0 ? node_alloc(node, count * sizeof(*places)) : NULL;
-    if (places) {
-        size_t at = 0;
-        for (uint32_t i = 0; i < count; i++) {
-            memcpy(&places[i], gathered.data + at, sizeof(*places));
-            places[i].name.data = gathered.data + at + sizeof(*places);
-            at += sizeof(*places) + places[i].name.size;
-        }
-        qsort(places, count, sizeof(*places), compare_places);
-        listing->count = 0;
-        listing->more = false;
-        put_places(listing, places, count, after);
-        node_free(node, places, count * sizeof(*places));
-    } else if (count > 0) {
-        status = WEFT_NO_MEMORY;
+    uint32_t count = listing->gathered_count;
+    enum weft_status status = WEFT_OK;
+    if (count == 0)
+        return WEFT_OK;
+    struct place *places = node_alloc(node, count * sizeof(*places));
+    if (!places)
+        return WEFT_NO_MEMORY;
+    const uint8_t *at = listing->gathered->data;
+    for (uint32_t i = 0; i < count; i++) {
+        memcpy(&places[i], at, sizeof(*places));
+        places[i].name.data = at + sizeof(*places);
+        at += sizeof(*places) + places[i].name.size;
     }
+    qsort(places, count, sizeof(*places), compare_places);
+    for (uint32_t i = 0; i < count && !listing->more && status == WEFT_OK; i++) {
+        listing->only = places[i].name;
+        status = doc_store_list(&node->storage.doc_store, (struct span){0}, places[i].name,
+                                list_visit, listing);
+    }
+    node_free(node, places, count * sizeof(*places));
+    return status;
+}
+
+/// Completes the page from all documents that the person may see, if the budget is enough to read
+/// them. Otherwise it adds nothing.
+static enum weft_status list_sorted(struct listing *listing, uint32_t budget)
+{
+    struct weft_buffer gathered;
+    weft_buffer_init(&gathered, &listing->node->allocator);
+    listing->gathered = &gathered;
+    listing->gathered_count = 0;
+    listing->budget = budget;
+    listing->exhausted = false;
+    enum weft_status status = list_allowed(listing, (struct span){0}, gather_visit);
+    if (status == WEFT_OK && !listing->exhausted && !listing->json->failed)
+        status = put_gathered(listing);
+    listing->gathered = NULL;
+    listing->only = (struct span){0};
     weft_buffer_finish(&gathered);
     return status;
 }
 
-static enum weft_status list_latest(struct listing *listing, const struct place *after)
+static void pass(struct listing *listing, struct place place)
 {
-    struct span pattern;
-    struct node *node = listing->node;
-    bool all = principal_next(node, listing->params->who, (struct span){0}, &pattern) &&
-               span_is(pattern, "*");
-    return all ? doc_store_recent(&node->storage.doc_store, after->wall_ms, after->name, list_visit,
-                                  listing)
-               : list_allowed_latest(listing, after);
+    if (place.name.size > 0)
+        memcpy(listing->passed_name, place.name.data, place.name.size);
+    listing->passed = (struct place){place.wall_ms, {listing->passed_name, place.name.size}};
+}
+
+static enum doc_store_choice choose_recent(void *context, uint64_t wall_ms, struct span name)
+{
+    struct listing *listing = context;
+    if (!record_name_valid(name))
+        return DOC_STORE_SKIP;
+    if (!spend(listing))
+        return DOC_STORE_STOP;
+    pass(listing, (struct place){wall_ms, name});
+    bool allowed = span_begins(name, listing->params->prefix) &&
+                   principal_right(listing->node, listing->params->who, name) >= RIGHT_VIEW;
+    return allowed ? DOC_STORE_VISIT : DOC_STORE_SKIP;
+}
+
+/// Continues the page from the index of recent changes, as far as the budget goes.
+static enum weft_status list_recent(struct listing *listing, uint32_t budget)
+{
+    listing->budget = budget;
+    listing->exhausted = false;
+    return doc_store_recent(&listing->node->storage.doc_store, listing->passed.wall_ms,
+                            listing->passed.name, choose_recent, list_visit, listing);
+}
+
+/// Leaves `exhausted` set if the page is not complete.
+static enum weft_status list_latest(struct listing *listing)
+{
+    for (uint32_t budget = LIST_BUDGET_MIN; budget <= LIST_BUDGET_MAX; budget *= 4) {
+        enum weft_status status = list_recent(listing, 2 * budget); // its steps are cheaper
+        if (status || !listing->exhausted)
+            return status;
+        status = list_sorted(listing, budget);
+        if (status || !listing->exhausted)
+            return status;
+    }
+    return WEFT_OK;
+}
+
+/// Repeats a request in a later turn, from where it has got to.
+static void continue_later(const struct listing *listing, struct request_id id)
+{
+    uint8_t after[PLACE_BYTES_MAX];
+    struct request_params params = *listing->params;
+    params.after = (struct span){after, write_place(after, listing->passed)};
+    struct request *request = request_create(listing->node, id, &params);
+    if (request)
+        request_enqueue(listing->node, request, false);
 }
 
 // ------------------------------------------------------------------------------------- the request
@@ -340,11 +426,19 @@ void handle_list_documents(struct node *node, struct request_id id,
                               .json = &json,
                               .params = params,
                               .search = {search, params->label.size},
-                              .limit = request_list_limit(params)};
+                              .limit = request_list_limit(params),
+                              .budget = UINT32_MAX};
+    pass(&listing, after);
     json_raw(&json, "{\"documents\":[");
-    enum weft_status status = params->latest ? list_latest(&listing, &after)
-                                             : list_allowed(&listing, params->after, list_visit);
+    enum weft_status status =
+        params->latest ? list_latest(&listing) : list_allowed(&listing, params->after, list_visit);
     json.failed |= status != WEFT_OK;
+    if (listing.exhausted && listing.last_size == 0 && !json.failed) {
+        weft_buffer_finish(&body);
+        continue_later(&listing, id);
+        return;
+    }
+    listing.more |= listing.exhausted;
     request_put_next(&json, listing.more ? (struct span){listing.last, listing.last_size}
                                          : (struct span){0});
     request_respond_json(node, id, 200, &json, NULL, NULL);

@@ -301,6 +301,7 @@ struct listing {
     struct span prefix;
     bool (*visit)(void *context, struct span name, const struct doc_store_head *head);
     void *context;
+    enum doc_store_choice (*choose)(void *context, uint64_t wall_ms, struct span name);
 };
 
 static bool visit_record(const struct listing *listing, struct span name,
@@ -331,7 +332,7 @@ doc_store_list(const struct doc_store *doc_store, struct span after, struct span
                bool (*visit)(void *context, struct span name, const struct doc_store_head *head),
                void *context)
 {
-    struct listing listing = {doc_store, after, prefix, visit, context};
+    struct listing listing = {doc_store, after, prefix, visit, context, NULL};
     struct span from = span_compare(after, prefix) < 0 ? prefix : after;
     if (from.size > RECORD_NAME_BYTES_MAX + 1)
         from.size = RECORD_NAME_BYTES_MAX + 1; // longer than any name, so nothing is skipped
@@ -348,6 +349,9 @@ static bool recent_visit(void *context, struct span key, struct span value)
     (void)value;
     if (!record_key_recent_decode(&wall_ms, &name, key))
         return true;
+    enum doc_store_choice choice = listing->choose(listing->context, wall_ms, name);
+    if (choice != DOC_STORE_VISIT)
+        return choice == DOC_STORE_SKIP;
     enum weft_status status = get(&value, listing->doc_store, STORE_DOCUMENTS, name);
     if (status == WEFT_NOT_FOUND)
         return true;
@@ -358,10 +362,12 @@ static bool recent_visit(void *context, struct span key, struct span value)
 
 enum weft_status
 doc_store_recent(const struct doc_store *doc_store, uint64_t wall_ms, struct span after,
+                 enum doc_store_choice (*choose)(void *context, uint64_t wall_ms, struct span name),
                  bool (*visit)(void *context, struct span name, const struct doc_store_head *head),
                  void *context)
 {
-    struct listing listing = {.doc_store = doc_store, .visit = visit, .context = context};
+    struct listing listing = {
+        .doc_store = doc_store, .visit = visit, .context = context, .choose = choose};
     struct record_key from = record_key_recent(wall_ms, after);
     if (after.size > 0)
         from.bytes[from.size++] = 0; // the first key after it

@@ -126,10 +126,15 @@ doc_store_list(const struct doc_store *doc_store, struct span after, struct span
                bool (*visit)(void *context, struct span name, const struct doc_store_head *head),
                void *context);
 
+/// What to do with a document, decided before its record is read.
+enum doc_store_choice { DOC_STORE_VISIT, DOC_STORE_SKIP, DOC_STORE_STOP };
+
 /// Does the same for documents that have a text, with the latest change first. Begins with
 /// documents that changed at `wall_ms` and have names > `after`; those that changed earlier follow.
+/// @param choose Called first for each one, and also for times that a document no longer has.
 WEFT_MUST_USE enum weft_status
 doc_store_recent(const struct doc_store *doc_store, uint64_t wall_ms, struct span after,
+                 enum doc_store_choice (*choose)(void *context, uint64_t wall_ms, struct span name),
                  bool (*visit)(void *context, struct span name, const struct doc_store_head *head),
                  void *context);
 

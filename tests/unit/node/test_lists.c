@@ -6,7 +6,8 @@
 
 #include "codec/record.h"
 #include "node/limits.h"
-#include "rig.h"
+#include "node/state.h"
+#include "rig_access.h"
 
 TestSuite(lists, .fini = rig_finish_all);
 
@@ -275,4 +276,62 @@ Test(lists, a_list_may_begin_after_something_longer_than_a_name)
                                              .prefix = rig_text(text)});
     cr_assert_eq(rig->response.status, 200);
     cr_assert_null(strstr(rig->response.body, "name"));
+}
+
+/// Writes the catalog of many documents straight into the store, which is much faster than editing
+/// them. The last one changed at `first_ms`, and each one before it a millisecond later.
+static void catalog_many(struct rig *rig, const char *prefix, uint32_t count, uint64_t first_ms)
+{
+    static const uint8_t nil = 0xc0;
+    struct store *store = sim_store_port(rig->store);
+    struct weft_buffer value;
+    char name[32];
+    weft_buffer_init(&value, &rig->node->allocator);
+    for (uint32_t i = count; i-- > 0;) {
+        struct record_document record = {.atoms = 1, .wall_ms = first_ms + i, .listed = true};
+        snprintf(name, sizeof(name), "%s%05u", prefix, count - 1 - i);
+        struct record_key recent = record_key_recent(record.wall_ms, rig_text(name));
+        value.size = 0;
+        if (record_document_encode(&value, &record) ||
+            store->put(store, STORE_DOCUMENTS, rig_text(name), span_of_buffer(&value)) ||
+            store->put(store, STORE_RECENT, record_key_span(&recent), (struct span){&nil, 1}))
+            cr_assert_fail("out of memory");
+    }
+    weft_buffer_finish(&value);
+    rig_settle(rig);
+}
+
+/// Expects the first page of somebody's latest documents.
+/// @return How many ticks it took.
+static int expect_latest(struct rig *rig, const char *credential, const char *first,
+                         const char *second)
+{
+    char expected[64];
+    uint32_t responses = rig->response.count;
+    int ticks = 0;
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_list_documents,
+                                             .latest = true,
+                                             .limit = 2,
+                                             .credential = rig_text(credential)});
+    for (; rig->response.count == responses && ticks < 10; ticks++)
+        rig_wait(rig, 100);
+    snprintf(expected, sizeof(expected), "[\n{\"name\":\"%s\"", first);
+    cr_expect_not_null(strstr(rig->response.body, expected), "%s", rig->response.body);
+    snprintf(expected, sizeof(expected), ",\n{\"name\":\"%s\"", second);
+    cr_expect_not_null(strstr(rig->response.body, expected), "%s", rig->response.body);
+    cr_expect_null(strstr(rig->response.body, "other/"), "%s", rig->response.body);
+    return ticks;
+}
+
+Test(lists, the_latest_documents_are_found_however_many_there_are_of_ones_own_and_of_others)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    catalog_many(rig, "few/", 2, 1000);
+    catalog_many(rig, "many/", LIST_BUDGET_MAX + 1, 100000);
+    catalog_many(rig, "zzz/", 1, 200000); // the newest has the last name
+    cr_expect_eq(expect_latest(rig, "17 read:many/* read:zzz/*", "zzz/00000", "many/00000"), 0);
+    catalog_many(rig, "other/", 3 * LIST_BUDGET_MAX, 300000);
+    cr_expect_eq(expect_latest(rig, "17 read:few/*", "few/00000", "few/00001"), 0);
+    cr_expect_gt(expect_latest(rig, "17 read:many/* read:zzz/*", "zzz/00000", "many/00000"), 0,
+                 "so much work is spread over several turns");
 }
