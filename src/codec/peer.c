@@ -313,7 +313,8 @@ static const struct layout {
     {PEER_DOCUMENT,
      4,
      {MESSAGE(response, response), MESSAGE(more, pack_kind_bool), MESSAGE(epoch, wire_kind_epoch),
-      MESSAGE(entries, entries), MESSAGE(times, pack_kind_later_bin)}},
+      MESSAGE(entries, entries), MESSAGE(times, pack_kind_later_bin),
+      MESSAGE(version, pack_kind_later_bin), MESSAGE(wall_ms, pack_kind_later_u64)}},
     {PEER_CHAINS,
      4,
      {MESSAGE(response, response), MESSAGE(epoch, wire_kind_epoch), MESSAGE(cuts, cuts),
@@ -353,6 +354,7 @@ void peer_begin(struct pack_writer *writer, const struct peer_message *message)
     const struct layout *layout = layout_of(message->type);
     uint32_t more =
         (message->type == PEER_HEARTBEAT) + (message->build.size > 0) + (message->times.size > 0);
+    more += message->wall_ms > 0 ? 3 : 0; // empty times, version and wall_ms
     uint32_t scalars = 0;
     while (scalars < layout->least && layout->fields[scalars].kind->write)
         scalars++;

@@ -140,9 +140,10 @@ struct peer_message {
     struct peer_list entries;   // ENTRIES, RANGE: journal values; DOCUMENT, PULL_ACCESS: deltas
     struct peer_list chains;    // CHAINS
     struct peer_list people;    // PRESENCE
-    struct span times;          // DOCUMENT: when its operations arrived (times.h); may be empty
-    uint32_t bytes_max;         // PULL_RANGE, PULL_DOCUMENT
-    uint32_t count_max;         // PULL_CHANGED
+    uint64_t wall_ms;   // DOCUMENT for a PULL_ACCESS: the sender's clock; `version` is set, too
+    struct span times;  // DOCUMENT: when its operations arrived (times.h); may be empty
+    uint32_t bytes_max; // PULL_RANGE, PULL_DOCUMENT
+    uint32_t count_max; // PULL_CHANGED
     uint64_t checkpoint_incarnation; // PULL_CHANGED, CHANGED
     uint64_t checkpoint;       // PULL_CHANGED, CHANGED: a journal number of the answering node
     struct span cursor;        // PULL_CHANGED; CHANGED: of the next page; nil at the end

@@ -56,7 +56,8 @@ static void put_who(struct json *json, const struct claims *who)
     json_add_optional(json, "sub", who->subject);
     json_add_optional(json, "name", who->name);
     json_add_optional(json, "issuer", who->issuer);
-    json_add_optional(json, "link_by", who->creator);
+    if (who->link)
+        json_add_optional(json, "link_by", who->creator);
     json_add_hex(json, "id", who->person, sizeof(who->person));
     json_raw(json, "}");
 }

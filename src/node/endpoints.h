@@ -109,7 +109,7 @@ struct endpoint {
     const char *audit; // the event in the audit log; NULL: none
 
     /// Returns the right that a request needs, and to what, if that depends on its parameters.
-    struct grant (*needs)(const struct request_params *params);
+    struct grant (*needs)(struct node *node, const struct request_params *params);
     /// ENDPOINT_READ: tries to respond without opening the document.
     /// @return Whether it responded.
     bool (*shortcut)(struct node *node, struct request_id id, const struct request_params *params);

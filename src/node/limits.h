@@ -172,7 +172,15 @@
 // After a start, wait for a member that has the access list; after a change, for members to confirm
 // it.
 #define ACCESS_WAIT_MS 3000U
-#define REPLICATED_WAIT_MS 10000U // the longest that an HTTP request waits for replicas
+// The lines of all grants: about 500,000 with ordinary names. Revocations have no limit.
+#define ACCESS_GRANT_BYTES_MAX (32U << 20)
+// People who manage only some documents may fill half of that, and this much for each pattern that
+// they manage. So no one person can keep the others from sharing.
+#define ACCESS_SHARE_BYTES (512U << 10)
+#define ACCESS_SHARED_ATOMS_MAX (128U << 20) // the same with deleted lines, for all of them
+#define CLOCK_COMPARE_MS 60000U
+#define CLOCK_SKEW_WARNING_MS 5000U // between this node's clock and a member's
+#define REPLICATED_WAIT_MS 10000U   // the longest that an HTTP request waits for replicas
 #define SPACE_PROBE_MS 1000U
 #define COMMIT_LATE_MS 3000U // a disk that takes longer hangs: clients move to other nodes
 #define MOVE_AGAIN_S 60U     // until a client that came back is told to move again

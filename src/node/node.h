@@ -115,6 +115,13 @@ enum node_event_kind {
     NODE_TICK,             // about every 100 ms; late_ms
 };
 
+/// How far the node takes a request. After a check alone, it responds only to refuse.
+enum request_check {
+    CHECK_AND_RUN,
+    CHECK_CREDENTIAL, // the parameters are not known yet, or are invalid
+    CHECK_RIGHT,      // the body has not been read yet, or io/http has the handler
+};
+
 /// An HTTP request, parsed as its row in node/endpoints.def describes. Spans are borrowed for the
 /// step.
 struct request_params {
@@ -122,6 +129,8 @@ struct request_params {
     struct principal *who;  // set by the node
     struct span credential; // a token, a link's key or a pass; empty: none
     struct span body;
+    enum request_check check;
+    bool cookie; // the credential is a cookie, which counts as missing if it is not valid
 
     // A request that has to wait copies all spans from `document` to `has`.
     struct span document;
@@ -129,6 +138,7 @@ struct request_params {
     struct span after;    // where a list or stream continues; a version; a recovery copy's epoch
     struct span label;    // of a version, or the text that a list searches for
     struct span grantee;  // a subject, an email address, group:NAME or anyone
+    struct span link_key; // the key or address of a link to revoke
     struct span target;   // of an operation: a node's name, or a directory
     struct span author;   // display name of the person who edits, or empty
     struct span if_match; // the digest in hex that the text must still have, or empty
@@ -197,8 +207,16 @@ const char *node_page_url(const struct node *node, uint32_t index);
 /// @param document A name, or a pattern to ask for a right to all documents that match it.
 enum right node_right(struct node *node, struct span credential, struct span document);
 
-/// Returns when links to a document or pattern were last revoked; Unix time, 0: never.
-uint64_t node_links_revoked_ms(const struct node *node, struct span pattern);
+/// Returns until when a credential gives a right to a document or pattern: Unix time in
+/// milliseconds; UINT64_MAX if the right is not temporary; 0 if it does not give that right.
+uint64_t node_right_until(struct node *node, struct span credential, struct grant needed);
+
+/// Returns the stamp for a new link: the sum of the ids of all revocations that concern its
+/// documents, its name or its creator. Every later revocation changes that sum, and ends the link.
+uint64_t node_link_stamp(const struct node *node, const struct claims *link);
+
+/// Returns whether the access list gives a group any right.
+bool node_knows_group(const struct node *node, struct span group);
 
 /// Returns counters and gauges; see node/metrics.h.
 struct node_metrics;

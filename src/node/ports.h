@@ -25,7 +25,7 @@
 struct clock {
     /// Monotonic milliseconds from any starting point. All timeouts use this clock.
     uint64_t (*now_ms)(struct clock *self);
-    /// Unix time in milliseconds, for display only, never for ordering.
+    /// Unix time in milliseconds, for display and for credentials; never for ordering edits.
     uint64_t (*wall_ms)(struct clock *self);
 };
 
@@ -216,6 +216,12 @@ enum right {
     RIGHT_OPERATE, // operate nodes, whatever the document; from the access list or claims.operate
 };
 
+/// Returns whether somebody with the right `held` may do what needs the right `wanted`.
+static inline bool right_includes(enum right held, enum right wanted)
+{
+    return held >= wanted;
+}
+
 /// A right to one document, or to all documents that match a pattern with a '*' at the end.
 struct grant {
     struct span pattern;
@@ -223,6 +229,7 @@ struct grant {
 };
 
 #define PERSON_BYTES 16
+#define LINK_NAME_BYTES 21 // "link:" and 16 hex digits
 
 /// What a credential proves. Spans are borrowed until the next check().
 struct claims {
@@ -235,9 +242,17 @@ struct claims {
     size_t group_count;
     const struct grant *grants;
     size_t grant_count;
-    bool operate;        // may operate nodes
-    bool link;           // from a link, or from a pass made from one
-    struct span creator; // of a link: who created it, and who created their link, one name per line
+    bool operate; // may operate nodes
+    bool link;    // from a link, or from a pass made from one
+    // Its own grants end at expires_ms, and so must any link or grant that is made with them.
+    bool temporary;
+    // Other names whose revocation ends it, one per line. For a link: its creator, and the links and
+    // people that the creator's right came from. For a token: an address that is not verified.
+    struct span creator;
+    struct span link_name; // of a link: LINK_NAME_BYTES by which it can be revoked
+    // A link works only while the revocations that concern it have this stamp (node_link_stamp()).
+    uint64_t stamp;
+    bool stamped;        // false for tokens, and for the links of weft 0.9
     uint64_t issued_ms;  // Unix time
     uint64_t expires_ms; // Unix time; 0: never
 };

@@ -96,7 +96,7 @@ static void handle_pending_flags(struct node *node)
     if (pending_flags & NODE_ACCESS_CHANGED) {
         writers_review(node);
         rights_changed(node);
-        request_review(node);
+        request_review(node, true);
     }
     if (pending_flags & (NODE_FEEDS_RETIRED | NODE_REPLICATED)) {
         acks_check(node);
@@ -218,7 +218,7 @@ static void tick(struct node *node, uint64_t late_ms)
         access_list_refresh(node);
         rights_review(node);
         if (node->now_ms - node->requests.reviewed_ms >= REQUEST_REVIEW_MS)
-            request_review(node);
+            request_review(node, false);
     }
     acks_send_received(node);
     request_tick(node);

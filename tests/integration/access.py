@@ -134,7 +134,8 @@ def a_team_with_links():
         if [set(member) for member in members] != [{"name", "state", "client"}]:
             raise Failed(f"a link tells what only operators need: {members}")
 
-        expect(node.request("POST", "/v1/links", body="[" * 5000), 413)  # strangers get no large body parsed
+        expect(node.request("POST", "/v1/links", body="[" * 5000), 401)  # strangers get no large body parsed
+        expect(node.request("POST", "/v1/links", body="[" * 5000, headers=bearer(berta)), 413)
         weft("access", "grant", node.data, "anyone", "write", "wiki")
         expect(node.request("POST", "/v1/links", body=json.dumps({"document": "wiki", "right": "write"})), 401)
 
@@ -203,8 +204,6 @@ def links_and_revocations():
         wait_until(lambda: far.get(far.document("plan"), headers=bearer(berta)).status == 200, 10, far.tail)
 
         def share(node, credential):
-            second = int(time.time())
-            wait_until(lambda: int(time.time()) > second, 2, "the next second, as links know no shorter times")
             body = json.dumps({"document": "plan", "right": "write"})
             answer = node.request("POST", "/v1/links", body=body, headers=bearer(credential))
             return key_of(json.loads(expect(answer, 200).body)["url"])

@@ -46,6 +46,16 @@ static bool read_word(struct claims *claims, const char *word)
     } else if ((rest = after(word, "by:"))) {
         claims->creator = span_of_text(rest);
         claims->link = true;
+    } else if ((rest = after(word, "unverified:"))) {
+        claims->creator = span_of_text(rest);
+    } else if ((rest = after(word, "stamp:"))) {
+        claims->stamp = strtoull(rest, NULL, 10);
+        claims->stamped = claims->link = true;
+    } else if (after(word, "link:")) {
+        claims->link_name = span_of_text(word);
+        claims->link = true;
+    } else if (strcmp(word, "temporary") == 0) {
+        claims->temporary = true;
     } else if ((rest = after(word, "issued:"))) {
         claims->issued_ms = strtoull(rest, NULL, 10);
     } else if ((rest = after(word, "expires:"))) {

@@ -21,6 +21,14 @@
 #define PATH_BYTES 4096
 #define SEEN_COUNT 4096U // tokens whose signature need not be checked again
 #define SEEN_BYTES 16U
+// The passes of weft 0.9 do not name the key of their token, so only short-lived ones are accepted.
+#define UNNAMED_PASS_MS_MAX 86400000U
+
+/// A token whose signature was checked.
+struct seen_token {
+    uint8_t digest[SEEN_BYTES];
+    uint64_t signer;
+};
 
 struct access {
     struct guard guard; // must come first: the guard is cast to struct access
@@ -36,10 +44,11 @@ struct access {
     struct claims_lists lists;
     struct weft_buffer bytes;
     struct jwt jwt;
+    uint8_t link_name[LINK_NAME_BYTES];
     // What a pass needs in addition:
     struct ticket ticket;
     // Hashes of signed tokens; the position is part of the hash.
-    uint8_t seen[SEEN_COUNT][SEEN_BYTES];
+    struct seen_token seen[SEEN_COUNT];
 };
 
 // ------------------------------------------------------------------------------------------ tokens
@@ -63,14 +72,17 @@ static enum verdict check_signature(struct access *access, struct span token)
     hash_init(&hash, sizeof(digest));
     hash_update(&hash, token.data, token.size);
     hash_finish(&hash, digest, sizeof(digest));
-    uint8_t *seen = access->seen[(digest[0] << 8 | digest[1]) % SEEN_COUNT];
-    if (memcmp(seen, digest, sizeof(digest)) == 0)
+    struct seen_token *seen = &access->seen[(digest[0] << 8 | digest[1]) % SEEN_COUNT];
+    if (memcmp(seen->digest, digest, sizeof(digest)) == 0) {
+        access->ticket.signer = seen->signer;
         return VERDICT_VALID;
+    }
     enum jwt_verdict verdict = jwt_check(&access->jwt, &access->secret);
     if (verdict != JWT_SIGNED)
         verdict = jwt_check(&access->jwt, &access->login);
     if (verdict == JWT_SIGNED) {
-        memcpy(seen, digest, sizeof(digest));
+        memcpy(seen->digest, digest, sizeof(digest));
+        access->ticket.signer = seen->signer = access->jwt.signer;
         return VERDICT_VALID;
     }
     access->why = "the token is not signed with a key that this node trusts";
@@ -79,6 +91,14 @@ static enum verdict check_signature(struct access *access, struct span token)
         return VERDICT_LATER;
     }
     return VERDICT_INVALID;
+}
+
+static bool has_key(const struct jwk_set *set, uint64_t fingerprint)
+{
+    for (size_t i = 0; i < set->count; i++)
+        if (set->keys[i].fingerprint == fingerprint)
+            return true;
+    return false;
 }
 
 static enum verdict check_token(struct access *access, struct claims *claims_out, struct span token)
@@ -95,12 +115,29 @@ static enum verdict check_token(struct access *access, struct claims *claims_out
     if (!jwt_read(&access->jwt, token, &access->why))
         return VERDICT_INVALID;
     enum verdict verdict = check_signature(access, token);
-    return verdict != VERDICT_VALID
-               ? verdict
-               : claims_read(claims_out, &access->lists, access->jwt.claims, &rules, &access->why);
+    if (verdict != VERDICT_VALID)
+        return verdict;
+    if (has_key(&access->secret, access->ticket.signer))
+        rules.issuer = NULL; // a backend's token, beside a login
+    return claims_read(claims_out, &access->lists, access->jwt.claims, &rules, &access->why);
 }
 
 // ----------------------------------------------------------------------------------------- tickets
+
+/// Checks that the key that signed the token behind a pass or a link is still trusted.
+static enum verdict check_signer(struct access *access, const struct ticket *ticket)
+{
+    const struct claims *claims = &ticket->claims;
+    access->why = "the key that signed its token is no longer trusted; sign in again";
+    if (ticket->signer == 0) {
+        bool brief = claims->expires_ms - claims->issued_ms <= UNNAMED_PASS_MS_MAX;
+        return claims->link || brief ? VERDICT_VALID : VERDICT_INVALID;
+    }
+    renew_keys(access);
+    if (has_key(&access->secret, ticket->signer) || has_key(&access->login, ticket->signer))
+        return VERDICT_VALID;
+    return access->jwks && jwks_miss(access->jwks) ? VERDICT_LATER : VERDICT_INVALID;
+}
 
 static enum verdict check_ticket(struct access *access, struct claims *claims_out, struct span text)
 {
@@ -119,7 +156,14 @@ static enum verdict check_ticket(struct access *access, struct claims *claims_ou
         access->why = "the link has expired";
         return VERDICT_EXPIRED;
     }
+    enum verdict verdict = check_signer(access, &access->ticket);
+    if (verdict != VERDICT_VALID)
+        return verdict;
     *claims_out = *claims;
+    if (claims->link) {
+        ticket_link_name(access->link_name, &access->ticket);
+        claims_out->link_name = (struct span){access->link_name, sizeof(access->link_name)};
+    }
     return VERDICT_VALID;
 }
 
@@ -130,6 +174,17 @@ static enum verdict check(struct guard *self, struct claims *claims_out, struct 
     bool token = credential.size > 0 && memchr(credential.data, '.', credential.size);
     return token ? check_token(access, claims_out, credential)
                  : check_ticket(access, claims_out, credential);
+}
+
+/// Drops the groups of the last claims that the access list does not mention.
+static void drop_unknown_groups(struct access *access, struct claims *claims)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < claims->group_count; i++)
+        if (!access->config.knows_group ||
+            access->config.knows_group(access->config.context, claims->groups[i]))
+            access->lists.groups[count++] = claims->groups[i];
+    claims->group_count = count;
 }
 
 enum verdict access_pass(struct access *access, char *text_out, struct claims *claims_out,
@@ -149,9 +204,12 @@ enum verdict access_pass(struct access *access, char *text_out, struct claims *c
         randombytes_buf(guest, sizeof(guest));
         pass.guest = (struct span){guest, sizeof(guest)};
     }
+    // As long as all groups fit, a pass also gets the rights that they are granted later.
+    if (ticket_write(text_out, &pass, access->ticket_keys))
+        return check_ticket(access, claims_out, span_of_text(text_out));
+    drop_unknown_groups(access, &pass.claims);
     if (!ticket_write(text_out, &pass, access->ticket_keys)) {
-        access->why = "it names too many groups for a pass; let the login send only those that "
-                      "documents are shared with";
+        access->why = "it has too many rights or groups for a pass; use the token itself";
         return VERDICT_INVALID;
     }
     return check_ticket(access, claims_out, span_of_text(text_out));
@@ -160,7 +218,8 @@ enum verdict access_pass(struct access *access, char *text_out, struct claims *c
 /// Appends all names whose revocation ends the links of a creator, one per line.
 static bool put_creators(struct weft_buffer *out, const struct claims *creator)
 {
-    const struct span names[] = {creator->subject, creator->email, creator->creator};
+    const struct span names[] = {creator->subject, creator->email, creator->creator,
+                                 creator->link_name};
     bool done = true;
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && done; i++) {
         if (names[i].size > 0) {
@@ -171,16 +230,11 @@ static bool put_creators(struct weft_buffer *out, const struct claims *creator)
     return done;
 }
 
-/// Returns when a link counts as issued: as early as its creator's credential. So a revocation that
-/// is still on its way to this node ends the link too. Those that are known here must not.
-static uint64_t issued_ms_of(const struct access_link *link, uint64_t now_ms)
+uint64_t access_link_end_ms(const struct access *access, const struct access_link *link)
 {
-    if (!link->creator || link->name.size > 0)
-        return now_ms; // a person who was locked out can be invited again
-    uint64_t issued_ms = (link->revoked_ms + 999) / 1000 * 1000; // tickets have whole seconds
-    if (issued_ms < link->creator->issued_ms)
-        issued_ms = link->creator->issued_ms;
-    return issued_ms < now_ms ? issued_ms : now_ms;
+    uint64_t end_ms = access->config.clock->wall_ms(access->config.clock) + 1000 * link->seconds;
+    bool capped = link->until_ms != 0 && (link->seconds == 0 || link->until_ms < end_ms);
+    return capped ? link->until_ms : link->seconds > 0 ? end_ms : 0;
 }
 
 bool access_link(struct access *access, char *text_out, const struct access_link *link)
@@ -194,17 +248,15 @@ bool access_link(struct access *access, char *text_out, const struct access_link
                                        .grant_count = 1,
                                        .operate = link->first,
                                        .link = true,
-                                       .issued_ms = issued_ms_of(link, now_ms)},
+                                       .issued_ms = now_ms,
+                                       .expires_ms = access_link_end_ms(access, link)},
+                            .serial = 1 + randombytes_uniform(TICKET_SERIAL_MAX),
+                            .signer = link->until_ms != 0 ? access->ticket.signer : 0,
                             .lasting = link->first};
-    uint64_t *end_ms = &ticket.claims.expires_ms;
-    if (link->seconds > 0)
-        *end_ms = now_ms + 1000 * link->seconds;
-    if (link->shared) {
-        uint64_t own_end_ms = link->creator->expires_ms;
-        *end_ms = own_end_ms != 0 && (*end_ms == 0 || own_end_ms < *end_ms) ? own_end_ms : *end_ms;
-    }
     bool done = !link->creator || put_creators(&creators, link->creator);
     ticket.claims.creator = span_of_buffer(&creators);
+    if (access->config.link_stamp)
+        ticket.claims.stamp = access->config.link_stamp(access->config.context, &ticket.claims);
     done = done && ticket_write(text_out, &ticket, access->ticket_keys);
     weft_buffer_finish(&creators);
     return done;
@@ -352,7 +404,8 @@ enum weft_status access_open(struct access **access_out, const struct access_con
     enum weft_status status = find_key(access, error);
     if (status == WEFT_OK && config->secret_path)
         status = access_read_secret(&access->secret, config->secret_path, error);
-    status = status == WEFT_OK ? open_login(access, error) : status;
+    if (status == WEFT_OK)
+        status = open_login(access, error);
     if (status != WEFT_OK) {
         access_close(access);
         return status;
@@ -378,11 +431,6 @@ void access_close(struct access *access)
 struct guard *access_guard(struct access *access)
 {
     return &access->guard;
-}
-
-bool access_lasts(const struct access *access)
-{
-    return access->ticket.lasting;
 }
 
 const char *access_why(const struct access *access)

@@ -41,6 +41,11 @@ struct access_config {
     const char *issuer;                  // --auth-issuer
     const char *client;                  // --auth-client
     struct clock *clock;
+    /// Like node_link_stamp(). NULL: there are no revocations.
+    uint64_t (*link_stamp)(void *context, const struct claims *link);
+    /// Like node_knows_group(). NULL: all groups matter.
+    bool (*knows_group)(void *context, struct span group);
+    void *context;
     uint32_t retry_ms; // as jwks_config
     struct log *log;   // may be NULL
 };
@@ -67,9 +72,6 @@ struct guard *access_guard(struct access *access);
 /// Returns why the last credential was refused: one English phrase, static.
 const char *access_why(const struct access *access);
 
-/// Returns whether the last credential is a link or pass that lasts as long as it is used.
-bool access_lasts(const struct access *access);
-
 /// Creates a pass from a credential. The pass ends with the credential, or lasts as long as it is
 /// used.
 /// @param text_out TICKET_TEXT_BYTES.
@@ -84,11 +86,15 @@ struct access_link {
     enum right right;
     struct span name;             // of the person it is for; empty: anybody who opens it is a guest
     const struct claims *creator; // who creates it; NULL: this machine
-    uint64_t revoked_ms;          // when such links were last revoked; Unix time, 0: never
-    bool shared;                  // based on the creator's own link, so it ends with that one
     uint64_t seconds;             // how long it is valid; 0: until revoked
+    // When the creator's right ends, and the link with it; Unix time, 0: never. `creator` must then
+    // come from the last check, because the link also ends with the key that signed their token.
+    uint64_t until_ms;
     bool first; // the manager's: also allows operating nodes, and its passes outlive it
 };
+
+/// Returns when a new link ends; Unix time, 0: never.
+uint64_t access_link_end_ms(const struct access *access, const struct access_link *link);
 
 /// Writes a link's key.
 /// @param text_out TICKET_TEXT_BYTES.

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/spans.h"
 
 #define TIME_MAX_S 253402300799.0 // the end of the year 9999
 
@@ -166,6 +167,15 @@ static enum verdict read_grants(struct claims *claims, struct claims_lists *list
     return VERDICT_VALID;
 }
 
+/// Returns whether the links and grants that a token makes may outlive it.
+static bool may_share(const struct claims *claims, const json_t *json)
+{
+    for (size_t i = 0; i < claims->grant_count; i++)
+        if (claims->grants[i].right == RIGHT_MANAGE && span_is(claims->grants[i].pattern, "*"))
+            return true; // the backend itself
+    return json_is_true(json_object_get(json, "weft_share"));
+}
+
 enum verdict claims_read(struct claims *claims_out, struct claims_lists *lists, const json_t *json,
                          const struct claims_rules *rules, const char **why_out)
 {
@@ -177,12 +187,15 @@ enum verdict claims_read(struct claims *claims_out, struct claims_lists *lists, 
         return verdict;
     if (json_is_true(json_object_get(json, "email_verified")))
         claims.email = text_of(json, "email");
+    else
+        claims.creator = text_of(json, "email"); // gets no grants, but can be revoked
     verdict = read_grants(&claims, lists, json, why_out);
     if (verdict == VERDICT_VALID && !read_groups(&claims, lists, json)) {
         *why_out = "this node is out of memory";
         verdict = VERDICT_LATER;
     }
     if (verdict == VERDICT_VALID) {
+        claims.temporary = !may_share(&claims, json);
         claims_identify(&claims);
         *claims_out = claims;
     }

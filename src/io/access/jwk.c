@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Implements io/access/jwk.h.
 #include "io/access/jwk.h"
+#include "base/endian.h"
+#include "base/hash.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -101,6 +103,19 @@ static EVP_PKEY *read_ed25519(const json_t *jwk)
     return EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL, bytes, sizeof(bytes));
 }
 
+static uint64_t fingerprint_of(const struct span *parts, size_t count)
+{
+    static const char domain[] = "weft signer";
+    uint8_t bytes[16];
+    struct hash hash;
+    hash_init(&hash, sizeof(bytes));
+    hash_update(&hash, domain, sizeof(domain));
+    for (size_t i = 0; i < count; i++)
+        hash_update(&hash, parts[i].data, parts[i].size);
+    hash_finish(&hash, bytes, sizeof(bytes));
+    return endian_get_u64(bytes) | 1;
+}
+
 /// @return false if the key has another purpose, or is of a kind that weft does not use.
 static bool read_key(struct jwk *key, const json_t *jwk)
 {
@@ -125,6 +140,9 @@ static bool read_key(struct jwk *key, const json_t *jwk)
         *key = (struct jwk){.algorithm = kinds[i].algorithm, .public = kinds[i].read(jwk)};
         if (!key->public)
             return false;
+        const struct span numbers[] = {span_of_text(text_of(jwk, "n")),
+                                       span_of_text(text_of(jwk, "x"))};
+        key->fingerprint = fingerprint_of(numbers, 2);
         key->id = id[0] == '\0' ? NULL : strdup(id);
         return true;
     }
@@ -162,6 +180,7 @@ bool jwk_set_of_secret(struct jwk_set *set_out, struct span secret)
     key->algorithm = JWK_HS256;
     memcpy(key->secret, secret.data, secret.size);
     key->secret_size = secret.size;
+    key->fingerprint = fingerprint_of(&secret, 1);
     *set_out = (struct jwk_set){key, 1};
     return true;
 }

@@ -25,8 +25,9 @@ enum jwk_algorithm { JWK_HS256, JWK_RS256, JWK_ES256, JWK_EDDSA, JWK_ALGORITHM_C
 
 struct jwk {
     enum jwk_algorithm algorithm;
-    char *id;         // "kid"; NULL: none
-    EVP_PKEY *public; // NULL for JWK_HS256
+    char *id;             // "kid"; NULL: none
+    uint64_t fingerprint; // a hash of the key itself, which passes name; never 0
+    EVP_PKEY *public;     // NULL for JWK_HS256
     uint8_t secret[JWK_SECRET_BYTES_MAX];
     size_t secret_size;
 };

@@ -130,7 +130,7 @@ static bool check_public(const struct jwk *key, const struct jwt *jwt)
     return valid;
 }
 
-enum jwt_verdict jwt_check(const struct jwt *jwt, const struct jwk_set *keys)
+enum jwt_verdict jwt_check(struct jwt *jwt, const struct jwk_set *keys)
 {
     const char *algorithm = json_string_value(json_object_get(jwt->header, "alg"));
     const char *id = json_string_value(json_object_get(jwt->header, "kid"));
@@ -141,8 +141,10 @@ enum jwt_verdict jwt_check(const struct jwt *jwt, const struct jwk_set *keys)
             continue;
         known = true;
         if (algorithm && strcmp(algorithm, jwk_algorithm_name(key->algorithm)) == 0 &&
-            (key->algorithm == JWK_HS256 ? check_hmac(key, jwt) : check_public(key, jwt)))
+            (key->algorithm == JWK_HS256 ? check_hmac(key, jwt) : check_public(key, jwt))) {
+            jwt->signer = key->fingerprint;
             return JWT_SIGNED;
+        }
     }
     return known ? JWT_FORGED : JWT_KEY_UNKNOWN;
 }

@@ -25,6 +25,7 @@ struct jwt {
     struct span signed_part; // borrowed from the token
     uint8_t signature[1024];
     size_t signature_size;
+    uint64_t signer; // after JWT_SIGNED: the fingerprint of the key
 };
 
 enum jwt_verdict {
@@ -41,7 +42,7 @@ bool jwt_read(struct jwt *jwt_out, struct span token, const char **why_out);
 void jwt_finish(struct jwt *jwt);
 
 /// Checks the signature. Cost: up to 100 us for each matching key.
-enum jwt_verdict jwt_check(const struct jwt *jwt, const struct jwk_set *keys);
+enum jwt_verdict jwt_check(struct jwt *jwt, const struct jwk_set *keys);
 
 /// Creates a token with an HS256 signature.
 /// @return owned text, or NULL if memory runs out.

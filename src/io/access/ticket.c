@@ -7,6 +7,8 @@
 #include <sodium.h>
 #include <zlib.h>
 
+#include "base/hash.h"
+#include "base/hex.h"
 #include "codec/pack.h"
 
 #define MAC_BYTES 16U
@@ -16,13 +18,41 @@
 #define COMPRESSED 0xc1 // a byte with which msgpack never begins
 #define BASE64 sodium_base64_VARIANT_URLSAFE_NO_PADDING
 
-enum { FLAG_LINK = 1, FLAG_OPERATE = 2, FLAG_LASTING = 4 };
+enum { FLAG_LINK = 1, FLAG_OPERATE = 2, FLAG_LASTING = 4, FLAG_SHARES = 8, SERIAL_SHIFT = 8 };
 
 void ticket_key_derive(struct ticket_key *key_out, const uint8_t shared[32])
 {
     static const char purpose[] = "weft ticket";
     crypto_generichash(key_out->bytes, sizeof(key_out->bytes), (const uint8_t *)purpose,
                        sizeof(purpose) - 1, shared, 32);
+}
+
+static void hash_text(struct hash *hash, struct span text)
+{
+    hash_update_u64(hash, text.size);
+    if (text.size > 0)
+        hash_update(hash, text.data, text.size);
+}
+
+void ticket_link_name(uint8_t name_out[LINK_NAME_BYTES], const struct ticket *ticket)
+{
+    static const char prefix[] = "link:";
+    const struct claims *claims = &ticket->claims;
+    uint8_t bytes[16];
+    struct hash hash;
+    hash_init(&hash, sizeof(bytes));
+    hash_update_u64(&hash, ticket->serial);
+    hash_update_u64(&hash, claims->issued_ms);
+    for (size_t i = 0; i < claims->grant_count; i++) {
+        hash_update_u64(&hash, claims->grants[i].right);
+        hash_text(&hash, claims->grants[i].pattern);
+    }
+    hash_text(&hash, claims->creator);
+    hash_text(&hash, claims->subject);
+    hash_finish(&hash, bytes, sizeof(bytes));
+    memcpy(name_out, prefix, sizeof(prefix) - 1);
+    hex_encode((char *)name_out + sizeof(prefix) - 1, bytes,
+               (LINK_NAME_BYTES - sizeof(prefix) + 1) / 2);
 }
 
 static void authenticate(uint8_t mac_out[MAC_BYTES], struct span body, const struct ticket_key *key)
@@ -46,12 +76,14 @@ static void write_rest(struct pack_writer *writer, struct weft_buffer *body,
     }
     pack_bin(writer, ticket->guest);
     size = ticket->guest.size > 0 ? body->size : size;
-    if (claims->group_count > 0) {
-        pack_array(writer, (uint32_t)claims->group_count);
-        for (size_t i = 0; i < claims->group_count; i++)
-            pack_str(writer, claims->groups[i]);
-        size = body->size;
-    }
+    pack_array(writer, (uint32_t)claims->group_count);
+    for (size_t i = 0; i < claims->group_count; i++)
+        pack_str(writer, claims->groups[i]);
+    size = claims->group_count > 0 ? body->size : size;
+    pack_u64(writer, claims->stamp);
+    size = claims->stamp != 0 ? body->size : size;
+    pack_u64(writer, ticket->signer);
+    size = ticket->signer != 0 ? body->size : size;
     body->size = size;
 }
 
@@ -60,7 +92,9 @@ static bool write_body(struct weft_buffer *body, const struct ticket *ticket)
     const struct claims *claims = &ticket->claims;
     struct pack_writer writer = pack_writer_begin(body);
     pack_u64(&writer, (claims->link ? FLAG_LINK : 0U) | (claims->operate ? FLAG_OPERATE : 0U) |
-                          (ticket->lasting ? FLAG_LASTING : 0U));
+                          (ticket->lasting ? FLAG_LASTING : 0U) |
+                          (claims->link || claims->temporary ? 0U : FLAG_SHARES) |
+                          ticket->serial << SERIAL_SHIFT);
     pack_u64(&writer, claims->issued_ms / 1000);
     pack_u64(&writer, claims->expires_ms / 1000);
     pack_array(&writer, (uint32_t)(2 * claims->grant_count));
@@ -202,6 +236,9 @@ bool ticket_read(struct ticket *ticket_out, struct weft_buffer *bytes, struct cl
     ticket.lasting = (flags & FLAG_LASTING) != 0;
     claims->issued_ms = pack_read_u64(&reader) * 1000;
     claims->expires_ms = pack_read_u64(&reader) * 1000;
+    ticket.serial = (uint32_t)(flags >> SERIAL_SHIFT) & TICKET_SERIAL_MAX;
+    claims->stamped = claims->link && ticket.serial != 0;
+    claims->temporary = claims->expires_ms != 0 && !(flags & (FLAG_LASTING | FLAG_SHARES));
     bool valid = read_grants(claims, lists, &reader);
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]) && pack_left(&reader) > 0; i++)
         *texts[i] = pack_read_str(&reader);
@@ -209,6 +246,10 @@ bool ticket_read(struct ticket *ticket_out, struct weft_buffer *bytes, struct cl
         ticket.guest = pack_read_bin(&reader);
     if (valid && pack_left(&reader) > 0)
         valid = read_groups(claims, lists, &reader);
+    if (valid && pack_left(&reader) > 0)
+        claims->stamp = pack_read_u64(&reader);
+    if (valid && pack_left(&reader) > 0)
+        ticket.signer = pack_read_u64(&reader);
     if (!valid || reader.failed)
         return false;
     identify(&ticket, text);

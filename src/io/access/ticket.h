@@ -2,8 +2,11 @@
 // Links and passes: claims signed by a node. No node has to remember them.
 //
 //   base64url( MAC 16 | flags, issued, expires, [right, pattern ...], creator, subject ... )
-//                      `- msgpack without empty items at the end, so a link to "notes" has only 47
+//                      `- msgpack without empty items at the end, so a link to "notes" has only 52
 //                         characters
+//
+// The last items are the guest, the groups, a link's stamp and a token's signer. weft 0.9 ignores
+// the last two, and the serial number above the lowest byte of the flags.
 //
 // All nodes with the same key accept them. Times are whole seconds. Long lists of groups are
 // compressed. May include: base/, codec/pack.h, node/ports.h, io/access/claims.h.
@@ -22,6 +25,7 @@
 
 #define TICKET_TEXT_BYTES 2800U // with its NUL; a cookie must fit into the head of an answer
 #define TICKET_GUEST_BYTES 8U
+#define TICKET_SERIAL_MAX 0xffffffU
 
 struct ticket_key {
     uint8_t bytes[32];
@@ -29,9 +33,14 @@ struct ticket_key {
 
 struct ticket {
     struct claims claims;
+    uint32_t serial;   // random, up to TICKET_SERIAL_MAX: tells equal links apart; 0: from weft 0.9
+    uint64_t signer;   // the fingerprint of the key of the token that it ends with; 0: none
     bool lasting;      // a pass made from it lasts as long as it is used
     struct span guest; // TICKET_GUEST_BYTES that distinguish guests of one link, or empty
 };
+
+/// Writes the name by which a link can be revoked. All passes that are made from it give the same.
+void ticket_link_name(uint8_t name_out[LINK_NAME_BYTES], const struct ticket *ticket);
 
 /// Derives the key for tickets from the key that the nodes share.
 void ticket_key_derive(struct ticket_key *key_out, const uint8_t shared[32]);

@@ -118,6 +118,28 @@ static const char *find_obstacle(const struct http_api *api,
     return head->fields[HTTP_ORIGIN].data ? "web pages may not operate a node" : NULL;
 }
 
+static struct http_params_reader reader_of(struct http_api *api,
+                                           const struct http_connection *connection)
+{
+    return (struct http_params_reader){.head = http_request_head(connection),
+                                       .buffers = &api->buffers,
+                                       .name_bytes_max = api->config.name_bytes_max,
+                                       .params.trusted = http_is_trusted(connection)};
+}
+
+/// Lets the node check a request's credential, and its right as far as the parameters are known.
+/// @return false if it was refused.
+static bool check_access(struct http_api *api, struct http_connection *connection,
+                         const struct http_params_reader *reader, bool complete)
+{
+    struct request_params params = reader->params;
+    if (!api->access.access || (params.endpoint->flags & ENDPOINT_PUBLIC))
+        return true;
+    bool known = reader->status == 0 && (complete || params.endpoint->body != BODY_JSON);
+    params.check = known ? CHECK_RIGHT : CHECK_CREDENTIAL;
+    return http_requests_check(&api->requests, connection, &params);
+}
+
 /// Refuses a request that its row does not allow, before the body is read.
 static void admit(struct http_api *api, struct http_connection *connection,
                   const struct http_head *head, const struct endpoint *endpoint)
@@ -125,6 +147,12 @@ static void admit(struct http_api *api, struct http_connection *connection,
     bool limited = endpoint->body_bytes_max > 0;
     const char *obstacle =
         endpoint->flags & ENDPOINT_OPERATION ? find_obstacle(api, connection, head) : NULL;
+    if (api->access.access && (head->chunked || head->content_length > 0 || obstacle)) {
+        struct http_params_reader reader = reader_of(api, connection);
+        http_params_read_head(&reader);
+        if (!check_access(api, connection, &reader, false))
+            return;
+    }
     if (obstacle)
         http_problem(connection, 403, WIRE_BAD_REQUEST, obstacle, NULL);
     else if (limited && head->content_length > endpoint->body_bytes_max)
@@ -188,15 +216,6 @@ static void api_began(void *context, struct http_connection *connection,
 
 // ---------------------------------------------------------------------------------------- requests
 
-static struct http_params_reader reader_of(struct http_api *api,
-                                           const struct http_connection *connection)
-{
-    return (struct http_params_reader){.head = http_request_head(connection),
-                                       .buffers = &api->buffers,
-                                       .name_bytes_max = api->config.name_bytes_max,
-                                       .params.trusted = http_is_trusted(connection)};
-}
-
 static void serve_page(struct http_api *api, struct http_connection *connection, struct span text)
 {
     char sources[HTTP_ASSET_SOURCES_MAX];
@@ -236,7 +255,7 @@ static void serve_asset(struct http_api *api, struct http_connection *connection
         return;
     }
     reader.params.endpoint = &endpoint_get_text;
-    reader.params.credential = http_credential(head, &endpoint_get_text);
+    http_credential_read(&reader.params, head);
     reader.params.limit = HTTP_PAGE_CHARACTERS;
     reader.params.wait_ms = HTTP_PAGE_WAIT_MS;
     http_requests_submit_with(&api->requests, connection, &reader.params, respond_page, api);
@@ -324,7 +343,7 @@ static void handle_get_login(struct http_api *api, struct http_connection *conne
 static void handle_create_pass(struct http_api *api, struct http_connection *connection,
                                const struct request_params *params)
 {
-    http_credential_exchange(connection, api->access.access, params->body);
+    http_credential_exchange(connection, &api->access, params->body);
 }
 
 static void handle_delete_pass(struct http_api *api, struct http_connection *connection,
@@ -363,6 +382,9 @@ static void api_received(void *context, struct http_connection *connection,
     }
     struct http_params_reader reader = reader_of(api, connection);
     http_params_read(&reader, body);
+    bool reaches_node = reader.status == 0 && reader.params.endpoint->kind != ENDPOINT_HTTP;
+    if (!reaches_node && !check_access(api, connection, &reader, true))
+        return;
     if (reader.status != 0)
         http_problem(connection, reader.status, reader.code, reader.problem, NULL);
     else

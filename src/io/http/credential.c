@@ -39,14 +39,13 @@ static struct span find_cookie(struct span cookies)
     return (struct span){NULL, 0};
 }
 
-struct span http_credential(const struct http_head *head, const struct endpoint *endpoint)
+void http_credential_read(struct request_params *params, const struct http_head *head)
 {
     struct span found = find_bearer(head->fields[HTTP_AUTHORIZATION]);
-    if (found.size == 0 && (endpoint->flags & ENDPOINT_STREAM))
+    if (found.size == 0 && (params->endpoint->flags & ENDPOINT_STREAM))
         found = http_query_get(head->query, "pass");
-    if (found.size == 0 && http_is_safe(head->method))
-        found = find_cookie(head->fields[HTTP_COOKIE]);
-    return found;
+    params->cookie = found.size == 0 && http_is_safe(head->method);
+    params->credential = params->cookie ? find_cookie(head->fields[HTTP_COOKIE]) : found;
 }
 
 // --------------------------------------------------------------------------------------- responses
@@ -95,9 +94,10 @@ static bool is_secure(const struct http_head *head)
     return origin.size > sizeof(scheme) && memcmp(origin.data, scheme, sizeof(scheme) - 1) == 0;
 }
 
-void http_credential_exchange(struct http_connection *connection, struct access *access,
+void http_credential_exchange(struct http_connection *connection, const struct http_access *guarded,
                               struct span body)
 {
+    struct access *access = guarded->access;
     static const struct grant everything = {{(const uint8_t *)"*", 1}, RIGHT_MANAGE};
     char pass[TICKET_TEXT_BYTES] = "";
     char fields[HTTP_FIELDS_BYTES_MAX] = "Cache-Control: no-store\r\n";
@@ -110,6 +110,9 @@ void http_credential_exchange(struct http_connection *connection, struct access 
             http_credential_refuse(connection, verdict, access_why(access));
             return;
         }
+        guarded->audit(
+            guarded->context, http_peer(connection),
+            &(struct audit_event){.event = "pass_made", .who = &claims, .result = "done"});
         snprintf(fields, sizeof(fields),
                  "Cache-Control: no-store\r\n"
                  "Set-Cookie: " COOKIE "=%s; Path=/; HttpOnly; SameSite=Lax; Max-Age=%u%s\r\n",

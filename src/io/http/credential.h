@@ -5,16 +5,17 @@
 //   Cookie: weft_pass=PASS               only for reading, so that other sites cannot misuse it
 //   /changes?pass=PASS                   event streams in browsers, which cannot send header fields
 //
-// May include: io/access/access.h, io/http/http.h, node/endpoints.h.
+// May include: io/access/access.h, io/http/http.h, io/http/link.h, node/endpoints.h.
 #ifndef WEFT_IO_HTTP_CREDENTIAL_H
 #define WEFT_IO_HTTP_CREDENTIAL_H
 
 #include "io/access/access.h"
 #include "io/http/http.h"
+#include "io/http/link.h"
 #include "node/endpoints.h"
 
-/// Returns the credential of a request for an endpoint; empty if it has none.
-struct span http_credential(const struct http_head *head, const struct endpoint *endpoint);
+/// Sets the credential of a request whose endpoint is set; empty if it has none.
+void http_credential_read(struct request_params *params, const struct http_head *head);
 
 /// Refuses a request without valid credentials.
 /// @param why One English phrase of ours.
@@ -23,8 +24,7 @@ void http_credential_refuse(struct http_connection *connection, enum verdict ver
 
 /// Answers POST /v1/pass: exchanges the credential in the body for a pass, which is also set as a
 /// cookie.
-/// @param access NULL: no credentials are needed.
-void http_credential_exchange(struct http_connection *connection, struct access *access,
+void http_credential_exchange(struct http_connection *connection, const struct http_access *access,
                               struct span body);
 /// Answers DELETE /v1/pass: removes the cookie.
 void http_credential_forget(struct http_connection *connection);

@@ -44,19 +44,26 @@ static bool read_link(struct access_link *link_out, const json_t *json, const ch
     return valid;
 }
 
-/// Limits a link to what its creator may give.
-/// @param own Their right; their right to everything if the link has a name.
-/// @return why this is impossible, or NULL.
-static const char *limit(struct access_link *link, enum right own)
+/// Limits a link to what its creator may give, and to the time for which they have that right.
+/// @return Why this is impossible, or NULL.
+static const char *limit(struct access_link *link, const struct http_access *access,
+                         struct span credential)
 {
-    if (link->name.size > 0 && own < RIGHT_MANAGE) {
+    bool named = link->name.size > 0;
+    struct grant manage = {named ? span_of_text("*") : link->pattern, RIGHT_MANAGE};
+    struct grant share = {link->pattern,
+                          right_includes(RIGHT_WRITE, link->right) ? RIGHT_WRITE : RIGHT_MANAGE};
+    uint64_t manage_ms = access->right_until(access->context, credential, manage);
+    uint64_t share_ms = named ? manage_ms : access->right_until(access->context, credential, share);
+    if (named && manage_ms == 0) {
         return "only someone who manages all documents can make a link with a name, because "
                "anyone who opens it becomes that person";
     }
-    if (own < RIGHT_WRITE || link->right > own)
+    if (share_ms == 0)
         return "you can't make this link: it would give more than you may give";
-    if (own < RIGHT_MANAGE && (link->seconds == 0 || link->seconds > HTTP_LINK_SECONDS_MAX))
+    if (manage_ms < share_ms && (link->seconds == 0 || link->seconds > HTTP_LINK_SECONDS_MAX))
         link->seconds = HTTP_LINK_SECONDS_MAX;
+    link->until_ms = share_ms == UINT64_MAX ? 0 : share_ms;
     return NULL;
 }
 
@@ -101,10 +108,8 @@ static void make(struct http_connection *connection, const struct http_access *a
     char address[ACCESS_URL_BYTES];
     struct claims claims = {.link = false};
     struct guard *guard = access_guard(access->access);
-    struct span needs = link->name.size > 0 ? span_of_text("*") : link->pattern;
     bool trusted = http_is_trusted(connection);
-    enum right own = trusted ? RIGHT_MANAGE : access->right(access->context, credential, needs);
-    const char *why = trusted ? NULL : limit(link, own);
+    const char *why = trusted ? NULL : limit(link, access, credential);
     if (link->first && !trusted)
         why = "only the node's own machine can make a link for its manager";
     else if (link->first)
@@ -115,16 +120,22 @@ static void make(struct http_connection *connection, const struct http_access *a
     }
     if (guard->check(guard, &claims, credential) == VERDICT_VALID) {
         link->creator = &claims;
-        link->revoked_ms = access->links_revoked_ms(access->context, link->pattern);
-        link->shared = claims.link && (own < RIGHT_MANAGE || !access_lasts(access->access));
     } else if (!trusted) { // things that everybody may do need no link, and may end before it
         http_credential_refuse(connection, VERDICT_INVALID, "sign in to make links");
         return;
     }
     if (access_link(access->access, key, link)) {
-        access->link_made(access->context, http_peer(connection), link);
+        uint64_t end_ms = access_link_end_ms(access->access, link);
+        access->audit(access->context, http_peer(connection),
+                      &(struct audit_event){.event = "link_made",
+                                            .document = link->pattern,
+                                            .who = link->creator,
+                                            .result = "done",
+                                            .detail = link->name,
+                                            .right = claims_right_name(link->right)});
         access_url(address, access->url, link->pattern, key);
-        respond(connection, json_pack("{s:s}", "url", address));
+        respond(connection, json_pack("{s:s, s:o*}", "url", address, "expires",
+                                      end_ms ? json_integer((json_int_t)(end_ms / 1000)) : NULL));
     } else {
         http_problem(connection, 413, WIRE_TOO_LARGE, "the names are too long for a link", NULL);
     }

@@ -6,12 +6,13 @@
 //   POST /v1/links  {"document": "notes/*", "right": "write", "name": "Berta", "for": 86400}
 //                               ->  {"url": "https://docs.example.org/#k=..."}
 //
-// May include: io/access/access.h, io/http/http.h, node/ports.h.
+// May include: io/access/access.h, io/http/http.h, node/.
 #ifndef WEFT_IO_HTTP_LINK_H
 #define WEFT_IO_HTTP_LINK_H
 
 #include "io/access/access.h"
 #include "io/http/http.h"
+#include "node/node.h"
 #include "node/ports.h"
 
 #define HTTP_LINK_SECONDS_MAX 2592000U // for links by people who may not manage the document
@@ -24,10 +25,10 @@ struct http_access {
     const char *client;    // the name by which the issuer knows weft
     /// Like node_right().
     enum right (*right)(void *context, struct span credential, struct span document);
-    /// Like node_links_revoked_ms().
-    uint64_t (*links_revoked_ms)(void *context, struct span pattern);
-    /// Reports a new link, for the audit log.
-    void (*link_made)(void *context, struct client_ip from, const struct access_link *link);
+    /// Like node_right_until().
+    uint64_t (*right_until)(void *context, struct span credential, struct grant needed);
+    /// Writes to the audit log that a link or a pass was made.
+    void (*audit)(void *context, struct client_ip from, const struct audit_event *event);
     void *context;
 };
 

@@ -393,19 +393,30 @@ void http_params_read_document(struct http_params_reader *reader, struct span na
         read_document(reader, name);
 }
 
-void http_params_read(struct http_params_reader *reader, struct span body)
+static void read_head(struct http_params_reader *reader, size_t body_size)
 {
     struct http_route route = http_route_find(reader->head);
     const struct endpoint *endpoint = route.endpoint;
     assert(endpoint);
-    if (endpoint->body_bytes_max > 0 && body.size > endpoint->body_bytes_max)
-        fail(reader, 413, WIRE_TOO_LARGE, "the body is too large for this endpoint");
-    if (reader->status != 0 || !begin(reader, endpoint->body == BODY_JSON ? body.size : 0))
-        return;
     reader->params.endpoint = endpoint;
-    reader->params.credential = http_credential(reader->head, endpoint);
+    http_credential_read(&reader->params, reader->head);
+    if (endpoint->body_bytes_max > 0 && body_size > endpoint->body_bytes_max)
+        fail(reader, 413, WIRE_TOO_LARGE, "the body is too large for this endpoint");
+    if (reader->status != 0 || !begin(reader, endpoint->body == BODY_JSON ? body_size : 0))
+        return;
     read_query(reader);
     read_document(reader, route.name);
     read_fields(reader);
-    read_body(reader, body);
+}
+
+void http_params_read_head(struct http_params_reader *reader)
+{
+    read_head(reader, 0);
+}
+
+void http_params_read(struct http_params_reader *reader, struct span body)
+{
+    read_head(reader, body.size);
+    if (reader->status == 0)
+        read_body(reader, body);
 }

@@ -35,6 +35,8 @@ struct http_params_reader {
 
 /// Reads the path, query, header fields and body of a request that has an endpoint.
 void http_params_read(struct http_params_reader *reader, struct span body);
+/// Reads everything but the body. params.endpoint and the credential are set even after an error.
+void http_params_read_head(struct http_params_reader *reader);
 /// Reads only a document's name.
 /// @param name Percent-encoded.
 void http_params_read_document(struct http_params_reader *reader, struct span name);

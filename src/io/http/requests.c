@@ -101,6 +101,18 @@ void http_requests_submit_with(struct http_requests *requests, struct http_conne
     submit(requests, slot, params);
 }
 
+bool http_requests_check(struct http_requests *requests, struct http_connection *connection,
+                         const struct request_params *params)
+{
+    assert(params->check != CHECK_AND_RUN);
+    struct http_requests_slot *slot = take_slot(requests, connection);
+    submit(requests, slot, params);
+    bool passed = slot->connection != NULL; // a response gives the slot back
+    if (passed)
+        give_back(requests, slot);
+    return passed;
+}
+
 void http_requests_left(struct http_requests *requests, struct http_connection *connection)
 {
     struct request_id id = {http_tag(connection)};

@@ -56,6 +56,11 @@ void http_requests_submit_with(struct http_requests *requests, struct http_conne
                                const struct request_params *params,
                                http_requests_callback *callback, void *context);
 
+/// Lets the node check a request without running it; params->check says how far.
+/// @return false if the node has refused it. The connection has its response then.
+bool http_requests_check(struct http_requests *requests, struct http_connection *connection,
+                         const struct request_params *params);
+
 // For http_config.left and .writable.
 void http_requests_left(struct http_requests *requests, struct http_connection *connection);
 void http_requests_writable(struct http_requests *requests, struct http_connection *connection);

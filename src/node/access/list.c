@@ -2,145 +2,49 @@
 // Implements node/access/list.h.
 #include "node/access/list.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/spans.h"
 #include "node/basics/basics.h"
 #include "node/rooms/room.h"
 
-#define LIST_BYTES_MAX (1U << 20)
-
-static const char *const right_names[] = {"none", "view", "read", "write", "manage", "operate"};
-#define RIGHT_COUNT (sizeof(right_names) / sizeof(*right_names))
-
-const char *access_list_right_name(enum right right)
-{
-    return right_names[right];
-}
+// After this many lines have changed between two refreshes, reading the whole list is cheaper.
+#define SPLICED_LINES_MAX 512U
+#define ENDED_PER_EDIT 16U // grants that have ended, and that one edit deletes
+// A revocation keeps the time of the one that it replaces, unless that is further in the future.
+#define CLOCK_SKEW_MS_MAX 86400000U
 
 // ----------------------------------------------------------------------------------------- reading
 
-/// Decodes %20 and %25 in place, since the text only gets shorter.
-static struct span unescape(struct span word)
+static uint32_t count_lines(struct span text)
 {
-    uint8_t *to = (uint8_t *)(uintptr_t)word.data; // in access.text
-    size_t size = 0;
-    for (size_t i = 0; i < word.size; i++, size++) {
-        bool escaped = word.data[i] == '%' && i + 2 < word.size && word.data[i + 1] == '2' &&
-                       (word.data[i + 2] == '0' || word.data[i + 2] == '5');
-        to[size] = escaped ? (word.data[i + 2] == '0' ? ' ' : '%') : word.data[i];
-        i += escaped ? 2 : 0;
+    uint32_t count = 0;
+    for (size_t i = 0; i < text.size; i++)
+        count += text.data[i] == '\n';
+    return count;
+}
+
+/// Applies a change of the list's text to the rules, wherever it was made.
+static void observe(void *context, uint64_t index, uint64_t deleted, const uint8_t *text,
+                    size_t text_size)
+{
+    struct node *node = context;
+    struct access *access = &node->access;
+    struct span inserted = {text, text_size};
+    uint32_t before = access->rules.line_count;
+    access->changed = true;
+    access->spliced += 1 + count_lines(inserted);
+    access->stale |= access->spliced > SPLICED_LINES_MAX || access->loads != access->list->loads;
+    if (access->stale)
+        return;
+    if (rules_splice(node, &access->rules, index, deleted, inserted)) {
+        access->stale = true;
+        access->readable = false; // a revocation may be missing until the next refresh
     }
-    return (struct span){to, size};
-}
-
-static bool read_time(uint64_t *time_out, struct span *line)
-{
-    char digits[24];
-    struct span word = span_split(line, ' ');
-    if (word.size == 0 || word.size >= sizeof(digits) ||
-        strspn((const char *)memcpy(digits, word.data, word.size), "0123456789") < word.size)
-        return false;
-    digits[word.size] = '\0';
-    *time_out = strtoull(digits, NULL, 10);
-    return true;
-}
-
-static void read_whom(struct rule *rule, struct span word)
-{
-    rule->whom = WHOM_PERSON;
-    if (span_is(word, ACCESS_ANYONE)) {
-        rule->whom = WHOM_ANYONE;
-        word.size = 0;
-    } else if (span_begins(word, span_of_text(ACCESS_GROUP))) {
-        rule->whom = WHOM_GROUP;
-        word.data += strlen(ACCESS_GROUP);
-        word.size -= strlen(ACCESS_GROUP);
-    }
-    rule->who = unescape(word);
-}
-
-static bool read_rule(struct rule *rule, struct span line)
-{
-    struct span verb = span_split(&line, ' ');
-    *rule = (struct rule){0};
-    if (span_is(verb, "grant")) {
-        read_whom(rule, span_split(&line, ' '));
-        struct span word = span_split(&line, ' ');
-        while (rule->right < RIGHT_COUNT && !span_is(word, right_names[rule->right]))
-            rule->right++;
-        rule->pattern = line;
-        return rule->right < RIGHT_COUNT && line.size > 0;
-    }
-    if (span_is(verb, "revoke")) {
-        rule->kind = RULE_REVOKE;
-        read_whom(rule, span_split(&line, ' '));
-        return span_is(span_split(&line, ' '), "before") && read_time(&rule->before_ms, &line) &&
-               rule->whom == WHOM_PERSON;
-    }
-    rule->kind = RULE_LINKS;
-    rule->whom = WHOM_LINKS;
-    bool good = span_is(verb, "links") && span_is(span_split(&line, ' '), "before") &&
-                read_time(&rule->before_ms, &line);
-    rule->pattern = line;
-    return good && line.size > 0;
-}
-
-static int compare(enum rule_whom whom, struct span who, const struct rule *rule)
-{
-    if (whom != rule->whom)
-        return whom < rule->whom ? -1 : 1;
-    return span_compare(who, rule->who);
-}
-
-static int compare_rules(const void *a, const void *b)
-{
-    const struct rule *rule = a;
-    return compare(rule->whom, rule->who, b);
-}
-
-uint32_t access_list_find(const struct access *access, enum rule_whom whom, struct span who)
-{
-    uint32_t low = 0;
-    uint32_t high = access->rule_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (compare(whom, who, &access->rules[middle]) > 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low < access->rule_count && compare(whom, who, &access->rules[low]) == 0
-               ? low
-               : access->rule_count;
-}
-
-bool access_list_admits_anyone(const struct access *access, enum right right)
-{
-    for (uint32_t i = access_list_find(access, WHOM_ANYONE, (struct span){0});
-         i < access->rule_count && access->rules[i].whom == WHOM_ANYONE; i++)
-        if (access->rules[i].right >= right)
-            return true;
-    return false;
-}
-
-static enum weft_status read_rules(struct node *node, struct access *access)
-{
-    struct span text = span_of_buffer(&access->text);
-    access->rule_count = 0;
-    while (text.size > 0) {
-        struct span line = span_split(&text, '\n');
-        if (node_grow(node, &access->rules, &access->rule_capacity, access->rule_count,
-                      sizeof(*access->rules)))
-            return WEFT_NO_MEMORY;
-        access->rule_count += read_rule(&access->rules[access->rule_count], line);
-    }
-    if (access->rule_count > 0)
-        qsort(access->rules, access->rule_count, sizeof(*access->rules), compare_rules);
-    return WEFT_OK;
+    access->spliced += before > access->rules.line_count ? before - access->rules.line_count : 0;
 }
 
 /// Opens the list's room, which stays pinned, and loads its document.
@@ -153,7 +57,30 @@ static enum weft_status open_list(struct node *node, struct access *access)
     if (room) {
         access->list = room;
         room_pin(node, room);
+        room_observe(room, observe, node);
     }
+    return status;
+}
+
+/// Reads all rules again, unless they have followed every change of the text.
+static enum weft_status read_list(struct node *node, struct access *access)
+{
+    enum weft_status status = open_list(node, access);
+    if (status)
+        return status;
+    const struct weft_doc *doc = access->list->doc;
+    if (access->readable && !access->stale && access->loads == access->list->loads &&
+        rules_length(&access->rules) == weft_doc_length(doc, WEFT_SCALARS))
+        return WEFT_OK;
+    struct weft_buffer text;
+    weft_buffer_init(&text, &node->allocator);
+    status = weft_doc_text(&text, doc);
+    if (status == WEFT_OK)
+        status = rules_load(node, &access->rules, span_of_buffer(&text));
+    weft_buffer_finish(&text);
+    access->changed |= status == WEFT_OK;
+    access->stale = status != WEFT_OK;
+    access->loads = access->list->loads;
     return status;
 }
 
@@ -163,22 +90,15 @@ void access_list_refresh(struct node *node)
     bool was_readable = access->readable;
     if (!node->guard)
         return;
-    enum weft_status status = open_list(node, access);
-    uint64_t atoms = status ? 0 : weft_doc_stats(access->list->doc).atoms;
-    if (status == WEFT_OK && was_readable && access->read == access->list->doc &&
-        access->read_atoms == atoms)
-        return; // every change adds atoms
-    if (status == WEFT_OK) {
-        weft_buffer_finish(&access->text);
-        weft_buffer_init(&access->text, &node->allocator);
-        status = weft_doc_text(&access->text, access->list->doc);
-        status = status ? status : read_rules(node, access);
-        access->read = access->list->doc;
-        access->read_atoms = atoms;
-    }
+    enum weft_status status = read_list(node, access);
+    struct rule_range ended = rules_ended(&access->rules, node->clock->wall_ms(node->clock));
+    uint32_t ended_count = (uint32_t)(ended.end - ended.first);
     access->readable = status == WEFT_OK;
-    if (access->readable || was_readable)
+    if (access->changed || access->readable != was_readable || access->ended_count != ended_count)
         node->pending_flags |= NODE_ACCESS_CHANGED;
+    access->changed = false;
+    access->spliced = 0;
+    access->ended_count = ended_count;
     if (was_readable && !access->readable) {
         node_log(node, NODE_LOG_ERROR, "access_list_unreadable",
                  "reason=\"%s; until it is healed, only the control socket may do anything\"",
@@ -189,135 +109,284 @@ void access_list_refresh(struct node *node)
 void access_list_finish(struct node *node)
 {
     struct access *access = &node->access;
-    if (access->list)
+    if (access->list) {
+        room_observe(access->list, NULL, NULL);
         room_unpin(node, access->list);
-    node_free(node, access->rules, access->rule_capacity * sizeof(*access->rules));
-    weft_buffer_finish(&access->text);
+    }
+    rules_clear(node, &access->rules);
+}
+
+bool access_list_admits_anyone(const struct node *node, enum right right)
+{
+    uint64_t wall_ms = node->clock->wall_ms(node->clock);
+    struct rule_range range =
+        rules_find(&node->access.rules, (struct rule_key){WHOM_ANYONE, RULE_GRANT, {0}});
+    for (; range.first < range.end; range.first++)
+        if (right_includes((*range.first)->right, right) && (*range.first)->time_ms > wall_ms)
+            return true;
+    return false;
+}
+
+/// Returns the sum of the ids of the revocations that lock a person out; 0: there are none.
+static uint64_t lockout_of(const struct access *access, struct span who)
+{
+    struct rule_range range =
+        rules_find(&access->rules, (struct rule_key){WHOM_PERSON, RULE_REVOKE, who});
+    uint64_t sum = 0;
+    for (; range.first < range.end; range.first++)
+        sum += (*range.first)->old ? 0 : (*range.first)->id;
+    return sum;
+}
+
+bool access_list_locks_out(const struct access *access, struct span who)
+{
+    uint64_t lockout = lockout_of(access, who);
+    if (lockout == 0)
+        return false;
+    struct rule_range range =
+        rules_find(&access->rules, (struct rule_key){WHOM_PERSON, RULE_ADMIT, who});
+    while (range.first < range.end && (*range.first)->id != lockout)
+        range.first++;
+    return range.first == range.end;
 }
 
 // ----------------------------------------------------------------------------------------- editing
 
-static enum weft_status append(struct weft_buffer *line, const char *text)
+/// An edit of the list: it deletes the rules that are doomed, and appends `text`.
+struct list_edit {
+    struct weft_buffer text;
+    bool failed; // memory ran out
+    uint32_t doomed;
+};
+
+static void put(struct list_edit *edit, struct span text)
 {
-    return weft_buffer_append(line, text, strlen(text));
+    edit->failed |= weft_buffer_append(&edit->text, text.data, text.size) != WEFT_OK;
 }
 
-static enum weft_status append_escaped(struct weft_buffer *line, struct span who)
+static void put_text(struct list_edit *edit, const char *text)
 {
-    enum weft_status status = WEFT_OK;
-    for (size_t i = 0; i < who.size && status == WEFT_OK; i++) {
-        status = who.data[i] == ' '   ? append(line, "%20")
-                 : who.data[i] == '%' ? append(line, "%25")
-                                      : weft_buffer_append(line, who.data + i, 1);
+    put(edit, span_of_text(text));
+}
+
+static void put_number(struct list_edit *edit, const char *before, uint64_t number)
+{
+    char digits[24];
+    snprintf(digits, sizeof(digits), "%" PRIu64, number);
+    put_text(edit, before);
+    put_text(edit, digits);
+}
+
+static void put_who(struct list_edit *edit, const char *before, struct span who)
+{
+    put_text(edit, before);
+    for (size_t i = 0; i < who.size; i++)
+        if (who.data[i] == ' ' || who.data[i] == '%')
+            put_text(edit, who.data[i] == ' ' ? "%20" : "%25");
+        else
+            put(edit, (struct span){who.data + i, 1});
+}
+
+static void put_pattern(struct list_edit *edit, struct span pattern)
+{
+    put_text(edit, " ");
+    put(edit, pattern);
+    put_text(edit, "\n");
+}
+
+static void doom(struct list_edit *edit, struct rule *rule)
+{
+    edit->doomed += !rule->doomed;
+    rule->doomed = true;
+}
+
+static void doom_all(struct list_edit *edit, struct rule_range range)
+{
+    for (; range.first < range.end; range.first++)
+        doom(edit, *range.first);
+}
+
+/// Deletes a revocation that a new one replaces. The new one gets a later time, so that it has
+/// another id and ends at least the same tokens, even if this node's clock is behind.
+static void replace_revocation(struct list_edit *edit, struct rule *rule, uint64_t *time_ms)
+{
+    if (rule->time_ms >= *time_ms && rule->time_ms - *time_ms < CLOCK_SKEW_MS_MAX)
+        *time_ms = rule->time_ms + 1;
+    doom(edit, rule);
+}
+
+static void revoke_links(struct list_edit *edit, const struct rules *rules, struct span pattern,
+                         uint64_t time_ms)
+{
+    struct span stem = pattern_stem(pattern);
+    struct rule_range all = rules_find(rules, (struct rule_key){WHOM_LINKS, RULE_LINKS, {0}});
+    struct rule_range range = rules_with_stem(all, stem);
+    while (pattern_is_open(pattern) && range.end < all.end &&
+           span_begins((*range.end)->pattern, stem))
+        range.end++;
+    for (; range.first < range.end; range.first++)
+        if (pattern_covers(pattern, (*range.first)->pattern))
+            replace_revocation(edit, *range.first, &time_ms);
+    put_number(edit, "links before 0", time_ms);
+    put_pattern(edit, pattern);
+}
+
+/// Deletes all lines about somebody. A person is also locked out.
+static void revoke(struct list_edit *edit, const struct rules *rules, struct span who,
+                   uint64_t time_ms)
+{
+    struct rule_key key = rule_key_of(who, RULE_REVOKE);
+    doom_all(edit, rules_find(rules, rule_key_of(who, RULE_GRANT)));
+    doom_all(edit, rules_find(rules, rule_key_of(who, RULE_OPERATE)));
+    if (key.whom != WHOM_PERSON)
+        return;
+    doom_all(edit, rules_find(rules, rule_key_of(who, RULE_ADMIT)));
+    for (struct rule_range range = rules_find(rules, key); range.first < range.end; range.first++)
+        replace_revocation(edit, *range.first, &time_ms);
+    put_who(edit, "revoke ", who);
+    put_number(edit, " before 0", time_ms);
+    put_text(edit, "\n");
+}
+
+static bool is_locked_out(const struct access *access, struct span who)
+{
+    return rule_key_of(who, RULE_REVOKE).whom == WHOM_PERSON && access_list_locks_out(access, who);
+}
+
+static void admit(struct list_edit *edit, const struct access *access, struct span who)
+{
+    if (!is_locked_out(access, who))
+        return;
+    doom_all(edit, rules_find(&access->rules, rule_key_of(who, RULE_ADMIT)));
+    put_who(edit, "admit ", who);
+    put_number(edit, " ", lockout_of(access, who));
+    put_text(edit, "\n");
+}
+
+/// Deletes the grants of one kind that a new grant replaces. It keeps those that give no more, and
+/// last longer.
+static void replace_grants(struct list_edit *edit, const struct rules *rules,
+                           const struct access_change *change, enum rule_kind kind)
+{
+    struct rule_range range = rules_with_stem(rules_find(rules, rule_key_of(change->who, kind)),
+                                              pattern_stem(change->pattern));
+    for (; range.first < range.end; range.first++) {
+        struct rule *rule = *range.first;
+        bool stays = right_includes(change->right, rule->right) && rule->time_ms > change->until_ms;
+        if (span_equal(rule->pattern, change->pattern) && !stays)
+            doom(edit, rule);
+    }
+}
+
+static void grant(struct list_edit *edit, const struct access *access,
+                  const struct access_change *change)
+{
+    if (change->right != RIGHT_OPERATE)
+        replace_grants(edit, &access->rules, change, RULE_GRANT);
+    if (change->right == RIGHT_OPERATE || change->right == RIGHT_NONE)
+        replace_grants(edit, &access->rules, change, RULE_OPERATE);
+    if (change->right == RIGHT_NONE)
+        return;
+    admit(edit, access, change->who);
+    if (change->until_ms != RULE_FOREVER) {
+        put_number(edit, "until ", change->until_ms);
+        put_text(edit, " ");
+    }
+    put_who(edit, "grant ", change->who);
+    put_text(edit, " ");
+    put_text(edit, rule_right_name(change->right));
+    put_pattern(edit, change->pattern);
+}
+
+static bool has_controls(struct span text)
+{
+    for (size_t i = 0; i < text.size; i++)
+        if (text.data[i] < 0x20)
+            return true;
+    return false;
+}
+
+static enum weft_status check_change(const struct access *access,
+                                     const struct access_change *change)
+{
+    bool has_who = change->who.size > 0;
+    bool has_pattern = change->pattern.size > 0;
+    bool complete = change->verb == ACCESS_GRANT    ? has_who && has_pattern
+                    : change->verb == ACCESS_REVOKE ? has_who != has_pattern
+                                                    : has_who;
+    if (!complete || has_controls(change->who) || has_controls(change->pattern))
+        return WEFT_MALFORMED; // a line break would start another rule
+    if (change->verb != ACCESS_GRANT || change->right == RIGHT_NONE)
+        return WEFT_OK;
+    bool shares = change->scope.size > 0;
+    if ((shares || change->until_ms != RULE_FOREVER) && is_locked_out(access, change->who))
+        return WEFT_CONFLICT;
+    if (access->rules.grant_bytes > (shares ? ACCESS_GRANT_BYTES_MAX / 2 : ACCESS_GRANT_BYTES_MAX))
+        return WEFT_LIMIT;
+    if (shares &&
+        (weft_doc_stats(access->list->doc).atoms > ACCESS_SHARED_ATOMS_MAX ||
+         rules_bytes_under(&access->rules, change->scope, ACCESS_SHARE_BYTES) > ACCESS_SHARE_BYTES))
+        return WEFT_LIMIT;
+    return WEFT_OK;
+}
+
+/// Appends the new lines first, so that no node ever lacks both a revocation and its replacement.
+/// Then deletes the doomed lines, from the last one to the first.
+static enum weft_status apply(struct access *access, const struct list_edit *edit, uint64_t agent)
+{
+    struct weft_doc *doc = access->list->doc;
+    const struct rules *rules = &access->rules;
+    uint32_t line = rules->line_count;
+    if (edit->failed)
+        return WEFT_NO_MEMORY;
+    enum weft_status status = weft_doc_set_agent(doc, agent);
+    if (status)
+        return status;
+    if (line > 0 && !rule_is_finished(rules->lines[line - 1].rule))
+        line--; // the rest of it is on its way, and must not end up behind the new lines
+    uint64_t end = line == 0 ? 0 : rules->lines[line - 1].end;
+    status = weft_doc_insert(doc, WEFT_SCALARS, end, edit->text.data, edit->text.size);
+    // Each deletion changes the rules only from its own line on.
+    for (uint32_t left = edit->doomed; left > 0 && status == WEFT_OK;) {
+        assert(line > 0 && line <= rules->line_count);
+        line--;
+        if (!rules->lines[line].rule->doomed)
+            continue;
+        uint64_t start = line == 0 ? 0 : rules->lines[line - 1].end;
+        status = weft_doc_delete(doc, WEFT_SCALARS, start, rules->lines[line].end - start);
+        left--;
     }
     return status;
 }
 
-/// Writes the line for a request. It is empty if nothing is granted, or if a group loses its
-/// rights.
-static enum weft_status write_line(struct node *node, struct weft_buffer *line,
-                                   const struct access_change *change)
+enum weft_status access_list_edit(struct node *node, const struct access_change *change,
+                                  uint64_t agent)
 {
-    char before[48];
-    bool grants = !change->revokes;
-    bool person = change->who.size > 0 && !span_begins(change->who, span_of_text(ACCESS_GROUP)) &&
-                  !span_is(change->who, ACCESS_ANYONE);
-    if (grants ? change->right == RIGHT_NONE : change->who.size > 0 && !person)
-        return WEFT_OK;
-    snprintf(before, sizeof(before), " before %" PRIu64, node->clock->wall_ms(node->clock));
-    enum weft_status status = append(line, grants                 ? "grant "
-                                           : change->who.size > 0 ? "revoke "
-                                                                  : "links");
-    status = status ? status : append_escaped(line, change->who);
-    status = status ? status : append(line, grants ? " " : before);
-    status = status || !grants ? status : append(line, right_names[change->right]);
-    if (status == WEFT_OK && (grants || change->who.size == 0)) {
-        status = append(line, " ");
-        status =
-            status ? status : weft_buffer_append(line, change->pattern.data, change->pattern.size);
-    }
-    return status ? status : append(line, "\n");
-}
-
-/// Returns whether the new line replaces an existing one, because both are about the same.
-static bool is_replaced(struct span line, const struct access_change *change, struct span who)
-{
-    struct span verb = span_split(&line, ' ');
-    bool grant = span_is(verb, "grant");
-    if (change->who.size == 0) { // links
-        (void)span_split(&line, ' ');
-        (void)span_split(&line, ' ');
-        return span_is(verb, "links") && span_equal(line, change->pattern);
-    }
-    // The second word of a line about links is "before", which may also be a name.
-    if (span_is(verb, "links") || !span_equal(span_split(&line, ' '), who))
-        return false;
-    (void)span_split(&line, ' ');
-    return change->revokes || (grant && span_equal(line, change->pattern));
-}
-
-static bool is_valid(const struct access_change *change)
-{
-    const struct span texts[] = {change->who, change->pattern};
-    for (size_t i = 0; i < 2; i++) {
-        for (size_t at = 0; at < texts[i].size; at++)
-            if (texts[i].data[at] < 0x20)
-                return false; // a line break would start another rule
-    }
-    bool grants = !change->revokes;
-    return change->right < RIGHT_COUNT && (!grants || change->who.size > 0) &&
-           (change->pattern.size > 0 || (!grants && change->who.size > 0));
-}
-
-/// Deletes the lines that the new one replaces, and appends it.
-static enum weft_status replace(struct weft_doc *doc, const struct access_change *change,
-                                struct span line, struct span who, struct span text)
-{
-    uint64_t gone = 0;
-    const uint8_t *begin = text.data;
-    enum weft_status status = WEFT_OK;
-    while (text.size > 0 && status == WEFT_OK) {
-        const uint8_t *at = text.data;
-        struct span each = span_split(&text, '\n');
-        if (is_replaced(each, change, who)) {
-            uint64_t size = (uint64_t)(text.data - at);
-            status = weft_doc_delete(doc, WEFT_UTF8, (uint64_t)(at - begin) - gone, size);
-            gone += size;
-        }
-    }
-    return status || line.size == 0
-               ? status
-               : weft_doc_insert(doc, WEFT_UTF8, weft_doc_length(doc, WEFT_UTF8), line.data,
-                                 line.size);
-}
-
-enum weft_status access_list_edit(struct node *node, struct room *room,
-                                  const struct access_change *change, uint64_t agent)
-{
-    struct weft_buffer line;
-    struct weft_buffer who;
-    struct weft_buffer text;
-    if (!is_valid(change))
-        return WEFT_MALFORMED;
-    bool removes = change->revokes || change->right == RIGHT_NONE;
-    // Otherwise it would no longer be possible to lock somebody out.
-    if (weft_doc_length(room->doc, WEFT_UTF8) > LIST_BYTES_MAX &&
-        (change->who.size == 0 || !removes))
-        return WEFT_LIMIT;
-    weft_buffer_init(&line, &node->allocator);
-    weft_buffer_init(&who, &node->allocator);
-    weft_buffer_init(&text, &node->allocator);
-    enum weft_status status = write_line(node, &line, change);
-    status = status ? status : append_escaped(&who, change->who);
-    status = status ? status : weft_doc_text(&text, room->doc);
-    status = status ? status : weft_doc_set_agent(room->doc, agent);
-    status = status ? status
-                    : replace(room->doc, change, span_of_buffer(&line), span_of_buffer(&who),
-                              span_of_buffer(&text));
-    if (status == WEFT_OK)
-        node->access.edits++;
-    weft_buffer_finish(&line);
-    weft_buffer_finish(&who);
-    weft_buffer_finish(&text);
+    struct access *access = &node->access;
+    uint64_t wall_ms = node->clock->wall_ms(node->clock);
+    access_list_refresh(node);
+    if (!access->readable)
+        return WEFT_NO_MEMORY; // the caller has loaded the document
+    enum weft_status status = check_change(access, change);
+    if (status)
+        return status;
+    struct list_edit edit = {.failed = false};
+    weft_buffer_init(&edit.text, &node->allocator);
+    struct rule_range ended = rules_ended(&access->rules, wall_ms);
+    if (ended.end - ended.first > ENDED_PER_EDIT)
+        ended.end = ended.first + ENDED_PER_EDIT;
+    doom_all(&edit, ended);
+    if (change->verb == ACCESS_GRANT)
+        grant(&edit, access, change);
+    else if (change->verb == ACCESS_ADMIT)
+        admit(&edit, access, change->who);
+    else if (change->who.size > 0)
+        revoke(&edit, &access->rules, change->who, wall_ms);
+    else
+        revoke_links(&edit, &access->rules, change->pattern, wall_ms);
+    status = apply(access, &edit, agent);
+    weft_buffer_finish(&edit.text);
+    access->stale |= status != WEFT_OK; // some rules may still be doomed
+    access->edits += status == WEFT_OK;
     return status;
 }

@@ -5,42 +5,51 @@
 //   grant anna@example.org manage *
 //   grant group:docs write handbook/*
 //   grant anyone view public/*
-//   revoke 17 before 1797778805120        everything issued to 17 before that time is void
-//   links before 1797778805120 notes/7    links to notes/7 that were created before that are void
+//   until 1797778805000 grant 18 read notes/7    ends with the temporary right that made it
+//   revoke 17 before 01797778805120              17 is locked out; earlier credentials are void
+//   admit 17 9127364512093847561                 ends the lockout by exactly these revocations
+//   revoke link:9f04c27d11e6a83b before 01797778805120      ends one link
+//   links before 01797778805120 notes/7          ends the links to notes/7
 //
-// Spaces and percent signs in a name are written as %20 and %25. Unreadable lines are ignored.
-// Private to node/. May include: node/state.h.
+// A revocation's id is the hash of its line. Its time starts with a zero, which weft 0.9 reads but
+// never writes; without the zero, a revocation only ends what was issued before that time. Spaces
+// and percent signs in a name are written as %20 and %25. Unreadable lines are ignored. See
+// docs/decisions/0031-revocations-have-ids.md. Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_LIST_H
 #define WEFT_NODE_LIST_H
 
 #include "node/state.h"
 
-/// Reads the list if it has changed, and then marks NODE_ACCESS_CHANGED.
+/// Brings the rules up to date. Sets NODE_ACCESS_CHANGED if the list changed or a grant has ended.
 void access_list_refresh(struct node *node);
 void access_list_finish(struct node *node);
 
-/// Finds the rules for somebody: the returned one and all that follow it with the same `whom` and
-/// `who`.
-/// @return rule_count if there are none.
-uint32_t access_list_find(const struct access *access, enum rule_whom whom, struct span who);
-
 /// Returns whether people without credentials have at least this right to some document.
-bool access_list_admits_anyone(const struct access *access, enum right right);
+bool access_list_admits_anyone(const struct node *node, enum right right);
+/// Returns whether a person was revoked, and has not been admitted since.
+bool access_list_locks_out(const struct access *access, struct span who);
+
+enum access_verb {
+    ACCESS_GRANT,  // gives `who` a right to `pattern`; RIGHT_NONE takes it back
+    ACCESS_REVOKE, // locks out `who`; without `who`, ends the links to `pattern`
+    ACCESS_ADMIT,  // ends the lockout of `who`
+};
 
 /// A change of the list. Spans are borrowed.
 struct access_change {
-    bool revokes;     // `who`, or without one the links to `pattern`; false: a grant
-    struct span who;  // a subject, an email address, group:NAME or anyone
-    enum right right; // of a grant; RIGHT_NONE removes it
+    enum access_verb verb;
+    struct span who; // a subject, an email address, group:NAME or anyone
+    enum right right;
     struct span pattern;
+    uint64_t until_ms; // when a grant ends: Unix time, or RULE_FOREVER
+    // The widest pattern that the person who grants manages; empty: there are no limits for them.
+    struct span scope;
 };
 
-/// Applies a change to the list, as `agent`.
-/// @return WEFT_OK, even if nothing had to change; WEFT_MALFORMED; WEFT_LIMIT; WEFT_NO_MEMORY.
-WEFT_MUST_USE enum weft_status access_list_edit(struct node *node, struct room *room,
+/// Applies a change to the list, as `agent`. Only a grant that adds a right can exceed a limit.
+/// @return WEFT_OK, even if nothing had to change; WEFT_MALFORMED; WEFT_LIMIT; WEFT_NO_MEMORY;
+/// WEFT_CONFLICT: `who` is locked out, and the person who grants may not admit them.
+WEFT_MUST_USE enum weft_status access_list_edit(struct node *node,
                                                 const struct access_change *change, uint64_t agent);
-
-/// Returns the word for a right, as the list spells it.
-const char *access_list_right_name(enum right right);
 
 #endif

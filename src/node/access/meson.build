@@ -3,5 +3,6 @@ node_sources += files(
   'audit.c',
   'list.c',
   'principal.c',
+  'rules.c',
   'writers.c',
 )

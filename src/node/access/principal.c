@@ -2,6 +2,7 @@
 // Implements node/access/principal.h.
 #include "node/access/principal.h"
 
+#include <assert.h>
 #include <stddef.h>
 #include <string.h>
 
@@ -76,6 +77,10 @@ static size_t write(uint8_t *text, const struct claims *claims)
     at = put(text, at, claims->name);
     at = put(text, at, claims->email);
     at = put(text, at, claims->creator);
+    at = put(text, at, claims->link_name);
+    at = put(text, at,
+             (struct span){(const uint8_t *)&claims->stamp,
+                           claims->stamped ? sizeof(claims->stamp) : 0});
     for (size_t i = 0; i < claims->group_count; i++)
         at = put(text, at, claims->groups[i]);
     for (size_t i = 0; i < claims->grant_count; i++) {
@@ -100,10 +105,14 @@ static bool fits(const struct claims *claims)
     return fits;
 }
 
-struct claims principal_claims(const struct principal *principal)
+/// Reads the claims of one credential, except for its groups and grants.
+/// @param rest_out Where these begin.
+static struct claims read_claims(const uint8_t **rest_out, const struct principal *principal)
 {
-    struct claims claims = {
-        .operate = principal->operate, .link = principal->link, .issued_ms = principal->issued_ms};
+    struct claims claims = {.operate = principal->operate,
+                            .link = principal->link,
+                            .temporary = principal->temporary,
+                            .issued_ms = principal->issued_ms};
     const uint8_t *at = principal->text;
     memcpy(claims.person, principal->person, sizeof(claims.person));
     if (!principal->all) {
@@ -112,8 +121,20 @@ struct claims principal_claims(const struct principal *principal)
         claims.name = take(&at);
         claims.email = take(&at);
         claims.creator = take(&at);
+        claims.link_name = take(&at);
+        struct span stamp = take(&at);
+        claims.stamped = stamp.size > 0;
+        if (claims.stamped)
+            memcpy(&claims.stamp, stamp.data, sizeof(claims.stamp));
     }
+    *rest_out = at;
     return claims;
+}
+
+struct claims principal_claims(const struct principal *principal)
+{
+    const uint8_t *rest;
+    return read_claims(&rest, principal);
 }
 
 // --------------------------------------------------------------------------------------- verifying
@@ -137,6 +158,7 @@ static struct principal *create(struct node *node, const struct claims *claims)
     principal->grant_count = (uint16_t)claims->grant_count;
     principal->operate = claims->operate;
     principal->link = claims->link;
+    principal->temporary = claims->temporary;
     write(principal->text, claims);
     return principal;
 }
@@ -173,6 +195,14 @@ enum verdict principal_verify(struct node *node, struct principal **out,
     return chain ? VERDICT_VALID : worst;
 }
 
+bool principal_lapsed(const struct node *node, const struct principal *principal)
+{
+    for (; principal; principal = principal->next)
+        if (principal->all || principal->expires_ms > node->now_ms)
+            return false;
+    return true;
+}
+
 bool principal_expired(const struct node *node, const struct principal *principal)
 {
     for (; principal; principal = principal->next)
@@ -189,206 +219,291 @@ bool principal_signed_in(const struct principal *principal)
     return principal;
 }
 
-// ------------------------------------------------------------------------------------------ rights
+// ------------------------------------------------------------------------------------- revocations
 
-/// Called for each grant that somebody has.
-typedef void visitor(void *context, struct grant grant);
+/// The revocations that concern a credential.
+struct revocations {
+    uint64_t issued_ms; // of the credential
+    uint64_t stamp;     // the sum of their ids
+    uint64_t last_ms;   // the time of the latest one; 0: there is none
+    bool later;         // one has a time after issued_ms
+    bool recent;        // one was not written by weft 0.9
+};
 
-static bool is_open(struct span pattern)
+static void add_revocation(struct revocations *found, const struct rule *rule)
 {
-    return pattern.size > 0 && pattern.data[pattern.size - 1] == '*';
+    found->stamp += rule->id;
+    found->last_ms = rule->time_ms > found->last_ms ? rule->time_ms : found->last_ms;
+    found->later |= found->issued_ms < rule->time_ms;
+    found->recent |= !rule->old;
 }
 
-/// @param document A name or a pattern. Its star is no letter, or `a**` would include `a*`.
-static bool matches(struct span pattern, struct span document)
+static void add_revocations_of(struct revocations *found, const struct rules *rules,
+                               struct span who)
 {
-    if (!is_open(pattern))
-        return span_equal(pattern, document);
-    document.size -= is_open(document);
-    return span_begins(document, (struct span){pattern.data, pattern.size - 1});
+    if (who.size == 0)
+        return;
+    struct rule_range range = rules_find(rules, (struct rule_key){WHOM_PERSON, RULE_REVOKE, who});
+    for (; range.first < range.end; range.first++)
+        add_revocation(found, *range.first);
 }
 
-/// Visits the grants that the list gives somebody.
-/// @param link Whether the credential is a link. Anybody who manages all documents can create links
-/// in any name, so these must not give the right to operate nodes.
-static void walk_list(const struct access *access, enum rule_whom whom, struct span who, bool link,
-                      visitor *visit, void *context)
+/// A link to more documents than those of a revocation is not concerned: whoever stops sharing a
+/// document must not lock out the manager and the team, who signed in with links to all documents.
+/// @param pattern The documents of a link; empty for other credentials.
+static struct revocations find_revocations(const struct rules *rules, const struct claims *claims,
+                                           struct span pattern)
 {
-    for (uint32_t i = access_list_find(access, whom, who);
-         i < access->rule_count && access->rules[i].whom == whom &&
-         span_equal(access->rules[i].who, who);
-         i++)
-        if (access->rules[i].kind == RULE_GRANT &&
-            !(link && access->rules[i].right == RIGHT_OPERATE))
-            visit(context, (struct grant){access->rules[i].pattern, access->rules[i].right});
+    struct revocations found = {.issued_ms = claims->issued_ms};
+    add_revocations_of(&found, rules, claims->subject);
+    add_revocations_of(&found, rules, claims->email);
+    for (struct span names = claims->creator; names.size > 0;)
+        add_revocations_of(&found, rules, span_split(&names, '\n'));
+    if (pattern.size == 0)
+        return found;
+    struct rule_range range = rules_find(rules, (struct rule_key){WHOM_LINKS, RULE_LINKS, {0}});
+    for (const struct rule *rule; (rule = rules_next_prefix(&range, pattern));)
+        if (pattern_covers(rule->pattern, pattern))
+            add_revocation(&found, rule);
+    return found;
 }
 
-// The following say by which moment something was revoked that was issued before it; 0: never.
-
-static uint64_t revoked_ms(const struct access *access, struct span who, uint64_t issued_ms)
+uint64_t principal_link_stamp(const struct node *node, const struct claims *link)
 {
-    uint64_t last_ms = 0;
-    for (uint32_t i = who.size > 0 ? access_list_find(access, WHOM_PERSON, who)
-                                   : access->rule_count;
-         i < access->rule_count && access->rules[i].whom == WHOM_PERSON &&
-         span_equal(access->rules[i].who, who);
-         i++)
-        if (access->rules[i].kind == RULE_REVOKE && issued_ms < access->rules[i].before_ms &&
-            access->rules[i].before_ms > last_ms)
-            last_ms = access->rules[i].before_ms;
-    return last_ms;
-}
-
-/// Of those who made a link, or the link with which it was made.
-static uint64_t creator_revoked_ms(const struct access *access, struct span creators,
-                                   uint64_t issued_ms)
-{
-    uint64_t last_ms = 0;
-    while (creators.size > 0 && !last_ms)
-        last_ms = revoked_ms(access, span_split(&creators, '\n'), issued_ms);
-    return last_ms;
+    assert(link->link && link->grant_count == 1);
+    return find_revocations(&node->access.rules, link, link->grants[0].pattern).stamp;
 }
 
 /// Returns the documents that a link is for. Links have one grant.
 static struct span link_pattern(const struct principal *principal)
 {
-    struct span creator = principal_claims(principal).creator;
-    const uint8_t *at = creator.data + creator.size;
+    const uint8_t *at;
+    if (!principal->link || principal->grant_count == 0)
+        return (struct span){0};
+    (void)read_claims(&at, principal);
     for (uint16_t i = 0; i < principal->group_count; i++)
         take(&at);
     at++; // the right
-    return principal->grant_count > 0 ? take(&at) : (struct span){0};
+    return take(&at);
 }
 
-/// A link to more documents than those of the rule stays valid: whoever stops sharing a document
-/// must not lock out the manager and the team, who signed in with links to all documents.
-static uint64_t link_revoked_ms(const struct access *access, const struct principal *principal,
-                                struct span document)
+/// Returns when one credential was revoked; Unix time, 0: it was not.
+static uint64_t revoked_ms(const struct rules *rules, const struct principal *principal)
 {
-    for (uint32_t i = 0; i < access->rule_count && access->rules[i].whom == WHOM_LINKS; i++) {
-        const struct rule *rule = &access->rules[i];
-        if (principal->issued_ms < rule->before_ms && matches(rule->pattern, document) &&
-            matches(rule->pattern, link_pattern(principal)))
-            return rule->before_ms;
-    }
-    return 0;
+    struct claims claims = principal_claims(principal);
+    struct revocations itself = {0};
+    add_revocations_of(&itself, rules, claims.link_name);
+    if (itself.last_ms > 0)
+        return itself.last_ms;
+    struct revocations found = find_revocations(rules, &claims, link_pattern(principal));
+    bool revoked = found.later; // a token has only its time
+    if (claims.stamped)
+        revoked = found.stamp != claims.stamp;
+    else if (claims.link)
+        revoked |= found.recent; // a link of weft 0.9 is older than all of those
+    // A link may know a revocation that has not reached this node yet.
+    return !revoked ? 0 : found.last_ms > 0 ? found.last_ms : 1;
 }
 
-static uint64_t person_revoked_ms(const struct access *access, const struct claims *claims)
+uint64_t principal_revoked_ms(const struct node *node, const struct principal *principal)
 {
-    uint64_t last_ms = revoked_ms(access, claims->subject, claims->issued_ms);
-    last_ms = last_ms ? last_ms : revoked_ms(access, claims->email, claims->issued_ms);
-    return last_ms ? last_ms : creator_revoked_ms(access, claims->creator, claims->issued_ms);
+    uint64_t time_ms = 0;
+    for (; principal && !time_ms; principal = principal->next)
+        time_ms = revoked_ms(&node->access.rules, principal);
+    return time_ms;
 }
 
-/// Returns whether one credential has expired, or whether its person was locked out.
-static bool has_ended(const struct node *node, const struct principal *principal,
-                      const struct claims *claims)
+/// Returns whether one credential has expired or was revoked.
+static bool has_ended(const struct node *node, const struct principal *principal)
 {
     return (node->now_ms >= principal->expires_ms &&
             node->now_ms - principal->expires_ms >= PRINCIPAL_GRACE_MS) ||
-           person_revoked_ms(&node->access, claims);
+           revoked_ms(&node->access.rules, principal);
 }
 
-/// Visits everything that one credential grants, unless it has expired or was revoked.
-static void walk(const struct node *node, const struct principal *principal, visitor *visit,
-                 void *context)
+struct span principal_name(const struct node *node, const struct principal *principal)
 {
-    const struct access *access = &node->access;
-    struct claims claims = principal_claims(principal);
-    if (has_ended(node, principal, &claims))
-        return;
-    if (claims.subject.size > 0)
-        walk_list(access, WHOM_PERSON, claims.subject, claims.link, visit, context);
-    if (claims.email.size > 0)
-        walk_list(access, WHOM_PERSON, claims.email, claims.link, visit, context);
-    const uint8_t *at = claims.creator.data + claims.creator.size;
-    for (uint16_t i = 0; i < principal->group_count; i++)
-        walk_list(access, WHOM_GROUP, take(&at), claims.link, visit, context);
-    for (uint16_t i = 0; i < principal->grant_count; i++) {
-        enum right right = (enum right) * at++;
-        visit(context, (struct grant){take(&at), right});
-    }
-    if (principal->operate)
-        visit(context, (struct grant){{0}, RIGHT_OPERATE});
+    return has_ended(node, principal) ? (struct span){0} : principal_claims(principal).name;
 }
 
-/// A question about a document, and the answer so far.
-struct question {
-    struct span document;
-    enum right right;
-    bool operates;
+/// Returns whether the access list gives nothing to the person of a credential.
+static bool is_locked_out(const struct access *access, const struct claims *claims)
+{
+    return access_list_locks_out(access, claims->subject) ||
+           access_list_locks_out(access, claims->email) ||
+           (!claims->link && access_list_locks_out(access, claims->creator));
+}
+
+// ------------------------------------------------------------------------------------------ grants
+
+/// A walk over somebody's grants. It visits those of their credentials, and those of the access
+/// list whose stem is a prefix of `name`.
+struct walk {
+    const struct node *node;
+    enum rule_kind kind; // RULE_GRANT or RULE_OPERATE
+    struct span name;
+    bool ahead; // also visits the first grants after `name` of each person and group
+    /// @param until_ms Unix time, or RULE_FOREVER.
+    void (*visit)(void *context, struct grant grant, uint64_t until_ms);
+    void *context;
+    uint64_t wall_ms; // 0: the clock has not been read yet
 };
 
-static void weigh(void *context, struct grant grant)
+static uint64_t wall_ms_of(struct walk *walk)
 {
-    struct question *question = context;
-    if (grant.right == RIGHT_OPERATE)
-        question->operates = true;
-    else if (grant.right > question->right && matches(grant.pattern, question->document))
-        question->right = grant.right;
+    if (walk->wall_ms == 0)
+        walk->wall_ms = walk->node->clock->wall_ms(walk->node->clock);
+    return walk->wall_ms;
 }
 
-static struct question look_up(const struct node *node, const struct principal *principal,
-                               struct span document)
+/// @return false if the grant has ended.
+static bool visit_rule(struct walk *walk, const struct rule *rule, uint64_t until_ms)
 {
-    const struct access *access = &node->access;
-    struct question question = {.document = document};
-    if (!node->guard || (principal && principal->all))
-        return (struct question){document, RIGHT_MANAGE, true};
-    if (!access->readable)
-        return question;
-    walk_list(access, WHOM_ANYONE, (struct span){0}, false, weigh, &question);
+    if (rule->time_ms != RULE_FOREVER && rule->time_ms <= wall_ms_of(walk))
+        return false;
+    walk->visit(walk->context, (struct grant){rule->pattern, rule->right},
+                rule->time_ms < until_ms ? rule->time_ms : until_ms);
+    return true;
+}
+
+/// Visits the grants that the list gives a person, a group or anyone.
+/// @param until_ms When these end at the latest.
+static void walk_list(struct walk *walk, enum rule_whom whom, struct span who, uint64_t until_ms)
+{
+    struct rule_range all =
+        rules_find(&walk->node->access.rules, (struct rule_key){whom, walk->kind, who});
+    struct rule_range range = all;
+    if (walk->kind == RULE_OPERATE) { // whatever the pattern
+        for (; range.first < range.end; range.first++)
+            visit_rule(walk, *range.first, until_ms);
+        return;
+    }
+    for (const struct rule *rule; (rule = rules_next_prefix(&range, walk->name));)
+        visit_rule(walk, rule, until_ms);
+    if (!walk->ahead)
+        return;
+    range = rules_after(all, walk->name);
+    while (range.first < range.end && !visit_rule(walk, *range.first, until_ms))
+        range.first++;
+    if (range.first == range.end)
+        return;
+    range = rules_with_stem(range, pattern_stem((*range.first)->pattern)); // `a` and `a*`
+    for (; range.first < range.end; range.first++)
+        visit_rule(walk, *range.first, until_ms);
+}
+
+/// Returns when the grants in a credential end: Unix time, in whole seconds as in the credential.
+static uint64_t own_until_ms(struct walk *walk, const struct principal *principal)
+{
+    if (!principal->temporary || principal->expires_ms == UINT64_MAX)
+        return RULE_FOREVER;
+    uint64_t until_ms = wall_ms_of(walk) + principal->expires_ms - walk->node->now_ms;
+    return (until_ms + 500) / 1000 * 1000;
+}
+
+/// Visits everything that one credential grants.
+static void walk_credential(struct walk *walk, const struct principal *principal)
+{
+    const uint8_t *at;
+    struct claims claims = read_claims(&at, principal);
+    uint64_t until_ms = own_until_ms(walk, principal);
+    // A person can sign in again after their token ends, but not after their link ends.
+    uint64_t list_until_ms = claims.link ? until_ms : RULE_FOREVER;
+    // Anybody who manages all documents can create links in any name, so these must not give the
+    // right to operate nodes.
+    bool listed = !(claims.link && walk->kind == RULE_OPERATE) &&
+                  !is_locked_out(&walk->node->access, &claims);
+    if (listed && claims.subject.size > 0)
+        walk_list(walk, WHOM_PERSON, claims.subject, list_until_ms);
+    if (listed && claims.email.size > 0)
+        walk_list(walk, WHOM_PERSON, claims.email, list_until_ms);
+    for (uint16_t i = 0; i < principal->group_count; i++) {
+        struct span group = take(&at);
+        if (listed)
+            walk_list(walk, WHOM_GROUP, group, list_until_ms);
+    }
+    for (uint16_t i = 0; i < principal->grant_count && walk->kind == RULE_GRANT; i++) {
+        enum right right = (enum right) * at++;
+        walk->visit(walk->context, (struct grant){take(&at), right}, until_ms);
+    }
+    if (principal->operate && walk->kind == RULE_OPERATE)
+        walk->visit(walk->context, (struct grant){{0}, RIGHT_OPERATE}, until_ms);
+}
+
+static void walk_grants(struct walk *walk, const struct principal *principal)
+{
+    if (!walk->node->guard || (principal && principal->all)) {
+        enum right right = walk->kind == RULE_OPERATE ? RIGHT_OPERATE : RIGHT_MANAGE;
+        walk->visit(walk->context, (struct grant){span_of_text("*"), right}, RULE_FOREVER);
+        return;
+    }
+    if (!walk->node->access.readable)
+        return;
+    walk_list(walk, WHOM_ANYONE, (struct span){0}, RULE_FOREVER);
     for (; principal; principal = principal->next)
-        if (!principal->link || !link_revoked_ms(access, principal, document))
-            walk(node, principal, weigh, &question);
-    return question;
+        if (!has_ended(walk->node, principal))
+            walk_credential(walk, principal);
+}
+
+// ------------------------------------------------------------------------------------------ rights
+
+/// What somebody's grants say about one right to one document.
+struct lookup {
+    struct grant needed;
+    enum right greatest;
+    uint64_t until_ms; // when the last grant that gives the needed right ends; 0: there is none
+    struct span scope; // the widest pattern of these grants
+};
+
+static void weigh(void *context, struct grant grant, uint64_t until_ms)
+{
+    struct lookup *lookup = context;
+    if (grant.right != RIGHT_OPERATE && !pattern_covers(grant.pattern, lookup->needed.pattern))
+        return;
+    if (right_includes(grant.right, lookup->greatest))
+        lookup->greatest = grant.right;
+    if (!right_includes(grant.right, lookup->needed.right))
+        return;
+    if (lookup->until_ms == 0 || pattern_covers(grant.pattern, lookup->scope))
+        lookup->scope = grant.pattern;
+    lookup->until_ms = until_ms > lookup->until_ms ? until_ms : lookup->until_ms;
+}
+
+static struct lookup look_up(const struct node *node, const struct principal *principal,
+                             struct grant needed)
+{
+    struct lookup lookup = {.needed = needed};
+    walk_grants(&(struct walk){.node = node,
+                               .kind = needed.right == RIGHT_OPERATE ? RULE_OPERATE : RULE_GRANT,
+                               .name = needed.pattern,
+                               .visit = weigh,
+                               .context = &lookup},
+                principal);
+    return lookup;
+}
+
+bool principal_operates(const struct node *node, const struct principal *principal)
+{
+    return look_up(node, principal, (struct grant){{0}, RIGHT_OPERATE}).until_ms > 0;
 }
 
 enum right principal_right(const struct node *node, const struct principal *principal,
                            struct span document)
 {
-    struct question question = look_up(node, principal, document);
     if (span_begins(document, span_of_text(ACCESS_SYSTEM)))
-        return question.operates ? RIGHT_READ : RIGHT_NONE;
-    return question.right;
+        return principal_operates(node, principal) ? RIGHT_READ : RIGHT_NONE;
+    return look_up(node, principal, (struct grant){document, RIGHT_MANAGE}).greatest;
 }
 
-uint64_t principal_revoked_ms(const struct node *node, const struct principal *principal,
-                              struct span document)
+uint64_t principal_right_until(struct span *scope_out, const struct node *node,
+                               const struct principal *principal, struct grant needed)
 {
-    uint64_t last_ms = 0;
-    for (; principal && !last_ms; principal = principal->next) {
-        struct claims claims = principal_claims(principal);
-        last_ms = person_revoked_ms(&node->access, &claims);
-        if (!last_ms && principal->link)
-            last_ms = link_revoked_ms(&node->access, principal, document);
-    }
-    return last_ms;
-}
-
-uint64_t principal_links_revoked_ms(const struct node *node, struct span pattern)
-{
-    const struct access *access = &node->access;
-    uint64_t last_ms = 0;
-    for (uint32_t i = 0; i < access->rule_count && access->rules[i].whom == WHOM_LINKS; i++)
-        if (access->rules[i].before_ms > last_ms && matches(access->rules[i].pattern, pattern))
-            last_ms = access->rules[i].before_ms;
-    return last_ms;
-}
-
-struct span principal_name(const struct node *node, const struct principal *principal,
-                           struct span document)
-{
-    struct claims claims = principal_claims(principal);
-    bool ended = has_ended(node, principal, &claims) ||
-                 (principal->link && link_revoked_ms(&node->access, principal, document));
-    return ended ? (struct span){0} : claims.name;
-}
-
-bool principal_operates(const struct node *node, const struct principal *principal)
-{
-    return look_up(node, principal, (struct span){0}).operates;
+    struct lookup lookup = {.needed = needed};
+    if (needed.right == RIGHT_OPERATE || !span_begins(needed.pattern, span_of_text(ACCESS_SYSTEM)))
+        lookup = look_up(node, principal, needed);
+    if (scope_out)
+        *scope_out = lookup.scope;
+    return lookup.until_ms;
 }
 
 // ----------------------------------------------------------------------------------------- listing
@@ -400,20 +515,20 @@ struct search {
     bool found;
 };
 
-static void consider(void *context, struct grant grant)
+static void consider(void *context, struct grant grant, uint64_t until_ms)
 {
+    (void)until_ms;
     struct search *search = context;
-    struct span start = {grant.pattern.data, grant.pattern.size - is_open(grant.pattern)};
+    struct span start = pattern_stem(grant.pattern);
     struct span after = search->after;
     bool passed = after.size > start.size && after.data[start.size] == 0xff;
     bool ahead = span_compare(start, after) > 0 ||
-                 (is_open(grant.pattern) && span_begins(after, start) && !passed);
-    if (grant.pattern.size == 0 || grant.right == RIGHT_NONE || grant.right == RIGHT_OPERATE ||
-        !ahead)
+                 (pattern_is_open(grant.pattern) && span_begins(after, start) && !passed);
+    if (grant.pattern.size == 0 || grant.right == RIGHT_NONE || !ahead)
         return;
-    struct span best = {search->pattern.data, search->pattern.size - is_open(search->pattern)};
+    struct span best = pattern_stem(search->pattern);
     int order = search->found ? span_compare(start, best) : -1;
-    if (order < 0 || (order == 0 && is_open(grant.pattern))) {
+    if (order < 0 || (order == 0 && pattern_is_open(grant.pattern))) {
         search->pattern = grant.pattern;
         search->found = true;
     }
@@ -423,13 +538,13 @@ bool principal_next(const struct node *node, const struct principal *principal, 
                     struct span *pattern_out)
 {
     struct search search = {.after = after};
-    if (!node->guard || (principal && principal->all)) {
-        consider(&search, (struct grant){span_of_text("*"), RIGHT_MANAGE});
-    } else if (node->access.readable) {
-        walk_list(&node->access, WHOM_ANYONE, (struct span){0}, false, consider, &search);
-        for (; principal; principal = principal->next)
-            walk(node, principal, consider, &search);
-    }
+    walk_grants(&(struct walk){.node = node,
+                               .kind = RULE_GRANT,
+                               .name = after,
+                               .ahead = true,
+                               .visit = consider,
+                               .context = &search},
+                principal);
     *pattern_out = search.pattern;
     return search.found;
 }

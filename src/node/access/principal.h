@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Principals: what a node remembers about verified credentials, and which rights they give. Private
-// to node/. May include: node/state.h.
+// to node/. Checks take O(log n) for each of a person's names and
+// groups. May include: node/state.h.
 #ifndef WEFT_NODE_PRINCIPAL_H
 #define WEFT_NODE_PRINCIPAL_H
 
@@ -21,9 +22,11 @@ struct principal {
     uint16_t grant_count;
     bool operate;
     bool link;
+    bool temporary; // see struct claims
     bool all;       // from the control socket
-    uint8_t text[]; // subject, issuer, name, email, creator, groups, patterns: size, bytes;
-                    // before each pattern its right
+        // Subject, issuer, name, email, creator, a link's name and stamp, groups, patterns. Each has its
+    // size first, and each pattern has its right before that.
+    uint8_t text[];
 };
 
 /// Verifies credentials.
@@ -42,18 +45,22 @@ void principal_release(struct node *node, struct principal *principal);
 /// @param document A name, or a pattern to ask for a right to all documents that match it.
 enum right principal_right(const struct node *node, const struct principal *principal,
                            struct span document);
-/// When what someone could do with a document was revoked; Unix time, 0: it was not.
-uint64_t principal_revoked_ms(const struct node *node, const struct principal *principal,
-                              struct span document);
-/// Like node_links_revoked_ms().
-uint64_t principal_links_revoked_ms(const struct node *node, struct span pattern);
+/// Returns until when somebody has a right: Unix time; RULE_FOREVER unless it is temporary; 0 if
+/// they do not have it.
+/// @param scope_out The widest pattern by which they have it; valid until the list changes. May be
+/// NULL.
+uint64_t principal_right_until(struct span *scope_out, const struct node *node,
+                               const struct principal *principal, struct grant needed);
+/// Returns when one of somebody's credentials was revoked; Unix time, 0: none was.
+uint64_t principal_revoked_ms(const struct node *node, const struct principal *principal);
+/// Like node_link_stamp().
+uint64_t principal_link_stamp(const struct node *node, const struct claims *link);
 
 /// Returns whether somebody has more than links: an account, or the control socket.
 bool principal_signed_in(const struct principal *principal);
-/// Returns the name under which others see somebody in a document. It is empty for guests, and if
+/// Returns the name under which others see somebody. It is empty for guests, and if
 /// the credential with the name has expired or was revoked. Borrowed from the principal.
-struct span principal_name(const struct node *node, const struct principal *principal,
-                           struct span document);
+struct span principal_name(const struct node *node, const struct principal *principal);
 
 /// Returns whether somebody may operate nodes.
 bool principal_operates(const struct node *node, const struct principal *principal);
@@ -62,6 +69,8 @@ bool principal_operates(const struct node *node, const struct principal *princip
 /// @return false if there is none.
 bool principal_next(const struct node *node, const struct principal *principal, struct span after,
                     struct span *pattern_out);
+/// Returns whether all credentials have expired, however recently.
+bool principal_lapsed(const struct node *node, const struct principal *principal);
 /// Returns whether all credentials expired more than PRINCIPAL_GRACE_MS ago.
 bool principal_expired(const struct node *node, const struct principal *principal);
 /// Returns who it is, for the audit log and HELLO. Spans are borrowed from the principal.

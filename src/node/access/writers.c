@@ -49,8 +49,7 @@ void writers_review(struct node *node)
     for (uint32_t i = 0; i < WRITERS_COUNT && node->access.writers; i++) {
         struct writer *writer = &node->access.writers[i];
         struct span document = document_of(writer);
-        uint64_t revoked_ms =
-            writer->who ? principal_revoked_ms(node, writer->who, document) : UINT64_MAX;
+        uint64_t revoked_ms = writer->who ? principal_revoked_ms(node, writer->who) : UINT64_MAX;
         if (revoked_ms == 0 || writer->wrote_ms <= revoked_ms ||
             principal_right(node, writer->who, document) >= RIGHT_WRITE)
             continue;

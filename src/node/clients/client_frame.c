@@ -65,7 +65,8 @@ static bool sign_in(struct node *node, struct client_id id, const struct wire_me
         audit_record_once(node, client->principal, event, AUDIT_REFUSED_MS);
         return true;
     }
-    if (verdict != VERDICT_LATER && access_list_admits_anyone(&node->access, RIGHT_READ))
+    // With an expired token, the client must get a new one instead of losing its rights.
+    if (verdict == VERDICT_INVALID && access_list_admits_anyone(node, RIGHT_READ))
         return true;
     event.event = "refused";
     event.result = verdict == VERDICT_LATER     ? "later"

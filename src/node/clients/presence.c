@@ -130,8 +130,7 @@ static const char *put_name(struct node *node, const struct subscription *subscr
     const struct principal *who = node->clients.table[subscription->slot].principal;
     if (!node->guard || (who && who->all))
         return NULL;
-    struct span name = who ? principal_name(node, who, document_name(subscription->room->document))
-                           : (struct span){0};
+    struct span name = who ? principal_name(node, who) : (struct span){0};
     if (name.size == 0)
         name = name_guest(chosen, *state);
     size_t end = end_of_object(*state);

@@ -46,8 +46,13 @@ struct member {
     bool unsure;                     // in the last comparison it did not say what it holds
     uint64_t checkpoint_incarnation; // from the last comparison with it
     uint64_t checkpoint;
-    bool access_synced;       // both nodes have each other's access list
-    bool access_inflight;     // a request for that is in progress
+    bool access_synced;                // both nodes have each other's access list
+    bool access_inflight;              // a request for that is in progress
+    bool access_partial;               // that request carries only a part of what the member lacks
+    bool access_old;                   // the member runs weft 0.9, which does not send its version
+    struct weft_buffer access_version; // of its list, as of its last response; empty: not known
+    uint64_t access_sent_ms;           // when the last request was sent
+    uint64_t clock_skew_ms;   // how much its clock differs at least; 0: too little to matter
     uint64_t access_retry_ms; // wait until then, after a failure
     uint64_t access_edits;    // how many edits of the access list it has confirmed
 };

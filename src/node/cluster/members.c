@@ -74,6 +74,7 @@ static void remove_member(struct node *node, struct member *member)
             break;
         }
     }
+    weft_buffer_finish(&member->access_version);
     node_free(node, member, sizeof(*member));
     node->cluster.members_dirty = true;
 }
@@ -431,8 +432,10 @@ void members_tick(struct node *node)
 
 void members_finish(struct node *node)
 {
-    for (uint32_t i = 0; i < node->cluster.member_count; i++)
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        weft_buffer_finish(&node->cluster.members[i]->access_version);
         node_free(node, node->cluster.members[i], sizeof(*node->cluster.members[i]));
+    }
     node->cluster.member_count = 0;
     members_dial_finish(node);
 }

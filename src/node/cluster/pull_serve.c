@@ -178,8 +178,13 @@ static void serve_document(struct node *node, struct pull_id id, const struct pe
         status = weft_epoch_compare(&request->epoch, &reply.epoch) > 0
                      ? WEFT_OK // the other node's epoch is newer, so it needs nothing from here
                      : read_pieces(node, room, request, &count, &reply.more);
-        if (status == WEFT_OK && count > 0 && !reply.more && times_count(&room->times) > 0)
+        if (status == WEFT_OK && request->type == PEER_PULL_ACCESS) {
+            reply.wall_ms = node->clock->wall_ms(node->clock);
+            node->version.size = 0;
+            status = weft_doc_version(&node->version, room->doc);
+        } else if (status == WEFT_OK && count > 0 && !reply.more && times_count(&room->times) > 0) {
             status = times_encode(&times, &room->times);
+        }
         room_settle(node, room);
     }
     if (status) {
@@ -194,6 +199,11 @@ static void serve_document(struct node *node, struct pull_id id, const struct pe
         pack_bin(&writer, span_next(&node->scratch, &at));
     if (times.size > 0)
         pack_bin(&writer, span_of_buffer(&times)); // only in the last page
+    if (reply.wall_ms > 0) {
+        pack_bin(&writer, (struct span){0});
+        pack_bin(&writer, span_of_buffer(&node->version));
+        pack_u64(&writer, reply.wall_ms);
+    }
     response(node, id, &writer);
     weft_buffer_finish(&times);
 }

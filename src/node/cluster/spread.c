@@ -49,9 +49,37 @@ void spread_failed(struct node *node, struct member *member)
     }
 }
 
+/// Compares a member's clock with this node's, which tokens and the ends of links depend on.
+/// @param theirs_ms Unix time at some moment between the request and now.
+static void compare_clocks(struct node *node, struct member *member, uint64_t theirs_ms)
+{
+    uint64_t latest_ms = node->clock->wall_ms(node->clock);
+    uint64_t earliest_ms = latest_ms - (node->now_ms - member->access_sent_ms);
+    uint64_t skew_ms = theirs_ms > latest_ms     ? theirs_ms - latest_ms
+                       : theirs_ms < earliest_ms ? earliest_ms - theirs_ms
+                                                 : 0;
+    skew_ms = skew_ms < CLOCK_SKEW_WARNING_MS ? 0 : skew_ms;
+    if (skew_ms > 0 && member->clock_skew_ms == 0) {
+        node_log(node, NODE_LOG_WARNING, "clocks_differ",
+                 "member=\"%s\" seconds=%llu help=\"set both clocks; tokens depend on them\"",
+                 member->name, (unsigned long long)(skew_ms / 1000));
+    }
+    member->clock_skew_ms = skew_ms;
+    node->metrics.clock_skew_ms = 0;
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *each = node->cluster.members[i];
+        if (each->state == MEMBER_HERE && each->clock_skew_ms > node->metrics.clock_skew_ms)
+            node->metrics.clock_skew_ms = each->clock_skew_ms;
+    }
+}
+
 void spread_reply(struct node *node, struct member *member, const struct peer_message *message,
                   uint64_t edits)
 {
+    if (member) {
+        weft_buffer_finish(&member->access_version);
+        weft_buffer_init(&member->access_version, &node->allocator);
+    }
     if (message->response != PEER_STATUS_OK ||
         !spread_take(node, &message->epoch, message->entries)) {
         spread_failed(node, member);
@@ -59,11 +87,18 @@ void spread_reply(struct node *node, struct member *member, const struct peer_me
     }
     node->cluster.access_ready |= !message->more;
     node->pending_flags |= NODE_REPLICATED; // somebody may be waiting for this
-    if (member) {
-        member->access_inflight = false;
-        member->access_synced = !message->more && edits == node->access.edits;
+    if (!member)
+        return;
+    if (weft_buffer_append(&member->access_version, message->version.data, message->version.size))
+        member->access_retry_ms = node->now_ms + PULL_RETRY_MS;
+    member->access_old = message->wall_ms == 0;
+    if (!member->access_old)
+        compare_clocks(node, member, message->wall_ms);
+    member->access_inflight = false;
+    member->access_synced =
+        !message->more && !member->access_partial && edits == node->access.edits;
+    if (!member->access_partial)
         member->access_edits = edits;
-    }
 }
 
 // ----------------------------------------------------------------------------------------- waiting

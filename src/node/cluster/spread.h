@@ -2,8 +2,8 @@
 // Sends the access list to the other members. This uses the pull port, since messages on the bus
 // may get lost.
 //
-//   this node  -- ACCESS: its whole list -->  member: adopts and applies it
-//              <-- what this node lacks -----
+//   this node  -- ACCESS: its version, what the member lacks -->  member: applies it
+//              <-- its version and clock, what this node lacks --
 //
 // After a change, every connected member is asked; after a start or when a member returns, that
 // one. Private to node/. May include: node/state.h.

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/access/list.h"
 #include "node/access/principal.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
@@ -450,29 +451,12 @@ static void dispatch(struct node *node, struct request_id id, const struct reque
     run_write(node, request);
 }
 
-/// With access control: finds out who sent the request, and continues if they are allowed to.
-static void dispatch_if_allowed(struct node *node, struct request_id id,
-                                const struct request_params *params)
+/// Checks the name and the size of a request.
+/// @return false if it was refused.
+static bool check_shape(struct node *node, struct request_id id,
+                        const struct request_params *params)
 {
-    struct request_params allowed = *params;
-    if (!request_authorize(node, id, &allowed))
-        return;
-    if (request_edits_list(params)) {
-        allowed.document = span_of_text(ACCESS_LIST);
-        allowed.agent = node_agent(node); // a new agent, so that no fork can remove the line
-        allowed.author = allowed.who->all ? (struct span){0} : principal_claims(allowed.who).name;
-    }
-    dispatch(node, id, &allowed);
-    principal_release(node, allowed.who);
-}
-
-void request_received(struct node *node, struct request_id id, const struct request_params *params)
-{
-    const struct endpoint *endpoint = params->endpoint;
-    assert(endpoint && !params->who);
-    if ((endpoint->flags & ENDPOINT_ACCESS_LIST) && !node->guard) {
-        request_refuse(node, id, WIRE_BAD_REQUEST, "this node has no access control");
-    } else if (names_document(params) && !record_name_valid(params->document)) {
+    if (names_document(params) && !record_name_valid(params->document)) {
         request_refuse(
             node, id, WIRE_BAD_REQUEST,
             "a document's name must be valid UTF-8 without control characters, and not empty");
@@ -480,8 +464,39 @@ void request_received(struct node *node, struct request_id id, const struct requ
         request_refuse(node, id, WIRE_TOO_LARGE, "the name is longer than max_name_bytes");
     } else if (params->body.size > node->limits.document_bytes_max) {
         request_refuse(node, id, WIRE_TOO_LARGE, "the body is larger than max_document_bytes");
-    } else if (node->guard) {
-        dispatch_if_allowed(node, id, params);
+    } else {
+        return true;
+    }
+    return false;
+}
+
+/// With access control: checks the credential, the name and the right, in this order.
+static void receive_guarded(struct node *node, struct request_id id, struct request_params params)
+{
+    if (!request_authenticate(node, id, &params))
+        return;
+    if (params.check != CHECK_CREDENTIAL && check_shape(node, id, &params) &&
+        request_authorize(node, id, &params) && params.check == CHECK_AND_RUN) {
+        if (request_edits_list(&params))
+            params.document = span_of_text(ACCESS_LIST);
+        dispatch(node, id, &params);
+    }
+    principal_release(node, params.who);
+}
+
+void request_received(struct node *node, struct request_id id, const struct request_params *params)
+{
+    const struct endpoint *endpoint = params->endpoint;
+    assert(endpoint && !params->who);
+    if (node->guard) {
+        receive_guarded(node, id, *params);
+        return;
+    }
+    assert(params->check == CHECK_AND_RUN);
+    if (!check_shape(node, id, params))
+        return;
+    if (endpoint->flags & ENDPOINT_ACCESS_LIST) {
+        request_refuse(node, id, WIRE_BAD_REQUEST, "this node has no access control");
     } else if (is_write(endpoint) && principal_right(node, NULL, params->document) < RIGHT_WRITE) {
         // Rules written there now would take effect once the node has access control.
         request_refuse(node, id, WIRE_FORBIDDEN,
@@ -547,16 +562,34 @@ void request_closed(struct node *node, struct request_id id)
         request->gone = true; // a queue, a batch or a list refers to it
 }
 
-void request_review(struct node *node)
+/// Returns whether a stream must end. It ends with its credential, even if anyone may view its
+/// documents: otherwise it would silently leave out what only that credential may view.
+static bool must_end(const struct node *node, const struct request *request, bool changed)
 {
+    const struct request_params *params = &request->params;
+    bool follows = request->state == REQUEST_FOLLOWING;
+    if (!follows && request->state != REQUEST_WATCHING && request->state != REQUEST_DOWNLOADING)
+        return false;
+    if (params->who && principal_lapsed(node, params->who))
+        return true;
+    if (!changed)
+        return false;
+    if (principal_revoked_ms(node, params->who))
+        return true;
+    if (follows)
+        return !params->who && !access_list_admits_anyone(node, RIGHT_VIEW);
+    return principal_right(node, params->who, params->document) < RIGHT_VIEW;
+}
+
+void request_review(struct node *node, bool changed)
+{
+    assert(node->guard);
     node->requests.reviewed_ms = node->now_ms;
     for (uint32_t i = 0; i < node->requests.table.capacity;) {
         struct request *request = node->requests.table.slots[i].value;
-        if (request &&
-            (request->state == REQUEST_WATCHING || request->state == REQUEST_DOWNLOADING) &&
-            principal_right(node, request->params.who, request->params.document) < RIGHT_VIEW) {
+        if (request && must_end(node, request, changed)) {
             node->transport->stream_end(node->transport, request->id);
-            end_stream(node, request); // another request may take its place in the list
+            end_stream(node, request); // another request may take its place in the table
         } else {
             i++;
         }

@@ -137,17 +137,23 @@ WEFT_MUST_USE enum weft_status request_was_created_so(struct node *node, struct 
 /// Responds to an error of restoring a recovery copy.
 void request_refuse_recovery(struct node *node, struct request_id id, enum weft_status status);
 
-/// Finds out who sent a request and whether they are allowed to. If so, the caller owns
-/// params->who. The node must have a guard.
+/// Finds out who sent a request, and refuses bad credentials. The node must have a guard.
+/// @return false if the request was refused. Otherwise the caller owns params->who.
+bool request_authenticate(struct node *node, struct request_id id, struct request_params *params);
+/// Checks that params->who has the right that the request needs.
 /// @return false if the request was refused.
-bool request_authorize(struct node *node, struct request_id id, struct request_params *params);
+bool request_authorize(struct node *node, struct request_id id,
+                       const struct request_params *params);
 /// Writes to the audit log what was done, if it records such events.
 void request_audit(struct node *node, const struct request_params *params, struct request_id id,
                    const struct weft_epoch *epoch, bool created);
 // The rights that depend on a request's parameters.
-struct grant request_watch_needs(const struct request_params *params);
-struct grant request_grant_needs(const struct request_params *params);
-struct grant request_revoke_needs(const struct request_params *params);
+struct grant request_watch_needs(struct node *node, const struct request_params *params);
+struct grant request_grant_needs(struct node *node, const struct request_params *params);
+struct grant request_revoke_needs(struct node *node, const struct request_params *params);
+// Responses to errors of changing the access list.
+void request_refuse_grant(struct node *node, struct request_id id, enum weft_status status);
+void request_refuse_revoke(struct node *node, struct request_id id, enum weft_status status);
 /// Returns whether a request edits the access list.
 bool request_edits_list(const struct request_params *params);
 /// Starts to notify the members about an edit of the access list that is on this disk.
@@ -156,10 +162,10 @@ void request_spread(struct node *node, struct request *request);
 /// taken.
 /// @return Whether it was answered.
 bool request_respond_spread(struct node *node, struct request *request);
-/// Ends the event streams of people who may not have them any more, because the access list changed
-/// or credentials expired.
-void request_review(struct node *node);
-#define REQUEST_REVIEW_MS 5000U // between two checks for expired credentials
+/// Ends the streams whose credentials have expired.
+/// @param changed Whether rights have changed. Then it also ends the streams that lack theirs.
+void request_review(struct node *node, bool changed);
+#define REQUEST_REVIEW_MS 1000U // between two checks for expired credentials
 
 /// Responds with the stored text of a document that is not loaded, if it is up to date.
 /// @return Whether it responded.

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Decides who may send which request, and reads and edits the access list.
+#include <assert.h>
+#include <string.h>
+
 #include "base/spans.h"
 #include "node/access/audit.h"
 #include "node/access/list.h"
@@ -13,98 +16,167 @@
 
 // ------------------------------------------------------------------------------------------ rights
 
-struct grant request_watch_needs(const struct request_params *params)
+/// Checks the link that a request names by its key or its address.
+/// @param link_out Borrowed until the next credential is checked.
+static bool read_link(struct claims *link_out, struct node *node, struct span key)
 {
+    const uint8_t *at = memmem(key.data, key.size, "#k=", 3);
+    if (at)
+        key = (struct span){at + 3, key.size - (size_t)(at + 3 - key.data)};
+    return node->guard->check(node->guard, link_out, key) == VERDICT_VALID && link_out->link &&
+           link_out->grant_count == 1 && link_out->link_name.size > 0;
+}
+
+struct grant request_watch_needs(struct node *node, const struct request_params *params)
+{
+    (void)node;
     // The agent of an initial text is its hash, so asking about an agent would confirm a guess.
     return (struct grant){params->document, params->agent ? RIGHT_READ : RIGHT_VIEW};
 }
 
-struct grant request_grant_needs(const struct request_params *params)
+struct grant request_grant_needs(struct node *node, const struct request_params *params)
 {
+    (void)node;
     bool operate = params->right == RIGHT_OPERATE;
     return (struct grant){params->prefix, operate ? RIGHT_OPERATE : RIGHT_MANAGE};
 }
 
-struct grant request_revoke_needs(const struct request_params *params)
+struct grant request_revoke_needs(struct node *node, const struct request_params *params)
 {
-    bool of_links = params->grantee.size == 0;
-    return (struct grant){of_links ? params->prefix : (struct span){0}, RIGHT_MANAGE};
+    struct grant needed = {params->prefix, RIGHT_MANAGE};
+    struct claims link;
+    if (params->grantee.size > 0)
+        needed.pattern = span_of_text("*");
+    else if (params->link_key.size > 0)
+        needed.pattern =
+            read_link(&link, node, params->link_key) ? link.grants[0].pattern : span_of_text("*");
+    return needed;
 }
 
-static bool is_allowed(const struct node *node, const struct request_params *params)
+static bool is_allowed(struct node *node, const struct request_params *params)
 {
     const struct endpoint *endpoint = params->endpoint;
-    if (endpoint->flags & ENDPOINT_ANY_DOCUMENT) {
-        return endpoint->right == RIGHT_NONE ||
-               (params->who && !principal_revoked_ms(node, params->who, (struct span){0})) ||
-               access_list_admits_anyone(&node->access, endpoint->right);
-    }
+    if ((endpoint->flags & ENDPOINT_ANY_DOCUMENT) && params->who)
+        return params->who->all || !principal_revoked_ms(node, params->who);
+    if (endpoint->flags & ENDPOINT_ANY_DOCUMENT)
+        return access_list_admits_anyone(node, endpoint->right);
     struct grant needed = {params->document, endpoint->right};
     if (endpoint->needs)
-        needed = endpoint->needs(params);
+        needed = endpoint->needs(node, params);
     if (needed.right == RIGHT_OPERATE)
         return principal_operates(node, params->who);
     if (needed.pattern.size == 0)
         needed.pattern = span_of_text("*");
-    return needed.right > RIGHT_NONE &&
-           principal_right(node, params->who, needed.pattern) >= needed.right;
+    return needed.right != RIGHT_NONE &&
+           right_includes(principal_right(node, params->who, needed.pattern), needed.right);
 }
 
-bool request_authorize(struct node *node, struct request_id id, struct request_params *params)
+static void refuse(struct node *node, struct request_id id, const struct request_params *params,
+                   uint32_t code, const char *detail)
 {
-    const struct endpoint *endpoint = params->endpoint;
-    enum verdict verdict = VERDICT_INVALID;
-    if (!spread_ready(node) && !params->trusted) {
+    const char *audit = params->endpoint->audit;
+    struct audit_event event = {.event = "refused",
+                                .document = params->document,
+                                .detail = span_of_text(audit ? audit : ""),
+                                .request = id,
+                                .result = wire_code_reason(code)};
+    audit_record_once(node, params->who, event, AUDIT_REFUSED_MS);
+    request_refuse(node, id, code, detail);
+}
+
+bool request_authenticate(struct node *node, struct request_id id, struct request_params *params)
+{
+    assert(node->guard && !params->who);
+    if (params->trusted) {
+        params->who = principal_trusted();
+        return true;
+    }
+    // Without the list, a list of documents would be empty instead of unknown.
+    if (!spread_ready(node) || !node->access.readable) {
         request_refuse(node, id, WIRE_AUTH_UNAVAILABLE, NULL);
         return false;
     }
-    if (params->trusted)
-        params->who = principal_trusted();
-    else if (params->credential.size > 0)
-        verdict = principal_verify(node, &params->who, &params->credential, 1);
-    if (is_allowed(node, params)) {
-        if (endpoint->right == RIGHT_WRITE)
-            writers_note(node, params->who, params->document);
-        if (endpoint->kind == ENDPOINT_READ) {
-            audit_record_once(node, params->who,
-                              (struct audit_event){.event = "opened",
-                                                   .document = params->document,
-                                                   .request = id,
-                                                   .result = "done"},
-                              AUDIT_OPENED_MS);
-        }
-        return true;
+    bool missing = params->credential.size == 0;
+    enum verdict verdict =
+        missing ? VERDICT_INVALID : principal_verify(node, &params->who, &params->credential, 1);
+    if (params->who && params->cookie && principal_revoked_ms(node, params->who) &&
+        access_list_admits_anyone(node, RIGHT_VIEW)) {
+        principal_release(node, params->who);
+        params->who = NULL; // a browser cannot leave its cookie out to see what is public
     }
-    uint32_t code = params->who                ? WIRE_FORBIDDEN
-                    : verdict == VERDICT_LATER ? WIRE_AUTH_UNAVAILABLE
-                                               : WIRE_UNAUTHORIZED;
-    struct audit_event event = {
-        .event = "refused",
-        .document = params->document,
-        .detail = span_of_text(params->endpoint->audit ? params->endpoint->audit : ""),
-        .request = id,
-        .result = wire_code_reason(code)};
-    audit_record_once(node, params->who, event, AUDIT_REFUSED_MS);
-    request_refuse(node, id, code, verdict == VERDICT_EXPIRED ? "expired" : NULL);
-    principal_release(node, params->who);
+    if (params->who)
+        return true;
+    if (verdict == VERDICT_LATER) {
+        refuse(node, id, params, WIRE_AUTH_UNAVAILABLE, NULL);
+        return false;
+    }
+    if ((missing || params->cookie) && access_list_admits_anyone(node, RIGHT_VIEW))
+        return true;
+    refuse(node, id, params, WIRE_UNAUTHORIZED, verdict == VERDICT_EXPIRED ? "expired" : NULL);
     return false;
+}
+
+bool request_authorize(struct node *node, struct request_id id, const struct request_params *params)
+{
+    const struct endpoint *endpoint = params->endpoint;
+    if (!is_allowed(node, params)) {
+        refuse(node, id, params, params->who ? WIRE_FORBIDDEN : WIRE_UNAUTHORIZED, NULL);
+        return false;
+    }
+    if (params->check != CHECK_AND_RUN)
+        return true;
+    if (endpoint->kind == ENDPOINT_EDIT && endpoint->right == RIGHT_WRITE)
+        writers_note(node, params->who, params->document);
+    if (endpoint->kind == ENDPOINT_READ) {
+        struct audit_event event = {
+            .event = "opened", .document = params->document, .request = id, .result = "done"};
+        audit_record_once(node, params->who, event, AUDIT_OPENED_MS);
+    }
+    return true;
+}
+
+/// Verifies a credential for a call from outside a step.
+/// @return Owned by the caller; NULL if it is missing or not valid.
+static struct principal *verify(struct node *node, struct span credential)
+{
+    struct principal *principal = NULL;
+    if (node->guard && credential.size > 0)
+        (void)principal_verify(node, &principal, &credential, 1);
+    return principal;
 }
 
 enum right node_right(struct node *node, struct span credential, struct span document)
 {
-    struct principal *principal = NULL;
     if (!spread_ready(node))
         return RIGHT_NONE;
-    if (node->guard && credential.size > 0)
-        (void)principal_verify(node, &principal, &credential, 1);
+    struct principal *principal = verify(node, credential);
     enum right right = principal_right(node, principal, document);
     principal_release(node, principal);
     return right;
 }
 
-uint64_t node_links_revoked_ms(const struct node *node, struct span pattern)
+uint64_t node_right_until(struct node *node, struct span credential, struct grant needed)
 {
-    return principal_links_revoked_ms(node, pattern);
+    if (!spread_ready(node))
+        return 0;
+    struct principal *principal = verify(node, credential);
+    uint64_t until_ms = principal_right_until(NULL, node, principal, needed);
+    principal_release(node, principal);
+    return until_ms;
+}
+
+uint64_t node_link_stamp(const struct node *node, const struct claims *link)
+{
+    return principal_link_stamp(node, link);
+}
+
+bool node_knows_group(const struct node *node, struct span group)
+{
+    const struct rules *rules = &node->access.rules;
+    struct rule_range grants = rules_find(rules, (struct rule_key){WHOM_GROUP, RULE_GRANT, group});
+    struct rule_range operates =
+        rules_find(rules, (struct rule_key){WHOM_GROUP, RULE_OPERATE, group});
+    return grants.first < grants.end || operates.first < operates.end;
 }
 
 void request_audit(struct node *node, const struct request_params *params, struct request_id id,
@@ -120,7 +192,12 @@ void request_audit(struct node *node, const struct request_params *params, struc
     if (params->target.size > 0)
         event.detail = params->target;
     if (params->endpoint == &endpoint_grant)
-        event.right = access_list_right_name(params->right);
+        event.right = rule_right_name(params->right);
+    struct claims link;
+    if (params->link_key.size > 0 && read_link(&link, node, params->link_key)) {
+        event.document = link.grants[0].pattern;
+        event.detail = link.link_name;
+    }
     if (event.event)
         audit_record(node, params->who, event);
 }
@@ -133,61 +210,94 @@ bool request_edits_list(const struct request_params *params)
            params->endpoint->kind == ENDPOINT_EDIT;
 }
 
-/// The greatest size of the access list, including deleted lines. Beyond it, only people who manage
-/// all documents may change the list. Otherwise somebody who manages a single document could fill
-/// it permanently.
-#define LIST_SHARED_ATOMS (4U << 20)
-/// The same for adding lines, without deleted ones: half of what the list can hold.
-#define LIST_SHARED_BYTES (512U << 10)
-
-static enum weft_status edit_list(struct node *node, const struct request_params *params,
-                                  struct room *room, uint64_t agent, bool revokes)
-{
-    struct access_change change = {.revokes = revokes,
-                                   .who = params->grantee,
-                                   .right = params->right,
-                                   .pattern = params->prefix};
-    bool adds = revokes || params->right != RIGHT_NONE;
-    bool reserved = weft_doc_stats(room->doc).atoms > LIST_SHARED_ATOMS ||
-                    (adds && weft_doc_length(room->doc, WEFT_UTF8) > LIST_SHARED_BYTES);
-    if (reserved && principal_right(node, params->who, span_of_text("*")) < RIGHT_MANAGE)
-        return WEFT_LIMIT;
-    return access_list_edit(node, room, &change, agent);
-}
-
 enum weft_status handle_grant(struct node *node, const struct request_params *params,
                               struct room *room, uint64_t agent)
 {
-    return edit_list(node, params, room, agent, false);
+    assert(room == node->access.list);
+    struct access_change change = {.verb = ACCESS_GRANT,
+                                   .who = params->grantee,
+                                   .right = params->right,
+                                   .pattern = params->prefix};
+    access_list_refresh(node); // `scope` may point into the rules
+    change.until_ms =
+        principal_right_until(&change.scope, node, params->who, request_grant_needs(node, params));
+    if (change.until_ms == 0)
+        return params->prefix.size > 0 ? WEFT_INVALID : WEFT_MALFORMED;
+    if (span_is(change.scope, "*") || params->right == RIGHT_OPERATE)
+        change.scope = (struct span){0};
+    return access_list_edit(node, &change, agent);
+}
+
+void request_refuse_grant(struct node *node, struct request_id id, enum weft_status status)
+{
+    if (status == WEFT_INVALID) // the right ended while the request waited
+        request_refuse(node, id, WIRE_FORBIDDEN, NULL);
+    else if (status == WEFT_CONFLICT)
+        request_refuse(
+            node, id, WIRE_FORBIDDEN,
+            "this person is locked out; only someone who manages all documents can admit them");
+    else if (status == WEFT_LIMIT)
+        request_refuse(
+            node, id, WIRE_TOO_LARGE,
+            "the access list, or your share of it, is full; take back some grants, or use groups");
+    else
+        request_refuse_edit(node, id, status);
 }
 
 enum weft_status handle_revoke(struct node *node, const struct request_params *params,
                                struct room *room, uint64_t agent)
 {
-    if (params->grantee.size > 0 && params->prefix.size > 0)
-        return WEFT_MALFORMED;
-    return edit_list(node, params, room, agent, true);
+    assert(room == node->access.list);
+    struct access_change change = {
+        .verb = ACCESS_REVOKE, .who = params->grantee, .pattern = params->prefix};
+    struct claims link;
+    if (params->link_key.size > 0) {
+        if (change.who.size > 0)
+            return WEFT_MALFORMED;
+        if (!read_link(&link, node, params->link_key))
+            return WEFT_INVALID;
+        change.who = link.link_name;
+    }
+    return access_list_edit(node, &change, agent);
+}
+
+void request_refuse_revoke(struct node *node, struct request_id id, enum weft_status status)
+{
+    if (status == WEFT_MALFORMED)
+        request_refuse(
+            node, id, WIRE_BAD_REQUEST,
+            "the body must have exactly one of who, pattern and link, without control characters");
+    else if (status == WEFT_INVALID)
+        request_refuse(node, id, WIRE_BAD_REQUEST,
+                       "this is not a link of this cluster, or it has expired");
+    else
+        request_refuse_edit(node, id, status);
+}
+
+enum weft_status handle_admit(struct node *node, const struct request_params *params,
+                              struct room *room, uint64_t agent)
+{
+    assert(room == node->access.list);
+    struct access_change change = {.verb = ACCESS_ADMIT, .who = params->grantee};
+    return access_list_edit(node, &change, agent);
 }
 
 void handle_list_access(struct node *node, struct request_id id,
                         const struct request_params *params)
 {
     (void)params;
+    const struct rules *rules = &node->access.rules;
     struct weft_buffer body;
-    struct weft_buffer lines; // not access.text, where names are already decoded
     weft_buffer_init(&body, &node->allocator);
-    weft_buffer_init(&lines, &node->allocator);
-    struct json json = {&body, false};
-    json.failed = node->access.readable && (room_load(node, node->access.list) ||
-                                            weft_doc_text(&lines, node->access.list->doc));
-    struct span text = span_of_buffer(&lines);
+    access_list_refresh(node);
+    struct json json = {&body, !node->access.readable};
     json_raw(&json, "{\"lines\":[");
-    for (const char *before = "\n"; text.size > 0; before = ",\n") {
-        json_raw(&json, before);
-        json_put_string(&json, span_split(&text, '\n'));
+    for (uint32_t i = 0; i < rules->line_count; i++) {
+        struct span line = rules->lines[i].rule->line;
+        json_raw(&json, i == 0 ? "\n" : ",\n");
+        json_put_string(&json, span_split(&line, '\n'));
     }
     json_raw(&json, "]}");
-    weft_buffer_finish(&lines);
     request_respond_json(node, id, 200, &json, NULL, NULL);
 }
 
@@ -195,13 +305,23 @@ void request_spread(struct node *node, struct request *request)
 {
     request->list_edits = node->access.edits;
     access_list_refresh(node);
+    // Tokens have whole seconds. One that is signed after the response must count as issued after
+    // the revocation.
+    struct rule_range range =
+        rules_find(&node->access.rules, rule_key_of(request->params.grantee, RULE_REVOKE));
+    uint64_t wall_ms = node->clock->wall_ms(node->clock);
+    for (; request->params.endpoint == &endpoint_revoke && range.first < range.end; range.first++) {
+        uint64_t over_ms = ((*range.first)->time_ms + 999) / 1000 * 1000;
+        if (over_ms > wall_ms && over_ms - wall_ms < ACCESS_WAIT_MS)
+            request->earliest_ms = node->now_ms + over_ms - wall_ms + 1;
+    }
     spread_changed(node);
 }
 
 bool request_respond_spread(struct node *node, struct request *request)
 {
-    if (spread_waits(node, request->list_edits) && node->now_ms < request->deadline_ms &&
-        !request->gone)
+    bool waits = spread_waits(node, request->list_edits) || node->now_ms < request->earliest_ms;
+    if (waits && node->now_ms < request->deadline_ms && !request->gone)
         return false;
     struct weft_buffer body;
     weft_buffer_init(&body, &node->allocator);
@@ -209,6 +329,12 @@ bool request_respond_spread(struct node *node, struct request *request)
     json_raw(&json, "{");
     json_add_u64(&json, "in_force", spread_count(node, request->list_edits));
     json_add_u64(&json, "of", members_count(node) + 1);
+    if (request->params.endpoint == &endpoint_grant && request->params.right != RIGHT_NONE) {
+        uint64_t until_ms = principal_right_until(NULL, node, request->params.who,
+                                                  request_grant_needs(node, &request->params));
+        if (until_ms != 0 && until_ms != RULE_FOREVER)
+            json_add_u64(&json, "expires", until_ms / 1000);
+    }
     json_raw(&json, "}");
     if (request->gone)
         weft_buffer_finish(&body);

@@ -40,7 +40,8 @@ struct request {
     struct weft_epoch epoch; // the epoch of its edit
     uint64_t sequence;       // REQUEST_AWAITING: entry of the own feed
     uint64_t barrier;
-    uint64_t list_edits; // GRANT, REVOKE: how many edits of the list members must confirm
+    uint64_t list_edits;  // GRANT, REVOKE: how many edits of the list members must confirm
+    uint64_t earliest_ms; // a revocation gets no response before this
     uint64_t deadline_ms;
     uint64_t match_ms; // how long it waits for the text that If-Match names; 0: not yet
     struct request *await_next;

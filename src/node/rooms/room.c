@@ -62,6 +62,7 @@ enum weft_status room_adopt(struct node *node, struct room *room, struct weft_do
         return status;
     }
     room->doc = doc;
+    room->loads++;
     room->health = ROOM_WHOLE;
     room->collected = false;
     room->has_copy = false; // a failed commit may have undone the beginnings of copies

@@ -84,6 +84,9 @@ const char *room_damage_detail(const struct room *room);
 
 /// Collects patches of the room's document from now on, if somebody watches it.
 void room_collect_patches(struct room *room);
+/// Calls `observer` for every change of the room's text. It is not called when the whole document
+/// is replaced; compare room->loads for that. NULL ends the calls.
+void room_observe(struct room *room, weft_doc_observer *observer, void *context);
 
 /// Writes a document's token: (incarnation, journal number, digest).
 #define TOKEN_BYTES 32

@@ -58,7 +58,9 @@ static void observe(void *context, uint64_t index, uint64_t deleted, const uint8
     struct room *room = context;
     struct json json = {&room->patches, false};
     struct utf8_counts counts = {0};
-    if (room->patches_lost)
+    if (room->observer)
+        room->observer(room->observer_context, index, deleted, text, text_size);
+    if (room->patches_lost || list_is_empty(&room->watchers))
         return;
     if (room->patches.size == 0)
         room->fresh.size = 0;
@@ -81,6 +83,14 @@ static void observe(void *context, uint64_t index, uint64_t deleted, const uint8
 
 void room_collect_patches(struct room *room)
 {
+    bool needed = room->observer || !list_is_empty(&room->watchers);
     if (room->doc)
-        weft_doc_observe(room->doc, list_is_empty(&room->watchers) ? NULL : observe, room);
+        weft_doc_observe(room->doc, needed ? observe : NULL, room);
+}
+
+void room_observe(struct room *room, weft_doc_observer *observer, void *context)
+{
+    room->observer = observer;
+    room->observer_context = context;
+    room_collect_patches(room);
 }

@@ -79,6 +79,9 @@ struct room {
     struct document *document;
     uint32_t number; // on the wire; unique for this document in this epoch while the process runs
     struct weft_doc *doc; // NULL: damaged, or dropped after a failed commit
+    uint32_t loads;       // how many documents it has had: each load or new epoch gives another one
+    weft_doc_observer *observer; // see room_observe()
+    void *observer_context;
     struct room_reader *readers;
     struct weft_delta_reader *news; // reads from the end of the journal, so it returns what is new
     struct doc_store_head head;     // including what is staged

@@ -92,6 +92,7 @@ extern const struct command link_command;
 extern const struct command access_ls_command;
 extern const struct command access_grant_command;
 extern const struct command access_revoke_command;
+extern const struct command access_admit_command;
 extern const struct command token_make_command;
 extern const struct command token_read_command;
 extern const struct command check_command;

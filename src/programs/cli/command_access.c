@@ -150,6 +150,8 @@ static int change_access(const struct arguments *arguments, const char *path, js
         long long reached = json_integer_value(json_object_get(response, "in_force"));
         long long all = json_integer_value(json_object_get(response, "of"));
         printf("in force on %lld of %lld nodes\n", reached, all);
+        if (json_object_get(response, "expires"))
+            remark("This grant ends when your own token or link does.");
         code = reached < all ? EXIT_DIFFERENT : EXIT_FINE;
     }
     json_decref(response);
@@ -182,15 +184,17 @@ static int run_revoke(const struct arguments *arguments)
 {
     const char *who = arguments_word(arguments, 1);
     const char *links = arguments_value(arguments, "links");
-    if ((!who) == (!links))
-        return print_error(EXIT_USAGE, "give either a person or --links DOC|PATTERN");
-    return change_access(arguments, "/v1/access/revoke",
-                         who ? json_pack("{s:s}", "who", who)
-                             : json_pack("{s:s}", "pattern", links));
+    const char *one = arguments_value(arguments, "link");
+    if (!who + !links + !one != 2)
+        return print_error(EXIT_USAGE, "give either a person, --links DOC|PATTERN or --link LINK");
+    return change_access(
+        arguments, "/v1/access/revoke",
+        json_pack("{s:s*, s:s*, s:s*}", "who", who, "pattern", links, "link", one));
 }
 
 static const struct command_option revoke_options[] = {
     {"links", '\0', "DOC|PATTERN", "instead of a person: end all links to these documents"},
+    {"link", '\0', "LINK", "instead of a person: end this one link"},
     {.name = NULL},
 };
 
@@ -198,12 +202,30 @@ const struct command access_revoke_command = {
     .name = "access revoke",
     .arguments = "URL|DIR [WHO]",
     .summary = "Lock somebody out: all rights that they have so far end, on all nodes.",
-    .details = "Their tokens, and the links that they made, stop working too.",
+    .details = "Their tokens and the links that they made stop working. They get nothing from the "
+               "access list, even through groups, until you admit them again.",
     .options = revoke_options,
     .examples = {"weft access revoke ./data Berta", "weft access revoke ./data --links notes/7"},
     .positional_min = 1,
     .positional_max = 2,
     .run = run_revoke,
+};
+
+static int run_admit(const struct arguments *arguments)
+{
+    return change_access(arguments, "/v1/access/admit",
+                         json_pack("{s:s}", "who", arguments_word(arguments, 1)));
+}
+
+const struct command access_admit_command = {
+    .name = "access admit",
+    .arguments = "URL|DIR WHO",
+    .summary = "Let somebody who was locked out have the rights of their groups again.",
+    .details = "Their earlier tokens and links stay void. Granting them a right admits them, too.",
+    .examples = {"weft access admit ./data anna@example.org"},
+    .positional_min = 2,
+    .positional_max = 2,
+    .run = run_admit,
 };
 
 // ------------------------------------------------------------------------------------------ tokens

@@ -47,6 +47,7 @@ const struct command *const commands[] = {
     &access_ls_command,
     &access_grant_command,
     &access_revoke_command,
+    &access_admit_command,
     &token_make_command,
     &token_read_command,
     // nodes and their directories

@@ -64,10 +64,22 @@ static enum right right_of(void *context, struct span credential, struct span do
     return node_right(serve->node, credential, document);
 }
 
-static uint64_t links_revoked_ms(void *context, struct span pattern)
+static uint64_t right_until(void *context, struct span credential, struct grant needed)
+{
+    struct serve *serve = context;
+    return node_right_until(serve->node, credential, needed);
+}
+
+static uint64_t link_stamp(void *context, const struct claims *link)
 {
     const struct serve *serve = context;
-    return node_links_revoked_ms(serve->node, pattern);
+    return node_link_stamp(serve->node, link);
+}
+
+static bool knows_group(void *context, struct span group)
+{
+    const struct serve *serve = context;
+    return node_knows_group(serve->node, group);
 }
 
 /// Finds the URL at which people reach this node: the configured one, or the address where it
@@ -102,6 +114,9 @@ enum weft_status serve_open_access(struct serve *serve, char *error)
                                    .issuer = options->auth_issuer,
                                    .client = options->auth_client,
                                    .clock = clock_system(),
+                                   .link_stamp = link_stamp,
+                                   .knows_group = knows_group,
+                                   .context = serve,
                                    .log = serve->log};
     enum weft_status status = access_open(&serve->access, &config, error);
     explicit_bzero(&keys, sizeof(keys));
@@ -112,8 +127,8 @@ enum weft_status serve_open_access(struct serve *serve, char *error)
                                                           .issuer = options->auth_issuer,
                                                           .client = options->auth_client,
                                                           .right = right_of,
-                                                          .links_revoked_ms = links_revoked_ms,
-                                                          .link_made = serve_audit_link,
+                                                          .right_until = right_until,
+                                                          .audit = serve_audit_http,
                                                           .context = serve});
     }
     return status;

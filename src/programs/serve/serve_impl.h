@@ -135,8 +135,8 @@ void serve_peer_event(void *context, const struct node_event *event);
 void serve_peer_log(void *context, int level, const char *event, const char *details);
 /// For node_config.audit.
 void serve_audit(void *context, const struct audit_event *event);
-/// For http_access.link_made.
-void serve_audit_link(void *context, struct client_ip from, const struct access_link *link);
+/// For http_access.audit.
+void serve_audit_http(void *context, struct client_ip from, const struct audit_event *event);
 /// For admin_config.sample.
 void serve_sample(void *context, struct admin_sample *sample_out);
 /// For http_api_config.ready and .backup.

@@ -158,17 +158,11 @@ void serve_audit(void *context, const struct audit_event *event)
     write_audit(serve, ip, event);
 }
 
-void serve_audit_link(void *context, struct client_ip from, const struct access_link *link)
+void serve_audit_http(void *context, struct client_ip from, const struct audit_event *event)
 {
     struct serve *serve = context;
-    struct audit_event event = {.event = "link_made",
-                                .document = link->pattern,
-                                .who = link->creator,
-                                .result = "done",
-                                .detail = link->name,
-                                .right = claims_right_name(link->right)};
     if (serve->audit)
-        write_audit(serve, from, &event);
+        write_audit(serve, from, event);
 }
 
 // ------------------------------------------------------------------------------------------- admin

@@ -379,7 +379,7 @@ Test(access, a_link_grants_its_rights_until_it_expires, .init = begin, .fini = e
                                  .creator = &creator,
                                  .seconds = 3600};
     cr_assert(access_link(access, link, &config));
-    cr_assert_leq(strlen(link), 52, "a link is short");
+    cr_assert_leq(strlen(link), 58, "a link is short");
     cr_assert_eq(check(access, &claims, link), VERDICT_VALID, "%s", access_why(access));
     cr_assert(claims.link && !claims.operate && is(claims.creator, "17") &&
               claims.subject.size == 0);
@@ -424,15 +424,19 @@ Test(access, a_link_made_from_another_link_expires_with_it, .init = begin, .fini
     cr_assert(access_link(access, link, &config));
     cr_assert_eq(check(access, &first, link), VERDICT_VALID);
     cr_assert(is(first.creator, "17\nanna@example.org"), "the access list may have either name");
+    char creators[64];
+    snprintf(creators, sizeof(creators), "17\nanna@example.org\n%.*s", (int)first.link_name.size,
+             (const char *)first.link_name.data);
     wall_s = NOW_S + 60;
-    config = (struct access_link){
-        .pattern = span_of_text("notes"), .right = RIGHT_WRITE, .creator = &first, .shared = true};
+    config = (struct access_link){.pattern = span_of_text("notes"),
+                                  .right = RIGHT_WRITE,
+                                  .creator = &first,
+                                  .until_ms = first.expires_ms};
     for (int i = 0; i < 2; i++, config.seconds = 86400) {
         char next[TICKET_TEXT_BYTES];
         cr_assert(access_link(access, next, &config));
         cr_assert_eq(check(access, &claims, next), VERDICT_VALID);
-        cr_assert(is(claims.creator, "17\nanna@example.org"), "revoking her ends this one too");
-        cr_assert_eq(claims.issued_ms, UINT64_C(1000) * NOW_S);
+        cr_assert(is(claims.creator, creators), "revoking her or her link ends this one too");
         cr_assert_eq(claims.expires_ms, UINT64_C(1000) * (NOW_S + 3600));
         cr_assert_eq(check(access, &first, link), VERDICT_VALID);
     }

@@ -87,6 +87,7 @@ struct rig {
     uint32_t written_late; // times that the audit log was told so
     bool guarded;          // it has access control, with the guard of tests/support/guard.h
     bool spread_fails;     // its questions about the access list get no answer
+    size_t spread_bytes;   // the size of these requests so far
     bool copied;           // its disk was used elsewhere before, and here by nobody
 };
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Requests and joins with credentials, for tests of a rig with access control. May include: rig.h.
+// Requests and joins with credentials, for tests of a rig with access control.
+// May include: rig.h, node/state.h.
 #ifndef WEFT_TESTS_RIG_ACCESS_H
 #define WEFT_TESTS_RIG_ACCESS_H
 
 #include <criterion/criterion.h>
 
+#include "node/state.h"
 #include "rig.h"
 
 #define MANAGER "anna manage:*"
@@ -38,11 +40,23 @@ static inline uint16_t grant(struct rig *rig, const char *who, enum right right,
                                              .prefix = rig_text(pattern)});
 }
 
+/// Locks somebody out, and waits until the second of the revocation is over.
 static inline uint16_t revoke(struct rig *rig, const char *who)
 {
+    uint32_t responses = rig->response.count;
+    submit_as(rig, MANAGER,
+              (struct request_params){.endpoint = &endpoint_revoke, .grantee = rig_text(who)});
+    uint64_t left_ms = 1000 - rig->node->clock->wall_ms(rig->node->clock) % 1000;
+    if (rig->response.count == responses && rig->node->cluster.member_count == 0)
+        rig_wait(rig, left_ms + 100);
+    return rig->response.status;
+}
+
+static inline uint16_t revoke_links(struct rig *rig, const char *credential, const char *pattern)
+{
     return submit_as(
-        rig, MANAGER,
-        (struct request_params){.endpoint = &endpoint_revoke, .grantee = rig_text(who)});
+        rig, credential,
+        (struct request_params){.endpoint = &endpoint_revoke, .prefix = rig_text(pattern)});
 }
 
 static inline void join(struct rig *rig, uint32_t slot, const char *name)

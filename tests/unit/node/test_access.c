@@ -102,41 +102,6 @@ Test(access, a_correct_resume_token_does_not_open_a_forbidden_document)
     cr_expect_null(rig_find(rig, 2, WIRE_NODE_DELTA), "the token is correct");
 }
 
-Test(access, each_endpoint_needs_its_right)
-{
-    static const struct {
-        const struct endpoint *endpoint;
-        enum right least;
-    } rows[] = {
-        {&endpoint_get_text, RIGHT_VIEW},         {&endpoint_get_delta, RIGHT_READ},
-        {&endpoint_get_past_text, RIGHT_READ},    {&endpoint_get_digest, RIGHT_READ},
-        {&endpoint_get_times, RIGHT_READ},        {&endpoint_list_labels, RIGHT_READ},
-        {&endpoint_put_text, RIGHT_WRITE},        {&endpoint_patch_text, RIGHT_WRITE},
-        {&endpoint_create_document, RIGHT_WRITE}, {&endpoint_list_copies, RIGHT_MANAGE},
-        {&endpoint_renew_document, RIGHT_MANAGE}, {&endpoint_delete_document, RIGHT_MANAGE},
-        {&endpoint_get_status, RIGHT_OPERATE},    {&endpoint_forget_node, RIGHT_OPERATE},
-        {&endpoint_leave_cluster, RIGHT_OPERATE}, {&endpoint_start_backup, RIGHT_OPERATE},
-    };
-    static const char *const people[] = {"17 view:other", "17 view:notes", "17 read:notes",
-                                         "17 write:notes", "17 manage:notes"};
-    struct rig *rig = rig_start_guarded("a", NULL);
-    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
-    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        for (enum right right = RIGHT_NONE; right <= RIGHT_MANAGE; right++) {
-            uint16_t status = call_as(rig, people[right], rows[i].endpoint, document);
-            cr_expect_eq(status == 403, right < rows[i].least, "%s with right %d: %u",
-                         rows[i].endpoint->name, right, status);
-        }
-    }
-    cr_expect_eq(call_as(rig, "17 operate", &endpoint_get_status, ""), 200);
-    cr_expect_eq(call_as(rig, "17 manage:notes", &endpoint_list_access, ""), 403);
-    cr_expect_eq(call_as(rig, "17 manage:*", &endpoint_put_text, ".weft/access"), 403);
-    cr_expect_eq(call_as(rig, "17 manage:* operate", &endpoint_delete_document, ".weft/access"),
-                 403);
-    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_status, .trusted = true});
-    cr_expect_eq(rig->response.status, 200, "the control socket may do everything");
-}
-
 Test(access, lists_show_only_viewable_documents_and_end_on_a_viewable_name)
 {
     static const char *const names[] = {"a", "b/1", "b/2", "c", "secret", "team/x", "z"};
@@ -407,47 +372,6 @@ Test(access, who_may_only_view_cannot_ask_about_an_agent)
     cr_expect_eq(submit_as(rig, "18 read:notes", params), 200);
 }
 
-Test(access, a_full_list_still_locks_people_out)
-{
-    static char pattern[(1 << 20) + 1];
-    struct rig *rig = rig_start_guarded("a", NULL);
-    memset(pattern, 'x', sizeof pattern - 1);
-    cr_assert_eq(grant(rig, "17", RIGHT_READ, "notes"), 200);
-    cr_assert_eq(grant(rig, "18", RIGHT_READ, pattern), 200);
-    cr_expect_eq(grant(rig, "18", RIGHT_READ, "notes"), 413);
-    cr_expect_eq(revoke(rig, "17"), 200);
-    cr_expect_eq(grant(rig, "18", RIGHT_NONE, pattern), 200);
-    cr_expect_eq(grant(rig, "18", RIGHT_READ, "notes"), 200);
-
-    struct request_params params = {.endpoint = &endpoint_grant,
-                                    .grantee = rig_text("20"),
-                                    .right = RIGHT_READ,
-                                    .prefix = rig_text("eve/x")};
-    cr_expect_eq(submit_as(rig, "eve manage:eve/*", params), 200);
-    for (int i = 0; i < 4; i++) { // its history stays
-        cr_assert_eq(grant(rig, "18", RIGHT_READ, pattern), 200);
-        cr_assert_eq(grant(rig, "18", RIGHT_NONE, pattern), 200);
-    }
-    cr_expect_eq(submit_as(rig, "eve manage:eve/*", params), 413);
-    cr_expect_eq(revoke(rig, "eve"), 200);
-}
-
-Test(access, who_manages_one_document_cannot_fill_the_list)
-{
-    static char name[300000];
-    struct rig *rig = rig_start_guarded("a", NULL);
-    struct request_params params = {
-        .endpoint = &endpoint_grant, .right = RIGHT_READ, .prefix = rig_text("eve")};
-    for (char letter = 'a'; letter < 'f'; letter++) {
-        params.grantee = (struct span){memset(name, letter, sizeof name), sizeof name};
-        cr_expect_eq(submit_as(rig, "eve manage:eve", params), letter < 'c' ? 200 : 413);
-    }
-    struct request_params transport = {.endpoint = &endpoint_revoke, .prefix = rig_text("notes")};
-    cr_expect_eq(submit_as(rig, MANAGER, transport), 200);
-    params.right = RIGHT_NONE;
-    cr_expect_eq(submit_as(rig, "eve manage:eve", params), 200, "she can still take rights back");
-}
-
 Test(access, the_limits_for_documents_do_not_keep_people_from_being_locked_out)
 {
     static char name[400000];
@@ -509,8 +433,8 @@ Test(access, while_the_list_is_damaged_only_the_control_socket_is_served)
         rig_wait(rig, 100); // merged into snapshots
     cr_assert(sim_store_damage(rig->store, STORE_SNAPSHOTS, rig_text(".weft/access")));
     rig_restart(rig);
-    cr_expect_eq(call_as(rig, "17 write:notes", &endpoint_get_text, document), 403);
-    cr_expect_eq(call_as(rig, MANAGER, &endpoint_get_text, document), 403);
+    cr_expect_eq(call_as(rig, "17 write:notes", &endpoint_get_text, document), 503);
+    cr_expect_eq(call_as(rig, MANAGER, &endpoint_get_text, document), 503);
     rig_sign_in(rig, 0, MANAGER);
     join(rig, 0, document);
     expect_error(rig, 0, WIRE_AUTH_UNAVAILABLE); // FORBIDDEN would end their local copy

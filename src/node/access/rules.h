@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: MIT
+// The lines of the access list, parsed and indexed. They follow the list's text change by change,
+// so neither an edit nor a check has to read the whole list.
+//
+//   text  --rules_splice()-->  lines, in the order of the text  -->  three sorted indexes
+//
+// The indexes are arrays of pointers. A search takes O(log n); an insertion moves up to 8 bytes for
+// each rule, which takes microseconds for 100,000 rules. list.h describes the lines. Private to
+// node/. May include: base/, node/ports.h.
+#ifndef WEFT_NODE_RULES_H
+#define WEFT_NODE_RULES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "node/ports.h"
+
+#define ACCESS_GROUP "group:"
+#define ACCESS_ANYONE "anyone"
+#define RULE_FOREVER UINT64_MAX
+
+enum rule_kind {
+    RULE_UNREADABLE, // ignored
+    RULE_GRANT,      // a right to documents
+    RULE_OPERATE,    // the right to operate nodes
+    RULE_REVOKE,     // of a person or of one link
+    RULE_ADMIT,      // ends the lockout of a person
+    RULE_LINKS,      // revokes the links to documents
+};
+
+enum rule_whom { WHOM_LINKS, WHOM_ANYONE, WHOM_GROUP, WHOM_PERSON };
+
+/// Rules with the same key are next to each other in the index, sorted by their patterns.
+struct rule_key {
+    enum rule_whom whom;
+    enum rule_kind kind;
+    struct span who; // a subject, an email address in any case, or the name of a group
+};
+
+/// A line of the access list. Valid until the list changes.
+struct rule {
+    struct rule_key key;
+    struct span line;    // with its line break
+    struct span pattern; // RULE_GRANT, RULE_OPERATE, RULE_LINKS
+    // Unix time. For a grant, when it ends, or RULE_FOREVER. For a revocation, tokens that were
+    // issued earlier are void.
+    uint64_t time_ms;
+    uint64_t id;      // of a revocation: the hash of its line. RULE_ADMIT: the lockout that ends
+    enum right right; // RULE_GRANT, RULE_OPERATE
+    bool old;         // a revocation by weft 0.9, which only compares times
+    bool doomed;      // the current edit deletes it
+    uint8_t bytes[];  // the line, and then `who`
+};
+
+struct rule_line {
+    struct rule *rule;
+    uint64_t end; // in scalars from the start of the text
+};
+
+enum rule_order {
+    BY_KEY,     // all readable rules
+    BY_PATTERN, // the grants
+    BY_END,     // the grants that end
+    RULE_ORDERS
+};
+
+struct rule_index {
+    struct rule **items;
+    uint32_t count;
+    uint32_t capacity;
+};
+
+/// All zero: no rules.
+struct rules {
+    struct rule_line *lines;
+    uint32_t line_count;
+    uint32_t line_capacity;
+    struct rule_index indexes[RULE_ORDERS];
+    uint64_t grant_bytes; // of the lines of all grants
+};
+
+/// Consecutive rules of an index. Valid until the list changes.
+struct rule_range {
+    struct rule *const *first;
+    struct rule *const *end;
+};
+
+struct node;
+
+/// Replaces all rules with those of a text.
+/// @return WEFT_OK, or WEFT_NO_MEMORY: there are no rules then.
+WEFT_MUST_USE enum weft_status rules_load(struct node *node, struct rules *rules, struct span text);
+/// Follows a change of the text: `text` has replaced `deleted` scalars at `index`.
+/// @return WEFT_OK, WEFT_RANGE or WEFT_NO_MEMORY. After an error, call rules_load().
+WEFT_MUST_USE enum weft_status rules_splice(struct node *node, struct rules *rules, uint64_t index,
+                                            uint64_t deleted, struct span text);
+/// Frees all rules.
+void rules_clear(struct node *node, struct rules *rules);
+/// Returns the length of the text in scalars.
+uint64_t rules_length(const struct rules *rules);
+
+/// Returns whether a rule has its line break. Only the last one may lack it.
+bool rule_is_finished(const struct rule *rule);
+/// Returns the key of a name as the API spells it: "anyone", "group:NAME" or a person.
+struct rule_key rule_key_of(struct span who, enum rule_kind kind);
+/// Returns the word for a right, as the list spells it.
+const char *rule_right_name(enum right right);
+
+/// Returns whether a pattern ends in a star.
+bool pattern_is_open(struct span pattern);
+/// Returns a pattern without the star at its end.
+struct span pattern_stem(struct span pattern);
+/// Returns whether a pattern includes a document, or all documents that match another pattern.
+bool pattern_covers(struct span pattern, struct span document);
+
+/// Finds the rules with a key.
+struct rule_range rules_find(const struct rules *rules, struct rule_key key);
+/// Narrows the rules of one key to those whose pattern has this stem.
+struct rule_range rules_with_stem(struct rule_range range, struct span stem);
+/// Narrows the rules of one key to those whose stem sorts after `name`.
+struct rule_range rules_after(struct rule_range range, struct span name);
+/// Takes the next rule whose stem is a prefix of `name`, longest stem first.
+/// @param range The rules of one key; shrinks with each call.
+/// @return NULL after the last one. Cost: O(log n) for each stem that branches off from `name`.
+const struct rule *rules_next_prefix(struct rule_range *range, struct span name);
+
+/// Returns the size in bytes of the grants that a pattern covers, or a little more than `limit`.
+uint64_t rules_bytes_under(const struct rules *rules, struct span pattern, uint64_t limit);
+/// Finds the grants that have ended at a Unix time. The range ends at the next one to end.
+struct rule_range rules_ended(const struct rules *rules, uint64_t wall_ms);
+
+#endif

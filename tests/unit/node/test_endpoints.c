@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: MIT
+// Every row of node/endpoints.def against every right. A new row is tested without a change here.
+#include <criterion/criterion.h>
+#include <string.h>
+
+#include "rig_access.h"
+#include "tests/support/guard.h"
+
+TestSuite(endpoints, .fini = rig_finish_all);
+
+/// Somebody, and what they may do.
+static const struct requester {
+    const char *credential;
+    enum right to_notes;
+    enum right to_all;
+    bool operates;
+} people[] = {
+    {"17 manage:other", RIGHT_NONE, RIGHT_NONE, false},
+    {"17 view:notes", RIGHT_VIEW, RIGHT_NONE, false},
+    {"17 read:notes", RIGHT_READ, RIGHT_NONE, false},
+    {"17 write:notes", RIGHT_WRITE, RIGHT_NONE, false},
+    {"17 manage:notes", RIGHT_MANAGE, RIGHT_NONE, false},
+    {"17 view:*", RIGHT_VIEW, RIGHT_VIEW, false},
+    {"17 read:*", RIGHT_READ, RIGHT_READ, false},
+    {"17 write:*", RIGHT_WRITE, RIGHT_WRITE, false},
+    {"17 manage:*", RIGHT_MANAGE, RIGHT_MANAGE, false},
+    {"17 operate", RIGHT_NONE, RIGHT_NONE, true},
+};
+#define PEOPLE (sizeof(people) / sizeof(*people))
+
+static bool names_document(const struct endpoint *row)
+{
+    return row->path ? strchr(row->path, '*') != NULL : row->kind != ENDPOINT_NODE;
+}
+
+/// Returns whether a row concerns only the documents that its pattern names.
+static bool takes_pattern(const struct endpoint *row)
+{
+    return row == &endpoint_grant || row == &endpoint_revoke;
+}
+
+static struct request_params request_for(const struct endpoint *row)
+{
+    return (struct request_params){.endpoint = row,
+                                   .document = rig_text(names_document(row) ? document : ""),
+                                   .prefix = rig_text(document),
+                                   .grantee = rig_text(row == &endpoint_revoke ? "" : "eve"),
+                                   .right = RIGHT_READ,
+                                   .target = rig_text("nobody"),
+                                   .body = rig_text("text")};
+}
+
+static bool may(const struct requester *person, const struct endpoint *row)
+{
+    if (row->flags & ENDPOINT_ANY_DOCUMENT)
+        return true;
+    if (row->right == RIGHT_OPERATE)
+        return person->operates;
+    bool narrow = names_document(row) || takes_pattern(row);
+    return right_includes(narrow ? person->to_notes : person->to_all, row->right);
+}
+
+/// Submits a request, and returns the status of its response; 0: there was none.
+static uint16_t status_of(struct rig *rig, const char *credential, struct request_params params)
+{
+    rig->response.status = 0;
+    uint16_t status = submit_as(rig, credential, params);
+    rig_step(rig,
+             &(struct node_event){.kind = NODE_REQUEST_CLOSED, .request = {rig->next_request}});
+    return status;
+}
+
+Test(endpoints, each_row_needs_exactly_its_right)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    for (const struct endpoint *const *each = endpoints; *each; each++) {
+        const struct endpoint *row = *each;
+        for (size_t i = 0; i < PEOPLE && !(row->flags & ENDPOINT_PUBLIC); i++) {
+            struct request_params params = request_for(row);
+            bool allowed = may(&people[i], row);
+            cr_assert_lt(call_as(rig, MANAGER, &endpoint_put_text, document), 300);
+            params.check = CHECK_RIGHT;
+            cr_expect_eq(status_of(rig, people[i].credential, params), allowed ? 0 : 403,
+                         "%s for %s, before the body", row->name, people[i].credential);
+            if (allowed && row == &endpoint_leave_cluster)
+                continue; // the node would shut down
+            params.check = CHECK_AND_RUN;
+            uint16_t status = status_of(rig, people[i].credential, params);
+            cr_expect(allowed ? status != 401 && status != 403 : status == 403, "%s for %s: %u",
+                      row->name, people[i].credential, status);
+        }
+    }
+}
+
+Test(endpoints, a_bad_credential_is_401_even_if_anyone_may_do_everything)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    test_guard_now_ms = 10;
+    for (int open = 0; open < 2; open++) {
+        for (const struct endpoint *const *row = endpoints; *row; row++) {
+            struct request_params params = request_for(*row);
+            if ((*row)->flags & ENDPOINT_PUBLIC)
+                continue;
+            for (params.check = CHECK_AND_RUN; params.check <= CHECK_RIGHT; params.check++) {
+                cr_expect_eq(status_of(rig, "nonsense", params), 401, "%s", (*row)->name);
+                cr_expect_eq(status_of(rig, "17 manage:* operate expires:5", params), 401, "%s",
+                             (*row)->name);
+                if (!open)
+                    cr_expect_eq(status_of(rig, "", params), 401, "%s", (*row)->name);
+            }
+        }
+        cr_assert_eq(grant(rig, "anyone", RIGHT_MANAGE, "*"), 200);
+    }
+    struct request_params params = request_for(&endpoint_list_documents);
+    params.cookie = true;
+    cr_expect_eq(status_of(rig, "17 view:* expires:5", params), 200, "an old cookie is ignored");
+}
+
+Test(endpoints, each_row_checks_the_name_of_its_document)
+{
+    static char long_name[LIMIT_NAME_BYTES + 2];
+    struct rig *rig = rig_start_guarded("a", NULL);
+    const char *all = "17 manage:* operate";
+    memset(long_name, 'n', sizeof(long_name) - 1);
+    for (const struct endpoint *const *row = endpoints; *row; row++) {
+        struct request_params params = request_for(*row);
+        if (!names_document(*row) || ((*row)->flags & ENDPOINT_PUBLIC))
+            continue;
+        params.document = rig_text("a\nb");
+        cr_expect_eq(status_of(rig, all, params), 400, "%s", (*row)->name);
+        params.document = rig_text("");
+        cr_expect_eq(status_of(rig, all, params), 400, "%s", (*row)->name);
+        params.document = rig_text(long_name);
+        cr_expect_eq(status_of(rig, all, params), 413, "%s", (*row)->name);
+        params.document = rig_text(".weft/access");
+        if ((*row)->kind == ENDPOINT_EDIT)
+            cr_expect_eq(status_of(rig, all, params), 403, "%s", (*row)->name);
+    }
+}
+
+Test(endpoints, no_row_asks_for_less_than_its_kind_needs)
+{
+    for (const struct endpoint *const *each = endpoints; *each; each++) {
+        const struct endpoint *row = *each;
+        bool writes = row->kind == ENDPOINT_EDIT || row->kind == ENDPOINT_WRITE;
+        bool open = row->flags & (ENDPOINT_PUBLIC | ENDPOINT_ANY_DOCUMENT);
+        cr_expect_eq(row->right == RIGHT_NONE, (row->flags & ENDPOINT_PUBLIC) != 0, "%s",
+                     row->name);
+        cr_expect(!writes ||
+                      (!right_includes(RIGHT_READ, row->right) && strcmp(row->method, "GET") != 0),
+                  "%s", row->name);
+        cr_expect(!open || row->kind == ENDPOINT_NODE || row->kind == ENDPOINT_HTTP, "%s",
+                  row->name);
+        cr_expect(!(row->flags & ENDPOINT_PUBLIC) || row->kind == ENDPOINT_HTTP, "%s", row->name);
+        cr_expect(!(row->flags & ENDPOINT_OPERATION) || row->right == RIGHT_OPERATE, "%s",
+                  row->name);
+        cr_expect(!(row->flags & (ENDPOINT_ENDS_EPOCH | ENDPOINT_ACCESS_LIST)) ||
+                      row->right == RIGHT_MANAGE,
+                  "%s", row->name);
+        cr_expect(row->body != BODY_JSON || row->body_bytes_max > 0, "%s", row->name);
+    }
+    // These show deleted text or who wrote it, which `view` must never do.
+    const struct endpoint *const history[] = {&endpoint_get_delta, &endpoint_get_past_text,
+                                              &endpoint_get_digest, &endpoint_get_times,
+                                              &endpoint_list_labels};
+    for (size_t i = 0; i < sizeof(history) / sizeof(*history); i++)
+        cr_expect_eq(history[i]->right, RIGHT_READ, "%s", history[i]->name);
+    cr_expect_eq(endpoint_list_copies.right, RIGHT_MANAGE);
+    cr_expect_eq(endpoint_get_copy.right, RIGHT_MANAGE);
+    cr_expect_eq(endpoint_get_status.right, RIGHT_OPERATE);
+}
+
+Test(endpoints, the_control_socket_needs_no_credential)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_status, .trusted = true});
+    cr_expect_eq(rig->response.status, 200);
+}
+
+/// Returns whether the node has refused a message for lack of a right.
+static bool was_forbidden(struct rig *rig)
+{
+    rig_settle(rig);
+    const struct wire_message *error = rig_find(rig, 0, WIRE_ERROR);
+    return error && error->code == WIRE_FORBIDDEN;
+}
+
+Test(endpoints, each_message_about_a_document_needs_its_right)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    for (size_t i = 0; i < PEOPLE; i++) {
+        const char *credential = people[i].credential;
+        bool reads = right_includes(people[i].to_notes, RIGHT_READ);
+        bool writes = right_includes(people[i].to_notes, RIGHT_WRITE);
+        struct author author;
+        author_init(&author, document, 5 + i);
+        rig_sign_in(rig, 0, credential);
+        if (reads) {
+            author_type(&author, rig, 0, rig_join(rig, 0, document), "mine");
+            cr_expect_eq(was_forbidden(rig), !writes, "DELTA for %s", credential);
+        } else {
+            join(rig, 0, document);
+            cr_expect(was_forbidden(rig), "JOIN for %s", credential);
+        }
+        rig_send(rig, 0,
+                 &(struct wire_message){.type = WIRE_ORPHANS,
+                                        .ref = 9,
+                                        .name = rig_text(document),
+                                        .deltas = {{author.delta.data, author.delta.size}}});
+        cr_expect_eq(was_forbidden(rig), !writes, "ORPHANS for %s", credential);
+        rig_step(rig, &(struct node_event){.kind = NODE_CLIENT_CLOSED,
+                                           .client = {0, rig->generation[0]}});
+        author_finish(&author);
+    }
+}

@@ -1,0 +1,309 @@
+// SPDX-License-Identifier: MIT
+// Taking access away: lockouts, the stamps of links, temporary grants, and the size of the list.
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "node/access/principal.h"
+#include "node/access/rules.h"
+#include "rig_access.h"
+#include "tests/support/guard.h"
+
+TestSuite(revocations, .fini = rig_finish_all);
+
+#define LATER " issued:9999999999"
+
+static enum right right_of(struct rig *rig, const char *credential, const char *name)
+{
+    return node_right(rig->node, rig_text(credential), rig_text(name));
+}
+
+static uint64_t wall_ms(struct rig *rig)
+{
+    return rig->node->clock->wall_ms(rig->node->clock);
+}
+
+static uint16_t grant_as(struct rig *rig, const char *credential, const char *who, enum right right,
+                         const char *pattern)
+{
+    return submit_as(rig, credential,
+                     (struct request_params){.endpoint = &endpoint_grant,
+                                             .grantee = rig_text(who),
+                                             .right = right,
+                                             .prefix = rig_text(pattern)});
+}
+
+/// Makes a link to read `pattern`, as a node does. Its time is as wrong as possible.
+static void make_link(char link_out[128], struct rig *rig, const char *creator, const char *pattern,
+                      const char *name)
+{
+    struct grant right = {rig_text(pattern), RIGHT_READ};
+    struct claims claims = {
+        .link = true, .creator = rig_text(creator), .grants = &right, .grant_count = 1};
+    snprintf(link_out, 128, "- read:%s by:%s link:%s stamp:%llu%s", pattern, creator, name,
+             (unsigned long long)node_link_stamp(rig->node, &claims), name[0] == 'a' ? LATER : "");
+}
+
+Test(revocations, a_revoked_person_gets_nothing_from_the_list_until_they_are_admitted)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    const char *again = "c3 email:Cem@Example.org group:docs read:own" LATER;
+    struct request_params admit = {.endpoint = &endpoint_admit,
+                                   .grantee = rig_text("CEM@example.org")};
+    cr_assert_eq(grant(rig, "group:docs", RIGHT_WRITE, "notes"), 200);
+    cr_assert_eq(revoke(rig, "cem@example.org"), 200);
+    cr_expect_eq(right_of(rig, again, "notes"), RIGHT_NONE);
+    cr_expect_eq(right_of(rig, again, "own"), RIGHT_READ, "a new token has its own rights");
+    cr_expect_eq(right_of(rig, "c3 unverified:cem@example.org group:docs" LATER, "notes"),
+                 RIGHT_NONE);
+    cr_expect_eq(right_of(rig, "c3 unverified:cem@example.org read:own", "own"), RIGHT_NONE);
+    cr_expect_eq(grant_as(rig, "eve manage:eve", "cem@example.org", RIGHT_READ, "eve"), 403);
+    cr_expect_eq(submit_as(rig, "eve manage:eve", admit), 403);
+
+    cr_assert_eq(submit_as(rig, MANAGER, admit), 200);
+    cr_expect_eq(right_of(rig, again, "notes"), RIGHT_WRITE);
+    cr_expect_eq(right_of(rig, "c3 email:cem@example.org group:docs", "notes"), RIGHT_NONE,
+                 "an earlier token stays void");
+    cr_assert_eq(revoke(rig, "cem@example.org"), 200);
+    rig_restart(rig);
+    cr_expect_eq(right_of(rig, again, "notes"), RIGHT_NONE);
+    cr_assert_eq(grant(rig, "cem@example.org", RIGHT_VIEW, "other"), 200);
+    cr_expect_eq(right_of(rig, again, "notes"), RIGHT_WRITE, "a manager's grant admits them");
+    cr_expect_eq(right_of(rig, "c4 unverified:cem@example.org" LATER, "other"), RIGHT_NONE);
+}
+
+Test(revocations, the_response_waits_until_a_new_token_works)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    char token[64];
+    rig_wait(rig, 1300 - wall_ms(rig) % 1000);
+    uint32_t responses = rig->response.count;
+    submit_as(rig, MANAGER,
+              (struct request_params){.endpoint = &endpoint_revoke, .grantee = rig_text("17")});
+    for (int i = 0; i < 20 && rig->response.count == responses; i++)
+        rig_wait(rig, 100);
+    cr_assert_eq(rig->response.count, responses + 1);
+    snprintf(token, sizeof(token), "17 read:notes issued:%llu",
+             (unsigned long long)(wall_ms(rig) / 1000 * 1000));
+    cr_expect_eq(right_of(rig, token, "notes"), RIGHT_READ);
+}
+
+Test(revocations, links_end_and_begin_whatever_the_clocks_say)
+{
+    static const char *const subjects[] = {"team/notes", "team/*", "*", "17"};
+    struct rig *rig = rig_start_guarded("a", NULL);
+    char before[128], after[128];
+    for (size_t i = 0; i < 8; i++) {
+        const char *subject = subjects[i / 2];
+        make_link(before, rig, "17", "team/notes", "a");
+        cr_assert_eq(revoke_links(rig, MANAGER, "team/other"), 200);
+        cr_assert_eq(right_of(rig, before, "team/notes"), RIGHT_READ);
+        cr_assert_eq(i / 2 < 3 ? revoke_links(rig, MANAGER, subject) : revoke(rig, subject), 200);
+        make_link(after, rig, "17", "team/notes", "b");
+        cr_expect_eq(right_of(rig, before, "team/notes"), RIGHT_NONE, "%s", subject);
+        cr_expect_eq(right_of(rig, after, "team/notes"), RIGHT_READ, "%s", subject);
+        cr_expect_eq(right_of(rig, "- read:team/notes by:17" LATER, "team/notes"), RIGHT_NONE,
+                     "a link of 0.9");
+    }
+    cr_assert_eq(revoke_links(rig, MANAGER, "*"), 200);
+    cr_expect_eq(rig->node->access.rules.line_count, 2, "superseded lines are dropped");
+}
+
+Test(revocations, one_link_ends_with_those_made_from_it_and_no_others)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    char one[128], other[128], child[128];
+    make_link(one, rig, "17", "notes", "a");
+    make_link(other, rig, "17", "notes", "b");
+    make_link(child, rig, "17\nlink:a", "notes", "c");
+    struct request_params params = {.endpoint = &endpoint_revoke, .link_key = rig_text(one)};
+    cr_expect_eq(submit_as(rig, "eve manage:other", params), 403);
+    cr_assert_eq(right_of(rig, child, "notes"), RIGHT_READ);
+    cr_assert_eq(submit_as(rig, "bob manage:notes", params), 200);
+    cr_expect_eq(right_of(rig, one, "notes"), RIGHT_NONE);
+    cr_expect_eq(right_of(rig, child, "notes"), RIGHT_NONE);
+    cr_expect_eq(right_of(rig, other, "notes"), RIGHT_READ);
+    params.link_key = rig_text("17 read:notes");
+    cr_expect_eq(submit_as(rig, MANAGER, params), 400, "a token is not a link");
+}
+
+Test(revocations, a_grant_ends_with_the_temporary_right_that_made_it)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    char owner[96];
+    uint64_t end_ms = wall_ms(rig) / 1000 * 1000 + 5000;
+    snprintf(owner, sizeof(owner), "17 manage:no* temporary expires:%llu",
+             (unsigned long long)end_ms);
+    cr_assert_eq(grant(rig, "18", RIGHT_VIEW, "notes"), 200);
+    cr_assert_eq(grant_as(rig, owner, "18", RIGHT_MANAGE, "notes"), 200);
+    cr_expect_not_null(strstr(rig->response.body, "\"expires\""));
+    cr_assert_eq(grant_as(rig, "18 view:x", "19", RIGHT_READ, "notes"), 200);
+    cr_expect_eq(node_right_until(rig->node, rig_text("19 view:x"),
+                                  (struct grant){rig_text("notes"), RIGHT_READ}),
+                 end_ms, "passing it on does not prolong it");
+    rig_sign_in(rig, 0, "19 view:x");
+    rig_join(rig, 0, document);
+    for (int i = 0; i < 6; i++)
+        rig_wait(rig, 1000);
+    const struct wire_message *rights = rig_find(rig, 0, WIRE_RIGHTS);
+    cr_expect(rights && rights->right == RIGHT_NONE);
+    cr_expect_eq(right_of(rig, "18 view:x", "notes"), RIGHT_VIEW, "the lasting grant stays");
+    cr_assert_eq(grant(rig, "20", RIGHT_VIEW, "notes"), 200);
+    cr_expect_eq(rig->node->access.rules.line_count, 2, "grants that have ended are dropped");
+}
+
+Test(revocations, streams_end_with_their_credential_even_if_anyone_may_view)
+{
+    static const struct endpoint *const streams[] = {&endpoint_watch_changes,
+                                                     &endpoint_watch_document};
+    struct rig *rig = rig_start_guarded("a", NULL);
+    char token[96];
+    cr_assert_eq(grant(rig, "anyone", RIGHT_VIEW, "notes"), 200);
+    for (size_t i = 0; i < 4; i++) {
+        bool expires = i < 2;
+        snprintf(token, sizeof(token), "%s view:* expires:%llu", i == 2 ? "17" : "18",
+                 (unsigned long long)wall_ms(rig) + 5000);
+        cr_assert_eq(call_as(rig, token, streams[i % 2], document), 200);
+        uint64_t stream = rig->next_request;
+        rig_wait(rig, 2000);
+        cr_assert_neq(rig->ended, stream);
+        if (expires)
+            rig_wait(rig, 4500);
+        else
+            revoke(rig, i == 2 ? "17" : "18");
+        cr_expect_eq(rig->ended, stream, "%zu", i);
+    }
+}
+
+Test(revocations, operate_and_manage_are_granted_apart)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    cr_assert_eq(grant(rig, "17", RIGHT_MANAGE, "*"), 200);
+    cr_assert_eq(grant_as(rig, "ops operate", "17", RIGHT_OPERATE, "*"), 200);
+    cr_expect_eq(right_of(rig, "17 view:x", "notes"), RIGHT_MANAGE);
+    cr_assert_eq(grant(rig, "17", RIGHT_READ, "*"), 200);
+    cr_expect_eq(call_as(rig, "17 view:x", &endpoint_get_status, ""), 200);
+    cr_assert_eq(grant(rig, "17", RIGHT_NONE, "*"), 200);
+    cr_expect_eq(call_as(rig, "17 view:x", &endpoint_get_status, ""), 403);
+}
+
+Test(revocations, an_owner_fills_only_their_share_and_a_full_list_still_takes_rights_away)
+{
+    static char name[300001];
+    struct rig *rig = rig_start_guarded("a", NULL);
+    for (char letter = 'a'; letter < 'e'; letter++) {
+        char pattern[] = {'e', '/', letter, '\0'};
+        memset(name, letter, sizeof(name) - 1);
+        cr_expect_eq(grant_as(rig, "eve manage:e/*", name, RIGHT_READ, pattern),
+                     letter < 'c' ? 200 : 413);
+    }
+    cr_expect_eq(grant_as(rig, "bob manage:notes", "17", RIGHT_READ, "notes"), 200);
+
+    rig->node->access.rules.grant_bytes += ACCESS_GRANT_BYTES_MAX; // instead of so many grants
+    cr_expect_eq(grant(rig, "18", RIGHT_READ, "notes"), 413);
+    cr_expect_eq(revoke_links(rig, "bob manage:notes", "notes"), 200);
+    cr_expect_eq(grant_as(rig, "bob manage:notes", "17", RIGHT_NONE, "notes"), 200);
+    cr_expect_eq(right_of(rig, "17 view:x", "notes"), RIGHT_NONE);
+    cr_expect_eq(revoke(rig, "eve"), 200);
+}
+
+// ------------------------------------------------------------------------------------------- rules
+
+static uint32_t draw(uint32_t *state, uint32_t count)
+{
+    *state = *state * 1103515245U + 12345U;
+    return (*state >> 16) % count;
+}
+
+static void draw_name(char name_out[8], uint32_t *state)
+{
+    uint32_t size = 1 + draw(state, 4);
+    for (uint32_t i = 0; i < size; i++)
+        name_out[i] = "ab*"[draw(state, 3)];
+    name_out[size] = '\0';
+}
+
+/// Checks the rules against a text, and the search for prefixes against trying every rule.
+static void expect_rules(const struct rules *rules, const char *text, const char *name)
+{
+    size_t at = 0;
+    uint32_t prefixes = 0;
+    for (uint32_t i = 0; i < rules->line_count; i++) {
+        const struct rule *rule = rules->lines[i].rule;
+        cr_assert(strncmp(text + at, (const char *)rule->line.data, rule->line.size) == 0);
+        at += rule->line.size;
+        cr_assert(rules->lines[i].end == at && (text[at - 1] == '\n' || text[at] == '\0'));
+        prefixes +=
+            rule->key.kind == RULE_GRANT && span_equal(rule->key.who, rig_text("17")) &&
+            strncmp(name, (const char *)rule->pattern.data, pattern_stem(rule->pattern).size) == 0;
+    }
+    cr_assert_eq(at, strlen(text));
+    struct rule_range range = rules_find(rules, rule_key_of(rig_text("17"), RULE_GRANT));
+    while (rules_next_prefix(&range, rig_text(name)))
+        prefixes--;
+    cr_assert_eq(prefixes, 0, "%s in\n%s", name, text);
+}
+
+Test(revocations, the_rules_follow_any_change_of_the_text)
+{
+    static char text[1 << 16];
+    struct node *node = rig_start("a", NULL, NULL)->node;
+    struct rules rules = {0};
+    uint32_t state = 1;
+    for (int round = 0; round < 1500; round++) {
+        char name[8], line[40];
+        draw_name(name, &state);
+        uint32_t size = (uint32_t)strlen(text);
+        uint32_t inserted = (uint32_t)snprintf(line, sizeof(line), "grant %u read %s\n",
+                                               17 + draw(&state, 2), name);
+        bool whole = draw(&state, 4) > 0;
+        uint32_t index = draw(&state, size + 1);
+        while (whole && index > 0 && text[index - 1] != '\n')
+            index--;
+        uint32_t deleted = whole ? 0 : draw(&state, size - index < 100 ? size - index + 1 : 100);
+        inserted = whole ? inserted : draw(&state, inserted);
+        memmove(text + index + inserted, text + index + deleted, size - index - deleted + 1);
+        memcpy(text + index, line, inserted);
+        cr_assert_eq(
+            rules_splice(node, &rules, index, deleted, (struct span){(uint8_t *)line, inserted}),
+            WEFT_OK);
+        draw_name(name, &state);
+        expect_rules(&rules, text, name);
+    }
+    rules_clear(node, &rules);
+}
+
+/// Replaces the rules until the next refresh.
+static void write_lines(struct rig *rig, const char *lines)
+{
+    cr_assert_eq(rules_load(rig->node, &rig->node->access.rules, rig_text(lines)), WEFT_OK);
+}
+
+Test(revocations, lines_of_weft_0_9_keep_their_meaning)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    write_lines(rig, "revoke 17 before 5000\ngrant 17 write notes\nlinks before 5000 plan\n");
+    cr_expect_eq(right_of(rig, "17 issued:4000", "notes"), RIGHT_NONE);
+    cr_expect_eq(right_of(rig, "17 issued:6000", "notes"), RIGHT_WRITE);
+    cr_expect_eq(right_of(rig, "- read:plan by:18 issued:4000", "plan"), RIGHT_NONE);
+    cr_expect_eq(right_of(rig, "- read:plan by:18 issued:6000", "plan"), RIGHT_READ);
+}
+
+Test(revocations, a_change_of_a_long_list_sends_only_itself)
+{
+    static char name[2001];
+    struct rig *a = rig_start_guarded("a", NULL);
+    memset(name, 'x', sizeof(name) - 1);
+    for (int i = 0; i < 400; i++) {
+        name[snprintf(name, 8, "%d", i)] = 'x';
+        cr_assert_eq(grant(a, name, RIGHT_READ, "notes"), 200);
+    }
+    struct rig *b = rig_start_guarded("b", "a");
+    rig_mesh(8000);
+    cr_assert_eq(b->node->access.rules.line_count, 400);
+    a->spread_bytes = 0;
+    (void)revoke_links(a, MANAGER, "notes");
+    rig_mesh(500);
+    cr_expect_str_eq(a->response.body, "{\"in_force\":2,\"of\":2}\n");
+    cr_expect(a->spread_bytes > 0 && a->spread_bytes < 300, "%zu bytes", a->spread_bytes);
+}
