@@ -148,7 +148,8 @@ static void on_point(struct client *client, const struct wire_message *message)
     }
     client->point = message->digest;
     client->point_known = true;
-    if (!keep_version(client, message->vector))
+    if (message->vector.size > 0 &&
+        !keep_version(client, message->vector)) // a long one is left out
         return;
     if (client->waiting_point) {
         client->waiting_point = false;

@@ -247,6 +247,13 @@ WEFT_API uint32_t weft_doc_parked(const struct weft_doc *doc);
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_version(struct weft_buffer *out,
                                                          const struct weft_doc *doc);
 
+/// Appends the version vector that this replica had when it held only its first `atoms` atoms, in
+/// the order in which they arrived here. A snapshot preserves that order.
+/// @return WEFT_OK, WEFT_NO_MEMORY, or WEFT_NOT_FOUND if the document has fewer atoms.
+/// Cost: O(agents + runs that arrived later).
+WEFT_API WEFT_MUST_USE enum weft_status
+weft_doc_version_after(struct weft_buffer *out, const struct weft_doc *doc, uint64_t atoms);
+
 /// Returns the seq of the agent's next operation; 0 if the document has none of this agent.
 WEFT_API uint64_t weft_doc_next_seq(const struct weft_doc *doc, uint64_t agent);
 

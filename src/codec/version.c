@@ -136,6 +136,7 @@ enum weft_status weft_version_compare(enum weft_order *order_out, const uint8_t 
 enum combination {
     GREATER,  // for each agent the greater end
     EXCEEDED, // the second vector's end, for agents of which the first has more
+    BEYOND,   // the first vector's end, for the same agents
 };
 
 // Walks through the pair and counts the agents in a combination. With `out` it writes them instead.
@@ -149,12 +150,12 @@ static enum weft_status walk(struct weft_buffer *out, uint64_t *count_out, struc
     enum weft_status status = pair_init(&pair, a, b);
     while (status == WEFT_OK && (status = pair_next(&pair, &agent, nexts)) == WEFT_OK) {
         bool more = nexts[0] > nexts[1];
-        if (combination == EXCEEDED && !more)
+        if (combination != GREATER && !more)
             continue;
         count++;
         if (out)
             status = version_put(
-                out, (struct version_entry){agent, nexts[more && combination == GREATER ? 0 : 1]});
+                out, (struct version_entry){agent, nexts[more && combination != EXCEEDED ? 0 : 1]});
     }
     *count_out = count;
     return status == WEFT_NOT_FOUND ? WEFT_OK : status;
@@ -184,6 +185,11 @@ enum weft_status weft_version_merge(struct weft_buffer *out, const uint8_t *a, s
 enum weft_status version_exceeded(struct weft_buffer *out, struct span a, struct span b)
 {
     return combine(out, a, b, EXCEEDED);
+}
+
+enum weft_status version_beyond(struct weft_buffer *out, struct span a, struct span b)
+{
+    return combine(out, a, b, BEYOND);
 }
 
 enum weft_status weft_version_visit(const uint8_t *version, size_t size,

@@ -36,6 +36,10 @@ enum weft_status version_check(struct span bytes);
 /// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
 enum weft_status version_exceeded(struct weft_buffer *out, struct span a, struct span b);
 
+/// Appends the entries of `a` that are greater than those of `b`. The bytes are untrusted.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
+enum weft_status version_beyond(struct weft_buffer *out, struct span a, struct span b);
+
 enum { VERSION_ENTRY_SIZE_MAX = 18 };
 
 /// Appends the head, or an entry. The caller takes care of the order.

@@ -41,6 +41,14 @@ const char *wire_code_reason(uint32_t code)
     return "unknown";
 }
 
+uint64_t wire_version_hash(struct span version)
+{
+    uint64_t hash = 0xcbf29ce484222325U;
+    for (size_t i = 0; i < version.size; i++)
+        hash = (hash ^ version.data[i]) * 0x100000001b3U;
+    return hash;
+}
+
 void wire_epoch_encode(uint8_t bytes_out[WIRE_EPOCH_SIZE], const struct weft_epoch *epoch)
 {
     endian_put_be64(bytes_out, epoch->counter);
@@ -109,6 +117,7 @@ static const struct {
     {"rooms", offsetof(struct wire_limits, rooms)},
     {"gather_bytes", offsetof(struct wire_limits, gather_bytes)},
     {"presence_bytes", offsetof(struct wire_limits, presence_bytes)},
+    {"version_bytes", offsetof(struct wire_limits, version_bytes)}, // left out if it is 0
 };
 #define LIMIT_FIELD_COUNT (sizeof(limit_fields) / sizeof(limit_fields[0]))
 
@@ -136,8 +145,9 @@ static void read_limits(struct pack_reader *reader, void *value)
 
 static void write_limits(struct pack_writer *writer, const void *value)
 {
-    pack_map(writer, LIMIT_FIELD_COUNT);
-    for (size_t i = 0; i < LIMIT_FIELD_COUNT; i++) {
+    uint32_t count = LIMIT_FIELD_COUNT - (((const struct wire_limits *)value)->version_bytes == 0);
+    pack_map(writer, count);
+    for (size_t i = 0; i < count; i++) {
         uint64_t limit;
         memcpy(&limit, (const uint8_t *)value + limit_fields[i].offset, sizeof(limit));
         pack_literal(writer, limit_fields[i].name);
@@ -367,7 +377,9 @@ static const struct layout layouts[] = {
     {WIRE_JOIN,
      5,
      {FIELD(ref, pack_kind_u32), FIELD(name, pack_kind_str), WHOLE(any_epoch),
-      FIELD(vector, pack_kind_bin), FIELD(token, wire_kind_bin_or_nil)}},
+      FIELD(vector, pack_kind_bin), FIELD(token, wire_kind_bin_or_nil),
+      FIELD(flags, pack_kind_later_u32), FIELD(base_atoms, pack_kind_later_u64),
+      FIELD(base_hash, pack_kind_later_u64)}},
     {WIRE_LEAVE, 1, {FIELD(room, pack_kind_u32)}},
     {WIRE_DELTA, 3, {FIELD(room, pack_kind_u32), FIELD(number, pack_kind_u32), WHOLE(delta)}},
     {WIRE_PING, 1, {FIELD(n, pack_kind_u64)}},
@@ -410,6 +422,7 @@ static const struct layout layouts[] = {
      3,
      {FIELD(room, pack_kind_u32), FIELD(all, pack_kind_bool), WHOLE(people)}},
     {WIRE_RIGHTS, 2, {FIELD(room, pack_kind_u32), FIELD(right, pack_kind_u32)}},
+    {WIRE_COMPRESSED_DELTA, 2, {FIELD(room, pack_kind_u32), WHOLE(delta)}},
 };
 
 /// Returns NULL for an unknown type.
@@ -462,6 +475,8 @@ static uint32_t count_later(const struct wire_message *message)
     switch (message->type) {
     case WIRE_HELLO:
         return message->credential_count > 0;
+    case WIRE_JOIN:
+        return message->flags & WIRE_JOIN_RELATIVE ? 3 : message->flags > 0;
     case WIRE_NODE_HELLO:
         return message->cluster.count == 0 ? 0 : message->person.data ? 4 : 2;
     case WIRE_JOINED:

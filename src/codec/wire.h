@@ -53,6 +53,12 @@ enum wire_type {
     WIRE_MOVE = 74,
     WIRE_NODE_PRESENCE = 75,
     WIRE_RIGHTS = 76,
+    WIRE_COMPRESSED_DELTA = 77,
+};
+
+enum wire_join_flag {
+    WIRE_JOIN_INFLATES = 1, // the client can read COMPRESSED_DELTA
+    WIRE_JOIN_RELATIVE = 2, // its version lists only what it has beyond a base
 };
 
 /// Codes of ERROR messages and for closing: 44xx is permanent; after 45xx a retry may help.
@@ -92,6 +98,7 @@ struct wire_limits {
     uint64_t rooms;
     uint64_t gather_bytes;
     uint64_t presence_bytes;
+    uint64_t version_bytes; // 0: an older node, which does not know WIRE_JOIN_RELATIVE
 };
 
 /// A person in a document, as described by a node.
@@ -117,6 +124,9 @@ struct wire_message {
     uint32_t people_count;     // NODE_PRESENCE
     uint32_t credential_count; // HELLO, AUTH
     uint32_t right;            // JOINED: 0 without access control; RIGHTS: 0 ends the subscription
+    uint32_t flags;            // JOIN: enum wire_join_flag
+    uint64_t base_atoms;       // JOIN: the sum of the base version's entries
+    uint64_t base_hash;        // JOIN: wire_version_hash() of the base version
     uint64_t n;                // PING, PONG
     uint64_t incarnation;      // NODE_HELLO
     uint64_t presence;         // JOINED
@@ -137,9 +147,9 @@ struct wire_message {
     struct span person;        // NODE_HELLO: who the client is; nil: nobody, or from an older node
     struct span person_name;   // NODE_HELLO
     union {
-        struct span deltas[WIRE_DELTAS_MAX]; // DELTA and ORPHANS: one; NODE_DELTA: delta_count
-        struct wire_person people[WIRE_PEOPLE_MAX];    // NODE_PRESENCE
-        struct cluster_ids cluster;                    // NODE_HELLO; none: from an older node
+        struct span deltas[WIRE_DELTAS_MAX];        // NODE_DELTA: delta_count; other messages: one
+        struct wire_person people[WIRE_PEOPLE_MAX]; // NODE_PRESENCE
+        struct cluster_ids cluster;                 // NODE_HELLO; none: from an older node
         struct span credentials[WIRE_CREDENTIALS_MAX]; // HELLO, AUTH: credential_count
     };
     uint32_t delta_count;
@@ -154,6 +164,9 @@ WEFT_MUST_USE enum weft_status wire_decode(struct wire_message *message_out, str
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status wire_encode(struct weft_buffer *out,
                                            const struct wire_message *message);
+
+/// Returns the hash by which a JOIN names an encoded version vector: 64-bit FNV-1a.
+uint64_t wire_version_hash(struct span version);
 
 /// Encodes an epoch as 24 bytes: the counter in big-endian order, then the random bytes.
 void wire_epoch_encode(uint8_t bytes_out[WIRE_EPOCH_SIZE], const struct weft_epoch *epoch);

@@ -245,6 +245,52 @@ enum weft_status weft_doc_version(struct weft_buffer *out, const struct weft_doc
     return status;
 }
 
+// Takes the last `atoms` atoms of the log out of `nexts`, which has an element for each local
+// agent. Returns how many agents have no atoms left.
+static uint32_t rewind_log(uint32_t *nexts, const struct oplog *log, uint64_t atoms)
+{
+    uint32_t emptied = 0;
+    for (uint32_t row = log->ops.count; atoms > 0;) {
+        const struct op *op = oplog_at(log, --row);
+        uint32_t length = op_length(op) < atoms ? op_length(op) : (uint32_t)atoms;
+        nexts[op->agent] -= length;
+        emptied += nexts[op->agent] == 0;
+        atoms -= length;
+    }
+    return emptied;
+}
+
+enum weft_status weft_doc_version_after(struct weft_buffer *out, const struct weft_doc *doc,
+                                        uint64_t atoms)
+{
+    const struct rga *rga = doc_rga(doc);
+    const struct agents *agents = &rga->agents;
+    if (atoms >= rga->log.atoms)
+        return atoms > rga->log.atoms ? WEFT_NOT_FOUND : weft_doc_version(out, doc);
+    if (atoms == 0)
+        return version_put_count(out, 0);
+    size_t size = out->size;
+    size_t nexts_size = agents->pool.count * sizeof(uint32_t);
+    uint32_t *nexts = memory_alloc(&rga->allocator, nexts_size);
+    if (!nexts)
+        return WEFT_NO_MEMORY;
+    for (uint32_t i = 0; i < agents->pool.count; i++)
+        nexts[i] = agents_at(agents, i)->next;
+    uint32_t emptied = rewind_log(nexts, &rga->log, rga->log.atoms - atoms);
+    enum weft_status status = version_put_count(out, rga->authors - emptied);
+    for (struct ordmap_at at = ordmap_first(&agents->by_id);
+         at.node != ORDMAP_NONE && status == WEFT_OK; at = ordmap_next(&agents->by_id, at)) {
+        uint32_t index = ordmap_value(&agents->by_id, at);
+        if (nexts[index] > 0)
+            status =
+                version_put(out, (struct version_entry){agents_id(agents, index), nexts[index]});
+    }
+    memory_free(&rga->allocator, nexts, nexts_size);
+    if (status != WEFT_OK)
+        out->size = size;
+    return status;
+}
+
 struct weft_delta_reader {
     const struct weft_doc *doc;
     uint32_t *from;      // per local agent: the first seq to send

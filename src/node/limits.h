@@ -34,7 +34,9 @@
 #define CLIENT_BLOCKED_MS 60000U          // without reading anything: slow_consumer
 #define CLIENT_BACKLOG_BYTES (256U << 10) // messages (not edits) queued for a blocked client
 #define CLIENT_PUMP_FRAMES 64U            // sent to a joining client in one go
-#define CLIENT_WAITS_MAX 16U              // further replicated:n acks of a client are checkpointed
+#define CLIENT_PUMP_COMPRESSED 2U         // of these, how many may have to be compressed first
+#define CLIENT_VERSION_BYTES 768U         // a longer version is sent only to clients that need it
+#define CLIENT_WAITS_MAX 16U              // further replicated:n acks of a client are combined
 #define CLIENT_REPLICAS_MAX 64U
 // No HELLO is larger, and credentials are not verified before it.
 #define CLIENT_GREETING_BYTES (24U << 10)

@@ -15,9 +15,9 @@ node_sources += files(
 )
 node_lib = static_library('weft_node', node_sources,
   include_directories: root_inc,
-  dependencies: [doc_dep, message_dep, xxhash],
+  dependencies: [doc_dep, message_dep, xxhash, zlib],
   gnu_symbol_visibility: 'hidden')
 node_dep = declare_dependency(
   link_with: node_lib,
   include_directories: root_inc,
-  dependencies: [doc_dep, message_dep, xxhash])
+  dependencies: [doc_dep, message_dep, xxhash, zlib])

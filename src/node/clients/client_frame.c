@@ -6,6 +6,7 @@
 
 #include <weft/fork.h>
 
+#include "codec/version.h"
 #include "node/access/audit.h"
 #include "node/access/list.h"
 #include "node/access/principal.h"
@@ -112,7 +113,8 @@ static void hello(struct node *node, struct client_id id, const struct wire_mess
                    .name_bytes = node->limits.document_name_bytes_max,
                    .rooms = node->limits.rooms_per_client_max,
                    .gather_bytes = node->limits.client_gather_bytes_max,
-                   .presence_bytes = PRESENCE_BYTES_MAX},
+                   .presence_bytes = PRESENCE_BYTES_MAX,
+                   .version_bytes = CLIENT_VERSION_BYTES},
         .cluster = node->cluster.identity.ids,
     };
     if (client->principal && !client->principal->all) {
@@ -169,8 +171,9 @@ static void welcome_back(struct node *node, struct client_id id,
                                        .token = {token, sizeof(token)}});
 }
 
+/// Sends JOINED with what the room has beyond `base`.
 static void send_joined(struct node *node, struct client_id id,
-                        const struct subscription *subscription, uint32_t ref)
+                        const struct subscription *subscription, uint32_t ref, struct span base)
 {
     const struct room *room = subscription->room;
     struct wire_message joined = {.type = WIRE_JOINED,
@@ -180,7 +183,9 @@ static void send_joined(struct node *node, struct client_id id,
                                   .presence = client_find(node, id)->who,
                                   .right = node->guard ? subscription->right : 0};
     node->version.size = 0;
-    if (weft_doc_version(&node->version, room->doc)) {
+    node->scratch.size = 0;
+    if (weft_doc_version(&node->scratch, room->doc) ||
+        version_beyond(&node->version, span_of_buffer(&node->scratch), base)) {
         client_close(node, id, WIRE_INTERNAL);
         return;
     }
@@ -201,7 +206,7 @@ static bool token_is_current(struct weft_digest *digest_out, const struct room *
 }
 
 static void enter(struct node *node, struct client_id id, struct room *room,
-                  const struct wire_message *message, enum right right)
+                  const struct wire_message *message, enum right right, struct span base)
 {
     struct client *client = client_find(node, id);
     struct subscription *subscription = subscription_find(client, room->number);
@@ -222,6 +227,7 @@ static void enter(struct node *node, struct client_id id, struct room *room,
         return;
     }
     subscription->right = (uint8_t)right;
+    subscription->inflates = message->flags & WIRE_JOIN_INFLATES;
     presence_enter(node, subscription);
     struct weft_digest digest;
     if (message->has_epoch && token_is_current(&digest, room, message->token)) {
@@ -231,11 +237,42 @@ static void enter(struct node *node, struct client_id id, struct room *room,
         presence_flush(node, subscription);
         return;
     }
-    send_joined(node, id, subscription, message->ref);
-    if (subscription_sync(node, subscription, message->vector)) {
+    send_joined(node, id, subscription, message->ref, base);
+    if (subscription_sync(node, subscription, message->vector,
+                          message->flags & WIRE_JOIN_RELATIVE)) {
         subscription_destroy(node, subscription);
         refuse_join(node, id, message->ref, WIRE_INTERNAL, NULL);
     }
+}
+
+/// Handles a JOIN that lists only what the client has beyond a base version. The room knows that
+/// version if it once held exactly those atoms, which the hash confirms.
+static void enter_relative(struct node *node, struct client_id id, struct room *room,
+                           const struct wire_message *message, enum right right)
+{
+    struct weft_buffer base;
+    struct weft_buffer version;
+    weft_buffer_init(&base, &node->allocator);
+    weft_buffer_init(&version, &node->allocator);
+    enum weft_status status = weft_doc_version_after(&base, room->doc, message->base_atoms);
+    if (status || wire_version_hash(span_of_buffer(&base)) != message->base_hash) {
+        refuse_join(node, id, message->ref, WIRE_MISSING, "base");
+        goto out;
+    }
+    status = weft_version_merge(&version, base.data, base.size, message->vector.data,
+                                message->vector.size);
+    if (status) {
+        refuse_join(node, id, message->ref,
+                    status == WEFT_MALFORMED ? WIRE_BAD_REQUEST : WIRE_INTERNAL, "version");
+        goto out;
+    }
+    struct wire_message whole = *message;
+    whole.vector = span_of_buffer(&version);
+    if (check_epoch(node, id, room, &whole)) // the base may contain a removed branch
+        enter(node, id, room, &whole, right, span_of_buffer(&base));
+out:
+    weft_buffer_finish(&version);
+    weft_buffer_finish(&base);
 }
 
 static void join(struct node *node, struct client_id id, const struct wire_message *message,
@@ -282,8 +319,12 @@ static void join(struct node *node, struct client_id id, const struct wire_messa
     }
     if (room->epoch_notice)
         fanout_end_epoch(node, room); // before a client joins that is already in the new epoch
-    if (check_epoch(node, id, room, message))
-        enter(node, id, room, message, right);
+    if (!check_epoch(node, id, room, message))
+        return;
+    if (message->flags & WIRE_JOIN_RELATIVE)
+        enter_relative(node, id, room, message, right);
+    else
+        enter(node, id, room, message, right, (struct span){0});
 }
 
 // ---------------------------------------------------------------------------------- short messages
@@ -302,7 +343,7 @@ static void sync_room(struct node *node, struct client_id id, const struct wire_
     struct subscription *subscription = subscription_find(client, message->room);
     if (!subscription)
         return; // it left, or an EPOCH is on its way
-    enum weft_status status = subscription_sync(node, subscription, message->vector);
+    enum weft_status status = subscription_sync(node, subscription, message->vector, false);
     if (status) {
         uint32_t code = status == WEFT_MALFORMED && subscription->room->health != ROOM_DAMAGED
                             ? WIRE_BAD_REQUEST

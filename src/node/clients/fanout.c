@@ -143,7 +143,8 @@ void fanout_notify_quiet(struct node *node)
         documents_remember(node, room->document);
         epoch_erase_copies(node, room); // including one that was being written
         catalog_update(node, room);
-        struct frame *sync_point = room->subscription_count ? fanout_sync_point(node, room) : NULL;
+        struct frame *sync_point =
+            room->subscription_count ? fanout_sync_point(node, room, true) : NULL;
         if (sync_point)
             push_frame(node, room, frame_retain(sync_point));
     }
@@ -151,25 +152,29 @@ void fanout_notify_quiet(struct node *node)
 
 // ------------------------------------------------------------------------------------------ points
 
-struct frame *fanout_sync_point(struct node *node, struct room *room)
+struct frame *fanout_sync_point(struct node *node, struct room *room, bool brief)
 {
     struct wire_message message;
     uint8_t token[TOKEN_BYTES];
     assert(room->doc && room_clean(room));
-    if (room->sync_point)
-        return room->sync_point;
+    struct frame **sync_point = brief ? &room->brief_point : &room->sync_point;
+    size_t version_bytes_max =
+        brief ? CLIENT_VERSION_BYTES
+              : node->limits.frame_bytes_max - 2 * FRAME_OVERHEAD - TOKEN_BYTES;
+    if (*sync_point)
+        return *sync_point;
     memset(&message, 0, offsetof(struct wire_message, deltas));
     message.type = WIRE_SYNC_POINT;
     message.room = room->number;
     node->version.size = 0;
     if (weft_doc_version(&node->version, room->doc) || weft_doc_digest(&message.digest, room->doc))
         return NULL;
-    if (node->version.size + 2 * FRAME_OVERHEAD + TOKEN_BYTES <= node->limits.frame_bytes_max)
+    if (node->version.size <= version_bytes_max)
         message.vector = span_of_buffer(&node->version);
     room_token(node, room, &message.digest, token);
     message.token = (struct span){token, sizeof(token)};
-    room->sync_point = frame_of(node, &message);
-    return room->sync_point;
+    *sync_point = frame_of(node, &message);
+    return *sync_point;
 }
 
 // ------------------------------------------------------------------------------------------ epochs

@@ -10,7 +10,8 @@
 void fanout_flush(struct node *node, struct room *room, struct weft_buffer *deltas);
 /// Returns the SYNC_POINT of the current state, borrowed. The room must be clean.
 /// @return NULL if memory runs out.
-struct frame *fanout_sync_point(struct node *node, struct room *room);
+/// @param brief Leave out a version of more than CLIENT_VERSION_BYTES.
+struct frame *fanout_sync_point(struct node *node, struct room *room, bool brief);
 /// Sends a SYNC_POINT to the subscribers of rooms that have been quiet for a while.
 void fanout_notify_quiet(struct node *node);
 

@@ -3,7 +3,6 @@
 #include "node/clients/subscription.h"
 
 #include <assert.h>
-#include <string.h>
 
 #include "node/basics/basics.h"
 #include "node/basics/frame.h"
@@ -12,6 +11,7 @@
 #include "node/clients/fanout.h"
 #include "node/clients/presence.h"
 #include "node/clients/waiting.h"
+#include "node/rooms/replay.h"
 #include "node/rooms/room.h"
 
 static struct client *client_of(const struct node *node, const struct subscription *subscription)
@@ -90,15 +90,25 @@ void subscription_destroy(struct node *node, struct subscription *subscription)
 // ------------------------------------------------------------------------------------- catching up
 
 enum weft_status subscription_sync(struct node *node, struct subscription *subscription,
-                                   struct span version)
+                                   struct span version, bool brief)
 {
     struct room *room = subscription->room;
     enum weft_status status = room_load(node, room);
     if (status)
         return status;
-    status = room_read(room, &subscription->reader, version);
-    if (status)
-        return status;
+    bool is_newcomer = version.size == 0 || (version.size == 1 && version.data[0] == 0);
+    if (is_newcomer && subscription->inflates && replay_open(node, room)) {
+        room_read_end(&subscription->reader);
+        subscription->replaying = true;
+        subscription->replay_generation = room->replay.generation;
+        subscription->replay_index = 0;
+    } else {
+        status = room_read(room, &subscription->reader, version);
+        if (status)
+            return status;
+        subscription->replaying = false;
+    }
+    subscription->brief = brief;
     subscription->mode = SUBSCRIPTION_JOINING;
     subscription_flush(node, subscription);
     return WEFT_OK;
@@ -120,37 +130,63 @@ static void pump_later(struct node *node, struct subscription *subscription)
         list_prepend(&node->clients.pumping, &subscription->pumping);
 }
 
-/// Sends what the reader returns. The room must be clean, because a reader sees everything in
-/// memory.
-static void pump(struct node *node, struct subscription *subscription)
+/// Sends the SYNC_POINT that ends a history. The client must have received all that the room has.
+static void end_history(struct node *node, struct subscription *subscription)
+{
+    struct frame *sync_point = fanout_sync_point(node, subscription->room, subscription->brief);
+    if (!sync_point)
+        return; // the next flush tries again
+    subscription->mode = SUBSCRIPTION_LIVE;
+    client_push(node, subscription->slot, sync_point);
+}
+
+/// Finds the next frame of a joining client's history. The room must be clean, because a reader
+/// sees everything in memory.
+/// @param frame_out Owned by the caller; NULL at the end of the history.
+/// @param compressions Incremented if the frame had to be compressed.
+static enum weft_status next_frame(struct frame **frame_out, uint32_t *compressions,
+                                   struct node *node, struct subscription *subscription)
 {
     struct room *room = subscription->room;
-    struct wire_message message;
-    memset(&message, 0, offsetof(struct wire_message, deltas));
-    message.type = WIRE_NODE_DELTA;
-    message.room = room->number;
-    message.delta_count = 1;
+    const struct replay *replay = &room->replay;
+    if (subscription->replaying) {
+        if (subscription->replay_index == replay->count && !replay_is_complete(replay)) {
+            ++*compressions;
+            if (replay_extend(node, room))
+                return WEFT_NO_MEMORY;
+        }
+        if (subscription->replay_index < replay->count) {
+            *frame_out = frame_retain(replay->frames[subscription->replay_index++]);
+            return WEFT_OK;
+        }
+        subscription->replaying = false;
+        if (room_read(room, &subscription->reader, span_of_buffer(&replay->version)))
+            return WEFT_NO_MEMORY;
+    }
+    *compressions += subscription->inflates;
+    return replay_read(frame_out, node, room, &subscription->reader, subscription->inflates);
+}
+
+/// Sends a joining client its history, or as much of it as one turn allows.
+static void pump(struct node *node, struct subscription *subscription)
+{
+    uint32_t compressions = 0;
     for (uint32_t i = 0; !client_of(node, subscription)->blocked; i++) {
-        if (i == CLIENT_PUMP_FRAMES) {
+        struct frame *frame;
+        if (i == CLIENT_PUMP_FRAMES || compressions >= CLIENT_PUMP_COMPRESSED) {
             pump_later(node, subscription);
             return;
         }
-        node->scratch.size = 0;
-        if (weft_delta_reader_next(&node->scratch, subscription->reader.deltas,
-                                   node->limits.frame_bytes_max - 64)) {
+        if (next_frame(&frame, &compressions, node, subscription)) {
             subscription_lose(node, subscription);
             return;
         }
-        if (node->scratch.size == 0) {
+        if (!frame) {
             room_read_end(&subscription->reader);
             subscription->mode = SUBSCRIPTION_JOINED;
-            subscription->cursor = room->ring_end;
-            return;
-        }
-        message.deltas[0] = span_of_buffer(&node->scratch);
-        struct frame *frame = frame_of(node, &message);
-        if (!frame) {
-            subscription_lose(node, subscription);
+            subscription->cursor = subscription->room->ring_end;
+            // Clients publish nothing before this message, so it must not wait for a quiet moment.
+            end_history(node, subscription);
             return;
         }
         client_push(node, subscription->slot, frame);
@@ -208,8 +244,9 @@ void subscription_flush(struct node *node, struct subscription *subscription)
     acks_send(node, subscription);
     presence_flush(node, subscription);
     if (subscription->mode == SUBSCRIPTION_JOINING) {
-        if (!subscription->reader.deltas) {
-            subscription_lose(node, subscription); // the document was dropped
+        if (subscription->replaying ? subscription->replay_generation != room->replay.generation
+                                    : !subscription->reader.deltas) {
+            subscription_lose(node, subscription); // what it was reading has been dropped
             return;
         }
         if (!room_clean(room))
@@ -224,11 +261,6 @@ void subscription_flush(struct node *node, struct subscription *subscription)
     }
     subscription_follow(node, subscription);
     if (subscription->mode == SUBSCRIPTION_JOINED && !client->blocked && room->doc &&
-        room_clean(room) && room->unpublished.size == 0 && room->held.size == 0) {
-        struct frame *sync_point = fanout_sync_point(node, room);
-        if (sync_point) {
-            subscription->mode = SUBSCRIPTION_LIVE;
-            client_push(node, subscription->slot, sync_point);
-        }
-    }
+        room_clean(room) && room->unpublished.size == 0 && room->held.size == 0)
+        end_history(node, subscription);
 }

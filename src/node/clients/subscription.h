@@ -22,8 +22,10 @@ struct client_id subscription_client(const struct node *node,
 
 /// Starts to send everything that `version` lacks, followed by a SYNC_POINT.
 /// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY.
-WEFT_MUST_USE enum weft_status
-subscription_sync(struct node *node, struct subscription *subscription, struct span version);
+/// @param brief The client needs no version in that last message.
+WEFT_MUST_USE enum weft_status subscription_sync(struct node *node,
+                                                 struct subscription *subscription,
+                                                 struct span version, bool brief);
 /// Makes a subscriber synchronize again, because it fell out of the ring or may have more than the
 /// disk.
 void subscription_lose(struct node *node, struct subscription *subscription);

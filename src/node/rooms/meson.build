@@ -8,6 +8,7 @@ node_sources += files(
   'heal.c',
   'checkpoint.c',
   'recovery.c',
+  'replay.c',
   'renewal.c',
   'room.c',
   'room_patches.c',

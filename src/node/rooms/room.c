@@ -10,6 +10,7 @@
 #include "node/basics/frame.h"
 #include "node/rooms/catalog.h"
 #include "node/rooms/checkpoint.h"
+#include "node/rooms/replay.h"
 #include "node/rooms/stage.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
@@ -21,6 +22,13 @@ static void measure(struct node *node, struct room *room)
     size_t memory = room->doc ? weft_doc_stats(room->doc).memory : 0;
     node->metrics.documents_bytes += memory - room->memory;
     room->memory = memory;
+}
+
+static void drop_points(struct room *room)
+{
+    frame_release(room->sync_point);
+    frame_release(room->brief_point);
+    room->sync_point = room->brief_point = NULL;
 }
 
 static void quarantine(struct node *node, struct room *room)
@@ -115,10 +123,10 @@ enum weft_status room_load(struct node *node, struct room *room)
 static struct weft_doc *release_document(struct node *node, struct room *room)
 {
     struct weft_doc *doc = room->doc;
+    replay_drop(node, room);
     while (room->readers)
         room_read_end(room->readers);
-    frame_release(room->sync_point);
-    room->sync_point = NULL;
+    drop_points(room);
     room->patches.size = 0;
     room->patches_lost = !list_is_empty(&room->watchers);
     if (room->epoch_notice) {
@@ -182,6 +190,7 @@ static struct room *create(struct node *node, struct document *document)
     weft_buffer_init(&room->patches, &node->allocator);
     weft_buffer_init(&room->fresh, &node->allocator);
     weft_buffer_init(&room->cuts, &node->allocator);
+    weft_buffer_init(&room->replay.version, &node->allocator);
     weft_buffer_init(&room->next_from, &node->allocator);
     document->room = room;
     node->rooms.count++;
@@ -361,8 +370,7 @@ void room_finish_all(struct node *node)
 
 void room_changed(struct node *node, struct room *room)
 {
-    frame_release(room->sync_point);
-    room->sync_point = NULL;
+    drop_points(room);
     room->changed_ms = node->now_ms;
     list_remove(&node->rooms.quiet, &room->quiet);
     list_append(&node->rooms.quiet, &room->quiet);

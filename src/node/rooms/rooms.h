@@ -42,6 +42,19 @@ struct room_reader {
     struct room_reader **link; // points to this reader
 };
 
+/// A document's history as compressed frames, shared by all clients that join with nothing.
+struct replay {
+    struct frame **frames;
+    uint32_t count;
+    uint32_t capacity;
+    size_t bytes;               // of the frames
+    uint32_t generation;        // changes when the frames are dropped
+    uint32_t room_number;       // that the frames name
+    struct room_reader reader;  // at the end of the frames, until they are complete
+    struct weft_buffer version; // what the complete frames contain; empty before that
+    uint64_t atoms;             // in that version
+};
+
 /// What the turn must do about a room once the current event has been handled.
 enum room_flag {
     ROOM_WANTED = 1,   // its record is damaged: ask other nodes for the document
@@ -116,9 +129,10 @@ struct room {
     struct subscription **subscriptions;
     uint32_t subscription_count;
     uint32_t subscription_capacity;
-    struct frame *sync_point; // the SYNC_POINT of the current state; NULL: not created yet
-    bool epoch_notice;        // an epoch began, and subscribers of the old one must be notified
-    uint32_t number_before;   // the number they know
+    struct frame *sync_point;  // the SYNC_POINT of the current state; NULL: not created yet
+    struct frame *brief_point; // the same without a long version
+    bool epoch_notice;         // an epoch began, and subscribers of the old one must be notified
+    uint32_t number_before;    // the number they know
     struct weft_epoch epoch_before;
     struct weft_doc *former;      // what they are still in; NULL: notify them at once (renewal.h)
     struct weft_buffer next_from; // the version whose text the new epoch began with
@@ -127,6 +141,7 @@ struct room {
     uint64_t text_feed; // the new text arrives in this feed
     uint64_t text_end;  // and is complete with this entry; 0: it is complete
 
+    struct replay replay;
     struct presence presence;
     struct list watchers;       // requests that are event streams
     struct weft_buffer patches; // JSON of changes not sent to them yet: [i,d,"s"],...

@@ -76,6 +76,11 @@ export class WeftDocument extends Emitter {
     return RIGHTS[this.#replication.right];
   }
 
+  /** Whether a node is sending edits that this device has missed. They appear all at once, when the last has arrived. */
+  get loading() {
+    return this.#replication.room?.loading ?? false;
+  }
+
   /** Whether disconnect() was called. */
   get offline() {
     return this.#away;

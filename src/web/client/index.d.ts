@@ -139,6 +139,8 @@ export interface WeftDocument {
   /** Same as the option. */
   token: Options["token"] | null;
   readonly synced: boolean;
+  /** Whether a node is sending edits that this device has missed. They appear all at once. */
+  readonly loading: boolean;
   readonly pending: Pending;
   /** Whether edits are saved on this device's disk; null before `ready`. */
   readonly persisted: boolean | null;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Tracks how far this device's edits got, from when they are made until they are on as many disks as wanted.
+import { beyond } from "./versions.js";
 import { DURABLE, RECEIVED } from "./wire.js";
 
 const APART_MAX = 256; // entries that are tracked separately; further edits share one entry
@@ -64,7 +65,7 @@ export class Ledger {
 
   /** Returns the part of `acked` that a version (also a Map) does not cover. */
   beyond(version) {
-    return new Map([...this.acked].filter(([agent, end]) => (version.get(agent) ?? 0n) < end));
+    return beyond(this.acked, version);
   }
 
   drop() {

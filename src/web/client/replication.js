@@ -44,6 +44,7 @@ export class Replication {
 
   #came = null; // changes by others that listeners do not know yet; null if nothing came
   #filling = false; // the node sends the whole text to an empty document
+  #comparing = false; // #gather() finds the changes by comparing texts
   #opened = Date.now();
   #seen = null; // when a node was last connected, in ms; null if never
   #person = null; // whose copy this device has saved, by the nodes' id; null if unknown
@@ -279,31 +280,32 @@ export class Replication {
 
   // ------------------------------------------------------------------------------------------------ edits by others
 
-  // Makes one change event of all deltas that `call` applies.
+  // Makes one change event of all deltas that `call` applies. Text that fills an empty document is compared as a whole:
+  // that gives one change, not one for each place.
   #gather(call) {
+    const { doc } = this.replica;
+    const before = this.#filling && doc.length < FILLING_LENGTH_MAX ? doc.text() : null;
+    this.#comparing = before !== null;
     try {
       return call();
     } finally {
-      const changes = this.#came;
+      const changes = this.#came && (before === null ? this.#came : difference(before, doc.text()));
       this.#came = null;
       if (changes !== null) {
+        this.#merged?.note(changes, true);
         this.on.changed(changes);
         this.#setSynced(false);
       }
     }
   }
 
-  // Call this in #gather(). Returns whether the delta had anything new. Text that fills an empty document is compared
-  // as a whole: that gives one change, not one for each place.
+  // Call this in #gather(). Returns whether the delta had anything new.
   #apply(delta) {
     const { doc } = this.replica, { length } = doc;
-    const before = this.#filling && length < FILLING_LENGTH_MAX ? doc.text() : null;
-    const { atoms, parked, patches } = doc.apply(delta, { patches: before === null });
+    const { atoms, parked, patches } = doc.apply(delta, { patches: !this.#comparing });
     if (parked > 0) this.persistence?.saveUnmerged();
     if (atoms === 0) return parked > 0;
-    const changes = before === null ? this.replica.changes(patches, length) : difference(before, doc.text());
-    this.#came = (this.#came ?? []).concat(changes);
-    this.#merged?.note(changes, true);
+    this.#came = (this.#came ?? []).concat(this.#comparing ? [] : this.replica.changes(patches, length));
     return true;
   }
 
@@ -353,6 +355,16 @@ export class Replication {
   remote(deltas) {
     // slice(): the frame's memory is reused. An error ends the room, or it would ask for the same delta forever.
     this.#gather(() => deltas.forEach((delta) => this.#receive(delta.slice(), [], this.#next)));
+  }
+
+  versionWith(deltas) {
+    const { doc, epoch } = this.syncTarget(), copy = this.#core.create({ name: this.#document.name, epoch });
+    try {
+      for (const delta of [doc.deltaSince(), ...deltas]) if (delta.length > 0) copy.apply(delta, { patches: false });
+      return copy.version();
+    } finally {
+      copy.destroy();
+    }
   }
 
   acked(level, seq, of = this.replica.agent) {

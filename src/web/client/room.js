@@ -5,6 +5,9 @@
 //      ^                 |                    what is missing here <- DELTA, SYNC_POINT, ACK
 //      '---- closed() ---+--------------------'      ended: a permanent error
 //
+// What the node sends between JOINED and the first SYNC_POINT is history, oldest edits first. It is held back until it
+// is complete, so that nobody sees old drafts.
+//
 // On every connect the room sends everything that the node lacks, this device's edits and others', acked or not.
 //
 // The host (replication.js) provides:
@@ -12,6 +15,7 @@
 //     renew(epoch)            makes an empty replica in an epoch
 //     adopt(epoch)            sets the replica's epoch, which was null
 //     remote(deltas)          applies a node's deltas
+//     versionWith(deltas)     the version that the replica would have with these deltas
 //     acked(level, seq, of)   own atoms (or agent `of`'s) below seq reached a level: 0 received, 1 durable, n disks
 //     earlier()               agents of earlier pages whose edits did not get far enough yet, and where those end
 //     holds(version)          a node has all of a version (a Map) on its disk
@@ -33,9 +37,9 @@
 import { bytesOfHex, equalBytes, withLast } from "./bytes.js";
 import * as CODE from "./codes.js";
 import { FIRST_EPOCH } from "./epochs.js";
-import { DURABLE, MANAGE, NONE, WRITE } from "./wire.js";
+import { canInflate, DURABLE, INFLATES, MANAGE, NONE, RELATIVE, WRITE } from "./wire.js";
 import { MalformedError } from "./msgpack.js";
-import { covers, overlapVersion, readVersion, writeVersion } from "./versions.js";
+import { beyond, covers, nameBase, overlapVersion, readVersion, writeVersion } from "./versions.js";
 
 const PIECE_BYTES = 32768; // the smallest size that the core can split a delta into
 const AGENT_BYTES = 12; // in a version, at most
@@ -45,6 +49,7 @@ const RETRY_MAX_MS = 8000; // up to this
 const SENT_MAX = 1024; // deltas whose acks are tracked separately
 const RESTARTS_MAX = 3; // how often in a row a replica may start over without ever matching the node's
 const SOON_MS = 1000; // before asking whether the node has the edits that came from another tab
+const SOON_LONG_MS = 3000; // the same if the version is long: a SYNC_POINT usually makes the request unnecessary
 
 const EMPTY = new Uint8Array();
 const HANDLERS = { DELTA: "onDelta", ACK: "onAck", SYNC_POINT: "onSyncPoint", RESYNC: "onResync",
@@ -60,6 +65,8 @@ export class Room {
     this.right = saved?.right ?? MANAGE; // the user's; a node without access control reports none
     this.reached = 0n; // own atoms below this seq have reached the goal, on any connection
     this.cancel = new Map(); // timers by name
+    this.history = []; // deltas that are held back; they survive a lost connection
+    this.historyCluster = null; // the id of the cluster that sent them
     this.reset("out");
     this.link = null; // of the connection; see open()
     this.presence = null; // the number by which others know this client
@@ -76,6 +83,8 @@ export class Room {
   reset(state) {
     this.state = state;
     this.number = null; // of the room
+    this.loading = false; // the node is sending history
+    this.base = new Map(); // the versions in JOIN and JOINED list only what is beyond this one
     this.nodeVersion = new Map(); // as of the last JOINED or SYNC_POINT
     this.sent = []; // { number, bytes, ownEnd, level }, without those that reached the level wanted
     this.last = 0; // number of the last DELTA
@@ -110,8 +119,8 @@ export class Room {
 
   // --------------------------------------------------------------------------------------------------- connections
 
-  // A node sent HELLO. link: { send(message), ref(), clusters, person, frameBytes, gatherBytes, expired() }.
-  // expired() says whether the document's token has expired; if so, the room is reopened once there is a new one.
+  // A node sent HELLO. link: { send(message), ref(), clusters, person, frameBytes, gatherBytes, versionBytes,
+  // expired() }. expired() says whether the document's token has expired; if so, the room is reopened once there is a new one.
   open(link) {
     if (this.state === "ended") return;
     this.link = link;
@@ -121,7 +130,17 @@ export class Room {
       return;
     }
     if (strange) this.forget();
-    this.join();
+    if (!link.clusters.includes(this.historyCluster)) this.history = [];
+    if (strange || this.state !== "joining") this.join();
+  }
+
+  // The socket has just opened. An empty replica can join any cluster, so it need not wait for the node's HELLO.
+  joinEarly({ send, ref }) {
+    if (this.state !== "out" || !this.host.syncTarget().empty || this.history.length > 0) return;
+    this.reset("joining");
+    this.ref = ref();
+    send({ type: "JOIN", ref: this.ref, document: this.name, epoch: null, version: EMPTY, token: null,
+      ...this.joinOptions(true) });
   }
 
   // From now on, assume that no node has any of the local content.
@@ -129,12 +148,14 @@ export class Room {
     this.token = null;
     this.tokenVersion = EMPTY;
     this.reached = 0n;
+    this.history = [];
   }
 
   closed() {
-    if (this.link === null || this.state === "ended") return;
-    this.link = null;
+    if (this.state === "ended") return;
     this.reset("out");
+    if (this.link === null) return;
+    this.link = null;
     this.host.closed();
   }
 
@@ -150,18 +171,30 @@ export class Room {
     if (this.state === "in") this.link.send({ type: "LEAVE", room: this.number });
   }
 
-  // The local version, cut to fit in a frame. The node resends everything by the agents that are left out.
+  // The local version, including history that is held back.
   held() {
-    const version = [...readVersion(this.host.syncTarget().doc.version())];
-    return writeVersion(new Map(version.slice(-(this.link.frameBytes / AGENT_BYTES - 99))));
+    const { history, host } = this;
+    return readVersion(history.length > 0 ? host.versionWith(history) : host.syncTarget().doc.version());
   }
 
-  join() {
-    const { epoch, empty } = this.host.syncTarget();
+  // Cuts a version to fit in a frame. The node resends everything by the agents that are left out.
+  fitted(version) {
+    return writeVersion(new Map([...version].slice(-(this.link.frameBytes / AGENT_BYTES - 99))));
+  }
+
+  joinOptions(relative) {
+    return { flags: (canInflate() ? INFLATES : 0) | (relative ? RELATIVE : 0), ...(relative && nameBase(this.base)) };
+  }
+
+  // A long version is sent as its difference from that of the last SYNC_POINT, unless the node did not know that one.
+  join(mayUseBase = true) {
+    const { epoch, empty } = this.host.syncTarget(), held = this.held(), last = readVersion(this.tokenVersion);
     this.reset("joining");
+    if (mayUseBase && this.tokenVersion.length > this.link.versionBytes && covers(held, last)) this.base = last;
     this.ref = this.link.ref();
-    this.link.send({ type: "JOIN", ref: this.ref, document: this.name, epoch: empty ? null : epoch,
-      version: this.held(), token: empty ? null : this.token });
+    this.link.send({ type: "JOIN", ref: this.ref, document: this.name, epoch: held.size === 0 ? null : epoch,
+      version: this.fitted(beyond(held, this.base)), token: empty ? null : this.token,
+      ...this.joinOptions(mayUseBase && (empty || this.base.size > 0)) });
   }
 
   joinLater() {
@@ -182,6 +215,7 @@ export class Room {
 
   end(error) {
     this.reset("ended");
+    this.history = [];
     this.host.error({ ...error, permanent: true }, true);
   }
 
@@ -201,7 +235,9 @@ export class Room {
 
   // Edits by others arrived from another tab or the storage. Their authors may not be connected.
   widened() {
-    if (this.state === "in") this.start("widened", SOON_MS, () => this.requestSync());
+    if (this.state !== "in") return;
+    const isLong = this.tokenVersion.length > this.link.versionBytes;
+    this.start("widened", isLong ? SOON_LONG_MS : SOON_MS, () => this.requestSync());
   }
 
   // Sends everything that a version lacks, plus own atoms that have not reached the goal.
@@ -268,7 +304,7 @@ export class Room {
   requestSync() {
     if (this.state !== "in" || this.syncPending) return;
     this.syncPending = true;
-    this.link.send({ type: "SYNC", room: this.number, version: this.held() });
+    this.link.send({ type: "SYNC", room: this.number, version: this.fitted(this.held()) });
   }
 
   // ----------------------------------------------------------------------------------------------------- receiving
@@ -294,6 +330,7 @@ export class Room {
     const { epoch: known, empty } = this.host.syncTarget();
     this.state = "in";
     this.number = room;
+    this.loading = true;
     if (known === null) this.host.adopt(epoch.slice());
     else if (!equalBytes(epoch, known)) {
       if (!empty) return this.resume(); // another tab named it since JOIN was sent
@@ -301,7 +338,7 @@ export class Room {
     }
     this.presence = presence;
     const current = token.length > 0 && version.length === 0; // the node holds what the token stands for
-    this.nodeVersion = readVersion(current ? this.tokenVersion : version);
+    this.nodeVersion = current ? readVersion(this.tokenVersion) : new Map([...this.base, ...readVersion(version)]);
     if (token.length > 0) this.token = token.slice();
     this.note(DURABLE, this.nodeVersion.get(this.host.syncTarget().agent) ?? 0n);
     this.host.holds(this.nodeVersion);
@@ -314,6 +351,12 @@ export class Room {
   }
 
   onDelta({ deltas }) {
+    if (!this.loading) return this.apply(deltas);
+    this.historyCluster = this.link.clusters[0] ?? null;
+    return this.history.push(...deltas.map((delta) => delta.slice())); // the frame's memory is reused
+  }
+
+  apply(deltas) {
     const { agent, doc } = this.host.syncTarget(), before = doc.nextSeq(agent);
     this.host.remote(deltas);
     const now = this.host.syncTarget();
@@ -347,15 +390,16 @@ export class Room {
   }
 
   onSyncPoint({ version, digest, token }) {
+    this.loading = false;
+    if (this.history.length > 0) this.apply(this.history.splice(0));
+    if (this.state !== "in") return;
     const { doc, agent } = this.host.syncTarget();
-    if (version.length > 0) this.tokenVersion = version.slice();
-    this.token = token.slice();
-    this.nodeVersion = readVersion(this.tokenVersion);
-    const wasRequested = this.syncPending;
+    const wasRequested = this.syncPending, equal = equalBytes(doc.digest(), digest);
+    const isKnown = equal || version.length > 0; // the node leaves out a long version
     this.syncPending = false;
-    const equal = equalBytes(doc.digest(), digest);
-    if (equal && version.length === 0) {
-      this.tokenVersion = doc.version(); // it did not fit in a frame, or is the token's version
+    if (isKnown) {
+      this.token = token.slice();
+      this.tokenVersion = version.length > 0 ? version.slice() : doc.version();
       this.nodeVersion = readVersion(this.tokenVersion);
     }
     if (equal) this.note(DURABLE, doc.nextSeq(agent));
@@ -366,13 +410,15 @@ export class Room {
       this.restarts = 0;
       this.astray = 0;
       this.refused = false;
+      this.stop("widened");
       return;
     }
-    const here = readVersion(doc.version());
+    const here = readVersion(doc.version()), idle = this.sent.every((sent) => !sent.flying) && this.backlog === null;
     if (!covers(here, this.nodeVersion)) this.onAstray();
-    else if (covers(this.nodeVersion, here)) this.giveUpBranch("fork");
+    else if (!isKnown && !wasRequested && idle && !this.full) this.requestSync(); // its response has the version
+    else if (covers(this.nodeVersion, here) && (isKnown || wasRequested)) this.giveUpBranch("fork");
     else if (this.full) return;
-    else if (wasRequested || (this.sent.every((sent) => !sent.flying) && this.backlog === null)) {
+    else if (wasRequested || idle) {
       this.astray = 0;
       this.refused = false;
       this.push(this.nodeVersion);
@@ -386,6 +432,7 @@ export class Room {
   }
 
   onResync() {
+    this.loading = true;
     this.syncPending = false;
     this.requestSync();
   }
@@ -457,6 +504,7 @@ export class Room {
     if (!ofJoin && (ref !== null || this.state !== "in")) return undefined; // about an abandoned request, or ORPHANS
     if (code === CODE.PRESENCE_REFUSED) return this.host.error({ ...error, permanent: true }); // nothing else to do
     if (code === CODE.EPOCH_MISMATCH) return this.onMismatch(detail, ofJoin);
+    if (ofJoin && code === CODE.MISSING && this.base.size > 0) return this.join(false);
     if (code === CODE.AGENT_CONFLICT || code === CODE.INVALID_EDIT) return this.giveUpBranch(reason);
     if (code === CODE.FORBIDDEN) return ofJoin ? this.shut(error) : this.joinLater();
     if (ofJoin && CODE.isPermanent(code)) return this.end(error);
@@ -469,6 +517,7 @@ export class Room {
 
   onMismatch(detail, ofJoin) {
     const { epoch, empty } = this.host.syncTarget();
+    this.history = [];
     if (empty) return this.joinLater();
     const named = bytesOfHex(detail), same = equalBytes(named, epoch);
     return this.lose("epoch", ofJoin || same ? new Map() : this.nodeVersion,

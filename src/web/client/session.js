@@ -7,7 +7,7 @@
 import * as CODE from "./codes.js";
 import { Credentials } from "./credentials.js";
 import { hold } from "./emitter.js";
-import { decodeMessage, encodeMessage, PROTOCOL, VERSION } from "./wire.js";
+import { decodeMessage, encodeMessage, inflateMessage, PROTOCOL, VERSION } from "./wire.js";
 import { MalformedError } from "./msgpack.js";
 
 const PROGRAM = "weft-client/0.1";
@@ -61,6 +61,7 @@ export class Session {
     this.left = new Map(); // ref of an unanswered JOIN -> name of the document that was closed meanwhile
     this.refs = 0;
     this.socket = null;
+    this.queued = null; // events that wait while a message is being decompressed
     this.ready = false;
     this.timers = {};
     this.pingedAt = 0; // when a PING was sent
@@ -147,11 +148,14 @@ export class Session {
     socket.binaryType = "arraybuffer";
     this.socket = socket;
     const mine = (call) => (event) => this.socket === socket && hold(() => call(event));
-    socket.onopen = mine(() =>
+    socket.onopen = mine(() => {
       this.send({ type: "HELLO", version: VERSION, client: PROGRAM, replicas: this.replicas, secret: this.secret,
-        connection: ++this.greetings, credentials: texts }));
-    socket.onmessage = mine((event) => this.receive(event.data));
-    socket.onclose = mine((event) => this.onClose(event.code, event.reason));
+        connection: ++this.greetings, credentials: texts });
+      for (const [room, token] of this.rooms)
+        if (this.credentials.has(token)) room.joinEarly({ send: (message) => this.send(message), ref: () => ++this.refs });
+    });
+    socket.onmessage = mine((event) => this.inOrder(() => this.receive(event.data)));
+    socket.onclose = mine((event) => this.inOrder(() => this.onClose(event.code, event.reason)));
     socket.onerror = () => {}; // a close follows
   }
 
@@ -161,6 +165,22 @@ export class Session {
     if (message.type !== "DELTA" || this.edited > this.lastSeen || this.pingedAt > this.lastSeen) return;
     this.edited = Math.max(Date.now(), this.lastSeen + 1);
     this.set("ping", EDIT_MS, () => this.listen());
+  }
+
+  // Decompression is asynchronous, so whatever arrives meanwhile must wait.
+  inOrder(call) {
+    if (this.queued === null) call();
+    else this.queued.push(call);
+  }
+
+  async inflate(message) {
+    const queued = (this.queued = []);
+    const inflated = await inflateMessage(message, this.limits?.frame_bytes).catch(() => null);
+    if (this.queued !== queued) return; // the socket was closed
+    const { socket } = this;
+    this.queued = null;
+    hold(() => (inflated === null ? this.lose() : this.handle(inflated)));
+    for (const call of queued) if (this.socket === socket) hold(() => this.inOrder(call));
   }
 
   receive(data) {
@@ -178,6 +198,7 @@ export class Session {
 
   handle(message) {
     if (message.type === "HELLO") this.onHello(message);
+    else if (message.type === "COMPRESSED_DELTA") this.inflate(message);
     else if (message.type === "MOVE") this.move(message.retryAfterMs);
     else if (message.type === "JOINED") this.ofRef(message, (room) => this.numbers.set(message.room, room));
     else if (message.type === "ERROR" && message.ref !== null) this.ofRef(message, () => {});
@@ -260,6 +281,7 @@ export class Session {
         return isDue;
       },
       frameBytes: this.limits.frame_bytes,
+      versionBytes: this.limits.version_bytes ?? Infinity,
       gatherBytes: this.limits.gather_bytes ?? this.limits.frame_bytes,
     });
   }
@@ -350,6 +372,7 @@ export class Session {
     const { socket } = this;
     this.attempt = null;
     this.socket = null;
+    this.queued = null;
     this.ready = false;
     this.numbers.clear();
     this.left.clear();

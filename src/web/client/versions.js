@@ -32,6 +32,17 @@ export function covers(version, other) {
   return [...other].every(([agent, next]) => (version.get(agent) ?? 0n) >= next);
 }
 
+/** The entries of a version that are greater than those of `base`. */
+export const beyond = (version, base) => new Map([...version].filter(([agent, next]) => next > (base.get(agent) ?? 0n)));
+
+/** The fields by which a JOIN names its base version: the number of atoms, and the 64-bit FNV-1a hash. */
+export function nameBase(base) {
+  let baseAtoms = 0n, baseHash = 0xcbf29ce484222325n;
+  for (const next of base.values()) baseAtoms += next;
+  for (const byte of writeVersion(base)) baseHash = BigInt.asUintN(64, (baseHash ^ BigInt(byte)) * 0x100000001b3n);
+  return { baseAtoms, baseHash };
+}
+
 /** An agent's id in 8 bytes. */
 export function agentBytes(agent) {
   const bytes = new Uint8Array(8);

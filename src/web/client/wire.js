@@ -14,6 +14,8 @@ export const RIGHTS = ["none", "view", "read", "write", "manage"]; // what a use
 export const NONE = 0;
 export const WRITE = 3;
 export const MANAGE = 4;
+export const INFLATES = 1; // flags of JOIN
+export const RELATIVE = 2;
 
 /** Bytes as text. */
 export const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
@@ -42,7 +44,7 @@ const people = (value) => list(value).map((entry) => {
 // type: [number, [field, reader], ...]; a field with `rest` takes all that follows.
 const OUTGOING = {
   HELLO: [1, "version", "client", "replicas", "secret", "connection", "credentials"],
-  JOIN: [2, "ref", "document", "epoch", "version", "token"],
+  JOIN: [2, "ref", "document", "epoch", "version", "token", "flags", "baseAtoms", "baseHash"],
   LEAVE: [3, "room"],
   DELTA: [4, "room", "number", "delta"],
   PING: [5, "n"],
@@ -68,6 +70,7 @@ const INCOMING = {
   74: ["MOVE", ["retryAfterMs", u32]],
   75: ["PRESENCE", ["room", u32], ["all", bool], ["entries", people]],
   76: ["RIGHTS", ["room", u32], ["right", u32]],
+  77: ["COMPRESSED_DELTA", ["room", u32], ["delta", bin]],
 };
 
 /** Encodes a message to a node. Trailing fields may be omitted. */
@@ -86,4 +89,19 @@ export function decodeMessage(bytes) {
     message[field] = rest ? values.slice(index).map(read) : read(values[index]);
   });
   return message;
+}
+
+/** Whether this browser can read a COMPRESSED_DELTA. */
+export const canInflate = () => globalThis.DecompressionStream !== undefined;
+
+/** Turns a COMPRESSED_DELTA into a DELTA. Rejects if it is damaged, or expands to more than `bytesMax`. */
+export async function inflateMessage({ room, delta }, bytesMax) {
+  const reader = new Blob([delta]).stream().pipeThrough(new DecompressionStream("deflate")).getReader();
+  const bytes = new Uint8Array(bytesMax);
+  for (let size = 0; ;) {
+    const { value, done } = await reader.read();
+    if (done) return { type: "DELTA", room, deltas: [bytes.subarray(0, size)] };
+    bytes.set(value, size);
+    size += value.length;
+  }
 }
