@@ -36,8 +36,8 @@ const policyOf = (scripts, images) => `default-src 'none'; script-src 'self' 'wa
 // Modules and styles, each bundled with its imports; bindings leave out their editor, which the page provides. Then
 // files that are served as they are.
 const modules = {
-  "/early.js": "editor/early.js",
   "/editor.js": "editor/main.js",
+  "/early.js": "editor/early.js", // after the files whose hashes it contains
   "/early.css": "editor/early.css",
   "/editor.css": "editor/editor.css",
   "/cluster.js": "cluster/cluster.js",
@@ -60,8 +60,17 @@ const files = {
   "/weft_core_full.wasm": resolve(coreFullPath),
 };
 
-// CodeMirror creates a segmenter for commands that the editor doesn't use, which costs 20 ms on every page load.
-const defines = { "/editor.js": { "Intl.Segmenter": "undefined" } };
+// The editor page names its large files with their hash, so that a second visit needs no request for them.
+const pinned = (path) => `${path}?v=${hashOf(assets.get(path))}`;
+const urlOf = (path) => JSON.stringify(pinned(path));
+const pinnedCore = { name: "pinned core", setup: ({ onResolve }) =>
+  onResolve({ filter: /core_files\.js$/ }, () => ({ path: join(web, "editor/core_files.js") })) };
+const options = {
+  // CodeMirror creates a segmenter for commands that the editor doesn't use, which costs 20 ms on every page load.
+  "/editor.js": () => ({ plugins: [pinnedCore], define: { "Intl.Segmenter": "undefined",
+    CORE_URL: urlOf("/weft_core.wasm"), FULL_CORE_URL: urlOf("/weft_core_full.wasm") } }),
+  "/early.js": () => ({ define: { EDITOR_URL: urlOf("/editor.js"), CORE_URL: urlOf("/weft_core.wasm") } }),
+};
 
 // Other people's pages load these, so they have a size limit. A second or two of work makes each 4 % smaller.
 const SMALLER = new Set(["/client.js", "/weft_core.wasm"]);
@@ -79,7 +88,7 @@ async function bundle(path, source, { minify = true, define = {}, plugins = [] }
     entryPoints: [join(web, source)], bundle: true, minify, format: scripts.has(path) ? "iife" : "esm",
     target: TARGET, charset: "utf8", legalComments: "none", write: false, metafile: true, absWorkingDir: web,
     logLevel: "warning", define, plugins: path === "/client.js" ? [...plugins, beside] : plugins,
-    packages: path.startsWith("/bindings/") ? "external" : "bundle",
+    packages: path.startsWith("/bindings/") ? "external" : "bundle", external: ["/editor.js*"],
   });
   for (const input of Object.keys(result.metafile.inputs))
     if (!input.startsWith("<")) inputs.add(join(web, input));
@@ -103,13 +112,13 @@ const gzipAround = (bytes, at) => [
 
 const hashOf = (bytes) => createHash("sha256").update(bytes).digest("hex").slice(0, 32);
 
-for (const [path, source] of Object.entries(modules))
-  if (existsSync(join(web, source))) assets.set(path, await bundle(path, source, { define: defines[path] }));
 for (const [path, source] of Object.entries(files)) {
   if (!existsSync(source)) continue;
   inputs.add(source);
   assets.set(path, readFileSync(source));
 }
+for (const [path, source] of Object.entries(modules))
+  if (existsSync(join(web, source))) assets.set(path, await bundle(path, source, options[path]?.()));
 
 // Inline everything that the editor page needs to start, since each extra request would delay the first text on screen.
 const taken = (path) => {
@@ -130,7 +139,7 @@ const policies = { "/cluster": policyOf("", ""), // pictures can come from anywh
 const offline = ["/", "/editor.js", "/cluster", "/cluster.js", "/cluster.css", "/icon.svg",
   "/weft.webmanifest", "/weft_core.wasm", "/weft_core_full.wasm"];
 const define = {
-  FILES: JSON.stringify(offline),
+  FILES: JSON.stringify(offline.map((path) => (/^\/(editor\.js|weft_core)/.test(path) ? pinned(path) : path))),
   BUILD: JSON.stringify(hashOf(offline.map((path) => hashOf(assets.get(path))).join(""))),
 };
 assets.set("/sw.js", await bundle("/sw.js", "editor/sw.js", { define }));

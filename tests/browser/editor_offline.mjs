@@ -199,7 +199,7 @@ async function aDocumentWithoutLocalStorageStaysOpenUntilANodeHasIt() {
 async function slowly(context) {
   let begin;
   const wished = new Promise((done) => (begin = done));
-  await context.route("**/editor.js", async (route) => {
+  await context.route("**/editor.js?*", async (route) => {
     await wished;
     await route.continue();
   });

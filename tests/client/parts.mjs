@@ -59,7 +59,7 @@ async function nodeMessagesDecodeAsInTheGoldenVectors() {
   for (const { title, bytes, type, fields } of messages) {
     const message = decodeMessage(bytes);
     assert.equal(message.type, type, title);
-    const { deltas = [], entries = [], aliases = [] } = message;
+    const { delta, deltas = delta ? [delta] : [], entries = [], aliases = [] } = message;
     for (const [name, text] of fields.filter(([each]) => each in message))
       assert(isWritten(message[name], text), `${title}: ${name} is ${message[name]}, not ${text}`);
     const written = fields.filter(([name]) => name === "delta").map(([, text]) => text);
@@ -416,7 +416,7 @@ function roomOf(text = "") {
       notified.push(["giveUp", reason]);
       here.replica = make();
     } };
-  for (const name of ["acked", "holds", "joined", "closed", "synced", "save", "presence", "error"])
+  for (const name of ["acked", "holds", "joined", "closed", "loading", "synced", "save", "presence", "error"])
     host[name] = note(name);
   const room = new Room("notes", host);
   let refs = 0;

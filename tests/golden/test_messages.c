@@ -30,7 +30,7 @@ static const struct shape *shape_of(const struct shape *shapes, size_t count, ui
 
 static const struct shape wire_shapes[] = {
     {WIRE_HELLO, "HELLO", "vcRSCU"},
-    {WIRE_JOIN, "JOIN", "rdEV?"},
+    {WIRE_JOIN, "JOIN", "rdEV?F"},
     {WIRE_LEAVE, "LEAVE", "m"},
     {WIRE_DELTA, "DELTA", "m#D"},
     {WIRE_PING, "PING", "n"},
@@ -50,6 +50,7 @@ static const struct shape wire_shapes[] = {
     {WIRE_NODE_PRESENCE, "PRESENCE", "mAw"},
     {WIRE_AUTH, "AUTH", "U"},
     {WIRE_RIGHTS, "RIGHTS", "mq"},
+    {WIRE_COMPRESSED_DELTA, "COMPRESSED_DELTA", "mD"},
 };
 
 static void say_u32(struct golden *golden, const char *what, uint32_t value)
@@ -69,6 +70,8 @@ static void say_limits(struct golden *golden, const struct wire_limits *limits)
                (unsigned long long)limits->document_atoms, (unsigned long long)limits->name_bytes,
                (unsigned long long)limits->rooms, (unsigned long long)limits->gather_bytes,
                (unsigned long long)limits->presence_bytes);
+    if (limits->version_bytes > 0)
+        golden_say(golden, "limits version_bytes %llu", (unsigned long long)limits->version_bytes);
 }
 
 /// @return false for a letter that it does not know.
@@ -115,6 +118,16 @@ static void say_person(struct golden *golden, const struct wire_message *message
     if (message->person.data) {
         golden_say_hex(golden, "person", message->person);
         golden_say_text(golden, "name", message->person_name);
+    }
+}
+
+static void say_join_options(struct golden *golden, const struct wire_message *message)
+{
+    if (message->flags > 0)
+        say_u32(golden, "flags", message->flags);
+    if (message->flags & WIRE_JOIN_RELATIVE) {
+        golden_say(golden, "base_atoms %llu", (unsigned long long)message->base_atoms);
+        golden_say(golden, "base_hash %016llx", (unsigned long long)message->base_hash);
     }
 }
 
@@ -197,6 +210,9 @@ static void say_wire_field(struct golden *golden, char field, const struct wire_
         break;
     case 'U':
         say_credentials(golden, message);
+        break;
+    case 'F':
+        say_join_options(golden, message);
         break;
     case 'o':
         say_person(golden, message);

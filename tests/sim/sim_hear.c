@@ -210,13 +210,33 @@ static void on_ack(struct sim_room *room, const struct wire_message *message, ui
 }
 
 /// At a SYNC_POINT the replica holds all that the node held; equal versions are equal digests.
+/// A node leaves out a long version. The client knows it anyway if it has the same digest.
+static bool learn_version(struct sim_room *room, const struct wire_message *message)
+{
+    struct weft_digest digest = {{0}};
+    if (message->vector.size > 0) {
+        set_buffer(room, &room->token_version, message->vector);
+        return true;
+    }
+    if (span_equal(message->token, span_of_buffer(&room->token)))
+        return true;
+    sim_room_must(room, weft_doc_digest(&digest, room->doc), "weft_doc_digest");
+    if (memcmp(&digest, &message->digest, sizeof(digest)) != 0)
+        return false;
+    room->token_version.size = 0;
+    sim_room_version(room, &room->token_version);
+    return true;
+}
+
 static void on_point(struct sim_room *room, const struct wire_message *message, uint64_t sent_us)
 {
     struct world *world = world_of(room);
     struct weft_buffer version;
     struct weft_digest digest = {{0}};
-    if (message->vector.size > 0)
-        set_buffer(room, &room->token_version, message->vector);
+    if (!learn_version(room, message)) {
+        room->synced = false;
+        return;
+    }
     struct span vector = span_of_buffer(&room->token_version);
     if (compare(room, span_of_buffer(&room->node_version), vector) > WEFT_ORDER_BEFORE)
         world_fail(world, "client %u document %u: the version of a SYNC_POINT went backwards",

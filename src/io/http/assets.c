@@ -95,6 +95,13 @@ static void write_policy(char *out, size_t size, const struct http_asset *asset,
     }
 }
 
+/// Returns whether the query names exactly this content, as `v=HASH`. During an upgrade, a page may
+/// ask a node of another version; that answer must not be cached for good.
+static bool is_pinned(const struct http_asset *asset, struct span query)
+{
+    return !asset->policy && span_is(span_split(&query, '='), "v") && span_is(query, asset->hash);
+}
+
 void http_asset_serve(const struct http_asset *asset, struct http_connection *connection,
                       const struct http_head *head, const char *sources)
 {
@@ -104,8 +111,9 @@ void http_asset_serve(const struct http_asset *asset, struct http_connection *co
     write_tag(tag, asset, sources, gzip);
     bool same = http_names_tag(head->fields[HTTP_IF_NONE_MATCH], tag);
     int size = snprintf(fields, sizeof(fields),
-                        "ETag: \"%s\"\r\nCache-Control: no-cache\r\nVary: Accept-Encoding\r\n%s",
-                        tag, gzip && !same ? "Content-Encoding: gzip\r\n" : "");
+                        "ETag: \"%s\"\r\nCache-Control: %s\r\nVary: Accept-Encoding\r\n%s", tag,
+                        is_pinned(asset, head->query) ? "max-age=31536000, immutable" : "no-cache",
+                        gzip && !same ? "Content-Encoding: gzip\r\n" : "");
     write_policy(fields + size, sizeof(fields) - (size_t)size, asset, sources);
     http_respond(connection,
                  &(struct http_response){.status = same ? 304 : 200,

@@ -3,6 +3,7 @@
 //
 //   GET /client.js                    ->  200, its text; compressed if the client accepts gzip
 //   If-None-Match: "its hash"         ->  304
+//   GET /client.js?v=its hash         ->  200, and browsers never ask again
 //
 // Nothing is computed for a request. The build creates both forms of a file and its hash. May
 // include: io/http/http.h, io/http/head.h.

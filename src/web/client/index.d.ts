@@ -80,6 +80,7 @@ export interface Events {
   status: Status;
   access: Access;
   synced: boolean;
+  loading: boolean;
   pending: Pending;
   error: WeftError;
   change: ChangeEvent;

@@ -71,6 +71,7 @@ export class Replication {
   earlier = () => this.replica.ledger.earlier(this.replica.agent);
   save = () => this.persistence.touch();
   later = holdLater;
+  loading = (loading) => this.#document.emit("loading", loading);
   refused = () => this.#next === null && this.replica.ledger.summary().count > 0;
   presence = (entries, own, all) => this.#document.presence.receive(entries, own, all);
 

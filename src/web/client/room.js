@@ -23,6 +23,7 @@
 //                             node's id for the user, or null. Returns true if the local text belongs to another
 //                             cluster, so the room must not send it; null if it belongs to another person
 //     joined(empty, fresh), closed()   fresh: this device has never had any of the node's content
+//     loading(loading)        whether the node is sending history
 //     synced(equal)           whether the node held exactly what is here, at a SYNC_POINT
 //     save()                  token and tokenVersion of the room changed: save them for the next JOIN
 //     giveUp(reason, epoch, version, left)  the replica's epoch or branch has ended, or it has edits that the user may
@@ -65,6 +66,7 @@ export class Room {
     this.right = saved?.right ?? MANAGE; // the user's; a node without access control reports none
     this.reached = 0n; // own atoms below this seq have reached the goal, on any connection
     this.cancel = new Map(); // timers by name
+    this.loading = false; // the node is sending history
     this.history = []; // deltas that are held back; they survive a lost connection
     this.historyCluster = null; // the id of the cluster that sent them
     this.reset("out");
@@ -83,7 +85,7 @@ export class Room {
   reset(state) {
     this.state = state;
     this.number = null; // of the room
-    this.loading = false; // the node is sending history
+    this.setLoading(false);
     this.base = new Map(); // the versions in JOIN and JOINED list only what is beyond this one
     this.nodeVersion = new Map(); // as of the last JOINED or SYNC_POINT
     this.sent = []; // { number, bytes, ownEnd, level }, without those that reached the level wanted
@@ -101,6 +103,12 @@ export class Room {
     this.missed = false; // the last delta was refused for missing dependencies; until one is accepted
     this.full = false; // nothing more is sent on this connection: the document would be too large
     for (const name of [...this.cancel.keys()]) this.stop(name);
+  }
+
+  setLoading(loading) {
+    if (this.loading === loading) return;
+    this.loading = loading;
+    this.host.loading(loading);
   }
 
   // One timer of each name.
@@ -330,7 +338,7 @@ export class Room {
     const { epoch: known, empty } = this.host.syncTarget();
     this.state = "in";
     this.number = room;
-    this.loading = true;
+    this.setLoading(true);
     if (known === null) this.host.adopt(epoch.slice());
     else if (!equalBytes(epoch, known)) {
       if (!empty) return this.resume(); // another tab named it since JOIN was sent
@@ -390,8 +398,8 @@ export class Room {
   }
 
   onSyncPoint({ version, digest, token }) {
-    this.loading = false;
     if (this.history.length > 0) this.apply(this.history.splice(0));
+    this.setLoading(false);
     if (this.state !== "in") return;
     const { doc, agent } = this.host.syncTarget();
     const wasRequested = this.syncPending, equal = equalBytes(doc.digest(), digest);
@@ -432,7 +440,7 @@ export class Room {
   }
 
   onResync() {
-    this.loading = true;
+    this.setLoading(true);
     this.syncPending = false;
     this.requestSync();
   }

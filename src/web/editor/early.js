@@ -7,8 +7,8 @@ import { $, element } from "./dom.js";
 import { drawLines } from "./early_lines.js";
 import { takeKey } from "./keys.js";
 
-const EDITOR = "/editor.js"; // in a constant, so that the bundler does not follow it
-const FOLLOWS = ["/v1/cluster/members", "/weft_core.wasm"]; // the editor fetches these when it opens a document
+// bundle.mjs fills in EDITOR_URL and CORE_URL.
+const FOLLOWS = ["/v1/cluster/members", CORE_URL]; // the editor fetches these when it opens a document
 const COLUMN_PX = 704, LETTER_PX = 6; // maximum width of the text; minimum width of a letter
 const TOP_PX = 76, ROW_PX = 27, SMALL_ROW_PX = 22; // top margin; minimum row height; the same in tables and code
 const WAIT_MS = 400; // then the editor starts anyway: a background tab never paints
@@ -26,7 +26,8 @@ const painted = () => new Promise((done) => {
 
 // Draws one screenful of lines before the first frame. Returns a function that adds the rest.
 function draw() {
-  const content = $("early").firstChild, lines = drawLines(content.textContent.replace(/\r\n?/g, "\n"));
+  const content = $("early").firstChild, text = content.textContent.replace(/\r\n?/g, "\n"), lines = drawLines(text);
+  $("early").source = text; // for early_text.js
   const rowLength = Math.min(screen.width, COLUMN_PX) / LETTER_PX, first = [];
   if (content.textContent === "") return () => {};
   for (let top = TOP_PX; top < screen.height;) { // reading the window's size would force a layout
@@ -58,7 +59,7 @@ async function begin() {
   }
   for (const part of document.querySelectorAll("[type='text/html']")) part.outerHTML = part.textContent;
   $("name").textContent = name;
-  import(EDITOR);
+  import(EDITOR_URL);
   for (const href of name === "" ? [] : FOLLOWS)
     document.head.append(element("link", { rel: "preload", as: "fetch", crossOrigin: "anonymous", href }));
 }

@@ -7,6 +7,7 @@ import { credentialsFor, entered } from "./passes.js";
 
 const REQUEST_MS = 5000;
 const PATIENCE_MS = 300; // if nodes are remembered
+const SLOW_MS = 100; // with a longer round trip, they are used at once
 
 let known = remembered("nodes", null); // { urls of others, count of all }
 
@@ -39,7 +40,8 @@ export async function requestAny(path) {
 
 /** Returns { urls, count } of the nodes. If some are remembered, it waits only briefly for an answer. */
 export async function nodes() {
-  const patience = new Promise((done) => setTimeout(done, PATIENCE_MS));
+  const [page] = performance.getEntriesByType("navigation"), isSlow = page?.responseStart - page?.fetchStart > SLOW_MS;
+  const patience = isSlow ? null : new Promise((done) => setTimeout(done, PATIENCE_MS));
   await (known === null ? requested : Promise.race([requested, patience]));
   const { urls, count } = known ?? { urls: [], count: 1 };
   return { urls: [location.origin, ...urls.filter((url) => url !== location.origin)], count };

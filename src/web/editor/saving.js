@@ -15,16 +15,15 @@ const isNew = (doc) => doc.text.length === 0 && readVersion(doc.version()).size 
 export class Saving {
   // doc: the client's document. count: the number of nodes.
   constructor(doc, count) {
-    Object.assign(this, { doc, count, full: false, shown: {}, announced: "good", timer: 0,
-      refreshTimer: null, waits: null,
-      changedMs: 0, loaded: false });
+    Object.assign(this, { doc, count, full: false, shown: {}, announced: "good", timer: 0, refreshTimer: null,
+      waits: null, changedMs: 0, loaded: false });
     doc.ready.then(() => (this.loaded = true), () => {});
     $("state").hidden = true;
     $("state").textContent = "";
     this.patience = new Patience();
     const soon = () => (this.refreshTimer ??= setTimeout(() => this.refresh(), REFRESH_MS));
     this.listening = [
-      ...["status", "synced", "pending"].map((event) => doc.on(event, soon)),
+      ...["status", "synced", "loading", "pending"].map((event) => doc.on(event, soon)),
       ...["online", "offline"].map((event) => {
         addEventListener(event, soon);
         return () => removeEventListener(event, soon);
@@ -45,10 +44,10 @@ export class Saving {
   // Good news waits until typing pauses, so that the status doesn't flicker. Everything else is shown at once.
   refresh(settled = false) {
     const { doc, count: nodes, full, shown } = this;
-    const { status, offline, synced, pending, persisted } = doc;
+    const { status, offline, synced, loading, pending, persisted } = doc;
     const patienceMs = this.patience.ms, left = pending.oldestMs + patienceMs - Date.now();
     const now = whereEdits({ status, offline, synced, pending, persisted, nodes, full, cutOff: isCutOff(), patienceMs,
-      changedMs: this.changedMs });
+      loading, changedMs: this.changedMs });
     now.isHidden = now.tone === "good" && (!this.loaded || isNew(doc)); // there was nothing to save yet
     clearTimeout(this.timer);
     if (pending.count > 0 && left > 0) this.timer = setTimeout(() => this.refresh(), left);

@@ -59,6 +59,7 @@ export class Sheet {
       }),
       doc.on("change", ({ origin }) => origin === "local" && this.askName()),
       doc.on("access", () => this.updateAccess()),
+      doc.on("loading", () => this.updateKnown()),
       doc.on("status", () => {
         this.arrived = Infinity;
         this.updateKnown();
@@ -195,7 +196,7 @@ export class Sheet {
   // Without a node, a text that is empty here may have content that others wrote.
   updateKnown() {
     const { doc, looked, view } = this, { status } = doc;
-    $("paper").classList.toggle("known", status !== "connecting"); // whether an empty text is known to be empty
+    $("paper").classList.toggle("known", status !== "connecting" && !doc.loading); // an empty text is really empty
     if (status === "connected") unnotice("unseen");
     if (status === "connecting" || looked || view === null || this.shut) return;
     this.looked = true;

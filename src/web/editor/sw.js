@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The service worker. It caches the pages and their files for when the node doesn't answer.
 //
-// It always asks the node first, so that the page is as new as the node; most answers are "not modified". A page from
-// the cache also gets its files from the cache, so that they are from the same build. bundle.mjs fills in FILES and
-// BUILD, so a change to any file makes a new worker with its own cache.
+// It asks the node first, so that the page is as new as the node, except for files that have a hash in their URL. A
+// page from the cache also gets its files from the cache, so that they are from the same build. bundle.mjs fills in
+// FILES and BUILD, so a change to any file makes a new worker with its own cache.
 const CACHE = `weft ${BUILD}`;
 const RESPONSE_MS = 3000; // timeout for a network that is up but silent
 const KEPT_MS = 1000; // timeout for the browser's storage
@@ -42,7 +42,7 @@ function cachedFile(path) {
 async function responseTo(event, path) {
   const { request, clientId, resultingClientId } = event, found = await cachedFile(path);
   if (found === undefined) return fetch(request);
-  if (cachedPages.has(clientId)) return found;
+  if (cachedPages.has(clientId) || /immutable/.test(found.headers.get("Cache-Control"))) return found;
   const late = new Promise((_, fail) => setTimeout(fail, RESPONSE_MS, new Error("no answer in time")));
   try {
     const response = await Promise.race([fetch(request), late]);
@@ -58,7 +58,7 @@ async function responseTo(event, path) {
 addEventListener("install", (event) => event.waitUntil(install()));
 addEventListener("activate", (event) => event.waitUntil(activate()));
 addEventListener("fetch", (event) => {
-  const { request } = event, { origin, pathname } = new URL(request.url);
-  if (request.method === "GET" && origin === location.origin && FILES.includes(pathname))
-    event.respondWith(responseTo(event, pathname));
+  const { request } = event, { origin, pathname, search } = new URL(request.url);
+  const path = FILES.find((file) => file === pathname || file === pathname + search);
+  if (request.method === "GET" && origin === location.origin && path) event.respondWith(responseTo(event, path));
 });

@@ -79,7 +79,8 @@ function whereOfflineEdits({ status, offline, persisted, full, cutOff, pending: 
  * Describes the save status as { text, tone, title, detail, action }. `text` is a word or two; title and detail explain
  * it. tone: good, busy, away or bad. action: "download", "connect" or none.
  *
- * @param {object} state the document's status, offline, synced, pending and persisted; `nodes`: the number of nodes;
+ * @param {object} state the document's status, offline, synced, loading, pending and persisted;
+ *   `nodes`: the number of nodes;
  *   `full`: the browser's storage is full; `cutOff`: there is no network; `patienceMs`: how long an edit may be in
  *   flight before it counts as waiting; `changedMs`: when the last edit was made here
  */
@@ -91,6 +92,8 @@ export function whereEdits(state, now = Date.now()) {
   if (word === "connecting")
     return { text: "Connecting…", tone: "busy", title: "Connecting",
       detail: `You can start writing.${persisted ? " Your changes are saved on this device first." : ""}` };
+  if (word === "saved" && state.loading)
+    return { text: "Loading…", tone: "busy", title: "Loading", detail: "Loading the latest version of this document." };
   if (word !== "saved") return whereOfflineEdits(state, now);
   if (replicated === 0)
     return { text: "Saved", tone: "good", title: SAVED,
