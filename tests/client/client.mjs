@@ -229,6 +229,127 @@ async function aDocumentWithMoreAuthorsThanFitInAFrameCanBeRejoined() {
   assert.deepEqual(at.errors, []);
 }
 
+// A socket class that counts the bytes of messages in both directions, and records the types of those that arrive.
+// cut(type) says whether to drop the connection after a message.
+const metered = (cut = () => false) => class extends WebSocket {
+  static bytes = 0;
+  static types = [];
+
+  constructor(...args) {
+    super(...args);
+    this.on("message", (data) => {
+      if (this.readyState !== WebSocket.OPEN) return;
+      const bytes = new Uint8Array(data), { type } = decodeMessage(bytes);
+      new.target.bytes += bytes.length;
+      new.target.types.push(type);
+      if (cut(type)) this.dropsNext = true;
+    });
+  }
+
+  set onmessage(listener) {
+    let isLast = false;
+    super.onmessage = (event) => {
+      if (isLast) return;
+      listener(event);
+      isLast = this.dropsNext;
+      if (isLast) setTimeout(() => this.terminate(), 500); // time to decompress it
+    };
+  }
+
+  send(bytes) {
+    this.constructor.bytes += bytes.length;
+    super.send(bytes);
+  }
+};
+
+async function typingAndReconnectingCostTheSameAfterThousandsOfAuthors() {
+  const Socket = metered(), at = device();
+  await writeAsACrowd(first, "minutes", 8000);
+  const writer = await device().open("minutes");
+  let reader = await at.open("minutes", { WebSocket: Socket });
+  const costs = async (what, act) => {
+    await Promise.all([synced(writer), synced(reader)]);
+    const before = Socket.bytes;
+    await act();
+    await until(what, () => reader.synced && writer.synced && reader.text.toString() === writer.text.toString());
+    assert(Socket.bytes - before < 1000, `${what}: ${Socket.bytes - before} bytes`);
+  };
+  const write = async (letter) => {
+    writer.text.insert(0, letter);
+    await writer.flush();
+  };
+  await costs("a letter and a pause", () => write("a"));
+  await costs("a reconnect with a letter from each side", async () => {
+    reader.disconnect();
+    reader.text.insert(5, "b");
+    await write("c");
+    reader.connect();
+  });
+  await costs("a new visit", async () => {
+    await at.close(reader);
+    await write("d");
+    reader = await at.open("minutes", { WebSocket: Socket });
+  });
+  assert.deepEqual(at.errors, []);
+}
+
+async function aClientWhoseBaseTheNodeNeverHadJoinsWithItsWholeVersion() {
+  const cluster = await Cluster.start(1), [node] = cluster.nodes, Socket = metered(), backup = `${node.data}.backup`;
+  try {
+    await writeAsACrowd(node, "restored", 500);
+    await node.kill();
+    await copyData(node.data, backup);
+    await node.start();
+    const at = device([node]), one = await at.open("restored", { WebSocket: Socket });
+    await synced(one);
+    one.text.insert(0, "after the backup ");
+    await synced(one);
+    await node.kill();
+    await rm(node.data, { recursive: true });
+    await copyData(backup, node.data);
+    await node.start();
+    await until("the node has it again", async () => (await node.text("restored")).startsWith("after the backup x"));
+    await synced(one);
+    assert.deepEqual([Socket.types.includes("ERROR"), at.errors], [true, []]);
+    await at.stop();
+  } finally {
+    await cluster.stop();
+  }
+}
+
+async function aHistoryIsShownOnlyWhenCompleteAndResumesAfterALostConnection() {
+  const writer = await device().open("drafts");
+  for (let draft = 0; draft < 8; draft++) {
+    const lines = Array.from({ length: 3000 }, (_, line) => `Draft ${draft}, line ${line * 7919 % 10007}.\n`);
+    writer.text.replace(0, writer.text.length, lines.join(""));
+  }
+  await synced(writer);
+  let frames = 0;
+  const Whole = metered(), Cut = metered((type) => type === "COMPRESSED_DELTA" && ++frames === 3);
+  await synced(await device().open("drafts", { WebSocket: Whole }));
+  assert(Whole.bytes < 8 * writer.text.length / 3, `${Whole.bytes} bytes: it is not compressed`);
+  const reader = await device().open("drafts", { WebSocket: Cut, connect: false }), events = [];
+  reader.on("change", ({ changes }) => events.push(changes));
+  reader.on("loading", (loading) => events.push(loading));
+  reader.connect();
+  await synced(reader);
+  assert.deepEqual(events, [true, false, true, [{ index: 0, deleted: 0, text: writer.text.toString() }], false]);
+  const resumed = Cut.types.slice(Cut.types.lastIndexOf("JOINED"));
+  const count = (types) => types.filter((type) => /DELTA/.test(type)).length;
+  assert(count(resumed) <= count(Whole.types) - 2, `${resumed}: it started over`);
+}
+
+async function anEmptyDocumentIsJoinedBeforeTheNodeHasAnswered() {
+  const types = [], server = new WebSocketServer({ port: 0, host: "127.0.0.1" });
+  server.on("connection", (socket) => socket.on("message", (bytes) => types.push(decode(new Uint8Array(bytes))[0])));
+  await new Promise((done) => server.on("listening", done));
+  const at = device([`http://127.0.0.1:${server.address().port}`]);
+  (await at.open("early", { connect: false })).connect();
+  await until("HELLO and JOIN arrive", () => String(types) === "1,2");
+  await at.stop();
+  server.close();
+}
+
 async function loneSurrogatesAreRefusedAndChangeNothing() {
   const one = await device().open("halves");
   one.text.insert(0, "a😀b");
@@ -605,6 +726,10 @@ await run([
   aDocumentClosedAndReopenedAtOnceStillGetsUpdates,
   largeEditsAreSentInPartsWithoutLooping,
   aDocumentWithMoreAuthorsThanFitInAFrameCanBeRejoined,
+  typingAndReconnectingCostTheSameAfterThousandsOfAuthors,
+  aClientWhoseBaseTheNodeNeverHadJoinsWithItsWholeVersion,
+  aHistoryIsShownOnlyWhenCompleteAndResumesAfterALostConnection,
+  anEmptyDocumentIsJoinedBeforeTheNodeHasAnswered,
   loneSurrogatesAreRefusedAndChangeNothing,
   killingANodeDuringTypingLosesAndDuplicatesNothing,
   aRestartedOrRestoredNodeIsSentTheEditsItLacks,

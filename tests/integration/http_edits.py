@@ -120,6 +120,12 @@ def the_node_serves_the_page_and_all_its_assets():
         expect(len(loads) >= 2 and all(load.startswith("/") for load in loads), loads)
         for load in [*loads, "/sw.js"]:
             expect(cluster[0].get(load).status == 200, load)
+        pinned = set(re.findall(r'"(/[\w.]+\?v=\w+)"', page))
+        expect(len(pinned) >= 2, pinned)
+        for load in pinned:
+            expect("immutable" in cluster[0].get(load).getheader("Cache-Control"), load)
+            other = cluster[0].get(load.split("=")[0] + "=" + "0" * 32)
+            expect((other.status, other.getheader("Cache-Control")) == (200, "no-cache"), "another version is pinned")
 
 
 def editors_at_two_nodes_agree():

@@ -359,7 +359,7 @@ Test(rooms, rejoining_with_a_token_sends_no_version_however_many_agents_there_ar
     rig_wait(rig, ROOM_QUIET_MS);
     const struct wire_message *point = rig_find(rig, 0, WIRE_SYNC_POINT);
     cr_assert_not_null(point);
-    cr_assert_gt(point->vector.size, 9 * AGENTS);
+    cr_assert_eq(point->vector.size, 0);
     uint8_t token[TOKEN_BYTES];
     cr_assert_eq(point->token.size, sizeof(token));
     memcpy(token, point->token.data, sizeof(token));
@@ -393,7 +393,7 @@ Test(rooms, rejoining_with_a_token_sends_no_version_however_many_agents_there_ar
     rig_wait(rig, ROOM_QUIET_MS);
     cr_assert_eq(rig_take(rig, 1)->type, WIRE_NODE_DELTA);
     point = rig_take(rig, 1);
-    cr_assert(point->type == WIRE_SYNC_POINT && point->vector.size > 9 * AGENTS);
+    cr_assert(point->type == WIRE_SYNC_POINT && point->vector.size == 0);
     rig_greet(rig, 2, 0); // the token is of the past now, and says nothing
     rig_send(rig, 2, &join);
     rig_settle(rig);
