@@ -33,6 +33,7 @@ io_sources = files(
   'http/assets.c',
   'http/chunks.c',
   'http/credential.c',
+  'http/gzip.c',
   'http/head.c',
   'http/http.c',
   'http/link.c',

@@ -3,6 +3,7 @@
 """Editing over plain HTTP (PATCH with If-Match and X-Weft-Id, plus the change feed), and serving the pages' files."""
 import base64
 import contextlib
+import gzip
 import hashlib
 import http.client
 import json
@@ -286,6 +287,31 @@ def many_requests_at_once():
             connection.shutdown(socket.SHUT_RDWR)
 
 
-run(large_texts_are_sent_in_pieces, many_requests_at_once, the_example_finds_what_was_just_written,
+def documents_are_compressed_for_clients_that_accept_it():
+    """a text of any size arrives intact with gzip, twice on one connection, and with the same ETag as without"""
+    with Cluster(1) as cluster:
+        cluster.start()
+        node = cluster[0]
+        for lines in (10, 1000, 150_000):
+            path, text = node.document(f"lines{lines}"), "".join(f"Zeile {n} ü\n" for n in range(lines)).encode()
+            node.request("PUT", path, text)
+            plain = node.get(path, headers={"Accept-Encoding": "gzip;q=0"})
+            expect(plain.body == text and not plain.getheader("Content-Encoding"), plain.headers)
+            with contextlib.closing(http.client.HTTPConnection(node.address, 9338, timeout=20 * slow())) as connection:
+                for _ in range(2):
+                    connection.request("GET", path, headers={"Accept-Encoding": "br, gzip"})
+                    response = connection.getresponse()
+                    body = response.read()
+                    expect(response.getheader("ETag") == plain.getheader("ETag"), response.headers)
+                    if lines > 10:
+                        expect(response.getheader("Content-Encoding") == "gzip", response.headers)
+                        expect(response.getheader("Vary") == "Accept-Encoding", response.headers)
+                        expect(len(body) < len(text) / 2, f"{len(body)} of {len(text)} bytes")
+                        body = gzip.decompress(body)
+                    expect(body == text, f"{lines} lines: another text")
+
+
+run(documents_are_compressed_for_clients_that_accept_it,
+    large_texts_are_sent_in_pieces, many_requests_at_once, the_example_finds_what_was_just_written,
     the_node_serves_the_page_and_all_its_assets, editors_at_two_nodes_agree,
     an_unanswered_edit_is_retried_on_another_node)

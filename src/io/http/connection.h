@@ -19,6 +19,7 @@
 #include "base/list.h"
 #include "io/clients/budget.h"
 #include "io/http/chunks.h"
+#include "io/http/gzip.h"
 #include "io/http/http.h"
 
 enum http_state {
@@ -63,6 +64,7 @@ struct http_connection {
     size_t queue_seen;     // unsent bytes when last checked
     size_t download_bytes; // held for the download in progress
     size_t unsent;         // bytes of that download
+    struct gzip gzip;      // of that download, if it is chunked
     struct http_head head;
     struct http_chunks chunks;
     struct http_bytes in; // the head

@@ -76,6 +76,7 @@ struct http_response {
     // for its turn before each piece, as a request does.
     uint64_t length;
     uint64_t held_bytes; // memory that the owner needs for a download; counts towards the limit
+    bool gzip;           // compress a download; it is then sent in chunks, so not for HTTP/1.0
     bool close;          // close the connection afterwards
 };
 

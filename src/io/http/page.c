@@ -9,14 +9,10 @@
 #include <weft/memory.h>
 
 #include "base/endian.h"
+#include "io/http/gzip.h"
 
 #define ESCAPED_MAX 5U // the most bytes for one character
 #define TRAILER_BYTES 8U
-// Compressing a short text mostly costs memory management: with zlib's default of 256 KB it takes
-// 12 times as long.
-#define WINDOW_BITS (-13) // 8 KB; negative: blocks alone
-#define MEMORY_LEVEL 6    // 32 KB
-#define FLUSH_BYTES 16U   // to end the blocks at a whole byte
 
 /// Returns the escaped form of characters that are special in HTML. A CR would become a line feed.
 static const char *escape(uint8_t byte)
@@ -55,24 +51,6 @@ static bool append(struct weft_buffer *out, struct span bytes)
     return weft_buffer_append(out, bytes.data, bytes.size) == WEFT_OK;
 }
 
-static bool put_compressed(struct weft_buffer *out, const struct weft_buffer *text)
-{
-    z_stream stream = {.next_in = text->data, .avail_in = (uInt)text->size};
-    if (deflateInit2(&stream, Z_BEST_SPEED, Z_DEFLATED, WINDOW_BITS, MEMORY_LEVEL,
-                     Z_DEFAULT_STRATEGY) != Z_OK)
-        return false;
-    size_t bound = deflateBound(&stream, stream.avail_in) + FLUSH_BYTES;
-    bool done = weft_buffer_reserve(out, bound) == WEFT_OK;
-    if (done) {
-        stream.next_out = out->data + out->size;
-        stream.avail_out = (uInt)bound;
-        done = deflate(&stream, Z_SYNC_FLUSH) == Z_OK && stream.avail_out > 0;
-        out->size += stream.total_out;
-    }
-    deflateEnd(&stream);
-    return done;
-}
-
 static void put_trailer(uint8_t trailer[TRAILER_BYTES], const struct http_asset *page,
                         struct span text)
 {
@@ -92,7 +70,7 @@ static bool compose(struct weft_buffer *out, const struct http_asset *page,
     struct span form = gzip ? page->gzip : page->plain;
     size_t text_at = gzip ? page->gzip_text_at : page->text_at;
     bool done = append(out, before_text(form, text_at)) &&
-                (gzip ? put_compressed(out, text) : append(out, span_of_buffer(text))) &&
+                (gzip ? gzip_put_blocks(out, span_of_buffer(text)) : append(out, span_of_buffer(text))) &&
                 append(out, after_text(form, text_at));
     if (done && gzip)
         put_trailer(out->data + out->size - TRAILER_BYTES, page, span_of_buffer(text));

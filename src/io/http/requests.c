@@ -7,9 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "io/http/assets.h"
+#include "io/http/gzip.h"
 #include "io/http/problem.h"
 
 #define GENERATION_BITS 0x7fffffffU
+#define GZIP_BYTES_MIN 4096U      // a smaller body takes hardly longer without compression
+#define GZIP_BYTES_MAX (1U << 20) // a larger one would hold up the node, unless it comes in pieces
 
 // ------------------------------------------------------------------------------------------- slots
 
@@ -161,6 +165,33 @@ static void write_fields(char fields[HTTP_FIELDS_BYTES_MAX], const struct node_r
         snprintf(fields + size, left - (size_t)size, "WWW-Authenticate: Bearer\r\n");
 }
 
+static bool is_worth_compressing(const struct node_response *response)
+{
+    if (response->status != 200 || !response->content_type || strncmp(response->content_type, "image/", strlen("image/")) == 0)
+        return false;
+    if (response->stream)
+        return response->length > 0;
+    return response->body.size >= GZIP_BYTES_MIN && response->body.size <= GZIP_BYTES_MAX;
+}
+
+/// Compresses a response if the client accepts that. The ETag stays the document's digest.
+/// @param compressed Receives the body, unless that is a download.
+static void encode(struct http_response *response, char fields[HTTP_FIELDS_BYTES_MAX],
+                   struct weft_buffer *compressed, const struct http_head *head)
+{
+    bool gzip = head->method != HTTP_HEAD && !head->old && http_takes_gzip(head->fields[HTTP_ACCEPT_ENCODING]);
+    if (gzip && !response->stream) {
+        gzip = gzip_put(compressed, &(struct gzip){0}, response->body, true) && compressed->size < response->body.size;
+        if (gzip) {
+            response->body = span_of_buffer(compressed);
+            response->buffer = compressed;
+        }
+    }
+    response->gzip = gzip && response->stream;
+    size_t size = strlen(fields);
+    snprintf(fields + size, HTTP_FIELDS_BYTES_MAX - size, "Vary: Accept-Encoding\r\n%s", gzip ? "Content-Encoding: gzip\r\n" : "");
+}
+
 void http_requests_respond(struct http_requests *requests, struct request_id id,
                            const struct node_response *response)
 {
@@ -180,14 +211,20 @@ void http_requests_respond(struct http_requests *requests, struct request_id id,
         http_problem(connection, response->status, http_problem_code(response->status), "", fields);
         return;
     }
-    http_respond(connection, &(struct http_response){.status = response->status,
+    struct http_response out = {.status = response->status,
                                                      .content_type = response->content_type,
                                                      .body = response->body,
                                                      .buffer = response->buffer,
                                                      .fields = fields,
                                                      .stream = response->stream,
                                                      .length = response->length,
-                                                     .held_bytes = response->held_bytes});
+                                                     .held_bytes = response->held_bytes};
+    struct weft_buffer compressed;
+    weft_buffer_init(&compressed, NULL);
+    if (is_worth_compressing(response))
+        encode(&out, fields, &compressed, http_request_head(connection));
+    http_respond(connection, &out);
+    weft_buffer_finish(&compressed);
 }
 
 bool http_requests_stream(struct http_requests *requests, struct request_id id, struct span piece)

@@ -293,7 +293,8 @@ static void begin_download(struct http_connection *connection, const struct http
     char head[HEAD_BYTES_MAX];
     assert(response->stream && response->body.size == 0 && !connection->bodiless);
     connection->state = HTTP_DOWNLOADING;
-    connection->chunked = false;
+    connection->chunked = response->gzip;
+    connection->gzip = (struct gzip){0};
     connection->keep_alive &= !response->close && !connection->http->draining;
     connection->deadline_ms = loop_now_ms(connection->http->config.loop) + HTTP_STALL_MS;
     http_bytes_free(connection, &connection->body);
@@ -354,16 +355,38 @@ void http_refuse(struct http_connection *connection, int status, const char *why
 
 // ----------------------------------------------------------------------------------------- streams
 
+static void write_last_chunk(struct http_connection *connection)
+{
+    static char last[] = "0\r\n\r\n";
+    if (connection->chunked) {
+        uv_buf_t buffer = uv_buf_init(last, sizeof(last) - 1);
+        write_all(connection, &buffer, 1, NULL);
+    }
+}
+
 static void continue_download(struct http_connection *connection, struct span piece)
 {
-    uv_buf_t buffer = buffer_of(piece);
+    char size_line[24];
+    uv_buf_t buffers[BUFFERS_MAX];
+    struct weft_buffer compressed;
     assert(piece.size <= connection->unsent);
     connection->unsent -= piece.size;
+    weft_buffer_init(&compressed, NULL);
+    if (connection->chunked && piece.size > 0) {
+        if (!gzip_put(&compressed, &connection->gzip, piece, connection->unsent == 0)) {
+            http_close(connection);
+            goto out;
+        }
+        piece = span_of_buffer(&compressed);
+    }
     connection->queue_seen = 0; // it has read the last piece
     quota_renew(&connection->place);
-    write_all(connection, &buffer, 1, NULL);
+    int count = write_chunk(buffers, size_line, connection->chunked && piece.size > 0, piece);
+    write_all(connection, buffers, count, NULL);
     if (connection->state == HTTP_DOWNLOADING && is_drained(connection))
         http_enqueue(connection);
+out:
+    weft_buffer_finish(&compressed);
 }
 
 static void end_download(struct http_connection *connection)
@@ -374,7 +397,9 @@ static void end_download(struct http_connection *connection)
     connection->state = HTTP_WRITING;
     if (connection->unsent > 0)
         http_close(connection);
-    else if (is_drained(connection))
+    else
+        write_last_chunk(connection);
+    if (connection->state == HTTP_WRITING && is_drained(connection))
         http_written(connection);
 }
 
@@ -404,15 +429,6 @@ void http_stream_comment(struct http_connection *connection)
         bool blocked = connection->blocked;
         http_stream(connection, (struct span){(const uint8_t *)comment, sizeof(comment) - 1});
         connection->blocked |= blocked;
-    }
-}
-
-static void write_last_chunk(struct http_connection *connection)
-{
-    static char last[] = "0\r\n\r\n";
-    if (connection->chunked) {
-        uv_buf_t buffer = uv_buf_init(last, sizeof(last) - 1);
-        write_all(connection, &buffer, 1, NULL);
     }
 }
 
