@@ -28,6 +28,7 @@ WEFT_MUST_USE bool gzip_put_blocks(struct weft_buffer *out, struct span bytes);
 /// Appends the next piece of a stream. The piece must not be empty.
 /// @param last The stream ends with this piece.
 /// @return false if memory runs out.
-WEFT_MUST_USE bool gzip_put(struct weft_buffer *out, struct gzip *gzip, struct span piece, bool last);
+WEFT_MUST_USE bool gzip_put(struct weft_buffer *out, struct gzip *gzip, struct span piece,
+                            bool last);
 
 #endif

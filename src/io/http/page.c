@@ -69,9 +69,10 @@ static bool compose(struct weft_buffer *out, const struct http_asset *page,
 {
     struct span form = gzip ? page->gzip : page->plain;
     size_t text_at = gzip ? page->gzip_text_at : page->text_at;
-    bool done = append(out, before_text(form, text_at)) &&
-                (gzip ? gzip_put_blocks(out, span_of_buffer(text)) : append(out, span_of_buffer(text))) &&
-                append(out, after_text(form, text_at));
+    bool done =
+        append(out, before_text(form, text_at)) &&
+        (gzip ? gzip_put_blocks(out, span_of_buffer(text)) : append(out, span_of_buffer(text))) &&
+        append(out, after_text(form, text_at));
     if (done && gzip)
         put_trailer(out->data + out->size - TRAILER_BYTES, page, span_of_buffer(text));
     return done;

@@ -167,7 +167,8 @@ static void write_fields(char fields[HTTP_FIELDS_BYTES_MAX], const struct node_r
 
 static bool is_worth_compressing(const struct node_response *response)
 {
-    if (response->status != 200 || !response->content_type || strncmp(response->content_type, "image/", strlen("image/")) == 0)
+    if (response->status != 200 || !response->content_type ||
+        strncmp(response->content_type, "image/", strlen("image/")) == 0)
         return false;
     if (response->stream)
         return response->length > 0;
@@ -179,9 +180,11 @@ static bool is_worth_compressing(const struct node_response *response)
 static void encode(struct http_response *response, char fields[HTTP_FIELDS_BYTES_MAX],
                    struct weft_buffer *compressed, const struct http_head *head)
 {
-    bool gzip = head->method != HTTP_HEAD && !head->old && http_takes_gzip(head->fields[HTTP_ACCEPT_ENCODING]);
+    bool gzip = head->method != HTTP_HEAD && !head->old &&
+                http_takes_gzip(head->fields[HTTP_ACCEPT_ENCODING]);
     if (gzip && !response->stream) {
-        gzip = gzip_put(compressed, &(struct gzip){0}, response->body, true) && compressed->size < response->body.size;
+        gzip = gzip_put(compressed, &(struct gzip){0}, response->body, true) &&
+               compressed->size < response->body.size;
         if (gzip) {
             response->body = span_of_buffer(compressed);
             response->buffer = compressed;
@@ -189,7 +192,8 @@ static void encode(struct http_response *response, char fields[HTTP_FIELDS_BYTES
     }
     response->gzip = gzip && response->stream;
     size_t size = strlen(fields);
-    snprintf(fields + size, HTTP_FIELDS_BYTES_MAX - size, "Vary: Accept-Encoding\r\n%s", gzip ? "Content-Encoding: gzip\r\n" : "");
+    snprintf(fields + size, HTTP_FIELDS_BYTES_MAX - size, "Vary: Accept-Encoding\r\n%s",
+             gzip ? "Content-Encoding: gzip\r\n" : "");
 }
 
 void http_requests_respond(struct http_requests *requests, struct request_id id,
@@ -212,13 +216,13 @@ void http_requests_respond(struct http_requests *requests, struct request_id id,
         return;
     }
     struct http_response out = {.status = response->status,
-                                                     .content_type = response->content_type,
-                                                     .body = response->body,
-                                                     .buffer = response->buffer,
-                                                     .fields = fields,
-                                                     .stream = response->stream,
-                                                     .length = response->length,
-                                                     .held_bytes = response->held_bytes};
+                                .content_type = response->content_type,
+                                .body = response->body,
+                                .buffer = response->buffer,
+                                .fields = fields,
+                                .stream = response->stream,
+                                .length = response->length,
+                                .held_bytes = response->held_bytes};
     struct weft_buffer compressed;
     weft_buffer_init(&compressed, NULL);
     if (is_worth_compressing(response))

@@ -18,11 +18,16 @@ static void write_as_crowd(struct author *crowd, struct rig *rig, uint32_t room)
 {
     for (uint64_t agent = 1; agent <= AGENTS; agent++) {
         cr_assert_eq(weft_doc_set_agent(crowd->doc, agent << 32), WEFT_OK);
-        cr_assert_eq(weft_doc_insert(crowd->doc, WEFT_SCALARS, 0, (const uint8_t *)"x", 1), WEFT_OK);
+        cr_assert_eq(weft_doc_insert(crowd->doc, WEFT_SCALARS, 0, (const uint8_t *)"x", 1),
+                     WEFT_OK);
     }
     cr_assert_eq(weft_doc_delta_since(&crowd->delta, crowd->doc, NULL, 0), WEFT_OK);
-    rig_send(rig, 0, &(struct wire_message){.type = WIRE_DELTA, .room = room, .number = ++crowd->number,
-                                    .deltas[0] = span_of_buffer(&crowd->delta), .delta_count = 1});
+    rig_send(rig, 0,
+             &(struct wire_message){.type = WIRE_DELTA,
+                                    .room = room,
+                                    .number = ++crowd->number,
+                                    .deltas[0] = span_of_buffer(&crowd->delta),
+                                    .delta_count = 1});
     rig_settle(rig);
     cr_assert_eq(weft_doc_set_agent(crowd->doc, crowd->agent), WEFT_OK);
 }
@@ -32,8 +37,12 @@ static struct wire_message relative_join(const struct weft_doc *doc)
     struct weft_buffer base;
     weft_buffer_init(&base, NULL);
     cr_assert_eq(weft_doc_version(&base, doc), WEFT_OK);
-    struct wire_message join = {.type = WIRE_JOIN, .ref = 5, .has_epoch = true, .name = rig_text(document),
-                                .vector = rig_text(""), .flags = WIRE_JOIN_RELATIVE,
+    struct wire_message join = {.type = WIRE_JOIN,
+                                .ref = 5,
+                                .has_epoch = true,
+                                .name = rig_text(document),
+                                .vector = rig_text(""),
+                                .flags = WIRE_JOIN_RELATIVE,
                                 .base_atoms = weft_doc_stats(doc).atoms,
                                 .base_hash = wire_version_hash(span_of_buffer(&base))};
     weft_buffer_finish(&base);
@@ -68,9 +77,12 @@ Test(join, a_relative_join_gets_only_what_came_after_its_base_even_from_a_snapsh
     cr_assert_not_null(memmem(message->deltas[0].data, message->deltas[0].size, " run", 4));
     message = rig_take(rig, 1);
     cr_assert(message->type == WIRE_SYNC_POINT && message->vector.size == 0);
-    rig_send(rig, 1, &(struct wire_message){.type = WIRE_SYNC, .room = message->room, .vector = rig_text("")});
+    rig_send(
+        rig, 1,
+        &(struct wire_message){.type = WIRE_SYNC, .room = message->room, .vector = rig_text("")});
     rig_settle(rig);
-    cr_assert_gt(rig_find(rig, 1, WIRE_SYNC_POINT)->vector.size, 9 * AGENTS, "SYNC gets the version");
+    cr_assert_gt(rig_find(rig, 1, WIRE_SYNC_POINT)->vector.size, 9 * AGENTS,
+                 "SYNC gets the version");
     author_finish(&crowd);
 }
 
@@ -105,11 +117,16 @@ static void put_lines(struct rig *rig, uint32_t count)
 
 static void join_empty(struct rig *rig, uint32_t slot)
 {
-    rig_send(rig, slot, &(struct wire_message){.type = WIRE_JOIN, .ref = 1, .name = rig_text(document),
-                                    .vector = rig_text(""), .flags = WIRE_JOIN_INFLATES});
+    rig_send(rig, slot,
+             &(struct wire_message){.type = WIRE_JOIN,
+                                    .ref = 1,
+                                    .name = rig_text(document),
+                                    .vector = rig_text(""),
+                                    .flags = WIRE_JOIN_INFLATES});
 }
 
-/// Applies a newcomer's history, and checks it against the SYNC_POINT. Returns the bytes of its deltas.
+/// Applies a newcomer's history, and checks it against the SYNC_POINT. Returns the bytes of its
+/// deltas.
 static size_t receive_history(struct rig *rig, uint32_t slot)
 {
     static uint8_t inflated[1 << 16];
@@ -131,7 +148,8 @@ static size_t receive_history(struct rig *rig, uint32_t slot)
             cr_assert_eq(uncompress(inflated, &size, delta.data, delta.size), Z_OK);
             delta = (struct span){inflated, size};
         }
-        cr_assert_eq(weft_doc_apply(&result, reader.doc, WEFT_APPLY_STRICT, delta.data, delta.size), WEFT_OK);
+        cr_assert_eq(weft_doc_apply(&result, reader.doc, WEFT_APPLY_STRICT, delta.data, delta.size),
+                     WEFT_OK);
     }
     cr_assert_eq(weft_doc_digest(&digest, reader.doc), WEFT_OK);
     cr_assert_eq(memcmp(&digest, &message->digest, sizeof(digest)), 0);
