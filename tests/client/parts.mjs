@@ -421,7 +421,7 @@ function roomOf(text = "") {
   const room = new Room("notes", host);
   let refs = 0;
   room.open({ send: (message) => sent.push(message), ref: () => ++refs, move: note("move"), frameBytes: 65536,
-    gatherBytes: 262144 });
+    gatherBytes: 262144, versionBytes: 768, clusters: [] });
   const join = (version) => room.receive({ type: "JOINED", ref: room.ref, room: 7, epoch: EPOCH, version,
     token: new Uint8Array(), presence: null });
   const take = () => sent.splice(0).map(({ type }) => type).join(" ");
@@ -458,6 +458,17 @@ async function aForkedClientSubmitsItsBranchAndStartsOverALimitedNumberOfTimes()
   room.receive({ type: "SYNC_POINT", room: 7, version: here.replica.doc.version(), digest, token: TOKEN });
   const [name, { reason, permanent }, stuck] = notified.at(-1);
   assert.deepEqual([name, reason, permanent, stuck, room.state], ["error", "broken", true, true, "ended"]);
+}
+
+async function aSyncPointWithoutAVersionIsCheckedBeforeItCountsAsAFork() {
+  const { room, here, join, take } = roomOf("mine"), digest = new Uint8Array(16), version = here.replica.doc.version();
+  join(version);
+  room.receive({ type: "ACK", room: 7, level: 1, number: 1 });
+  take();
+  room.receive({ type: "SYNC_POINT", room: 7, version: new Uint8Array(), digest, token: TOKEN });
+  assert.deepEqual([take(), room.saved.token], ["SYNC", null]);
+  room.receive({ type: "SYNC_POINT", room: 7, version, digest, token: TOKEN });
+  assert.equal(take(), "ORPHANS LEAVE JOIN");
 }
 
 async function anEpochLearnedFromAnotherTabIsAnnouncedBeforeSending() {
@@ -664,6 +675,7 @@ await run([
   continuousTypingIsSavedInFewTransactions, aRemoteCursorStaysPutUntilItsTextArrives,
   sendingIsPacedByDurableAcks,
   aForkedClientSubmitsItsBranchAndStartsOverALimitedNumberOfTimes,
+  aSyncPointWithoutAVersionIsCheckedBeforeItCountsAsAFork,
   anEpochLearnedFromAnotherTabIsAnnouncedBeforeSending,
   aRefusedDeltaIsResentOnceTheNodeSaysWhatItLacks,
   nodesAreTriedInTurnWithIncreasingDelays,

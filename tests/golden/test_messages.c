@@ -63,15 +63,17 @@ static void say_u32(struct golden *golden, const char *what, uint32_t value)
 
 static void say_limits(struct golden *golden, const struct wire_limits *limits)
 {
+    char newer[40] = "";
+    if (limits->version_bytes > 0)
+        snprintf(newer, sizeof newer, " version_bytes %llu",
+                 (unsigned long long)limits->version_bytes);
     golden_say(golden,
                "limits frame_bytes %llu document_bytes %llu document_atoms %llu name_bytes %llu "
-               "rooms %llu gather_bytes %llu presence_bytes %llu",
+               "rooms %llu gather_bytes %llu presence_bytes %llu%s",
                (unsigned long long)limits->frame_bytes, (unsigned long long)limits->document_bytes,
                (unsigned long long)limits->document_atoms, (unsigned long long)limits->name_bytes,
                (unsigned long long)limits->rooms, (unsigned long long)limits->gather_bytes,
-               (unsigned long long)limits->presence_bytes);
-    if (limits->version_bytes > 0)
-        golden_say(golden, "limits version_bytes %llu", (unsigned long long)limits->version_bytes);
+               (unsigned long long)limits->presence_bytes, newer);
 }
 
 /// @return false for a letter that it does not know.
