@@ -283,6 +283,50 @@ async function textIsReadableBeforeTheEditorLoadsAndDoesNotShift() {
   await Promise.all(contexts.map((context) => context.close()));
 }
 
+// Holds back a page's messages from the node, from the first of a type on. Returns a function that releases them.
+async function holdFrom(page, type) {
+  let release, isHeld = false;
+  const released = new Promise((done) => (release = done));
+  await page.routeWebSocket(/./, (near) => near.connectToServer().onMessage(async (bytes) => {
+    isHeld ||= bytes[1] === type;
+    if (isHeld) await released;
+    near.send(bytes);
+  }));
+  return release;
+}
+
+async function openWithText(page, name, text) {
+  await until("the page comes with the text", async () => // a node does not wait for a slow disk
+    (await (await page.goto(`${cluster.nodes[0].origin}/?doc=${name}`)).text()).includes(text));
+}
+
+async function theFirstTextStaysUntilTheWholeHistoryHasArrived() {
+  const page = await somebody(FOX, { serviceWorkers: "block" }), SYNC_POINT = 69;
+  for (const text of ["An old draft.", "The final text."]) await cluster.nodes[0].put("long", text);
+  const release = await holdFrom(page, SYNC_POINT);
+  await page.clock.install();
+  await openWithText(page, "long", "The final text.");
+  await saying(page, /^Loading/);
+  await page.clock.fastForward(11000);
+  await saying(page, /^Loading/);
+  expect(await page.locator("#early").count() === 1, "the editor opened before it had the text");
+  release();
+  await saying(page, /^Saved/);
+  await until("the editor takes over", async () => await page.locator("#early").count() === 0);
+  await showing(page, "The final text.");
+  await leave(page);
+}
+
+async function aSecondVisitDownloadsNeitherTheEditorNorTheCore() {
+  const page = await somebody(FOX, { serviceWorkers: "block" });
+  await cluster.nodes[0].put("again", "Seen before.");
+  for (let visit = 0; visit < 2; visit++) await open(page, cluster.nodes[0], "again");
+  const sizes = await page.evaluate(() => performance.getEntriesByType("resource")
+    .filter(({ name }) => /editor\.js|\.wasm/.test(name)).map(({ transferSize }) => transferSize));
+  expect(sizes.length >= 2 && sizes.every((size) => size === 0), `${sizes} bytes`);
+  await leave(page);
+}
+
 async function theInitialPreviewIncludesUnsentEdits() {
   const context = await browser.newContext({ serviceWorkers: "block" }), page = await newPage(context);
   await cluster.nodes[0].put("unsent", "Of the node. ");
@@ -403,6 +447,8 @@ await runWithPeople([
   offlineModeAppliesToAllTabsAndSurvivesAReload,
   aDocumentWithoutLocalStorageStaysOpenUntilANodeHasIt,
   textIsReadableBeforeTheEditorLoadsAndDoesNotShift,
+  theFirstTextStaysUntilTheWholeHistoryHasArrived,
+  aSecondVisitDownloadsNeitherTheEditorNorTheCore,
   theInitialPreviewIncludesUnsentEdits,
   aDocumentReopensOfflineAsItWasLeft,
   documentsAreListedWhenTheHomeNodeOrAllNodesAreDown,

@@ -61,6 +61,16 @@ static void say_u32(struct golden *golden, const char *what, uint32_t value)
         golden_say(golden, "%s %u", what, value);
 }
 
+static void say_join_options(struct golden *golden, const struct wire_message *message)
+{
+    if (message->flags > 0)
+        say_u32(golden, "flags", message->flags);
+    if (message->flags & WIRE_JOIN_RELATIVE) {
+        golden_say(golden, "base_atoms %llu", (unsigned long long)message->base_atoms);
+        golden_say(golden, "base_hash %016llx", (unsigned long long)message->base_hash);
+    }
+}
+
 static void say_limits(struct golden *golden, const struct wire_limits *limits)
 {
     char newer[40] = "";
@@ -107,6 +117,8 @@ static bool say_wire_number(struct golden *golden, char field, const struct wire
         return say_u32(golden, "connection", message->connection), true;
     case 'P':
         return golden_say(golden, "presence %016llx", (unsigned long long)message->presence), true;
+    case 'F':
+        return say_join_options(golden, message), true;
     case 'A':
         return golden_say(golden, "all %s", message->all ? "true" : "false"), true;
     default:
@@ -120,16 +132,6 @@ static void say_person(struct golden *golden, const struct wire_message *message
     if (message->person.data) {
         golden_say_hex(golden, "person", message->person);
         golden_say_text(golden, "name", message->person_name);
-    }
-}
-
-static void say_join_options(struct golden *golden, const struct wire_message *message)
-{
-    if (message->flags > 0)
-        say_u32(golden, "flags", message->flags);
-    if (message->flags & WIRE_JOIN_RELATIVE) {
-        golden_say(golden, "base_atoms %llu", (unsigned long long)message->base_atoms);
-        golden_say(golden, "base_hash %016llx", (unsigned long long)message->base_hash);
     }
 }
 
@@ -212,9 +214,6 @@ static void say_wire_field(struct golden *golden, char field, const struct wire_
         break;
     case 'U':
         say_credentials(golden, message);
-        break;
-    case 'F':
-        say_join_options(golden, message);
         break;
     case 'o':
         say_person(golden, message);

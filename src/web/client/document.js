@@ -76,7 +76,7 @@ export class WeftDocument extends Emitter {
     return RIGHTS[this.#replication.right];
   }
 
-  /** Whether a node is sending edits that this device has missed. They appear all at once, when the last has arrived. */
+  /** Whether a node is sending edits that this device has missed. They appear all at once at the end. */
   get loading() {
     return this.#replication.room?.loading ?? false;
   }

@@ -128,7 +128,8 @@ export class Room {
   // --------------------------------------------------------------------------------------------------- connections
 
   // A node sent HELLO. link: { send(message), ref(), clusters, person, frameBytes, gatherBytes, versionBytes,
-  // expired() }. expired() says whether the document's token has expired; if so, the room is reopened once there is a new one.
+  // expired() }. expired() says whether the document's token has expired; if so, the room is reopened once there is a
+  // new one.
   open(link) {
     if (this.state === "ended") return;
     this.link = link;

@@ -151,8 +151,8 @@ export class Session {
     socket.onopen = mine(() => {
       this.send({ type: "HELLO", version: VERSION, client: PROGRAM, replicas: this.replicas, secret: this.secret,
         connection: ++this.greetings, credentials: texts });
-      for (const [room, token] of this.rooms)
-        if (this.credentials.has(token)) room.joinEarly({ send: (message) => this.send(message), ref: () => ++this.refs });
+      const link = { send: (message) => this.send(message), ref: () => ++this.refs };
+      for (const [room, token] of this.rooms) if (this.credentials.has(token)) room.joinEarly(link);
     });
     socket.onmessage = mine((event) => this.inOrder(() => this.receive(event.data)));
     socket.onclose = mine((event) => this.inOrder(() => this.onClose(event.code, event.reason)));

@@ -33,7 +33,8 @@ export function covers(version, other) {
 }
 
 /** The entries of a version that are greater than those of `base`. */
-export const beyond = (version, base) => new Map([...version].filter(([agent, next]) => next > (base.get(agent) ?? 0n)));
+export const beyond = (version, base) =>
+  new Map([...version].filter(([agent, next]) => next > (base.get(agent) ?? 0n)));
 
 /** The fields by which a JOIN names its base version: the number of atoms, and the 64-bit FNV-1a hash. */
 export function nameBase(base) {
