@@ -49,6 +49,7 @@ sodium = dependency('libsodium')
 xxhash = dependency('libxxhash')
 uv = dependency('libuv')
 jansson = dependency('jansson')
+cmark = [dependency('libcmark-gfm'), cc.find_library('cmark-gfm-extensions')]
 zlib = dependency('zlib')
 inih = dependency('inih')
 # Its headers only: src/io/curl.c loads it when it is needed.

@@ -53,6 +53,8 @@ enum endpoint_flag {
     ENDPOINT_ACCESS_LIST = 1 << 7,    // reads or edits the access list, so the node needs a guard
     // Operates the node. Web pages may not, and without access control only its own machine may.
     ENDPOINT_OPERATION = 1 << 8,
+    ENDPOINT_FORMATS = 1 << 9,       // Accept chooses params->format
+    ENDPOINT_WRITES_NOTES = 1 << 10, // refused until every member understands notes
 };
 
 /// Chooses between rows with the same method and path.
@@ -66,7 +68,7 @@ enum endpoint_condition {
 enum endpoint_body {
     BODY_NONE,  // ignored
     BODY_BYTES, // passed to the handler as it is
-    BODY_TEXT,  // must be UTF-8
+    BODY_TEXT,  // must be UTF-8; Content-Type chooses params->format
     BODY_PATCH, // text/plain as BODY_TEXT, or application/json: [[position, deleted, "text"], ...]
     BODY_JSON,  // an object with the row's `members`
 };
@@ -80,6 +82,7 @@ enum parameter_type {
     PARAMETER_NUMBER,   // uint32_t
     PARAMETER_AGENT,    // uint64_t: 16 hex digits
     PARAMETER_SORT,     // bool: true for "changed", the only value
+    PARAMETER_FLAG,     // bool: 1 or 0
     PARAMETER_RIGHT,    // enum right: its name
 };
 

@@ -2,6 +2,7 @@
 # From the lowest layer to the highest one: calls only go down, which tests/tidy checks.
 node_sources = []
 subdir('basics')
+subdir('formats')
 subdir('storage')
 subdir('rooms')
 subdir('access')
@@ -15,9 +16,9 @@ node_sources += files(
 )
 node_lib = static_library('weft_node', node_sources,
   include_directories: root_inc,
-  dependencies: [doc_dep, message_dep, xxhash, zlib],
+  dependencies: [doc_dep, message_dep, xxhash, zlib, cmark],
   gnu_symbol_visibility: 'hidden')
 node_dep = declare_dependency(
   link_with: node_lib,
   include_directories: root_inc,
-  dependencies: [doc_dep, message_dep, xxhash, zlib])
+  dependencies: [doc_dep, message_dep, xxhash, zlib, cmark])

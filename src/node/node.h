@@ -10,7 +10,7 @@
 //   tick           -->    heartbeats, timeouts, checkpointing, eviction
 //
 // docs/internals/architecture.md follows an edit through the node. May include: base/, codec/,
-// weft/, node/ports.h.
+// weft/, node/formats/format.h, node/ports.h.
 #ifndef WEFT_NODE_NODE_H
 #define WEFT_NODE_NODE_H
 
@@ -22,6 +22,7 @@
 #include <weft/status.h>
 
 #include "base/bytes.h"
+#include "node/formats/format.h"
 #include "node/ports.h"
 
 struct endpoint;
@@ -149,13 +150,15 @@ struct request_params {
     // agent whose next seq each event includes.
     uint64_t agent;
     uint64_t seq; // with an agent: seq of the first operation; a document that has it has the edit
-    uint32_t limit;      // rows of a list, or characters of a text; 0: the default
-    uint32_t wait_level; // 1 durable (default), n >= 2: respond after replicated:n
-    uint32_t wait_ms;    // reads: how long to wait for a commit before refusing; 0: no limit
-    bool latest;         // a list starts with the latest change
-    bool head;           // only the size of the body is needed
-    bool trusted;        // from the control socket: may do everything
-    bool json;           // the body is a msgpack array that io made from JSON; see codec/wire.h
+    uint32_t limit;         // rows of a list, or characters of a text; 0: the default
+    uint32_t wait_level;    // 1 durable (default), n >= 2: respond after replicated:n
+    uint32_t wait_ms;       // reads: how long to wait for a commit before refusing; 0: no limit
+    enum doc_format format; // of the body of the request or of the response
+    bool rich;              // Markdown in the body creates a rich document, or converts a plain one
+    bool latest;            // a list starts with the latest change
+    bool head;              // only the size of the body is needed
+    bool trusted;           // from the control socket: may do everything
+    bool json;              // the body is a msgpack array that io made from JSON; see codec/wire.h
 };
 
 struct node_event {

@@ -47,6 +47,7 @@ scenarios = [
   ['incarnations', 'incarnations.py', {}, {}],
   ['bad_input', 'bad_input.py', {}, {}],
   ['past', 'past.py', {}, {}],
+  ['rich_http', 'rich_http.py', {}, {}],
   ['labels', 'labels.py', {}, {}],
   ['presence', 'presence.py', {}, {}],
   ['why', 'why.py', {}, {}],

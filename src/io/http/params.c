@@ -69,8 +69,9 @@ static bool is_digest(struct span text)
     return true;
 }
 
-/// Reads the digest in an entity tag: "hex", perhaps weak.
-static bool read_tag(struct span *digest_out, struct span tag)
+/// Reads an entity tag, which may be weak: "DIGEST", or "DIGEST-FORMAT". Proxies that compress
+/// append a suffix of their own, such as "-gzip".
+static bool read_tag(struct span *digest_out, enum doc_format *format_out, struct span tag)
 {
     if (tag.size > 2 && memcmp(tag.data, "W/", 2) == 0) {
         tag.data += 2;
@@ -78,14 +79,21 @@ static bool read_tag(struct span *digest_out, struct span tag)
     }
     if (tag.size < 2 || tag.data[0] != '"' || tag.data[tag.size - 1] != '"')
         return false;
-    *digest_out = (struct span){tag.data + 1, tag.size - 2};
+    struct span rest = {tag.data + 1, tag.size - 2};
+    *digest_out = span_split(&rest, '-');
+    struct span suffix = span_split(&rest, '-');
+    *format_out = DOC_FORMAT_TEXT;
+    for (enum doc_format format = 0; format < DOC_FORMAT_COUNT; format++)
+        if (span_is(suffix, format_names[format].name))
+            *format_out = format;
     return is_digest(*digest_out);
 }
 
 static void read_if_match(struct http_params_reader *reader)
 {
     struct span field = reader->head->fields[HTTP_IF_MATCH];
-    if (field.data && !read_tag(&reader->params.if_match, field))
+    enum doc_format format; // the digest is the same for all
+    if (field.data && !read_tag(&reader->params.if_match, &format, field))
         fail(reader, 400, WIRE_BAD_REQUEST, "If-Match must be one digest, exactly as ETag gave it");
 }
 
@@ -169,14 +177,61 @@ static void read_author(struct http_params_reader *reader)
     reader->params.author = name;
 }
 
+/// Returns the format that a media type names; DOC_FORMAT_COUNT if there is none.
+static enum doc_format format_of(struct span type)
+{
+    enum doc_format format = 0;
+    while (format < DOC_FORMAT_COUNT && !http_field_has(type, format_names[format].media_type))
+        format++;
+    return format;
+}
+
+/// Returns the weight of an item of Accept in thousandths: 500 for ";q=0.5".
+static uint32_t weight_of(struct span item)
+{
+    while (item.size > 0) {
+        struct span value = http_trim(span_split(&item, ';'));
+        if (!span_is(span_split(&value, '='), "q") || !span_is(span_split(&value, '.'), "0"))
+            continue;
+        uint32_t weight = 0;
+        for (size_t i = 0; i < 3; i++)
+            weight = 10 * weight + (i < value.size ? (uint32_t)(value.data[i] - '0') % 10 : 0);
+        return weight;
+    }
+    return 1000;
+}
+
+/// Chooses the format with the greatest weight, or the first of several. Browsers and Java name
+/// HTML beside */* whatever they load, so that does not count as a wish for HTML.
+static enum doc_format accepted_format(struct span accept)
+{
+    enum doc_format best = DOC_FORMAT_TEXT;
+    uint32_t best_weight = 0;
+    bool takes_anything = http_field_has(accept, "*/*");
+    while (accept.size > 0) {
+        struct span item = span_split(&accept, ',');
+        enum doc_format format = format_of(item);
+        if (format == DOC_FORMAT_COUNT || (format == DOC_FORMAT_HTML && takes_anything) ||
+            weight_of(item) <= best_weight)
+            continue;
+        best = format;
+        best_weight = weight_of(item);
+    }
+    return best;
+}
+
 static void read_fields(struct http_params_reader *reader)
 {
     const struct endpoint *endpoint = reader->params.endpoint;
     struct span none_match = reader->head->fields[HTTP_IF_NONE_MATCH];
     struct span digest;
+    enum doc_format format;
     if (endpoint->kind == ENDPOINT_READ) {
         reader->params.head = reader->head->method == HTTP_HEAD;
-        if (none_match.data && read_tag(&digest, none_match))
+        if (endpoint->flags & ENDPOINT_FORMATS)
+            reader->params.format = accepted_format(reader->head->fields[HTTP_ACCEPT]);
+        if (none_match.data && read_tag(&digest, &format, none_match) &&
+            format == reader->params.format)
             reader->params.has = digest;
     }
     if (endpoint->kind != ENDPOINT_EDIT || (endpoint->flags & ENDPOINT_ACCESS_LIST))
@@ -216,6 +271,9 @@ static const char *convert(void *field, enum parameter_type type, struct span va
     case PARAMETER_SORT:
         *(bool *)field = true;
         return span_is(value, "changed") ? NULL : "changed, or left out";
+    case PARAMETER_FLAG:
+        *(bool *)field = span_is(value, "1");
+        return span_is(value, "1") || span_is(value, "0") ? NULL : "1 or 0";
     case PARAMETER_RIGHT:
         return read_right(field, value) ? NULL : "the name of a right, such as view or write";
     case PARAMETER_LABEL:
@@ -363,13 +421,26 @@ static void read_patch(struct http_params_reader *reader)
     }
 }
 
+/// Checks the body of a PUT. With a type that is no format, it is plain text.
+static void read_text(struct http_params_reader *reader)
+{
+    struct request_params *params = &reader->params;
+    enum doc_format format = format_of(reader->head->fields[HTTP_CONTENT_TYPE]);
+    params->format = format == DOC_FORMAT_COUNT ? DOC_FORMAT_TEXT : format;
+    if (!utf8_is_valid(params->body))
+        fail(reader, 400, WIRE_BAD_REQUEST, "the text must be UTF-8");
+    else if (params->rich && params->format == DOC_FORMAT_TEXT)
+        fail(reader, 415, WIRE_BAD_REQUEST,
+             "with rich=1, Content-Type must be text/markdown or application/vnd.weft.rich+json");
+}
+
 static void read_body(struct http_params_reader *reader, struct span body)
 {
     enum endpoint_body kind = reader->params.endpoint->body;
     if (kind != BODY_NONE && kind != BODY_JSON)
         reader->params.body = body;
-    if (kind == BODY_TEXT && !utf8_is_valid(body))
-        fail(reader, 400, WIRE_BAD_REQUEST, "the text must be UTF-8");
+    if (kind == BODY_TEXT)
+        read_text(reader);
     else if (kind == BODY_PATCH)
         read_patch(reader);
     else if (kind == BODY_JSON)

@@ -11,6 +11,7 @@
 #include "io/http/gzip.h"
 #include "io/http/problem.h"
 
+#define ETAG_BYTES_MAX (HTTP_REQUESTS_DIGEST_DIGITS + 16) // with the name of a format
 #define GENERATION_BITS 0x7fffffffU
 #define GZIP_BYTES_MIN 4096U      // a smaller body takes hardly longer without compression
 #define GZIP_BYTES_MAX (1U << 20) // a larger one would hold up the node, unless it comes in pieces
@@ -147,8 +148,8 @@ static void write_fields(char fields[HTTP_FIELDS_BYTES_MAX], const struct node_r
                         events   ? "no-store\r\nX-Accel-Buffering: no"
                         : secret ? "no-store"
                                  : "no-cache");
-    if (response->etag.size > 0 && response->etag.size <= HTTP_REQUESTS_DIGEST_DIGITS) {
-        size += snprintf(fields + size, left - (size_t)size, "ETag: \"%.*s\"\r\n",
+    if (response->etag.size > 0 && response->etag.size <= ETAG_BYTES_MAX) {
+        size += snprintf(fields + size, left - (size_t)size, "ETag: \"%.*s\"\r\nVary: Accept\r\n",
                          (int)response->etag.size, (const char *)response->etag.data);
     }
     if (response->epoch.size > 0 && response->epoch.size <= HTTP_REQUESTS_EPOCH_DIGITS) {

@@ -21,6 +21,7 @@
 #define NUMBER(name, field) PARAMETER(name, NUMBER, false, FIELD(field, uint32_t))
 #define AGENT(name, field) PARAMETER(name, AGENT, false, FIELD(field, uint64_t))
 #define SORT(name, field) PARAMETER(name, SORT, false, FIELD(field, bool))
+#define FLAG(name, field) PARAMETER(name, FLAG, false, FIELD(field, bool))
 #define RIGHT(name, field) PARAMETER(name, RIGHT, true, FIELD(field, enum right))
 
 #define HANDLER_NODE(name) .handler.node = handle_##name

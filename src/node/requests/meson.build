@@ -12,6 +12,7 @@ node_sources += files(
   'request_members.c',
   'request_read.c',
   'request_recovery.c',
+  'request_rich.c',
   'request_version.c',
   'response.c',
   'watch.c',

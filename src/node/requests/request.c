@@ -12,6 +12,7 @@
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/idmap.h"
+#include "node/basics/json.h"
 #include "node/basics/queue.h"
 #include "node/cluster/replicas.h"
 #include "node/requests/changes.h"
@@ -148,10 +149,24 @@ void request_enqueue(struct node *node, struct request *request, bool edits)
 
 // ----------------------------------------------------------------------------------------- waiting
 
+static void respond_comment(struct node *node, const struct request *request,
+                            const char *durability)
+{
+    struct weft_buffer body;
+    struct json json = {&body, false};
+    weft_buffer_init(&body, &node->allocator);
+    json_raw(&json, "{");
+    request_put_comment_id(&json, request->comment);
+    json_raw(&json, "}");
+    request_respond_json(node, request->id, 201, &json, NULL, durability);
+}
+
 static void finish(struct node *node, struct request *request, const char *durability)
 {
     request_audit(node, &request->params, request->id, &request->epoch, request->created);
-    if (!request->gone && room_clean(request->room)) {
+    if (!request->gone && request->comment.agent) {
+        respond_comment(node, request, durability);
+    } else if (!request->gone && room_clean(request->room)) {
         request_respond_state(node, request->id, request->status, request->room,
                               EDIT_RESPONSE_AGENTS_MAX, durability);
     } else if (!request->gone) {

@@ -10,6 +10,7 @@
 //   request_edit.c     what all edits share; editing the text, and ending epochs
 //   request_list.c     the list of documents
 //   request_label.c    labels
+//   request_rich.c     Markdown, HTML and JSON; comments; small data
 //   request_version.c  reading and restoring earlier versions
 //   request_recovery.c recovery copies
 //   request_members.c  the cluster and this node
@@ -60,10 +61,11 @@ void request_finish_all(struct node *node);
 #undef ENDPOINT
 
 #define ETAG_BYTES 33
+#define ETAG_SUFFIX_BYTES sizeof("-markdown")
 /// Headers of a response that describe a document, in hex. Empty ones are not sent.
 struct request_head {
-    char etag[ETAG_BYTES];               // the document's digest
-    char epoch[2 * WIRE_EPOCH_SIZE + 1]; // the current epoch, or that of a recovery copy
+    char etag[ETAG_BYTES + ETAG_SUFFIX_BYTES]; // the digest, and a format other than text
+    char epoch[2 * WIRE_EPOCH_SIZE + 1];       // the current epoch, or that of a recovery copy
 };
 
 struct request_head request_head_of(const struct weft_epoch *epoch,
@@ -97,6 +99,8 @@ void request_respond_large(struct node *node, struct request_id id, const char *
                            const char *durability);
 /// Sends an error as a problem (RFC 9457), with a code of docs/reference/wire-protocol.md.
 void request_refuse(struct node *node, struct request_id id, uint32_t code, const char *detail);
+/// Sends 415: the body has a type that cannot be used.
+void request_refuse_type(struct node *node, struct request_id id, const char *detail);
 /// Sends 503: memory ran out and nothing was done.
 void request_refuse_memory(struct node *node, struct request_id id);
 /// Sends 412: the condition of If-Match or If-None-Match is not met.
@@ -134,6 +138,28 @@ void request_refuse_version(struct node *node, struct request_id id, enum weft_s
 /// @return WEFT_OK, WEFT_CONFLICT (it does not), WEFT_LIMIT or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status request_was_created_so(struct node *node, struct span name,
                                                       const struct weft_doc *in, struct span text);
+/// Checks that a document has all operations of another one.
+/// @return WEFT_OK, WEFT_CONFLICT (it does not) or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status request_check_includes(struct node *node, const struct weft_doc *doc,
+                                                      const struct weft_doc *part);
+
+/// Responds with a document in a format.
+void request_respond_format(struct node *node, struct request_id id, const struct weft_doc *doc,
+                            enum doc_format format, const struct request_head *head,
+                            const char *durability);
+/// Returns whether a request's body is rich text, as opposed to the plain text itself.
+bool request_has_rich_body(const struct request_params *params, const struct room *room);
+/// Makes the document equal to such a body.
+WEFT_MUST_USE enum weft_status request_put_rich(struct node *node,
+                                                const struct request_params *params,
+                                                struct room *room, uint64_t agent);
+/// Creates the document from such a body.
+/// @return WEFT_CONFLICT if it exists and was not created from the same content.
+WEFT_MUST_USE enum weft_status
+request_create_rich(struct node *node, const struct request_params *params, struct room *room);
+/// Adds the member "id" of a comment.
+void request_put_comment_id(struct json *json, struct weft_id id);
+
 /// Responds to an error of restoring a recovery copy.
 void request_refuse_recovery(struct node *node, struct request_id id, enum weft_status status);
 

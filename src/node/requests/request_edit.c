@@ -38,7 +38,8 @@ static enum weft_status begin_empty(struct room *room, uint64_t agent)
 enum weft_status handle_put_text(struct node *node, const struct request_params *params,
                                  struct room *room, uint64_t agent)
 {
-    (void)node;
+    if (request_has_rich_body(params, room))
+        return request_put_rich(node, params, room, agent);
     if (params->body.size == 0 && weft_doc_stats(room->doc).atoms == 0)
         return begin_empty(room, agent);
     return replace(room, agent, params->body);
@@ -116,26 +117,17 @@ enum weft_status handle_patch_text(struct node *node, const struct request_param
 
 // ------------------------------------------------------------------------------------------ CREATE
 
-enum weft_status request_was_created_so(struct node *node, struct span name,
-                                        const struct weft_doc *in, struct span text)
+enum weft_status request_check_includes(struct node *node, const struct weft_doc *doc,
+                                        const struct weft_doc *part)
 {
-    struct weft_epoch epoch = weft_doc_epoch(in);
-    struct weft_doc_options options = doc_store_options(&node->storage.doc_store, name, &epoch);
     struct weft_buffer version;
-    struct weft_doc *doc;
     enum weft_order order;
-    enum weft_status status = weft_doc_create(&doc, &options);
-    if (status)
-        return status;
     weft_buffer_init(&version, &node->allocator);
-    status = weft_doc_insert_initial(doc, text.data, text.size);
-    if (status)
-        goto out;
-    status = weft_doc_version(&version, doc);
+    enum weft_status status = weft_doc_version(&version, part);
     if (status)
         goto out;
     node->version.size = 0;
-    status = weft_doc_version(&node->version, in);
+    status = weft_doc_version(&node->version, doc);
     if (status)
         goto out;
     status = weft_version_compare(&order, version.data, version.size, node->version.data,
@@ -144,6 +136,21 @@ enum weft_status request_was_created_so(struct node *node, struct span name,
         status = WEFT_CONFLICT;
 out:
     weft_buffer_finish(&version);
+    return status;
+}
+
+enum weft_status request_was_created_so(struct node *node, struct span name,
+                                        const struct weft_doc *in, struct span text)
+{
+    struct weft_epoch epoch = weft_doc_epoch(in);
+    struct weft_doc_options options = doc_store_options(&node->storage.doc_store, name, &epoch);
+    struct weft_doc *doc;
+    enum weft_status status = weft_doc_create(&doc, &options);
+    if (status)
+        return status;
+    status = weft_doc_insert_initial(doc, text.data, text.size);
+    if (status == WEFT_OK)
+        status = request_check_includes(node, in, doc);
     weft_doc_destroy(doc);
     return status;
 }
@@ -161,6 +168,8 @@ static enum weft_status create_text(struct node *node, struct room *room, struct
 enum weft_status handle_create_document(struct node *node, const struct request_params *params,
                                         struct room *room, uint64_t agent)
 {
+    if (request_has_rich_body(params, room))
+        return request_create_rich(node, params, room);
     return create_text(node, room, params->body, agent);
 }
 
@@ -303,14 +312,17 @@ static bool refuse_unfit(struct node *node, struct request *request, struct room
 
 void request_refuse_edit(struct node *node, struct request_id id, enum weft_status status)
 {
+    const char *problem = node->requests.outcome.problem;
     assert(status != WEFT_OK);
     if (status == WEFT_CONFLICT)
         request_refuse_condition(node, id, "exists",
                                  "the document exists already, with another text");
     else if (status == WEFT_NO_MEMORY)
         request_refuse_memory(node, id);
+    else if (status == WEFT_UNSUPPORTED && problem)
+        request_refuse_type(node, id, problem);
     else
-        request_refuse(node, id, request_code_of(status), NULL);
+        request_refuse(node, id, request_code_of(status), problem);
 }
 
 /// Responds to an edit that failed, or lets it wait for its commit.
@@ -343,7 +355,9 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     request->created = before == 0 && !ends;
     request->status = request->created ? 201 : 200;
     node->metrics.deltas_received++;
+    node->requests.outcome = (struct request_outcome){0};
     enum weft_status status = params->endpoint->handler.edit(node, params, room, agent);
+    request->comment = node->requests.outcome.comment;
     if (status == WEFT_OK && ends) {
         before = 0; // all atoms of the next epoch are new
         agent = authors_agent(node, room, params->author);

@@ -18,17 +18,17 @@ static void put_times(struct json *json, const struct times *times)
     uint64_t agent = 0;
     json_raw(json, "{\"times\":{");
     for (size_t i = 0; i < times_count(times); i++) {
-        const struct times_step *mark = times_at(times, i);
+        const struct times_step *step = times_at(times, i);
         char text[64];
-        if (mark->agent != agent) {
+        if (step->agent != agent) {
             snprintf(text, sizeof(text), "%s\n\"%016llx\":[", agent ? "]," : "",
-                     (unsigned long long)mark->agent);
+                     (unsigned long long)step->agent);
             json_raw(json, text);
         }
-        snprintf(text, sizeof(text), "%s[%llu,%llu]", mark->agent == agent ? "," : "",
-                 (unsigned long long)mark->next, (unsigned long long)mark->second);
+        snprintf(text, sizeof(text), "%s[%llu,%llu]", step->agent == agent ? "," : "",
+                 (unsigned long long)step->next, (unsigned long long)step->second);
         json_raw(json, text);
-        agent = mark->agent;
+        agent = step->agent;
     }
     json_raw(json, agent ? "]}}" : "}}");
 }
@@ -83,7 +83,7 @@ bool request_read_stored_text(struct node *node, struct request_id id,
     const struct document *document = documents_find(node, params->document);
     struct doc_store_head head;
     struct span text;
-    if (document && document->room)
+    if ((document && document->room) || params->format != DOC_FORMAT_TEXT)
         return false;
     if (doc_store_head(&head, &node->storage.doc_store, params->document) ||
         head.structure_size == 0 || document_last(document) > head.through)
@@ -125,6 +125,19 @@ static enum weft_status read_text(struct weft_buffer *out, const struct weft_doc
     return reading.status;
 }
 
+static void respond_format(struct node *node, struct request_id id,
+                           const struct request_params *params, const struct room *room,
+                           struct request_head head, const char *durability)
+{
+    const struct format_names *names = &format_names[params->format];
+    bool unchanged = span_equal(params->has, span_of_text(head.etag));
+    snprintf(head.etag + ETAG_BYTES - 1, ETAG_SUFFIX_BYTES, "-%s", names->name);
+    if (unchanged)
+        request_respond(node, id, 304, names->content_type, (struct span){0}, &head, durability);
+    else
+        request_respond_format(node, id, room->doc, params->format, &head, durability);
+}
+
 void handle_get_text(struct node *node, struct request_id id, const struct request_params *params,
                      struct room *room)
 {
@@ -136,6 +149,10 @@ void handle_get_text(struct node *node, struct request_id id, const struct reque
     }
     struct request_head head = request_head_of(&room->head.epoch, &digest);
     const char *durability = room_on_disk(room) ? "durable" : NULL;
+    if (params->format != DOC_FORMAT_TEXT) {
+        respond_format(node, id, params, room, head, durability);
+        return;
+    }
     uint64_t text_size = weft_doc_length(room->doc, WEFT_UTF8);
     if (respond_without_text(node, id, params, text_size, &head, durability))
         return;

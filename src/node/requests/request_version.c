@@ -139,11 +139,13 @@ static enum weft_status find_version(struct weft_buffer *out, const struct room 
     return status == WEFT_NOT_FOUND ? WEFT_RANGE : status;
 }
 
-static enum weft_status read_past(struct weft_buffer *text, struct node *node,
-                                  const struct room *room, struct span at)
+/// Responds with the document at the requested version, unless there is an error.
+static enum weft_status respond_past(struct node *node, struct request_id id,
+                                     const struct request_params *params, const struct room *room)
 {
     struct weft_buffer *version = &node->version;
-    enum weft_status status = find_version(version, room, at);
+    struct request_head head = {0};
+    enum weft_status status = find_version(version, room, params->after);
     if (status)
         return status;
     if (version->size <= 1)
@@ -151,27 +153,35 @@ static enum weft_status read_past(struct weft_buffer *text, struct node *node,
     status = check_size_at(node, room, version);
     if (status)
         return status;
-    return weft_doc_text_at(text, room->doc, version->data, version->size);
+    epoch_hex(head.epoch, &room->head.epoch);
+    if (params->format != DOC_FORMAT_TEXT) {
+        struct weft_doc *past = NULL;
+        status = weft_doc_checkout(&past, room->doc, version->data, version->size);
+        if (status == WEFT_OK)
+            request_respond_format(node, id, past, params->format, &head, "durable");
+        weft_doc_destroy(past);
+        return status;
+    }
+    struct weft_buffer text;
+    weft_buffer_init(&text, &node->allocator);
+    status = weft_doc_text_at(&text, room->doc, version->data, version->size);
+    if (status == WEFT_OK)
+        request_respond_large(node, id, format_names[DOC_FORMAT_TEXT].content_type, &text, &head,
+                              "durable");
+    weft_buffer_finish(&text);
+    return status;
 }
 
 void handle_get_past_text(struct node *node, struct request_id id,
                           const struct request_params *params, struct room *room)
 {
-    struct request_head head = {0};
-    struct weft_buffer text;
-    weft_buffer_init(&text, &node->allocator);
-    enum weft_status status = read_past(&text, node, room, params->after);
-    if (status == WEFT_OK) {
-        epoch_hex(head.epoch, &room->head.epoch);
-        request_respond(node, id, 200, "text/plain; charset=utf-8", span_of_buffer(&text), &head,
-                        "durable");
-    } else if (status == WEFT_RANGE) {
+    enum weft_status status = respond_past(node, id, params, room);
+    if (status == WEFT_RANGE) {
         request_refuse(node, id, WIRE_NO_DOCUMENT,
                        "at is not a version, a time or a label of this document");
     } else if (status == WEFT_NOT_FOUND) {
         request_refuse(node, id, WIRE_NO_DOCUMENT, "this document did not exist at that time");
-    } else {
+    } else if (status) {
         request_refuse_version(node, id, status);
     }
-    weft_buffer_finish(&text);
 }

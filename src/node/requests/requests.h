@@ -31,8 +31,9 @@ struct request {
     struct request_params params; // spans point into `bytes`; the body is the requester's or `text`
     uint8_t *text;                // owned: a copy of the body while the request waits
     size_t text_size;
-    struct room *room; // pinned while committing, watching or downloading
-    bool created;      // the document did not exist before
+    struct room *room;      // pinned while committing, watching or downloading
+    struct weft_id comment; // that it created; agent 0: none
+    bool created;           // the document did not exist before
     // No entry of its own shows which disks have it, because it changed nothing or was fenced.
     bool repeated;
     bool unfinished;         // more to do once this is on disk
@@ -62,7 +63,14 @@ struct request_batch {
     uint32_t capacity;
 };
 
+/// What the handler of an edit reports besides its status.
+struct request_outcome {
+    const char *problem;    // a static sentence about its error; NULL: the usual one
+    struct weft_id comment; // that it created; agent 0: none
+};
+
 struct requests {
+    struct request_outcome outcome; // of the handler that ran last
     struct request_batch pending;
     struct request_batch inflight;
     struct idmap table; // by id

@@ -96,6 +96,11 @@ void request_refuse(struct node *node, struct request_id id, uint32_t code, cons
                     detail ? detail : problems[at].detail);
 }
 
+void request_refuse_type(struct node *node, struct request_id id, const char *detail)
+{
+    respond_problem(node, id, 415, "Unsupported Media Type", WIRE_BAD_REQUEST, detail);
+}
+
 void request_refuse_memory(struct node *node, struct request_id id)
 {
     respond_problem(node, id, 503, "Service Unavailable", WIRE_INTERNAL,

@@ -80,13 +80,31 @@ static int look_at(struct look *look, struct weft_buffer *text, const struct arg
                              : code;
 }
 
+static int show_format(const struct look *look, enum doc_format format)
+{
+    struct weft_doc *past = NULL;
+    int code = print_status_error(
+        weft_doc_checkout(&past, look->doc, look->version.data, look->version.size));
+    if (code == EXIT_FINE)
+        code = source_print(past, format);
+    weft_doc_destroy(past);
+    return code;
+}
+
 static int run_show(const struct arguments *arguments)
 {
+    enum doc_format format;
+    if (source_format(&format, arguments) != EXIT_FINE)
+        return EXIT_USAGE;
+    if (format != DOC_FORMAT_TEXT && arguments->format != FORMAT_TABLE)
+        return print_error(EXIT_USAGE, "--format and --output cannot be used together");
     struct look look;
     struct weft_buffer text;
     weft_buffer_init(&text, NULL);
     int code = look_at(&look, &text, arguments);
-    if (code == EXIT_FINE && arguments->format == FORMAT_TABLE)
+    if (code == EXIT_FINE && format != DOC_FORMAT_TEXT)
+        code = show_format(&look, format);
+    else if (code == EXIT_FINE && arguments->format == FORMAT_TABLE)
         print_text(&text);
     else if (code == EXIT_FINE)
         code = output_object(arguments, text_json(&look, &text));
@@ -97,6 +115,7 @@ static int run_show(const struct arguments *arguments)
 
 static const struct command_option show_options[] = {
     {"at", 'a', "VERSION", "the version to show; default: the latest"},
+    {"format", 'f', "FORMAT", "text (the default), markdown, html or json"},
     {.name = NULL},
 };
 

@@ -62,7 +62,7 @@ const struct command ls_command = {
 
 // --------------------------------------------------------------------------------------------- cat
 
-static int run_cat(const struct arguments *arguments)
+static int cat_text(const struct arguments *arguments)
 {
     struct source source;
     struct weft_buffer text;
@@ -77,11 +77,52 @@ static int run_cat(const struct arguments *arguments)
     return code;
 }
 
+static int cat_format(const struct arguments *arguments, enum doc_format format)
+{
+    const char *name = arguments_word(arguments, 1);
+    struct weft_doc *doc = NULL;
+    if (!source_is_url(arguments_word(arguments, 0))) {
+        int code = source_fetch(&doc, arguments);
+        if (code != EXIT_FINE)
+            return code;
+        code = source_print(doc, format);
+        weft_doc_destroy(doc);
+        return code;
+    }
+    // The node converts it, so that the right to view is enough.
+    struct remote remote;
+    struct remote_request request = {.path = {"/v1/docs/", name},
+                                     .accept = format_names[format].media_type};
+    int code = remote_init(&remote, arguments_word(arguments, 0));
+    if (code == EXIT_FINE)
+        code = remote_expect(&remote, &request);
+    if (code == EXIT_FINE)
+        print_text(&remote.body);
+    remote_finish(&remote);
+    return code;
+}
+
+static int run_cat(const struct arguments *arguments)
+{
+    enum doc_format format;
+    int code = source_format(&format, arguments);
+    if (code != EXIT_FINE)
+        return code;
+    return format == DOC_FORMAT_TEXT ? cat_text(arguments) : cat_format(arguments, format);
+}
+
+static const struct command_option cat_options[] = {
+    {"format", 'f', "FORMAT", "text (the default), markdown, html or json"},
+    {.name = NULL},
+};
+
 const struct command cat_command = {
     .name = "cat",
     .arguments = "URL|DIR DOC",
-    .summary = "Print the text of a document.",
-    .examples = {"weft cat http://127.0.0.1:9338 notes", "weft cat ./data notes > notes.txt"},
+    .summary = "Print a document, as text or with its formatting.",
+    .options = cat_options,
+    .examples = {"weft cat http://127.0.0.1:9338 notes",
+                 "weft cat ./data notes --format markdown > notes.md"},
     .positional_min = 2,
     .positional_max = 2,
     .run = run_cat,
@@ -141,12 +182,18 @@ static int put(const struct arguments *arguments, struct remote *remote,
     const char *name = arguments_word(arguments, 1);
     const char *match = arguments_value(arguments, "if-match");
     char match_field[120];
-    struct remote_request request = {.method = "PUT",
-                                     .path = {"/v1/docs/", name},
-                                     .author = arguments_value(arguments, "author"),
-                                     .replicas = replicas,
-                                     .fields = {"Content-Type: text/plain; charset=utf-8"},
-                                     .body = span_of_buffer(text)};
+    char type_field[80];
+    enum doc_format format;
+    if (source_format(&format, arguments) != EXIT_FINE)
+        return EXIT_USAGE;
+    snprintf(type_field, sizeof(type_field), "Content-Type: %s", format_names[format].content_type);
+    struct remote_request request = {
+        .method = "PUT",
+        .path = {"/v1/docs/", name, format == DOC_FORMAT_TEXT ? NULL : "?rich=1"},
+        .author = arguments_value(arguments, "author"),
+        .replicas = replicas,
+        .fields = {type_field},
+        .body = span_of_buffer(text)};
     snprintf(match_field, sizeof(match_field), "If-Match: \"%.80s\"", match ? match : "");
     if (match)
         request.fields[1] = match_field;
@@ -182,6 +229,7 @@ static int run_put(const struct arguments *arguments)
 }
 
 static const struct command_option put_options[] = {
+    {"format", 'f', "FORMAT", "text (the default); markdown or json make it a rich document"},
     {"create", '\0', NULL, "only if the document does not exist; safe to repeat"},
     {"if-match", '\0', "DIGEST", "only if the document still has this digest"},
     {"author", 'a', "NAME", "who makes the edit, as shown by weft blame and weft log"},

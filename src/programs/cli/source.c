@@ -142,3 +142,24 @@ int source_recovery_text(struct source *source, const char *document, const char
     return source->is_url ? source_url_recovery_text(source, document, epoch, text_out)
                           : source_dir_recovery_text(source, document, epoch, text_out);
 }
+
+int source_format(enum doc_format *format_out, const struct arguments *arguments)
+{
+    const char *name = arguments_value(arguments, "format");
+    for (*format_out = DOC_FORMAT_TEXT; name && *format_out < DOC_FORMAT_COUNT; (*format_out)++)
+        if (strcmp(name, format_names[*format_out].name) == 0)
+            return EXIT_FINE;
+    return name ? print_error(EXIT_USAGE, "--format must be text, markdown, html or json")
+                : EXIT_FINE;
+}
+
+int source_print(const struct weft_doc *doc, enum doc_format format)
+{
+    struct weft_buffer out;
+    weft_buffer_init(&out, NULL);
+    int code = print_status_error(format_write(&out, doc, format, SIZE_MAX));
+    if (code == EXIT_FINE)
+        print_text(&out);
+    weft_buffer_finish(&out);
+    return code;
+}

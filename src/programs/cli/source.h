@@ -16,6 +16,7 @@
 #include <weft/doc.h>
 
 #include "io/store/store_lmdb.h"
+#include "node/formats/format.h"
 #include "node/storage/doc_store.h"
 #include "programs/cli/command.h"
 #include "programs/cli/output.h"
@@ -83,6 +84,11 @@ int source_recoveries(struct source *source, const char *document,
 int source_check_epoch(const char *epoch);
 int source_recovery_text(struct source *source, const char *document, const char *epoch,
                          struct weft_buffer *text_out);
+
+/// Reads the option --format; the default is text.
+int source_format(enum doc_format *format_out, const struct arguments *arguments);
+/// Prints a document in a format.
+int source_print(const struct weft_doc *doc, enum doc_format format);
 
 /// Returns the exit code for a status of the store or the document store.
 enum exit_code source_code(enum weft_status status);

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: MIT
+// Implements node/formats/format.h.
+#include "node/formats/format.h"
+
+#include <assert.h>
+
+#include "node/formats/impl.h"
+
+#define RICH_JSON_TYPE "application/vnd.weft.rich+json"
+
+const struct format_names format_names[DOC_FORMAT_COUNT] = {
+    [DOC_FORMAT_TEXT] = {"text", "text/plain", "text/plain; charset=utf-8"},
+    [DOC_FORMAT_MARKDOWN] = {"markdown", "text/markdown", "text/markdown; charset=utf-8"},
+    [DOC_FORMAT_HTML] = {"html", "text/html", "text/html; charset=utf-8"},
+    [DOC_FORMAT_RICH_JSON] = {"json", RICH_JSON_TYPE, RICH_JSON_TYPE},
+};
+
+enum weft_status format_write(struct weft_buffer *out, const struct weft_doc *doc,
+                              enum doc_format format, size_t size_max)
+{
+    struct sink sink = {.out = out, .end = out->size + size_max};
+    bool rich = false;
+    if (format == DOC_FORMAT_HTML)
+        return html_write(&sink, doc);
+    if (format == DOC_FORMAT_RICH_JSON)
+        return weft_rich_json(out, doc);
+    if (format == DOC_FORMAT_MARKDOWN && weft_rich_is_rich(&rich, doc))
+        return WEFT_NO_MEMORY;
+    return rich ? markdown_write(&sink, doc) : weft_doc_text(out, doc);
+}
+
+/// Converts a rich document to Markdown and back. Comparing new Markdown with the result shows what
+/// its author changed, as opposed to what Markdown cannot express.
+static enum weft_status read_base(struct format_content *content, const struct weft_doc *doc,
+                                  const struct weft_allocator *allocator)
+{
+    struct weft_buffer markdown;
+    const char *problem;
+    weft_buffer_init(&markdown, allocator);
+    enum weft_status status = weft_rich_tree_create(&content->base, allocator);
+    if (status)
+        goto out;
+    status = format_write(&markdown, doc, DOC_FORMAT_MARKDOWN, MARKDOWN_BYTES_MAX);
+    if (status)
+        goto out;
+    status = markdown_read(&problem, content->base, span_of_buffer(&markdown), allocator);
+out:
+    if (status == WEFT_LIMIT)
+        content->problem = "this document is too large or too complex for Markdown; send JSON";
+    weft_buffer_finish(&markdown);
+    return status;
+}
+
+enum weft_status format_read(struct format_content *content_out, const struct weft_doc *doc,
+                             enum doc_format format, struct span input,
+                             const struct weft_allocator *allocator)
+{
+    assert(format == DOC_FORMAT_MARKDOWN || format == DOC_FORMAT_RICH_JSON);
+    *content_out = (struct format_content){0};
+    bool rich = false;
+    enum weft_status status = weft_rich_tree_create(&content_out->tree, allocator);
+    if (status)
+        return status;
+    if (format == DOC_FORMAT_RICH_JSON) {
+        return weft_rich_tree_parse(&content_out->problem, content_out->tree, doc, input.data,
+                                    input.size);
+    }
+    status = markdown_read(&content_out->problem, content_out->tree, input, allocator);
+    if (status)
+        return status;
+    status = weft_rich_is_rich(&rich, doc);
+    if (status || !rich)
+        return status;
+    return read_base(content_out, doc, allocator);
+}
+
+void format_content_finish(struct format_content *content)
+{
+    weft_rich_tree_destroy(content->tree);
+    weft_rich_tree_destroy(content->base);
+}

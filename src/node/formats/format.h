@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: MIT
+// Reads and writes a document as Markdown, HTML or ProseMirror's JSON. Nothing here depends on
+// struct node, so the command line uses it for data directories, too.
+//
+// The names of blocks and marks are Tiptap's; docs/reference/http-api.md lists them.
+// May include: base/, weft/.
+#ifndef WEFT_NODE_FORMAT_H
+#define WEFT_NODE_FORMAT_H
+
+#include <weft/rich.h>
+
+#include "base/bytes.h"
+
+enum doc_format {
+    DOC_FORMAT_TEXT,
+    DOC_FORMAT_MARKDOWN,
+    DOC_FORMAT_HTML,
+    DOC_FORMAT_RICH_JSON,
+    DOC_FORMAT_COUNT
+};
+
+struct format_names {
+    const char *name;         // on the command line, and at the end of an ETag
+    const char *media_type;   // in Accept
+    const char *content_type; // of a response
+};
+extern const struct format_names format_names[DOC_FORMAT_COUNT];
+
+/// Appends a document in a format. The Markdown of a document that is not rich is its text.
+/// @param size_max The most bytes to append. Nesting can make the result much larger than the text.
+/// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY; `out` may then end with a part of the result.
+WEFT_MUST_USE enum weft_status format_write(struct weft_buffer *out, const struct weft_doc *doc,
+                                            enum doc_format format, size_t size_max);
+
+/// New content for a document: the arguments of weft_rich_replace().
+struct format_content {
+    struct weft_rich_tree *tree; // owned
+    struct weft_rich_tree *base; // owned; NULL: the format is exact, or the document is not rich
+    const char *problem;         // a static sentence that says why the input was refused, or NULL
+};
+
+/// Parses Markdown or JSON that is to replace a document. Always call format_content_finish().
+/// @param input Untrusted UTF-8.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_LIMIT or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status format_read(struct format_content *content_out,
+                                           const struct weft_doc *doc, enum doc_format format,
+                                           struct span input,
+                                           const struct weft_allocator *allocator);
+void format_content_finish(struct format_content *content);
+
+#endif

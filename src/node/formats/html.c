@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: MIT
+// Writes a document as a fragment of HTML that is safe to put into a page. Tags and the names of
+// attributes come only from this file, all text is escaped, and unsafe addresses are left out.
+#include <stdio.h>
+
+#include "base/spans.h"
+#include "node/formats/impl.h"
+
+#define SPAN_MAX 1000U // HTML's own limit for colspan
+
+struct writer {
+    struct sink *sink;
+    struct weft_buffer scratch;
+    bool in_code; // a line end is text here, and not a <br>
+};
+
+static const char *const node_tags[] = {
+    [TYPE_OTHER] = "div",        [TYPE_PARAGRAPH] = "p",    [TYPE_CODE_BLOCK] = "pre",
+    [TYPE_RULE] = "hr",          [TYPE_IMAGE] = "img",      [TYPE_HARD_BREAK] = "br",
+    [TYPE_QUOTE] = "blockquote", [TYPE_BULLET_LIST] = "ul", [TYPE_ORDERED_LIST] = "ol",
+    [TYPE_TASK_LIST] = "ul",     [TYPE_LIST_ITEM] = "li",   [TYPE_TASK_ITEM] = "li",
+    [TYPE_TABLE] = "table",      [TYPE_ROW] = "tr",         [TYPE_CELL] = "td",
+    [TYPE_HEADER_CELL] = "th",
+};
+
+static const char *const mark_tags[] = {
+    [MARK_LINK] = "a",      [MARK_BOLD] = "strong", [MARK_ITALIC] = "em",  [MARK_STRIKE] = "s",
+    [MARK_UNDERLINE] = "u", [MARK_CODE] = "code",   [MARK_OTHER] = "span",
+};
+
+static void put_escaped(struct sink *sink, struct span text, const char *line_end)
+{
+    size_t start = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        const char *escape = text.data[i] == '<'    ? "&lt;"
+                             : text.data[i] == '>'  ? "&gt;"
+                             : text.data[i] == '&'  ? "&amp;"
+                             : text.data[i] == '"'  ? "&quot;"
+                             : text.data[i] == '\n' ? line_end
+                                                    : NULL;
+        if (!escape)
+            continue;
+        sink_put(sink, (struct span){text.data + start, i - start});
+        sink_print(sink, escape);
+        start = i + 1;
+    }
+    if (start < text.size)
+        sink_put(sink, (struct span){text.data + start, text.size - start});
+}
+
+static void put_tag(struct sink *sink, const char *before, const char *tag, const char *after)
+{
+    sink_print(sink, before);
+    sink_print(sink, tag);
+    sink_print(sink, after);
+}
+
+// -------------------------------------------------------------------------------------- attributes
+
+/// Writes an attribute, unless its value is empty.
+/// @param start The name, up to where the value begins.
+static void put_attribute(struct writer *writer, const char *start, struct span value)
+{
+    if (value.size == 0)
+        return;
+    sink_print(writer->sink, start);
+    put_escaped(writer->sink, value, "\n");
+    sink_print(writer->sink, "\"");
+}
+
+static struct span decode(struct writer *writer, struct span json)
+{
+    return vocabulary_string(&writer->scratch, writer->sink, json);
+}
+
+static struct span text_of(struct writer *writer, const struct weft_rich_node *node,
+                           const char *key)
+{
+    return decode(writer, vocabulary_attribute(node, key));
+}
+
+static void put_url(struct writer *writer, const char *start, struct span url)
+{
+    if (vocabulary_url_is_safe(url))
+        put_attribute(writer, start, url);
+}
+
+/// Writes a numeric attribute, unless it is 1, the default of all that HTML has.
+static void put_number(struct writer *writer, const char *name, uint32_t number)
+{
+    char text[32];
+    snprintf(text, sizeof(text), " %s=\"%u\"", name, number);
+    if (number != 1)
+        sink_print(writer->sink, text);
+}
+
+static void put_attributes(struct writer *writer, const struct weft_rich_node *node,
+                           enum node_type type)
+{
+    switch (type) {
+    case TYPE_ORDERED_LIST:
+        put_number(writer, "start", vocabulary_number(node, "start", 1, 0, INT32_MAX));
+        break;
+    case TYPE_CELL:
+    case TYPE_HEADER_CELL:
+        put_number(writer, "colspan", vocabulary_number(node, "colspan", 1, 1, SPAN_MAX));
+        put_number(writer, "rowspan", vocabulary_number(node, "rowspan", 1, 1, SPAN_MAX));
+        put_attribute(writer, " align=\"", text_of(writer, node, "align"));
+        break;
+    case TYPE_IMAGE:
+        put_url(writer, " src=\"", text_of(writer, node, "src"));
+        put_attribute(writer, " alt=\"", text_of(writer, node, "alt"));
+        put_attribute(writer, " title=\"", text_of(writer, node, "title"));
+        break;
+    case TYPE_TASK_LIST:
+        sink_print(writer->sink, " data-type=\"taskList\"");
+        break;
+    case TYPE_TASK_ITEM:
+        put_tag(writer->sink, " data-type=\"taskItem\" data-checked=\"",
+                span_is(vocabulary_attribute(node, "checked"), "true") ? "true" : "false", "\"");
+        break;
+    case TYPE_OTHER:
+        put_attribute(writer, " data-type=\"", text_of(writer, node, "$type"));
+        break;
+    default:
+        break;
+    }
+}
+
+// ------------------------------------------------------------------------------------------ inline
+
+static void open_mark(struct writer *writer, const struct weft_rich_value *mark,
+                      enum mark_type type)
+{
+    put_tag(writer->sink, "<", mark_tags[type], "");
+    if (type == MARK_LINK) {
+        put_url(writer, " href=\"", decode(writer, vocabulary_mark_attribute(mark, "\"href\"")));
+        put_attribute(writer, " title=\"",
+                      decode(writer, vocabulary_mark_attribute(mark, "\"title\"")));
+    } else if (type == MARK_OTHER) {
+        put_attribute(writer, " data-type=\"", vocabulary_mark_name(mark));
+    }
+    sink_print(writer->sink, ">");
+}
+
+static void put_embed(struct writer *writer, const struct weft_rich_node *node)
+{
+    enum node_type type = vocabulary_type(node);
+    put_tag(writer->sink, "<", type == TYPE_OTHER ? "span" : node_tags[type], "");
+    put_attributes(writer, node, type);
+    sink_print(writer->sink, ">");
+    if (type == TYPE_OTHER) {
+        put_escaped(writer->sink, text_of(writer, node, "label"), " ");
+        sink_print(writer->sink, "</span>");
+    }
+}
+
+static void put_inline(struct writer *writer, const struct weft_rich_node *node)
+{
+    size_t counts[MARK_OTHER + 1] = {0};
+    for (enum mark_type type = 0; type <= MARK_OTHER; type++) {
+        for (size_t i = 0; i < node->marks.count; i++) {
+            bool repeats = type != MARK_OTHER && counts[type] > 0; // links must not be nested
+            if (repeats || vocabulary_mark(&node->marks.all[i]) != type)
+                continue;
+            open_mark(writer, &node->marks.all[i], type);
+            counts[type]++;
+        }
+    }
+    if (node->kind == WEFT_NODE_EMBED)
+        put_embed(writer, node);
+    else
+        put_escaped(writer->sink, (struct span){node->text, node->text_size},
+                    writer->in_code ? "\n" : "<br>");
+    for (size_t type = MARK_OTHER + 1; type-- > 0;)
+        for (size_t i = 0; i < counts[type]; i++)
+            put_tag(writer->sink, "</", mark_tags[type], ">");
+}
+
+// ------------------------------------------------------------------------------------------ blocks
+
+static const char *tag_of(const struct weft_rich_node *node, enum node_type type)
+{
+    static const char *const headings[] = {"h1", "h2", "h3", "h4", "h5", "h6"};
+    if (type == TYPE_HEADING)
+        return headings[vocabulary_number(node, "level", 1, 1, 6) - 1];
+    return node_tags[type];
+}
+
+static enum weft_status enter(void *context, const struct weft_rich_node *node)
+{
+    struct writer *writer = context;
+    if (node->kind == WEFT_NODE_TEXT || node->kind == WEFT_NODE_EMBED) {
+        put_inline(writer, node);
+    } else if (node->kind != WEFT_NODE_ROOT) {
+        enum node_type type = vocabulary_type(node);
+        put_tag(writer->sink, "<", tag_of(node, type), "");
+        put_attributes(writer, node, type);
+        sink_print(writer->sink, node->kind == WEFT_NODE_BOX ? ">\n" : ">");
+        writer->in_code = type == TYPE_CODE_BLOCK;
+        if (writer->in_code) {
+            sink_print(writer->sink, "<code");
+            put_attribute(writer, " class=\"language-", text_of(writer, node, "language"));
+            sink_print(writer->sink, ">");
+        }
+    }
+    return writer->sink->status;
+}
+
+static enum weft_status leave(void *context, const struct weft_rich_node *node)
+{
+    struct writer *writer = context;
+    enum node_type type = vocabulary_type(node);
+    if (type == TYPE_CODE_BLOCK)
+        sink_print(writer->sink, "</code>");
+    if (type == TYPE_RULE || type == TYPE_IMAGE)
+        sink_print(writer->sink, "\n");
+    else if (node->kind != WEFT_NODE_ROOT)
+        put_tag(writer->sink, "</", tag_of(node, type), ">\n");
+    return writer->sink->status;
+}
+
+enum weft_status html_write(struct sink *sink, const struct weft_doc *doc)
+{
+    struct writer writer = {.sink = sink};
+    weft_buffer_init(&writer.scratch, &sink->out->allocator);
+    enum weft_status status = weft_rich_visit(doc, WEFT_UTF8, 0, UINT64_MAX,
+                                              &(struct weft_rich_visitor){enter, leave, &writer});
+    weft_buffer_finish(&writer.scratch);
+    return status;
+}

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MIT
+// Shared by the files of node/formats; private to them.
+#ifndef WEFT_NODE_FORMATS_IMPL_H
+#define WEFT_NODE_FORMATS_IMPL_H
+
+#include <weft/rich.h>
+
+#include "base/bytes.h"
+
+// -------------------------------------------------------------------------------------------- sink
+
+/// A buffer with a limit. After the first error, it ignores everything.
+struct sink {
+    struct weft_buffer *out;
+    size_t end; // the greatest size of `out`
+    enum weft_status status;
+};
+
+static inline void sink_put(struct sink *sink, struct span bytes)
+{
+    if (sink->status || bytes.size == 0)
+        return;
+    sink->status = bytes.size > sink->end - sink->out->size
+                       ? WEFT_LIMIT
+                       : weft_buffer_append(sink->out, bytes.data, bytes.size);
+}
+
+static inline void sink_print(struct sink *sink, const char *text)
+{
+    sink_put(sink, span_of_text(text));
+}
+
+// ------------------------------------------------------------------------------------ vocabulary.c
+
+/// The blocks and embeds that a node knows.
+enum node_type {
+    TYPE_OTHER,
+    TYPE_PARAGRAPH,
+    TYPE_HEADING,
+    TYPE_CODE_BLOCK,
+    TYPE_RULE,
+    TYPE_IMAGE,
+    TYPE_HARD_BREAK,
+    TYPE_QUOTE,
+    TYPE_BULLET_LIST,
+    TYPE_ORDERED_LIST,
+    TYPE_TASK_LIST,
+    TYPE_LIST_ITEM,
+    TYPE_TASK_ITEM,
+    TYPE_TABLE,
+    TYPE_ROW,
+    TYPE_CELL,
+    TYPE_HEADER_CELL,
+};
+
+/// The marks that a node knows, from the outermost to the innermost.
+enum mark_type {
+    MARK_LINK,
+    MARK_BOLD,
+    MARK_ITALIC,
+    MARK_STRIKE,
+    MARK_UNDERLINE,
+    MARK_CODE,
+    MARK_OTHER,
+};
+
+/// Returns a node's type. One whose name does not fit its kind and shape is TYPE_OTHER, except that
+/// every table, row and cell counts as one.
+enum node_type vocabulary_type(const struct weft_rich_node *node);
+/// Returns Tiptap's name of a type, as JSON.
+const char *vocabulary_type_json(enum node_type type);
+/// Returns the name of a mark, which is its key up to the first slash.
+struct span vocabulary_mark_name(const struct weft_rich_value *mark);
+enum mark_type vocabulary_mark(const struct weft_rich_value *mark);
+
+/// Returns the JSON of an attribute; empty if there is none.
+struct span vocabulary_attribute(const struct weft_rich_node *node, const char *key);
+/// Returns the JSON of a mark's attribute; empty if there is none.
+/// @param key As JSON, with its quotes.
+struct span vocabulary_mark_attribute(const struct weft_rich_value *mark, const char *key);
+/// Returns an attribute as a whole number between `min` and `max`; `fallback` if it is not set.
+uint32_t vocabulary_number(const struct weft_rich_node *node, const char *key, uint32_t fallback,
+                           uint32_t min, uint32_t max);
+/// Decodes a JSON string. Any other JSON gives an empty text.
+/// @param scratch Holds the result until the next call.
+/// @param sink Gets the error if memory runs out.
+struct span vocabulary_string(struct weft_buffer *scratch, struct sink *sink, struct span json);
+/// Returns whether an address is relative, or begins with http:, https: or mailto:.
+bool vocabulary_url_is_safe(struct span url);
+
+// -------------------------------------------------------------------------------------- the formats
+
+#define MARKDOWN_BYTES_MAX (2U << 20) // so that parsing takes a small fraction of a second
+
+WEFT_MUST_USE enum weft_status html_write(struct sink *sink, const struct weft_doc *doc);
+WEFT_MUST_USE enum weft_status markdown_write(struct sink *sink, const struct weft_doc *doc);
+/// Fills a tree without nodes from GitHub Flavored Markdown.
+/// @param problem_out Set to a static sentence with WEFT_LIMIT.
+/// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status markdown_read(const char **problem_out, struct weft_rich_tree *tree,
+                                             struct span markdown,
+                                             const struct weft_allocator *allocator);
+
+#endif

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: MIT
+// The names of blocks, marks and attributes that a node knows. Documents may use any others.
+#include <string.h>
+
+#include "base/json_scan.h"
+#include "base/spans.h"
+#include "node/formats/impl.h"
+
+#define LINE (1U << WEFT_NODE_LINE)
+#define BOX (1U << WEFT_NODE_BOX)
+#define EMBED (1U << WEFT_NODE_EMBED)
+
+static const struct {
+    const char *tiptap;
+    const char *snake_case; // as in ProseMirror's own schemas
+    uint32_t kinds;
+} types[] = {
+    [TYPE_PARAGRAPH] = {"\"paragraph\"", "\"paragraph\"", LINE},
+    [TYPE_HEADING] = {"\"heading\"", "\"heading\"", LINE},
+    [TYPE_CODE_BLOCK] = {"\"codeBlock\"", "\"code_block\"", LINE},
+    [TYPE_RULE] = {"\"horizontalRule\"", "\"horizontal_rule\"", LINE},
+    [TYPE_IMAGE] = {"\"image\"", "\"image\"", LINE | EMBED},
+    [TYPE_HARD_BREAK] = {"\"hardBreak\"", "\"hard_break\"", EMBED},
+    [TYPE_QUOTE] = {"\"blockquote\"", "\"blockquote\"", BOX},
+    [TYPE_BULLET_LIST] = {"\"bulletList\"", "\"bullet_list\"", BOX},
+    [TYPE_ORDERED_LIST] = {"\"orderedList\"", "\"ordered_list\"", BOX},
+    [TYPE_TASK_LIST] = {"\"taskList\"", "\"task_list\"", BOX},
+    [TYPE_LIST_ITEM] = {"\"listItem\"", "\"list_item\"", BOX},
+    [TYPE_TASK_ITEM] = {"\"taskItem\"", "\"task_item\"", BOX},
+    // These are recognised by their shape.
+    [TYPE_TABLE] = {"\"table\"", "\"table\"", 0},
+    [TYPE_ROW] = {"\"tableRow\"", "\"table_row\"", 0},
+    [TYPE_CELL] = {"\"tableCell\"", "\"table_cell\"", 0},
+    [TYPE_HEADER_CELL] = {"\"tableHeader\"", "\"table_header\"", 0},
+};
+
+static bool is_called(struct span json, enum node_type type)
+{
+    return span_is(json, types[type].tiptap) || span_is(json, types[type].snake_case);
+}
+
+enum node_type vocabulary_type(const struct weft_rich_node *node)
+{
+    struct span name = vocabulary_attribute(node, "$type");
+    if (node->shape == WEFT_SHAPE_TABLE)
+        return TYPE_TABLE;
+    if (node->shape == WEFT_SHAPE_ROW)
+        return TYPE_ROW;
+    if (node->shape == WEFT_SHAPE_CELL)
+        return is_called(name, TYPE_HEADER_CELL) ? TYPE_HEADER_CELL : TYPE_CELL;
+    if (node->kind == WEFT_NODE_LINE && name.size == 0)
+        return TYPE_PARAGRAPH;
+    for (enum node_type type = TYPE_PARAGRAPH; type <= TYPE_HEADER_CELL; type++) {
+        bool has_no_text = type == TYPE_RULE || type == TYPE_IMAGE;
+        if ((types[type].kinds & (1U << node->kind)) && is_called(name, type))
+            return has_no_text && node->kind == WEFT_NODE_LINE && node->length > 0 ? TYPE_OTHER
+                                                                                   : type;
+    }
+    return TYPE_OTHER;
+}
+
+const char *vocabulary_type_json(enum node_type type)
+{
+    return types[type].tiptap;
+}
+
+struct span vocabulary_mark_name(const struct weft_rich_value *mark)
+{
+    return span_split(&(struct span){mark->key, mark->key_size}, '/');
+}
+
+enum mark_type vocabulary_mark(const struct weft_rich_value *mark)
+{
+    static const struct {
+        const char *name;
+        enum mark_type type;
+    } marks[] = {
+        {"link", MARK_LINK},     {"bold", MARK_BOLD},           {"strong", MARK_BOLD},
+        {"italic", MARK_ITALIC}, {"em", MARK_ITALIC},           {"strike", MARK_STRIKE},
+        {"code", MARK_CODE},     {"underline", MARK_UNDERLINE},
+    };
+    struct span name = vocabulary_mark_name(mark);
+    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++)
+        if (span_is(name, marks[i].name))
+            return marks[i].type;
+    return MARK_OTHER;
+}
+
+// -------------------------------------------------------------------------------------- attributes
+
+static struct span json_of(const struct weft_rich_value *value)
+{
+    if (!value || value->type != WEFT_RICH_JSON)
+        return (struct span){0};
+    return json_scan_trim((struct span){value->json, value->json_size});
+}
+
+struct span vocabulary_attribute(const struct weft_rich_node *node, const char *key)
+{
+    return json_of(weft_rich_values_find(node->values, key));
+}
+
+struct span vocabulary_mark_attribute(const struct weft_rich_value *mark, const char *key)
+{
+    struct span rest = json_of(mark);
+    if (!span_begins(rest, span_of_text("{")))
+        return (struct span){0};
+    for (struct span name, value; json_scan_next(&rest, &name, &value);)
+        if (span_is(name, key))
+            return value;
+    return (struct span){0};
+}
+
+uint32_t vocabulary_number(const struct weft_rich_node *node, const char *key, uint32_t fallback,
+                           uint32_t min, uint32_t max)
+{
+    struct span json = vocabulary_attribute(node, key);
+    if (json.size == 0 || json.data[0] < '0' || json.data[0] > '9')
+        return fallback;
+    int64_t number = json_scan_scaled(json_scan_number(json), 0);
+    return number < min ? min : number > max ? max : (uint32_t)number;
+}
+
+struct span vocabulary_string(struct weft_buffer *scratch, struct sink *sink, struct span json)
+{
+    scratch->size = 0;
+    if (span_begins(json, span_of_text("\"")) && json_scan_unquote(scratch, json))
+        sink->status = WEFT_NO_MEMORY;
+    return span_of_buffer(scratch);
+}
+
+bool vocabulary_url_is_safe(struct span url)
+{
+    // Browsers skip spaces and control characters in a scheme, so anything before a colon counts.
+    char scheme[sizeof("mailto")] = "";
+    size_t size = 0;
+    for (; size < url.size && url.data[size] != ':'; size++) {
+        if (memchr("/?#", url.data[size], 3))
+            return true;
+        if (size < sizeof(scheme) - 1)
+            scheme[size] = (char)(url.data[size] | 0x20); // lower case
+    }
+    return size == url.size ||
+           (size < sizeof(scheme) && (strcmp(scheme, "http") == 0 || strcmp(scheme, "https") == 0 ||
+                                      strcmp(scheme, "mailto") == 0));
+}

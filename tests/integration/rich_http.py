@@ -1,0 +1,279 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""Rich documents over HTTP and on the command line: Markdown, HTML, JSON, comments and small data."""
+import gzip
+import json
+import os
+import re
+from html.parser import HTMLParser
+from urllib.parse import unquote
+
+from support.cluster import Cluster, Failed, weft
+from support.tap import Skip, run, say, slow
+
+JSON, MARKDOWN, HTML = "application/vnd.weft.rich+json", "text/markdown", "text/html"
+SPECIFICATION = "/usr/share/doc/cmark-gfm/spec.txt.gz"
+
+SAMPLE = """\
+# Plan
+
+Call **Ada** and *Ben* about [the `lease`](https://example.org/a?b=1&c=2 "Title"), ~~not~~ 5\\*3.\\
+Next line ![a cat](cat.png)
+
+- one
+  1. two
+  2. three
+
+* [x] done
+* [ ] open
+
+> quoted
+>
+> ```c
+> int a;
+>
+> int b;
+> ```
+
+---
+
+| a | b |
+| :-- | --: |
+| c \\| d | e<br>f |
+"""
+
+
+def equal(came, wanted, what):
+    if came != wanted:
+        raise Failed(f"{what}: wanted {wanted!r}, came {came!r}")
+
+
+def call(node, method, name, suffix="", body=None, **fields):
+    """Returns the status, the header fields and the text of a response."""
+    if not isinstance(body, (str, type(None))):
+        body = json.dumps(body)
+    fields = {key.replace("_", "-"): value for key, value in fields.items()}
+    response = node.request(method, node.document(name, suffix), body and body.encode(), fields)
+    return response.status, response.headers, response.body.decode()
+
+
+def put(node, name, kind, body, suffix="?rich=1", **fields):
+    status, _, text = call(node, "PUT", name, suffix, body, Content_Type=kind, **fields)
+    if status not in (200, 201):
+        raise Failed(f"PUT {name}: {status} {text}")
+    return json.loads(text).get("digest")
+
+
+def get(node, name, kind, suffix=""):
+    status, _, text = call(node, "GET", name, suffix, Accept=kind)
+    equal(status, 200, f"GET {name} as {kind}: {text}")
+    return text
+
+
+def text(words, *marks):
+    return {"type": "text", "text": words, **({"marks": list(marks)} if marks else {})}
+
+
+def paragraph(*content):
+    return {"type": "paragraph", "content": list(content)}
+
+
+def markdown_survives_other_nodes_and_the_command_line():
+    """Markdown comes back as it was written: at another node, in the past, and from a stopped node's directory"""
+    with Cluster(2).start() as (a, b):
+        weft("put", a.url, "plan", "--format", "markdown", "--replicas", "2", stdin=SAMPLE.encode())
+        equal(get(b, "plan", MARKDOWN), SAMPLE, "at the other node")
+        equal(weft("cat", b.url, "plan", "--format", "markdown").stdout.decode(), SAMPLE, "weft cat")
+        exact = get(a, "plan", JSON)
+        call(a, "POST", "plan", "/versions?label=first")
+        put(a, "plan", MARKDOWN, SAMPLE.replace("**Ada**", "Ada"), "")
+        equal("<strong>" in get(a, "plan", HTML), False, "the bold is gone")
+        equal(get(a, "plan", JSON, "?at=first"), exact, "the labelled version")
+        a.stop()
+        equal(weft("show", a.data, "plan", "--at", "first", "-f", "markdown").stdout.decode(), SAMPLE, "weft show")
+        equal(weft("cat", a.data, "plan", "-f", "html").stdout.decode()[:14], "<h1>Plan</h1>\n", "from a directory")
+
+
+def markdown_changes_only_what_it_can_express():
+    """a PUT of Markdown keeps colours, mentions, empty paragraphs, comments and the title"""
+    def document(day):
+        mention = {"type": "mention", "attrs": {"id": 7, "label": "Ben"}}
+        red = {"type": "color", "attrs": {"value": "red"}}
+        return {"type": "doc", "attrs": {"title": "Calls"}, "content": [
+            {"type": "heading", "attrs": {"level": 2, "textAlign": "center"}, "content": [text("Plan")]},
+            {"type": "paragraph"},
+            paragraph(text("Call "), text("Ada", red), text(" and "), mention, text(f" on {day}"))]}
+    with Cluster(1).start() as (node,):
+        put(node, "plan", JSON, document("Monday"), "")
+        start = node.text("plan").index("Call")
+        call(node, "POST", "plan", "/comments", {"from": start, "to": start + 8, "body": "Why?"})
+        markdown, digest = get(node, "plan", MARKDOWN), node.digest("plan")
+        equal(markdown, "## Plan\n\nCall Ada and Ben on Monday\n", "as Markdown")
+        put(node, "plan", MARKDOWN, markdown, "")
+        equal(node.digest("plan"), digest, "a GET and a PUT write nothing")
+        put(node, "plan", MARKDOWN, markdown.replace("Monday", "Friday"), "")
+        equal(json.loads(get(node, "plan", JSON)), document("Friday"), "after the change")
+        equal(json.loads(get(node, "plan", "*/*", "/comments"))["comments"][0]["quote"], "Call Ada", "the comment")
+
+
+def plain_documents_stay_plain():
+    """without rich=1, Markdown and HTML are just text, and browsers and Java get the text"""
+    with Cluster(1).start() as (node,):
+        for kind in (MARKDOWN, HTML):
+            put(node, "file", kind, "# <b>One</b>  *two*", "")
+            equal(get(node, "file", MARKDOWN), "# <b>One</b>  *two*", f"after a PUT of {kind}")
+        equal(get(node, "file", "text/html, image/gif, *; q=.2, */*; q=.2"), "# <b>One</b>  *two*", "for Java")
+        equal(get(node, "file", "text/plain;q=0.5, text/html;q=0.8")[:3], "<p>", "by weight")
+        equal(call(node, "PUT", "file", "?rich=1", "x", Content_Type="text/plain")[0], 415, "rich plain text")
+        put(node, "file", MARKDOWN, "# One")
+        equal(call(node, "PUT", "file", "", "<p>x</p>", Content_Type=HTML)[0], 415, "HTML into a rich document")
+
+
+def each_format_has_an_etag():
+    """If-None-Match compares the format, too; If-Match takes the tag of any format, also from a proxy"""
+    with Cluster(1).start() as (node,):
+        for _ in range(2):
+            put(node, "plan", MARKDOWN, "*one*", If_None_Match="*")
+        equal(call(node, "PUT", "plan", "?rich=1", "two", Content_Type=MARKDOWN, If_None_Match="*")[0], 412, "again")
+        tag = call(node, "GET", "plan", Accept=MARKDOWN)[1]["ETag"]
+        statuses = [call(node, "GET", "plan", Accept=kind, If_None_Match=tag)[0] for kind in (MARKDOWN, HTML, "*/*")]
+        equal(statuses, [304, 200, 200], "with the tag of the Markdown")
+        put(node, "plan", MARKDOWN, "two", If_Match=tag[:-1] + '-gzip"')
+        equal(call(node, "PUT", "plan", "", "three", Content_Type=MARKDOWN, If_Match=tag)[0], 412, "an old tag")
+
+
+def comments_and_data_work_in_plain_documents():
+    """threads, replies, resolving and small data, which survive a renewal and leave the document plain"""
+    with Cluster(1).start() as (node,):
+        equal(call(node, "PATCH", "notes", "/data", {"title": "x"})[0], 404, "data of a missing document")
+        put(node, "notes", "text/plain", "😀 one *two*", "")
+        status, _, body = call(node, "POST", "notes", "/comments", {"from": 2, "to": 5, "body": "Why?"},
+                               X_Weft_Author="Ada")
+        equal(status, 201, body)
+        thread = json.loads(body)["id"]
+        call(node, "POST", "notes", "/comments", {"thread": thread, "body": "Because"}, X_Weft_Author="Ben")
+        call(node, "POST", "notes", "/comments", {"thread": thread, "resolved": True})
+        call(node, "PATCH", "notes", "/data", {"title": "Notes", "tags/urgent": True})
+        call(node, "PATCH", "notes", "/data", {"tags/urgent": None, "size": {"b": 1, "a": [2]}})
+        for body, status in [({"from": 2, "to": 99, "body": "x"}, 422), ({"from": 2, "to": 2, "body": "x"}, 422),
+                             ({"thread": "1.1", "body": "x"}, 404), ({"thread": "1.1", "resolved": True}, 404),
+                             ({"from": -1, "to": 3, "body": "x"}, 400), ({"from": 0, "to": 1, "body": 5}, 400),
+                             ({"from": 0, "to": 1, "body": "x" * 20000}, 413), ("[", 400), ("", 400)]:
+            equal(call(node, "POST", "notes", "/comments", body)[0], status, str(body)[:60])
+        equal(call(node, "PATCH", "notes", "/data", {"title": "lost", "$type": 1})[0], 400, "a reserved key")
+        for when in ("before", "after"):
+            found, = json.loads(get(node, "notes", "*/*", "/comments"))["comments"]
+            equal([found[key] for key in ("body", "author", "resolved", "from", "to", "quote")],
+                  ["Why?", "Ada", True, 2, 5, "one"], f"the thread {when} renewing")
+            equal([(reply["body"], reply["author"]) for reply in found["replies"]], [("Because", "Ben")], "replies")
+            equal(get(node, "notes", "*/*", "/data"), '{"size":{"a":[2],"b":1},"title":"Notes"}\n', "the data")
+            equal(get(node, "notes", MARKDOWN), "😀 one *two*", "the text")
+            call(node, "POST", "notes", "/renew")
+
+
+def scripts_are_harmless():
+    """no text, name, attribute or address of a document becomes a script in HTML or Markdown"""
+    evil = '"><script>alert(1)</script>'
+    targets = ["javascript:alert(1)", " JaVa\tScript:alert(1)", "data:text/html,alert(1)", "http\0:alert(1)"]
+    links = [text("x", {"type": "link", "attrs": {"href": href, "title": evil}}) for href in targets]
+    with Cluster(1).start() as (node,):
+        put(node, "evil", JSON, {"type": "doc", "content": [
+            paragraph(*links, text(evil, {"type": 'a" onclick="b'}), {"type": "x<y>", "attrs": {"label": evil}},
+                      {"type": "image", "attrs": {"src": "vbscript:alert(1)", "alt": evil, "onerror": "alert(1)"}}),
+            {"type": evil, "attrs": {"onclick": "alert(1)"}, "content": [text("y")]},
+            {"type": "heading", "attrs": {"level": evil}, "content": [text("z")]},
+            {"type": "codeBlock", "attrs": {"language": evil}, "content": [text(evil)]}]})
+        page = Marked(get(node, "evil", HTML))
+        equal(page.tags, {"p", "a", "span", "img", "div", "h1", "pre", "code"}, "tags")
+        equal(page.attributes, {"title", "data-type", "alt", "class"}, "attributes")
+        equal(re.findall(r"(?i)(?:script|html,|\):?) ?:?alert", get(node, "evil", MARKDOWN)), [], "in Markdown")
+
+
+def cpu_seconds(node):
+    with open(f"/proc/{node.process.pid}/stat", encoding="ascii") as file:
+        return sum(map(int, file.read().rsplit(")", 1)[1].split()[11:13])) / os.sysconf("SC_CLK_TCK")
+
+
+def expensive_markdown_is_refused():
+    """Markdown that is known to take quadratic time is accepted or refused quickly, and changes nothing if refused"""
+    n = 100000
+    attacks = ["[" * n, "![[]()" * n, "[a](<b" * n, "<?" * n, "<!--" * n, "*a **a " * n, "a_" * n, "_" * n + "a",
+               "*_" * n + "a" + "_*" * n, "~a" * n, "`" * 300 + "".join("e" + "`" * i for i in range(1400)),
+               "> " * n + "a", "- " * n + "a" + "\n" * n, "1. " * n, "".join("  " * i + "- a\n" for i in range(1000)),
+               "|" + "a|" * 5000 + "\n|" + "-|" * 5000 + "\n" + "|a\n" * 5000, "a|b\n-|-|-\n" * 50000,
+               "|-\n" * n, "[a]: " + "x" * 14000 + "\n\n" + "[a]\n\n" * n, "[" + "a " * n + "]\n" * 5, "a" * (3 << 20),
+               "".join(f"[{i}]: u\n" for i in range(n)), "\\" * n + "[" * 100]
+    with Cluster(1).start() as (node,):
+        for number, attack in enumerate(attacks):
+            before = cpu_seconds(node)
+            status, _, body = call(node, "PUT", f"attack-{number}", "?rich=1", attack, Content_Type=MARKDOWN)
+            used = cpu_seconds(node) - before
+            if status not in (201, 413) or used > 3 * slow() ** 2:
+                raise Failed(f"{attack[:20]!r}: {status} after {used:.1f} s of processor time: {body}")
+            if used > 0.3:
+                say(f"{attack[:20]!r}: {status} after {used:.1f} s of processor time")
+            equal(call(node, "GET", f"attack-{number}", "/digest")[0], 200 if status == 201 else 404, attack[:20])
+
+
+class Marked(HTMLParser):
+    """Reads HTML as a list of characters and images, each with the blocks and marks around it."""
+    SAME = {"del": "s", "thead": None, "tbody": None, "p": None, "input": None}
+
+    def __init__(self, html):
+        super().__init__()
+        self.around, self.content, self.tags, self.attributes = [], [], set(), set()
+        self.feed(html)
+
+    def handle_starttag(self, tag, attrs):
+        self.tags.add(tag)
+        self.attributes.update(name for name, _ in attrs)
+        attrs, tag = dict(attrs), self.SAME.get(tag, tag)
+        if tag in ("img", "hr"):
+            self.add((tag, unquote(attrs.get("src", "")), attrs.get("alt", ""), attrs.get("title")))
+        elif tag and tag != "br":
+            self.around.append((tag, unquote(attrs.get("href", "")), *map(attrs.get, ("title", "start", "align"))))
+
+    def handle_endtag(self, tag):
+        if self.around and self.around[-1][0] == self.SAME.get(tag, tag):
+            self.around.pop()
+
+    def handle_data(self, data):
+        for character in "".join(data.split()):
+            self.add(character)
+
+    def add(self, item):
+        self.content.append((item, sorted(set(map(str, self.around)))))
+
+
+def examples_of_the_specification():
+    """the examples of the GFM specification give the HTML that it shows, also after a round trip through Markdown"""
+    if not os.path.exists(SPECIFICATION):
+        raise Skip(f"{SPECIFICATION} is missing")
+    with gzip.open(SPECIFICATION, "rt", encoding="utf-8") as file:
+        specification = file.read().replace("→", "\t")
+    examples = re.findall(r"^`{32} example ?(\w*)\n(.*?)^\.\n(.*?)^`{32}$", specification, re.S | re.M)
+    wrong, changed, compared = [], [], 0
+    with Cluster(1).start() as (node,):
+        for number, (extension, markdown, html) in enumerate(examples, 1):
+            name = f"example-{number}"
+            digest = put(node, name, MARKDOWN, markdown)
+            ours, written = get(node, name, HTML), get(node, name, MARKDOWN)
+            equal(put(node, name, MARKDOWN, written), digest, f"the digest after putting back example {number}")
+            # Raw HTML becomes text, bare addresses are not links, and only some schemes are.
+            if (extension in ("autolink", "tagfilter") or any(raw in html for raw in re.findall(r"<[^\s>]+", markdown))
+                    or re.search(r'href="(?!https?:|mailto:)[^"/?#]*:', html, re.I)):
+                continue
+            compared += 1
+            put(node, name + "-copy", MARKDOWN, written)
+            if Marked(ours).content != Marked(html).content:
+                wrong.append((markdown, ours))
+            elif Marked(get(node, name + "-copy", HTML)).content != Marked(html).content:
+                changed.append((markdown, written))
+    say(f"{len(examples)} examples, {compared} compared")
+    equal(compared > 550, True, "most examples are compared")
+    equal((wrong, changed), ([], []), "examples that differ, at once and after a round trip")
+
+
+run(markdown_survives_other_nodes_and_the_command_line, markdown_changes_only_what_it_can_express,
+    plain_documents_stay_plain, each_format_has_an_etag, comments_and_data_work_in_plain_documents,
+    scripts_are_harmless, expensive_markdown_is_refused, examples_of_the_specification)
