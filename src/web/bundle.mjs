@@ -44,6 +44,7 @@ const modules = {
   "/cluster.css": "cluster/cluster.css",
   "/client.js": "client/index.js",
   "/history.js": "client/past.js",
+  "/rich.js": "client/rich.js",
   "/core.js": "core/complete.js",
   "/bindings/codemirror.js": "bindings/codemirror.js",
   "/bindings/monaco.js": "bindings/monaco.js",
@@ -75,10 +76,14 @@ const options = {
 // Other people's pages load these, so they have a size limit. A second or two of work makes each 4 % smaller.
 const SMALLER = new Set(["/client.js", "/weft_core.wasm"]);
 
-// The client loads its history module on first use. The editor page, which always needs it, has it bundled in.
-const beside = { name: "history beside", setup: ({ onResolve }) =>
-  onResolve({ filter: /\/past\.js$/, namespace: "file" }, ({ kind }) =>
-    (kind === "dynamic-import" ? { path: "./history.js", external: true } : undefined)) };
+// The client loads its modules for history and rich text on first use. The editor page has them bundled in.
+const beside = { name: "modules beside", setup: ({ onResolve }) =>
+  onResolve({ filter: /\/(past|rich)\.js$/, namespace: "file" }, ({ kind, path }) =>
+    (kind === "dynamic-import" ? { path: path.replace("past", "history"), external: true } : undefined)) };
+
+// Tiptap's extension uses the ProseMirror binding of the package, so that both have the same plugin key.
+const oneBinding = { name: "one binding", setup: ({ onResolve }) =>
+  onResolve({ filter: /^\.\/prosemirror\.js$/ }, ({ path }) => ({ path, external: true })) };
 
 const inputs = new Set([fileURLToPath(import.meta.url), join(web, "package-lock.json")]);
 const assets = new Map();
@@ -179,17 +184,20 @@ const packageFolder = join(dirname(folder), "weft-client");
 rmSync(packageFolder, { recursive: true, force: true });
 mkdirSync(join(packageFolder, "bindings"), { recursive: true });
 for (const [path, bytes] of assets) {
-  if (!/^\/(client\.js|history\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path)) continue;
+  if (!/^\/(client\.js|history\.js|rich\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path)) continue;
   writeFileSync(join(packageFolder, path),
     path in modules ? await bundle(path, modules[path], { minify: false, plugins: [coreInside] }) : bytes);
   if (!path.endsWith(".wasm")) continue;
   writeFileSync(join(packageFolder, path.replace(".wasm", ".js")), `export default "${bytes.toString("base64")}";\n`);
 }
-for (const path of ["/bindings/react.js", "/bindings/yjs.js"]) // no node serves these
-  writeFileSync(join(packageFolder, path), await bundle(path, path.slice(1), { minify: false }));
+for (const name of ["prosemirror", "react", "tiptap", "yjs"]) { // no node serves these
+  const path = `/bindings/${name}.js`;
+  writeFileSync(join(packageFolder, path), await bundle(path, path.slice(1), { minify: false, plugins: [oneBinding] }));
+}
 for (const [source, name] of [
   ...["package.json", "index.d.ts", "README.md"].map((name) => [join("client", name), name]),
-  ...["codemirror", "monaco", "textarea", "react", "yjs"].map((name) => Array(2).fill(`bindings/${name}.d.ts`)),
+  ...["codemirror", "monaco", "textarea", "prosemirror", "tiptap", "react", "yjs"]
+    .map((name) => Array(2).fill(`bindings/${name}.d.ts`)),
 ]) {
   inputs.add(join(web, source));
   copyFileSync(join(web, source), join(packageFolder, name));

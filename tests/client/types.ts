@@ -5,7 +5,18 @@ import {
   type Access, type At, type Change, type ChangeEvent, type Copy, type Cursor, type Events, type Saved, type Level,
   type Meta, type Moment, type Options, type Other, type Pending, type PresenceState, type Row, type Selection,
   type Status, type Storage, type Text, type Version, type WeftDocument,
+  type Comments, type Data, type Json, type Reply, type Rich, type RichNode, type Thread,
 } from "../../src/web/client/index.js";
+
+export async function review(document: WeftDocument): Promise<(Json | undefined)[]> {
+  await document.loadRich();
+  const rich: Rich = document.rich, data: Data = document.data, comments: Comments = document.comments;
+  const before: RichNode = await document.history.jsonAt("a label");
+  document.undo.ignore(() => rich.replace(before));
+  comments.reply(comments.add({ from: 0, to: 1, body: "Why?" }), "Because.");
+  const replies: Reply[] = comments.list().flatMap((thread: Thread) => thread.replies);
+  return [data.get("title"), ...replies.map(({ author }) => author)];
+}
 
 class CountingStore extends MemoryStore {
   rows = 0;

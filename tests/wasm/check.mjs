@@ -18,7 +18,7 @@ const { authorDelta } = await import(new URL("../client/author.js", pathToFileUR
 const small = new WebAssembly.Module(fs.readFileSync(smallWasm));
 const full = new WebAssembly.Module(fs.readFileSync(fullWasm));
 const SIZE_MAX = 26 * 1024; // bytes of the small module, gzipped: a page waits for them
-const FULL_SIZE_MAX = 48 * 1024;
+const FULL_SIZE_MAX = 70 * 1024; // a third of it is rich text
 const STATUS = ["OK", "NO_MEMORY", "MALFORMED", "INVALID", "LIMIT", "RANGE", "UNSUPPORTED", "NOT_FOUND", "CONFLICT",
   "STORAGE", "BEHIND", "COLLECTED"];
 

@@ -5,3 +5,6 @@ const bytesOf = async (module) => Uint8Array.from(atob((await module).default), 
 
 export const core = () => bytesOf(import("./weft_core.js"));
 export const fullCore = () => bytesOf(import("./weft_core_full.js"));
+
+// Outside of browsers, the complete core costs no download.
+export const RICH_BY_DEFAULT = globalThis.process?.versions?.node !== undefined;

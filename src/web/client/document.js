@@ -25,9 +25,11 @@ export class WeftDocument extends Emitter {
   #session;
   #options;
   #replication;
-  #transaction = null; // the open one: { changes, source }
+  #transaction = null; // the open one: { changes, source }; `changes` is null before its first edit
   #waiters = []; // calls of flush() that wait for a node: { level, id, resolve, reject }
   #away = false; // disconnect() was called
+  #rich = null; // see createRich() in rich.js; null until loadRich() has finished
+  #loadingRich = null;
   #loaded; // resolves when the copy on this device is loaded
 
   // options: those of connect() in index.js.
@@ -44,10 +46,11 @@ export class WeftDocument extends Emitter {
     this.#session = session;
     this.#options = options;
     this.#replication = new Replication(this, session, options, {
-      changed: (changes) => this.#changed(changes, "remote"),
+      changed: (changes) => this.#changed(this.#applied(changes), "remote"),
       failed: (error) => this.emit("error", new WeftError(error)),
       reached: (again) => this.#wake(again),
       refuse: (error) => this.#refuseWaiters(error),
+      rich: () => this.#rich,
     });
     /** The one text of the document. */
     this.text = new Text({ doc: () => this.#replica.doc, edit: (call) => this.#edit(call),
@@ -61,7 +64,8 @@ export class WeftDocument extends Emitter {
      * Resolves when the text can be read and edited, even offline. It never resolves if the document is destroyed
      * first, because whatever the caller wanted to do next would fail.
      */
-    this.ready = new Promise((resolve, reject) => this.#loaded.then(() => this.destroyed || resolve(), reject));
+    this.ready = new Promise((resolve, reject) =>
+      (options.rich ? this.loadRich() : this.#loaded).then(() => this.destroyed || resolve(), reject));
     this.ready.catch(() => {}); // the error event reports it, too
   }
 
@@ -161,6 +165,42 @@ export class WeftDocument extends Emitter {
     return fetch(url, { ...options, headers });
   }
 
+  // ----------------------------------------------------------------------------------------------------- rich text
+
+  /** Loads what `rich`, `data` and `comments` need. The option `rich` makes this part of `ready`. */
+  loadRich() {
+    return this.#loadingRich ??= Promise.all([import("./rich.js"), this.#loaded]).then(async ([{ createRich }]) => {
+      await this.#replication.useFullCore();
+      if (this.destroyed) return;
+      this.#rich = createRich(this, { doc: () => this.#replica.doc, edit: (call, kind) => this.#editRich(call, kind),
+        addInitial: (delta) => this.#writable && hold(() => this.#replication.addInitial(delta)) });
+    }).catch((error) => {
+      this.#loadingRich = null; // the next call tries again
+      throw error;
+    });
+  }
+
+  get richLoaded() {
+    return this.#rich !== null;
+  }
+
+  get rich() {
+    return this.#richParts.rich;
+  }
+
+  get data() {
+    return this.#richParts.data;
+  }
+
+  get comments() {
+    return this.#richParts.comments;
+  }
+
+  get #richParts() {
+    if (this.#rich === null) throw new WeftError({ reason: "not_ready", detail: "await doc.loadRich() first" });
+    return this.#rich;
+  }
+
   // ------------------------------------------------------------------------------------------------------- editing
 
   /** Makes all edits in `call` one change event and one undo step. The event carries `source`. */
@@ -168,7 +208,7 @@ export class WeftDocument extends Emitter {
     if (this.#transaction !== null) return call();
     this.#replica; // throws if the document cannot be edited
     return hold(() => {
-      this.#transaction = { changes: [], source };
+      this.#transaction = { changes: null, source };
       try {
         return call();
       } finally {
@@ -190,7 +230,7 @@ export class WeftDocument extends Emitter {
       if (delta === null) return;
       this.undo.stop();
       const { patches } = doc.apply(delta, { strict: true });
-      this.#edited(before === null ? replica.changes(patches, length) : difference(before, doc.text()));
+      this.#edited(this.#applied(before === null ? replica.changes(patches, length) : difference(before, doc.text())));
       this.undo.stop();
     });
   }
@@ -286,26 +326,47 @@ export class WeftDocument extends Emitter {
   #edit(call) {
     const { doc } = this.#writable;
     hold(() => {
-      if (!this.#transaction?.changes.length) this.#replication.sign(this.author); // a transaction has one author
+      this.#sign();
       const change = call(doc);
-      if (change.deleted === 0 && change.text === "") return;
-      this.text.forget();
-      if (this.#transaction === null) this.#edited([change]);
-      else this.#transaction.changes.push(change);
+      if (change.deleted !== 0 || change.text !== "") this.#record([change]);
     });
+  }
+
+  // Like #edit(), but `call` returns the core's patches, and may write only notes.
+  #editRich(call, kind) {
+    const replica = kind === "comment" && this.access === kind ? this.#replica : this.#writable, { doc } = replica;
+    hold(() => {
+      this.#sign();
+      const { length } = doc, seq = doc.nextSeq(replica.agent), patches = call();
+      if (doc.nextSeq(replica.agent) > seq) this.#record(replica.changes(patches, length));
+    });
+  }
+
+  #sign() {
+    if (!this.#transaction?.changes) this.#replication.sign(this.author); // a transaction has one author
+  }
+
+  #record(changes) {
+    this.#applied(changes);
+    if (this.#transaction === null) this.#edited(changes);
+    else {
+      this.#transaction.changes ??= [];
+      for (const change of changes) this.#transaction.changes.push(change);
+    }
   }
 
   // Reports the transaction's changes so far, as one event and one undo step.
   #endStep() {
     const { changes, source } = this.#transaction;
-    this.#transaction.changes = [];
-    if (changes.length > 0) this.#edited(changes, "local", source);
+    this.#transaction.changes = null;
+    if (changes !== null) this.#edited(changes, "local", source);
   }
 
   // The user edited the text, or undid an edit.
   #edited(changes, origin = "local", source = null) {
     this.#changed(changes, origin, source);
-    if (origin === "local") {
+    if (origin === "local" && this.undo.ignoring) this.#replica.skipUndo();
+    else if (origin === "local") {
       this.undo.noted();
       this.#replica.undo.note(this.undo.clock());
     }
@@ -318,7 +379,7 @@ export class WeftDocument extends Emitter {
     if (this.#transaction !== null) this.#endStep();
     const { length } = replica.doc, step = replica.undo[name]();
     if (step === null) return false;
-    this.#edited(replica.changes(step.patches, length), "undo");
+    this.#edited(this.#applied(replica.changes(step.patches, length)), "undo");
     return true;
   }
 
@@ -329,8 +390,14 @@ export class WeftDocument extends Emitter {
     return !this.destroyed || event === "error";
   }
 
-  #changed(changes, origin, source = null) {
+  // Call this right after the core has changed, even in a transaction. Returns `changes`.
+  #applied(changes) {
     this.text.forget();
+    if (!this.destroyed) this.#rich?.notes.changed(changes);
+    return changes;
+  }
+
+  #changed(changes, origin, source = null) {
     if (changes.length > 0) this.emit("change", { changes, origin, source });
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A document's history. The methods are in past.js, which is loaded on first use, like the complete core.
-const CALLS = ["open", "textAt", "blame", "authors", "diff", "restore", "moments", "versions", "label", "unlabel",
-  "times"];
+const CALLS = ["open", "textAt", "jsonAt", "blame", "authors", "diff", "restore", "moments", "versions", "label",
+  "unlabel", "times"];
 
 export class History {
   #document;

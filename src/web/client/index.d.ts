@@ -31,6 +31,8 @@ export interface Options {
   modules?: string | URL;
   /** false starts offline. Default true. */
   connect?: boolean;
+  /** Whether `ready` includes loadRich(). Default: true in Node.js, false in browsers, where it costs a download. */
+  rich?: boolean;
 }
 
 export interface Change { index: number; deleted: number; text: string }
@@ -88,6 +90,11 @@ export interface Events {
   merged: { since: number; ranges: { index: number; length: number }[]; deleted: number };
   presence: Other[];
   undo: undefined;
+  /** The text, its formatting or doc.data has changed. This and the next two need loadRich(). */
+  rich: undefined;
+  data: undefined;
+  /** A comment was added or changed. Edits that only move its range don't count. */
+  comments: undefined;
   /**
    * The text on this device could not be merged, and was replaced by the node's text.
    * reason: "epoch" (the document was deleted or renewed), "cluster" (the address leads to another cluster), "refused"
@@ -130,6 +137,53 @@ export interface Moment {
   parts?: Moment[];
 }
 
+export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
+
+/** A document or a part of it, in ProseMirror's JSON. */
+export interface RichNode {
+  type: string;
+  attrs?: Record<string, any>;
+  content?: RichNode[];
+  marks?: { type: string; attrs?: Record<string, any> }[];
+  text?: string;
+}
+
+export interface Reply { id: string; body: string; author: string | null }
+/** A thread of comments. Its range is empty while its text is deleted. */
+export interface Thread extends Reply { from: number; to: number; resolved: boolean; replies: Reply[] }
+
+export interface Rich {
+  /** Whether the document has formatting or structure. Data and comments don't count. */
+  readonly isRich: boolean;
+  toJSON(): RichNode;
+  /** The content of a recovery copy. */
+  jsonOf(copy: Copy): RichNode;
+  /** Makes the document equal to `json`. What does not change keeps its authors and comments. */
+  replace(json: RichNode): void;
+  /** Gives a document without text its first content. Replicas that use the same JSON don't double it. */
+  initialize(json: RichNode): void;
+}
+
+/** Small values, such as a title. If two people set the same key at once, one of them wins. */
+export interface Data {
+  get(key: string): Json | undefined;
+  /** `undefined` removes the key. A key with its value may have about 15,000 bytes. */
+  set(key: string, value: Json | undefined): void;
+  toJSON(): Record<string, Json>;
+}
+
+export interface Comments {
+  /** Oldest first. */
+  list(): Thread[];
+  /** Returns the thread's id. */
+  add(comment: { from: number; to: number; body: string }): string;
+  reply(id: string, body: string): string;
+  resolve(id: string, resolved?: boolean): void;
+  /** Only a comment's author can edit or remove it. */
+  edit(id: string, body: string): void;
+  remove(id: string): void;
+}
+
 export interface WeftDocument {
   readonly name: string;
   readonly status: Status;
@@ -151,6 +205,12 @@ export interface WeftDocument {
   readonly agent: string;
   readonly epoch: Uint8Array;
   readonly text: Text;
+  /** Loads what `rich`, `data` and `comments` need. Until then, reading them throws. */
+  loadRich(): Promise<void>;
+  readonly richLoaded: boolean;
+  readonly rich: Rich;
+  readonly data: Data;
+  readonly comments: Comments;
   /** Same as the option. A new name applies from the next edit. */
   author: string | null;
   readonly undo: {
@@ -159,6 +219,8 @@ export interface WeftDocument {
     readonly canUndo: boolean;
     readonly canRedo: boolean;
     stop(): void;
+    /** Undo skips the edits that `call` makes. */
+    ignore<T>(call: () => T): T;
   };
   readonly presence: {
     set(state: PresenceState | null): void;
@@ -171,6 +233,7 @@ export interface WeftDocument {
     /** Newest last. pauseMs: combines moments by the same people that are at most this far apart. */
     moments(options?: { pauseMs?: number }): Promise<Moment[]>;
     textAt(at: At): Promise<string>;
+    jsonAt(at: At): Promise<RichNode>;
     blame(at?: At): Promise<{ agent: bigint; index: number; length: number }[]>;
     authors(): Promise<Map<bigint, string>>;
     diff(before: At, after?: At): Promise<

@@ -8,7 +8,7 @@
 //
 // docs/guides/client.md is the reference, index.d.ts has the types.
 import { Core } from "../core/core.js";
-import { core, fullCore } from "./core_files.js";
+import { core, fullCore, RICH_BY_DEFAULT } from "./core_files.js";
 import { WeftDocument } from "./document.js";
 import { forgetUser } from "./forget.js";
 import { Session, socketUrl } from "./session.js";
@@ -123,6 +123,7 @@ globalThis.document?.addEventListener("visibilitychange", () =>
  */
 export function connect(url, name, options = {}) {
   const { replicas = 0, author = null, persist = true, tabs, storage, user, modules } = options;
+  const { rich = RICH_BY_DEFAULT } = options, loadFullCore = () => loadCore("weft_core_full", fullCore, modules);
   const database = databaseOf(options);
   const base = globalThis.location?.href;
   const urls = [url].flat().map((each) => socketUrl(each, base));
@@ -136,8 +137,7 @@ export function connect(url, name, options = {}) {
     name, session,
     options: {
       author, persist, drawAgent, token, user,
-      core: loadCore("weft_core", core, modules),
-      loadFullCore: () => loadCore("weft_core_full", fullCore, modules),
+      rich, loadFullCore, core: rich ? loadFullCore() : loadCore("weft_core", core, modules),
       store: storage || (storage === false || !hasIndexeddb() ? new MemoryStore() : new IndexedDBStore({ database })),
       ownsStore: !storage,
       tabs: tabs ?? (storage === undefined && hasIndexeddb()),

@@ -63,6 +63,13 @@ export class Past {
     return this.copy.textAt(version);
   }
 
+  /** ProseMirror's JSON at a version. */
+  async jsonAt(at) {
+    const version = await this.#find(at);
+    this.copy.withVersion("rich_json_at", version);
+    return JSON.parse(this.core.text(0));
+  }
+
   /** Who wrote the text at a version: [{ agent, index, length }], agents as BigInt. */
   async blame(at = this.document.version()) {
     const version = await this.#find(at);

@@ -18,9 +18,9 @@ export function applyBeginning(begun, doc) {
 /**
  * Returns an agent's last edits after a version, as changes to `text`, which must lack only those edits. Returns null
  * if `text` differs in other ways. left: for other authors with missing edits, the seq up to which `text` has them;
- * those authors reapply their own edits.
+ * those authors reapply their own edits. late: the agent's LateNotes, if it can have written any.
  */
-export function changesUpon(text, doc, agent, { version, left }) {
+export function changesUpon(text, doc, agent, { version, left }, late) {
   const changes = [], undone = [];
   const stepsOf = (by) => {
     const end = doc.nextSeq(by), least = end - ATOMS_MAX, known = left.get(by) ?? version.get(by) ?? 0n, steps = [];
@@ -32,7 +32,8 @@ export function changesUpon(text, doc, agent, { version, left }) {
   try {
     for (const other of left.keys()) if (other !== agent) for (const steps = stepsOf(other); steps.undo() !== null;);
     const own = stepsOf(agent);
-    while (doc.length !== text.length || doc.text() !== text) if (own.undo() === null) return null;
+    while (doc.length !== text.length || doc.text() !== text || late?.isAtRenewal() === false)
+      if (own.undo() === null) return null;
     for (let step; (step = own.redo()) !== null;) changes.push(...step.patches);
     return changes;
   } catch {
@@ -43,7 +44,7 @@ export function changesUpon(text, doc, agent, { version, left }) {
 }
 
 /** Applies changes to a document's initial text, as one of its agents. Returns the delta. */
-export function makeChanges(changes, begun, doc, agent) {
+export function makeChanges(changes, begun, doc, agent, late) {
   const signature = doc.deltaOwn(agent, 0n);
   if (signature.length > 0) begun.apply(signature, { patches: false });
   begun.setAgent(agent);
@@ -52,5 +53,6 @@ export function makeChanges(changes, begun, doc, agent) {
     if (deleted > 0) begun.delete(index, deleted);
     if (text !== "") begun.insert(index, text);
   }
+  late?.reapply();
   return begun.deltaOwn(agent, from);
 }

@@ -71,10 +71,15 @@ export class Replica {
 
   /** Replaces the agent. Call takeEdits() first, or the old agent's last edits are lost. */
   changeAgent() {
+    this.takenSeq = 0n;
+    this.skipUndo(this.drawAgent());
+  }
+
+  /** Starts the next undo step here, so that it leaves out the edits since the last one. */
+  skipUndo(agent = this.agent) {
     const steps = this.undo.steps();
     this.undo.destroy();
-    this.takenSeq = 0n;
-    this.#take(this.doc, this.drawAgent(), steps);
+    this.#take(this.doc, agent, steps);
   }
 
   /** Records the author's name as the agent's first operation; null or "" records nothing. */

@@ -51,7 +51,8 @@ export class Replication {
   #merged = null; // what others wrote during an absence, from JOINED to the first equal SYNC_POINT
 
   // on: the document's callbacks. changed(changes): others edited. failed(error). For flush(): reached(again), edits
-  // made progress (again: a new replica began); refuse(error), edits will never reach their level.
+  // made progress (again: a new replica began); refuse(error), edits will never reach their level. rich(): the
+  // result of createRich(), or null.
   constructor(document, session, options, on) {
     this.on = on;
     this.#document = document;
@@ -169,8 +170,11 @@ export class Replication {
     const begun = this.#core.create({ name: this.#document.name, epoch: next.epoch });
     applyBeginning(begun, next.doc);
     const isSame = sameEpoch(epoch, next.epoch), deleted = reason === "epoch" && !isSame && begun.length === 0;
-    const changes = elsewhere || reason === REFUSED || begun.length === 0 || isSame ? null
-      : changesUpon(begun.text(), doc, agent, next.given);
+    const renewed = !(elsewhere || reason === REFUSED || begun.length === 0 || isSame);
+    const known = renewed && (next.given.left.get(agent) ?? next.given.version.get(agent) ?? 0n);
+    const late = renewed && doc.nextSeq(agent) > known ? this.on.rich()?.lateNotes(doc, begun, agent, known) : null;
+    const changes = renewed ? changesUpon(begun.text(), doc, agent, next.given, late) : null;
+    const reapplies = changes !== null && (late?.prepare() || changes.length > 0);
     this.#next = null;
     this.#begin(next);
     this.persistence.setAside(replica, copy ?? { reason });
@@ -178,13 +182,23 @@ export class Replication {
     if (elsewhere) this.persistence.doubt(true); // this device may have rows of the new cluster's document
     const whole = next.doc.deltaSince();
     if (whole.length > 0) this.persistence.add({ ...this.#home, delta: whole, own: [] });
-    if (changes?.length > 0) this.#document.editElsewhere((by) => makeChanges(changes, begun, next.doc, by), text);
+    if (reapplies) this.#document.editElsewhere((by) => makeChanges(changes, begun, next.doc, by, late), text);
     else this.on.changed(difference(text, next.doc.text()));
     begun.destroy();
     if (changes === null) this.on.refuse({ reason });
     this.on.reached(true);
     this.#document.emit("epoch", { reason, deleted, recovery: changes === null ? copy : null });
     this.changed();
+  }
+
+  /** Moves the document to the complete core, unless it is there. */
+  async useFullCore() {
+    const core = await this.#options.loadFullCore();
+    if (core === this.#core || this.#document.destroyed) return;
+    this.#core = core;
+    for (const replica of [this.replica, this.#next]) replica?.move(core, replica.epoch);
+    this.#tabs?.hello(this.version()); // operations that were waiting for their causes have not moved
+    this.room.widened();
   }
 
   // ----------------------------------------------------------------------------------------------------- own edits
@@ -199,6 +213,14 @@ export class Replication {
       this.room.beginAgent();
     }
     replica.sign(author);
+  }
+
+  /** Adds initial content. It is valid only in this epoch, and travels like the edits of another tab. */
+  addInitial(delta) {
+    if (this.replica.epoch === null) this.adopt(FIRST_EPOCH);
+    if (!this.#gather(() => this.#receive(delta))) return;
+    this.#tabs?.send(delta, []);
+    this.room.widened();
   }
 
   /** The user's edit made `changes`. */
@@ -293,6 +315,7 @@ export class Replication {
       const changes = this.#came && (before === null ? this.#came : difference(before, doc.text()));
       this.#came = null;
       if (changes !== null) {
+        if (before !== null) this.on.rich()?.notes.reset(); // a comparison does not see that equal text has new ids
         this.#merged?.note(changes, true);
         this.on.changed(changes);
         this.#setSynced(false);

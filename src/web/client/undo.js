@@ -21,6 +21,7 @@ export class UndoManager {
   /** false is certain. true only means that there may be something to undo; trying will tell. */
   canUndo = false;
   canRedo = false;
+  ignoring = false;
 
   /** Returns whether anything was undone. */
   undo() {
@@ -34,6 +35,19 @@ export class UndoManager {
   /** Makes the next edit start a new step, however soon it comes. */
   stop() {
     this.#ahead += APART_MS;
+  }
+
+  /** Undo skips the edits that `call` makes. */
+  ignore(call) {
+    return hold(() => {
+      const { ignoring } = this;
+      this.ignoring = true;
+      try {
+        return call();
+      } finally {
+        this.ignoring = ignoring;
+      }
+    });
   }
 
   // Milliseconds for grouping.

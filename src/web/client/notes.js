@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: MIT
+// What an editor binding needs of a rich document: it reads parts of it, writes edits and notes, and follows changes.
+// This is the interface between the client and bindings/prosemirror; applications use rich.js instead.
+import { canonicalJson } from "../core/json.js";
+import { REFERENCES, RichDocument } from "../core/rich.js";
+
+const RANGES_MAX = 64; // changed ranges that a watcher keeps apart; beyond that, the closest two become one
+const VALUES_BYTES_MAX = 15000; // of one note, which leaves room for the rest of WEFT_RICH_NOTE_BYTES_MAX
+const VALUE_OVERHEAD_BYTES = 24;
+const encoder = new TextEncoder();
+
+// Collects what has changed since take() was last called.
+class Watcher {
+  #changes = { all: true };
+
+  /** Returns { all, root, boxes, ranges }, or null if nothing changed. Ranges are { from, to } in the current text. */
+  take() {
+    const changes = this.#changes;
+    this.#changes = null;
+    return changes;
+  }
+
+  reset() {
+    this.#changes = { all: true };
+  }
+
+  // edits: changes of the text, in order. notes: the result of RichDocument.changes() after them.
+  add(edits, notes) {
+    const changes = this.#changes ??= { all: false, root: false, boxes: new Set(), ranges: [] };
+    if (changes.all) return;
+    for (const { index, deleted, text } of edits) {
+      const move = (at) => (at <= index ? at : Math.max(index, at - deleted) + text.length);
+      for (const range of changes.ranges) Object.assign(range, { from: move(range.from), to: move(range.to) });
+      this.#addRange(index, index + text.length);
+    }
+    for (const { kind, id, from, to } of notes) {
+      if (kind === "root") changes.root = true;
+      else if (kind === "box") changes.boxes.add(id);
+      else if (kind !== "comment") this.#addRange(from, to);
+    }
+  }
+
+  #addRange(from, to) {
+    const { ranges } = this.#changes;
+    let first = 0;
+    while (first < ranges.length && ranges[first].to < from) first++;
+    let end = first;
+    for (; end < ranges.length && ranges[end].from <= to; end++)
+      [from, to] = [Math.min(from, ranges[end].from), Math.max(to, ranges[end].to)];
+    ranges.splice(first, end - first, { from, to });
+    if (ranges.length <= RANGES_MAX) return;
+    const gap = (i) => ranges[i + 1].from - ranges[i].to;
+    let closest = 0;
+    for (let i = 1; i < ranges.length - 1; i++) if (gap(i) < gap(closest)) closest = i;
+    ranges[closest].to = ranges.splice(closest + 1, 1)[0].to;
+  }
+}
+
+// Splits values into groups that each fit a note. refuse(error) is called for a value that fits none.
+function groupsOf(values, refuse) {
+  const groups = [Object.create(null)];
+  let free = VALUES_BYTES_MAX;
+  for (const [key, value] of Object.entries(values)) {
+    const size = encoder.encode(key + canonicalJson(value)).length + VALUE_OVERHEAD_BYTES;
+    if (size > VALUES_BYTES_MAX) {
+      refuse(new RangeError(`weft: the value of "${key}" has ${size} bytes, but at most ${VALUES_BYTES_MAX} fit`));
+      continue;
+    }
+    if (size > free) [groups[groups.length], free] = [Object.create(null), VALUES_BYTES_MAX];
+    groups.at(-1)[key] = value;
+    free -= size;
+  }
+  return groups;
+}
+
+export class Notes {
+  #document;
+  #host;
+  #core = null; // a RichDocument for the document's current replica
+  #reported; // the one that the last events were about
+  #watchers = new Set();
+  #pending = null; // during edit(): { notes, values }, which the core gets after all edits of the text
+
+  /**
+   * @param document the WeftDocument
+   * @param host see createRich() in rich.js
+   */
+  constructor(document, host) {
+    this.#document = document;
+    this.#host = host;
+    this.#reported = this.core;
+  }
+
+  /** The RichDocument. */
+  get core() {
+    const doc = this.#host.doc();
+    if (this.#core?.doc !== doc) {
+      this.#core = new RichDocument(doc);
+      this.#core.changes(true);
+      this.reset();
+    }
+    return this.#core;
+  }
+
+  // ------------------------------------------------------------------------------------- reading, see core/rich.js
+
+  get length() {
+    return this.core.doc.length;
+  }
+
+  read = (from, to) => this.core.read(from, to);
+  idAt = (index) => this.core.idAt(index);
+  indexOf = (id) => this.core.indexOf(id);
+  marks = (from, to) => this.core.marks(from, to);
+  lines = (from, to) => this.core.lines(from, to);
+  structure = () => this.core.structure();
+  axis = (table, shape) => (this.#isNew(table) ? [] : this.core.axis(table, shape));
+
+  /** During edit(), this is the only method that sees the pending notes. */
+  values(id) {
+    const stored = this.#isNew(id) ? Object.create(null) : this.core.values(id);
+    return Object.assign(stored, this.#pending?.values.get(id));
+  }
+
+  // ------------------------------------------------------------------------------------------------------- writing
+
+  /**
+   * Makes the edits and notes of `call` one transaction. If a note is refused, the others are still written, and then
+   * its error is thrown.
+   */
+  edit(call, source = null) {
+    this.#document.transact(() => {
+      const pending = this.#pending = { notes: [], values: new Map() };
+      try {
+        call();
+      } finally {
+        this.#pending = null;
+        if (pending.notes.length > 0) this.#commit(pending.notes);
+      }
+    }, source);
+  }
+
+  insert = (index, text) => this.#document.text.insert(index, text);
+  delete = (index, length) => this.#document.text.delete(index, length);
+
+  /** Creates a box. The id that it returns is valid only until the end of edit(). */
+  create(values) {
+    const id = `new ${this.#pending.notes.length}`;
+    this.#add({ id, values });
+    return id;
+  }
+
+  set(id, values) {
+    if (Object.keys(values).length > 0) this.#add({ id, values });
+  }
+
+  /** Sets or, without a value, removes a mark. A side is that of doc.cursor(). */
+  mark(key, value, from, fromSide, to, toSide) {
+    const { doc } = this.core, ends = [doc.cursorAt(from, fromSide), doc.cursorAt(to, toSide)];
+    this.#pending.notes.push({ ends, values: { [key]: value } });
+  }
+
+  #isNew(id) {
+    return id.startsWith("new ");
+  }
+
+  #add(note) {
+    const { notes, values } = this.#pending;
+    notes.push(note);
+    values.set(note.id, Object.assign(values.get(note.id) ?? Object.create(null), note.values));
+  }
+
+  #commit(notes) {
+    const created = new Map(), errors = [];
+    const writeNote = (writer, { id, ends, values }) => {
+      for (const key of REFERENCES) if (created.has(values[key])) values[key] = created.get(values[key]);
+      for (const group of groupsOf(values, (error) => errors.push(error))) {
+        if (!ends && this.#isNew(id) && !created.has(id)) created.set(id, writer.create(group));
+        else if (Object.keys(group).length === 0) continue;
+        else if (ends) writer.mark(...ends, group);
+        else writer.set(created.get(id) ?? id, group);
+      }
+    };
+    this.#host.edit(() => {
+      this.core.write((writer) => {
+        for (const note of notes) {
+          try {
+            writeNote(writer, note);
+          } catch (error) {
+            errors.push(error);
+          }
+        }
+      });
+      return [];
+    });
+    if (errors.length > 0) throw errors[0];
+  }
+
+  // ------------------------------------------------------------------------------------------------------- changes
+
+  /** Returns { take(), close() }; see Watcher.take(). The document's "rich" event says when to call it. */
+  watch() {
+    const watcher = new Watcher();
+    this.#watchers.add(watcher);
+    return { take: () => this.core && watcher.take(), close: () => this.#watchers.delete(watcher) };
+  }
+
+  /** Makes the watchers read everything again, because the next changes will not say exactly what happened. */
+  reset() {
+    for (const watcher of this.#watchers) watcher.reset();
+  }
+
+  /** The document calls this right after any operations were applied. edits: the changes of the text, in order. */
+  changed(edits) {
+    const { core } = this, replaced = core !== this.#reported, notes = core.changes();
+    this.#reported = core;
+    const has = (wanted) => replaced || notes.some(({ kind }) => kind === wanted);
+    if (replaced || edits.length > 0 || notes.some(({ kind }) => kind !== "comment")) {
+      for (const watcher of this.#watchers) watcher.add(edits, notes);
+      this.#document.emit("rich");
+    }
+    if (has("root")) this.#document.emit("data");
+    if (has("comment")) this.#document.emit("comments");
+  }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: MIT
+// Carries an agent's last notes over a renewal, if they came too late to be part of it. renewal.js does the same for
+// text, and calls this. Ids don't survive a renewal, so formatting is compared as JSON, and comments by their place.
+import { check } from "../core/core.js";
+import { canonicalJson } from "../core/json.js";
+import { RichDocument, ROOT } from "../core/rich.js";
+
+const NOTES = 3; // the kind of run
+const RUN_BYTES = 56; // of struct run in core_past.c
+const COMPARISONS_MAX = 100; // each reads the whole document
+
+// Gives each comment a key that is the same before and after a renewal.
+function byKey(comments) {
+  const keys = new Map(), found = new Map();
+  for (const comment of comments) {
+    const { id, thread, from, to, author } = comment;
+    let key = JSON.stringify([keys.get(thread) ?? [from, to], author]);
+    while (found.has(key)) key += "+";
+    keys.set(id, key);
+    found.set(key, comment);
+  }
+  return found;
+}
+
+export class LateNotes {
+  #old;
+  #begun;
+  #isLate;
+  #formatted; // whether any late notes are not comments
+  #comparisons = 0;
+  #wanted = null; // see prepare()
+
+  /**
+   * @param old the core's document that has ended
+   * @param begun one with the initial content of the renewed document
+   * @param known the seq from which the agent's operations may be missing
+   */
+  constructor(old, begun, agent, known) {
+    this.#old = new RichDocument(old);
+    this.#begun = new RichDocument(begun);
+    this.#isLate = (id) => id?.startsWith(`${agent.toString(16)}.`) && BigInt(id.split(".")[1]) >= known;
+    check(old.exports.doc_runs(old.handle), "runs");
+    this.#formatted = old.records(RUN_BYTES, (data, at) => [
+      data.getBigUint64(at, true) === agent && data.getUint32(at + 32, true) === NOTES &&
+        data.getBigUint64(at + 8, true) >= known,
+      data.getUint32(at + 44, true),
+    ]).includes(true);
+  }
+
+  /** Whether the old document is now at the point where it was renewed. Its text is known to be. */
+  isAtRenewal() {
+    if (!this.#formatted) return true;
+    if (++this.#comparisons > COMPARISONS_MAX) throw new Error("weft: the renewed document has other formatting");
+    return this.#old.json() === this.#begun.json();
+  }
+
+  /** Reads what reapply() needs from the old document, which may then be freed. Returns whether anything is missing. */
+  prepare() {
+    const old = this.#old, comments = old.comments(), renewed = byKey(this.#begun.comments());
+    const json = this.#formatted && old.json() !== this.#begun.json() ? old.json() : null;
+    this.#wanted = { json, isRich: old.isRich(), data: old.values(ROOT), comments };
+    return json !== null || [...byKey(comments)].some(([key, { body, resolved, bodyNote, resolvedNote }]) =>
+      (this.#isLate(bodyNote) && renewed.get(key)?.body !== body) ||
+      (this.#isLate(resolvedNote) && renewed.get(key)?.resolved !== resolved));
+  }
+
+  /** Writes the late notes into the renewed document, whose text is already that of the old one. */
+  reapply() {
+    const { json, isRich } = this.#wanted;
+    if (json !== null) {
+      if (isRich || this.#begun.isRich()) this.#begun.replace(json);
+      this.#reapplyData();
+    }
+    this.#reapplyComments();
+  }
+
+  #reapplyData() {
+    const wanted = this.#wanted.data, stored = this.#begun.values(ROOT);
+    for (const key of Object.keys({ ...stored, ...wanted })) {
+      if (key in wanted && key in stored && canonicalJson(wanted[key]) === canonicalJson(stored[key])) continue;
+      this.#begun.write((writer) => writer.set(ROOT, { [key]: wanted[key] }));
+    }
+  }
+
+  #reapplyComments() {
+    const begun = this.#begun, renewed = byKey(begun.comments()), ids = new Map();
+    const set = (id, values) => begun.write((writer) => writer.set(id, values), { comments: true });
+    for (const [key, comment] of byKey(this.#wanted.comments)) {
+      const { id, thread, from, to, body, resolved, bodyNote, resolvedNote } = comment;
+      let same = renewed.get(key);
+      if (this.#isLate(id) && !same && (thread === null ? from < to : ids.has(thread))) {
+        const added = thread === null ? begun.addComment(from, to, { body })
+          : begun.addReply(ids.get(thread), { body });
+        same = { id: added, body, resolved: false };
+      }
+      if (!same) continue;
+      ids.set(id, same.id);
+      if (this.#isLate(bodyNote) && same.body !== body) set(same.id, { body });
+      if (this.#isLate(resolvedNote) && same.resolved !== resolved) set(same.id, { resolved });
+    }
+  }
+}

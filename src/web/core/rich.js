@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: MIT
+// JavaScript wrapper for rich text in weft_core_full.wasm; see weft/rich.h and core_rich.c.
+//
+// An id is a string, "AGENT.SEQ" with the agent in hex, or ROOT. Values are objects without a prototype. The keys in
+// REFERENCES hold ids, all others hold JSON values, and `undefined` removes a key. Indexes are UTF-16 units.
+import { check, position } from "./core.js";
+import { canonicalJson } from "./json.js";
+
+export const ROOT = "root";
+export const REFERENCES = new Set(["$parent", "$column", "$from", "$to"]);
+
+const RESERVED = 1n << 63n; // agents from this id up write only initial content
+const ROOT_SEQ = 0xffffffffffffffffn;
+const [NONE, REF, JSON_VALUE] = [0, 1, 2]; // enum weft_rich_type
+const [BARE, HEADLESS] = [1, 2]; // enum weft_rich_start
+const NODE_LINE = 2; // enum weft_rich_node_kind
+const CHANGES = ["root", "element", "box", "marks", "comment"];
+const encoder = new TextEncoder();
+
+const formatId = (agent, seq) => (agent === 0n && seq === ROOT_SEQ ? ROOT : `${agent.toString(16)}.${seq}`);
+const orNull = (id) => (id === ROOT ? null : id);
+
+function parseId(id) {
+  if (id === ROOT) return [0n, ROOT_SEQ];
+  const found = /^([0-9a-f]{1,16})\.(\d{1,19})$/.exec(id);
+  if (found === null) throw new TypeError(`weft: ${id} is not an id`);
+  return [BigInt(`0x${found[1]}`), BigInt(found[2])];
+}
+
+function encodeValues(values) {
+  const entries = Object.entries(values).map(([key, value]) =>
+    [key, value === undefined || REFERENCES.has(key) ? value : canonicalJson(value)]);
+  const bytes = new Uint8Array(entries.reduce((size, [key, value]) => size + 24 + 3 * (key + value).length, 4));
+  const data = new DataView(bytes.buffer);
+  let at = 0;
+  const putNumber = (number) => data.setUint32((at += 4) - 4, number, true);
+  const putString = (text) => {
+    const { written } = encoder.encodeInto(text, bytes.subarray(at + 4));
+    putNumber(written);
+    at += written;
+  };
+  putNumber(entries.length);
+  for (const [key, value] of entries) {
+    putString(key);
+    putNumber(value === undefined ? NONE : REFERENCES.has(key) ? REF : JSON_VALUE);
+    if (value === undefined) continue;
+    if (!REFERENCES.has(key)) putString(value);
+    else for (const half of parseId(value)) data.setBigUint64((at += 8) - 8, half, true);
+  }
+  return bytes.subarray(0, at);
+}
+
+// Reads the first part of the core's answer in place. Don't call the core while using it.
+class Reader {
+  constructor(core) {
+    const { byteOffset, length } = core.span(0);
+    Object.assign(this, { core, data: core.view().data, at: byteOffset, end: byteOffset + length });
+  }
+
+  number() {
+    return this.data.getUint32((this.at += 4) - 4, true);
+  }
+
+  id() {
+    this.at += 16;
+    return formatId(this.data.getBigUint64(this.at - 16, true), this.data.getBigUint64(this.at - 8, true));
+  }
+
+  string() {
+    const size = this.number();
+    return this.core.string((this.at += size) - size, size);
+  }
+
+  // A value of the wrong type for its key is left out.
+  values() {
+    const values = Object.create(null);
+    for (let count = this.number(); count > 0; count--) {
+      const key = this.string(), isReference = this.number() === REF;
+      const value = isReference ? this.id() : JSON.parse(this.string());
+      if (isReference === REFERENCES.has(key) && (key !== "$type" || typeof value === "string")) values[key] = value;
+    }
+    return values;
+  }
+}
+
+export class RichDocument {
+  /** doc: a Document of the complete core. */
+  constructor(doc) {
+    Object.assign(this, { doc, core: doc.core });
+  }
+
+  #call(name, ...rest) {
+    check(this.doc.exports[name](this.doc.handle, ...rest), name);
+  }
+
+  #list(read, name, ...rest) {
+    this.#call(name, ...rest);
+    const reader = new Reader(this.core), records = [];
+    while (reader.at < reader.end) records.push(read(reader));
+    return records;
+  }
+
+  #callWithValues(name, handle, values, ...rest) {
+    check(this.core.with([encodeValues(values)], ([at]) => this.doc.exports[name](handle, at, ...rest)), name);
+    return formatId(this.core.number(0), this.core.number(1));
+  }
+
+  // --------------------------------------------------------------------------------------------------------- reading
+
+  isRich() {
+    this.#call("rich_is_rich");
+    return this.core.count(0) !== 0;
+  }
+
+  read(from, to) {
+    this.#call("doc_read", position(from), position(to - from));
+    return this.core.text(0);
+  }
+
+  idAt(index) {
+    this.#call("doc_id_at", position(index));
+    return formatId(this.core.number(0), this.core.number(1));
+  }
+
+  /** The index of an element, or the index that it would have if it were not deleted. */
+  indexOf(id) {
+    this.#call("doc_index_of", ...parseId(id));
+    return this.core.count(0);
+  }
+
+  values(id) {
+    return this.#list((reader) => reader.values(), "rich_get", ...parseId(id))[0];
+  }
+
+  /** The stretches of equal marks that cover a range: [{ start, end, marks }]. */
+  marks(from, to) {
+    return this.#list((reader) => {
+      const start = reader.number();
+      return { start, end: start + reader.number(), marks: reader.values() };
+    }, "rich_marks", position(from), position(to - from));
+  }
+
+  /**
+   * The lines that touch a range: [{ id, after, bare, start, end, path }]. A line without a "\n" has no id; `after` is
+   * the leaf before it, or null at the start of the text.
+   */
+  lines(from, to) {
+    return this.#list((reader) => {
+      const kind = reader.number(), id = orNull(reader.id()), start = reader.number(), end = start + reader.number();
+      const path = [];
+      for (let depth = reader.number(); depth > 0; depth--) path.push(reader.id());
+      return { id: kind === HEADLESS ? null : id, after: kind === HEADLESS ? id : null, bare: kind === BARE, start, end,
+        path };
+    }, "rich_lines", position(from), position(to - from));
+  }
+
+  /** The top-level blocks: lines { id, after } and boxes { id, cell, children }. `cell`: its values as shown. */
+  structure() {
+    const open = [[]], headless = [];
+    this.#list((reader) => {
+      const depth = reader.number(), kind = reader.number(), node = { id: orNull(reader.id()) };
+      open[depth - 1].push(node);
+      if (kind === NODE_LINE) {
+        const start = reader.number();
+        if (node.id === null) headless.push([node, start]);
+      } else {
+        const values = reader.values(), cell = "$column" in values ? { ...values, $shape: "cell" } : null;
+        Object.assign(node, { cell, children: open[depth] = [] });
+      }
+    }, "rich_structure");
+    for (const [node, start] of headless) node.after = start > 0 ? this.idAt(start - 1) : null;
+    return open[0];
+  }
+
+  /** The ids of a table's rows or columns in order, including deleted ones. shape: "row" or "column". */
+  axis(table, shape) {
+    return this.#list((reader) => reader.id(), "rich_axis", ...parseId(table), shape === "row");
+  }
+
+  /** What notes have changed since the last call: [{ kind, id, from, to }]. With `discard`, it only forgets them. */
+  changes(discard = false) {
+    return this.#list((reader) => {
+      const kind = CHANGES[reader.number()], id = reader.id(), from = reader.number();
+      return { kind, id, from, to: from + reader.number() };
+    }, "rich_changes", discard);
+  }
+
+  /** ProseMirror's JSON, as text. */
+  json() {
+    this.#call("rich_json");
+    return this.core.text(0);
+  }
+
+  /**
+   * The threads, each followed by its replies: [{ id, thread, from, to, resolved, body, author, bodyNote,
+   * resolvedNote }]. The last two are the ids of the notes that set those values.
+   */
+  comments() {
+    const comments = this.#list((reader) => {
+      const id = reader.id(), thread = orNull(reader.id()), from = reader.number(), to = from + reader.number();
+      const resolved = reader.number() !== 0, { body, $author } = reader.values();
+      return { id, thread, from, to, resolved, body: typeof body === "string" ? body : "", author: $author,
+        bodyNote: reader.id(), resolvedNote: reader.id() };
+    }, "rich_comments");
+    if (comments.length === 0) return comments;
+    const names = new Map(this.doc.people().map(({ agent, name }) => [agent, name]));
+    for (const comment of comments) { // only comments that were carried over a renewal may name their own author
+      const [agent] = parseId(comment.id), name = agent >= RESERVED ? comment.author : names.get(agent);
+      comment.author = typeof name === "string" ? name : null;
+    }
+    return comments;
+  }
+
+  // --------------------------------------------------------------------------------------------------------- writing
+
+  /** Commits the notes that `call` gives to its argument. Cursors are those of Document.cursorAt(). */
+  write(call, { comments = false } = {}) {
+    this.#call("rich_begin", comments);
+    const writer = this.core.handle(), cursor = ({ agent, seq, side }) => [agent, seq, side === "after" ? 1 : 0];
+    try {
+      call({
+        create: (values) => this.#callWithValues("rich_new", writer, values),
+        set: (id, values) => this.#callWithValues("rich_set", writer, values, ...parseId(id)),
+        mark: (from, to, values) => this.#callWithValues("rich_mark", writer, values, ...cursor(from), ...cursor(to)),
+      });
+    } finally {
+      check(this.doc.exports.rich_commit(writer), "commit");
+    }
+  }
+
+  addComment(from, to, values) {
+    return this.#callWithValues("rich_add_comment", this.doc.handle, values, position(from), position(to - from));
+  }
+
+  addReply(thread, values) {
+    return this.#callWithValues("rich_add_reply", this.doc.handle, values, ...parseId(thread));
+  }
+
+  /** Makes the document equal to ProseMirror's JSON, given as text. Returns patches, like Document.restore(). */
+  replace(json, { initial = false } = {}) {
+    const { core, doc } = this;
+    const status = core.withText(json, (at, size) => doc.exports.rich_replace(doc.handle, at, size, initial));
+    check(status, core.text(0) || "replace");
+    return core.patches();
+  }
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: MIT
+// doc.rich, doc.data and doc.comments, without an editor: they sync, are saved, and survive a renewal.
+import assert from "node:assert/strict";
+
+import { Cluster, until } from "../browser/support/cluster.mjs";
+import { run } from "../browser/support/tap.mjs";
+import { Device, next, synced } from "./support.mjs";
+
+const cluster = await Cluster.start(1), [node] = cluster.nodes;
+const devices = [];
+const device = () => devices[devices.push(new Device(node)) - 1];
+const open = (name, author, at = device()) => at.open(name, { rich: true, author });
+
+const text = (words, ...marks) => ({ type: "text", text: words,
+  ...marks.length > 0 && { marks: marks.map((type) => ({ type })) } });
+const block = (type, ...content) => ({ type, content });
+const PLAIN = [block("paragraph", text("Buy milk")), block("blockquote", block("paragraph", text("Today")))];
+const BOLD = [block("paragraph", text("Buy "), text("milk", "bold")), PLAIN[1]];
+
+const contentOf = (doc) => doc.rich.toJSON().content;
+const threadsOf = (doc) => doc.comments.list().map(({ body, author, from, to, resolved, replies }) =>
+  [doc.text.toString().slice(from, to), body, author, resolved,
+    ...replies.map((reply) => `${reply.author}: ${reply.body}`)]);
+
+async function inSync(...docs) {
+  await until("all have the same operations", () =>
+    docs.every((doc) => doc.synced && String(doc.version()) === String(docs[0].version())));
+}
+
+async function theRichPartsLoadOnDemandAndKeepTheEditsSoFar() {
+  const doc = await device().open("on-demand");
+  assert.throws(() => doc.data, /loadRich/);
+  doc.text.insert(0, "plain");
+  await doc.loadRich();
+  doc.data.set("title", "Still plain");
+  await doc.flush();
+  assert.deepEqual([doc.rich.isRich, await node.text("on-demand")], [false, "plain"]);
+  assert(doc.undo.undo() && doc.undo.undo());
+  assert.deepEqual([doc.data.toJSON(), doc.text.length], [{}, 0]);
+}
+
+async function dataMergesKeyByKey() {
+  const [ada, ben] = [await open("data", "Ada"), await open("data", "Ben")], event = next(ben, "data");
+  ada.data.set("title", "Plan");
+  await event;
+  ada.data.set("title", undefined);
+  ben.data.set("tags/urgent", { by: ["Ben", 1.5, null] });
+  await inSync(ada, ben);
+  assert.deepEqual(ada.data.toJSON(), { "tags/urgent": { by: ["Ben", 1.5, null] } });
+  assert.throws(() => ada.data.set("$type", 1), TypeError);
+  assert.throws(() => ada.data.set("large", "x".repeat(20000)), RangeError);
+}
+
+async function commentsWorkOnPlainTextAndBelongToTheirAuthors() {
+  const [ada, ben] = [await open("comments", "Ada"), await open("comments", "Ben")], event = next(ben, "comments");
+  ada.text.insert(0, "😀 one two");
+  const id = ada.comments.add({ from: 3, to: 6, body: "Which one?" });
+  await event;
+  const reply = ben.comments.reply(id, "Thsi one");
+  ben.comments.edit(reply, "This one");
+  ben.comments.resolve(id);
+  await inSync(ada, ben);
+  assert.deepEqual(threadsOf(ada), [["one", "Which one?", "Ada", true, "Ben: This one"]]);
+  ada.undo.undo();
+  assert.deepEqual(threadsOf(ada), [["", "Which one?", "Ada", true, "Ben: This one"]]);
+  ada.comments.remove(id);
+  assert.deepEqual(threadsOf(ada), []);
+  assert.throws(() => ada.comments.add({ from: 0, to: 1, body: "" }), RangeError);
+}
+
+async function theHistoryShowsAndRestoresFormatting() {
+  const doc = await open("history", "Ada");
+  doc.rich.replace(block("doc", ...BOLD));
+  const version = doc.version();
+  doc.rich.replace(block("doc", ...PLAIN));
+  assert.deepEqual([(await doc.history.jsonAt(version)).content, contentOf(doc)], [BOLD, PLAIN]);
+  await doc.history.restore(version);
+  assert.deepEqual(contentOf(doc), BOLD);
+  assert.throws(() => doc.rich.replace({ type: "doc", content: 1 }), { status: "MALFORMED" });
+}
+
+async function notesWrittenOfflineSurviveAReload() {
+  const at = device(), first = await at.open("reload", { rich: true, author: "Ada", connect: false });
+  first.rich.initialize(block("doc", ...PLAIN));
+  first.rich.replace(block("doc", ...BOLD));
+  first.data.set("title", "List");
+  first.comments.add({ from: 1, to: 4, body: "Where?" });
+  await at.close(first);
+  const second = await at.open("reload"), other = await open("reload", "Ben"); // the small core passes them on
+  await synced(second);
+  await inSync(second, other);
+  assert.deepEqual([contentOf(other), other.data.get("title"), threadsOf(other)],
+    [BOLD, "List", [["Buy", "Where?", "Ada", false]]]);
+}
+
+await run([
+  theRichPartsLoadOnDemandAndKeepTheEditsSoFar, dataMergesKeyByKey, commentsWorkOnPlainTextAndBelongToTheirAuthors,
+  theHistoryShowsAndRestoresFormatting, notesWrittenOfflineSurviveAReload,
+], { eachMs: 60000 });
+for (const each of devices) await each.stop();
+await cluster.stop();
