@@ -45,7 +45,7 @@ function missing(type, value, at) {
 }
 
 async function theBindingTypesCompileAndMatchTheirExports() {
-  const names = ["codemirror", "monaco", "textarea", "react",
+  const names = ["codemirror", "monaco", "textarea", "prosemirror", "tiptap", "react",
     "yjs"].map((name) => path(`../../src/web/bindings/${name}.d.ts`));
   const bindings = ts.createProgram(names, { noEmit: true, strict: true, types: [], target: ts.ScriptTarget.ES2022,
     module: ts.ModuleKind.ESNext, moduleResolution: ts.ModuleResolutionKind.Bundler, skipDefaultLibCheck: true,
@@ -62,7 +62,8 @@ async function theBindingTypesCompileAndMatchTheirExports() {
 
 async function declaredMembersOfDocumentsAndStoragesExist() {
   const memory = new client.MemoryStore(), indexed = await client.IndexedDBStore.open({ factory: new IDBFactory() });
-  const document = client.connect("http://localhost:1", "a", { WebSocket, modules, storage: memory, connect: false });
+  const document = client.connect("http://localhost:1", "a", { WebSocket, modules, storage: memory, connect: false,
+    rich: true });
   await document.ready;
   assert.deepEqual([...missing(typeOf("WeftDocument"), document, "document"),
     ...missing(typeOf("Storage"), memory, "memory"), ...missing(typeOf("Storage"), indexed, "indexed"),

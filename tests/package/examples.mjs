@@ -45,12 +45,19 @@ async function start(name, people) {
 
 async function peopleWriteRichTextWithTiptapAndSeeEachOther() {
   const { pages: [ada, eve], stop } = await start("tiptap", ["Ada", "Eve"]);
-  await ada.click(".tiptap");
+  await ada.waitForSelector(".tiptap h1");
+  await ada.click(".tiptap p");
   await ada.keyboard.type("Hello ");
   await ada.keyboard.press("Control+b");
   await ada.keyboard.type("Eve");
   await eve.waitForFunction(() => document.querySelector(".tiptap strong")?.textContent === "Eve");
-  await eve.waitForFunction(() => document.querySelector(".collaboration-carets__label")?.textContent === "Ada");
+  await eve.waitForFunction(() => document.querySelector(".weft-caret")?.textContent === "Ada");
+  await ada.keyboard.press("Shift+Home");
+  await ada.fill("aside input", "Too friendly?");
+  await ada.click("aside form button");
+  await eve.waitForSelector(".weft-comment");
+  await eve.click("aside li:has-text('Ada: Too friendly?') button");
+  await ada.waitForSelector(".weft-comment", { state: "detached" });
   await stop();
 }
 

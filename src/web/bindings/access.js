@@ -2,7 +2,7 @@
 // Editors are read-only while their user may not write in the document.
 
 /** Whether a document's user may write in it. */
-export const mayWrite = ({ access }) => !["none", "view", "read"].includes(access);
+export const mayWrite = ({ access }) => !["none", "view", "read", "comment"].includes(access);
 
 /**
  * Calls lock() whenever the user may not write; lock() returns a function that unlocks. Returns a function that stops
@@ -25,3 +25,6 @@ export function lockWhileForbidden(doc, lock) {
     unlock?.();
   };
 }
+
+/** Whether a document's user may write comments. */
+export const mayComment = (doc) => doc.access === "comment" || mayWrite(doc);

@@ -13,7 +13,7 @@ const REST_MS = 5000; // typing after a pause this long shows the name again
 
 /** Other clients can send anything as their color. */
 export const paint = ({ style }, color) =>
-  style.setProperty("--weft-color", CSS.supports("color", color) ? color : "gray");
+  style.setProperty("--weft-color", globalThis.CSS?.supports("color", color) === false ? "gray" : color);
 
 /** The styles, as style-mod rules for CodeMirror. */
 export const styles = {

@@ -52,6 +52,7 @@ async function bundle(source) {
     "/test.js": ["text/javascript", script.contents],
     "/test.css": ["text/css", style?.contents ?? ""],
     "/weft_core.wasm": ["application/wasm", await readFile(process.env.WEFT_CORE)],
+    "/weft_core_full.wasm": ["application/wasm", await readFile(process.env.WEFT_CORE.replace(".wasm", "_full.wasm"))],
   };
 }
 

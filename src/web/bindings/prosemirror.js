@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: MIT
+// Binds a weft document to ProseMirror, with any schema: two-way sync, undo of the user's own edits only, other
+// people's carets, and comments.
+//
+//     const doc = connect(url, "notes", { rich: true });
+//     new EditorView(parent, { state: EditorState.create({ schema, plugins: [weft(doc), keymap(baseKeymap)] }) });
+//
+// The plugin's state only records steps. They are written when a view shows them, because applications also create
+// states that they throw away. prosemirror/binding.js has an overview of the rest.
+import { Plugin } from "prosemirror-state";
+import { DecorationSet } from "prosemirror-view";
+import { mayComment, mayWrite } from "./access.js";
+import { Binding } from "./prosemirror/binding.js";
+import { fromDocument, key } from "./prosemirror/keys.js";
+
+export { fromDocument };
+
+const bindingOf = (state) => {
+  const binding = key.get(state)?.spec.binding();
+  binding?.start();
+  return binding?.ready ? binding : null;
+};
+
+// Whether a transaction only moves the selection or the focus, or is one of ours.
+const isPassive = (tr) => tr.getMeta(key) !== undefined ||
+  (!tr.docChanged && (tr.isGeneric || ["focus", "blur", "pointer"].some((name) => tr.getMeta(name))));
+
+// The state is { change, decorations, touched }. `change` is the latest of a list of changes to write. It is not
+// `wanted` if a plugin made it in answer to mere reading. touched: the user has placed the caret.
+function apply(tr, { change, decorations, touched }) {
+  const own = tr.getMeta(key), cause = tr.getMeta("appendedTransaction");
+  decorations = own?.decorations ?? decorations.map(tr.mapping, tr.doc);
+  touched ||= !own && !cause && (tr.docChanged || tr.selectionSet || Boolean(tr.getMeta("focus")));
+  if (tr.docChanged && !own) {
+    change = { steps: tr.steps, before: tr.before, previous: change?.taken ? null : change, taken: false,
+      wanted: !(cause && isPassive(cause)), undoable: (cause ?? tr).getMeta("addToHistory") !== false };
+  }
+  return { change, decorations, touched };
+}
+
+// Errors of the binding reach the document's listeners with the fields of a WeftError.
+const reportTo = (doc) => (error) => doc.emit("error", error.reason ? error
+  : Object.assign(error, { code: 0, reason: "editor", detail: error.message, permanent: false, retryAfterMs: null }));
+
+/**
+ * Returns the plugin for one editor. It fills the editor as soon as the document is loaded.
+ *
+ * @param doc The result of connect().
+ * @param options See prosemirror.d.ts.
+ */
+export function weft(doc, { content = null, cursors = true, failed = reportTo(doc) } = {}) {
+  const settings = { content, cursors, failed, android: /Android/.test(globalThis.navigator?.userAgent ?? "") };
+  let binding = null;
+  return new Plugin({
+    key,
+    binding: () => binding,
+    state: { init: () => ({ change: null, decorations: DecorationSet.empty, touched: false }), apply },
+    filterTransaction: (tr) => !tr.docChanged || tr.getMeta(key) !== undefined ||
+      (!binding?.showing && mayWrite(doc) && !doc.destroyed),
+    props: {
+      editable: () => binding?.editable ?? false,
+      decorations: (state) => key.getState(state).decorations,
+      handleDOMEvents: {
+        beforeinput(view, event) { // the browser's own Undo and Redo, as in its menus
+          const command = { historyUndo: undo, historyRedo: redo }[event.inputType];
+          if (!command) return false;
+          event.preventDefault();
+          command(view.state, view.dispatch);
+          return true;
+        },
+      },
+    },
+    // A view recreates this whenever its list of plugins changes, so the binding outlives it for a moment.
+    view(view) {
+      if (binding?.view !== view || binding.closed) {
+        binding?.close();
+        binding = new Binding(view, doc, settings);
+      } else queueMicrotask(() => own.update());
+      const own = Object.assign(binding, { attached: true });
+      return {
+        update() {
+          own.start();
+          own.update();
+        },
+        destroy() {
+          own.attached = false;
+          queueMicrotask(() => own.attached || own.closed || own.close());
+        },
+      };
+    },
+  });
+}
+
+const stepCommand = (name, possible) => (state, dispatch) => {
+  const binding = bindingOf(state);
+  if (!binding?.editable || !binding.doc.undo[possible]) return false;
+  if (dispatch) binding.step(name);
+  return true;
+};
+
+/** Commands that undo and redo the user's own edits. They dispatch to the editor's view. */
+export const undo = stepCommand("undo", "canUndo");
+export const redo = stepCommand("redo", "canRedo");
+
+/** Returns a command that starts a thread of comments about the selection. */
+export const addComment = (body) => (state, dispatch) => {
+  const binding = bindingOf(state), { from, to } = state.selection;
+  const range = binding && mayComment(binding.doc) && binding.toIndexes(state.doc, from, to);
+  if (!range || range.from === range.to) return false;
+  if (dispatch) binding.doc.comments.add({ ...range, body });
+  return true;
+};
+
+/** The threads of doc.comments.list(), with the editor's positions. A thread whose text is gone has an empty range. */
+export function comments(state) {
+  const binding = bindingOf(state), positionOf = binding?.positionsIn(state.doc);
+  return (binding?.doc.comments.list() ?? []).map((thread) => {
+    const start = positionOf(thread.from), end = positionOf(thread.to), from = start ?? end ?? 0;
+    return { ...thread, from, to: Math.max(from, end ?? 0) };
+  });
+}
+
+/** Shows the edits that are held back, unless an input method is composing on their line. */
+export function catchUp(view) {
+  bindingOf(view.state)?.update();
+}

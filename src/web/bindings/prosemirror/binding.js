@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: MIT
+// Keeps one editor view and one document equal.
+//
+//     view -- steps --> write.js --> the document -- changes --> outline.js --> fit.js --> patch.js --> view
+//
+// The shadow (fit.js) always follows the document, and the view follows the shadow. The view is behind only while an
+// input method is composing on a line that others have changed. Its steps are then rebased before they are written.
+import { Selection, TextSelection } from "prosemirror-state";
+import { Mapping, Transform } from "prosemirror-transform";
+import { mayWrite } from "../access.js";
+import { adopt, Fitter } from "./fit.js";
+import { fromDocument, key } from "./keys.js";
+import { Outline } from "./outline.js";
+import { Overlay } from "./overlay.js";
+import { patch } from "./patch.js";
+import { indexAt, indexNear, positionAt } from "./positions.js";
+import { write, writeText } from "./write.js";
+
+const COMPOSING_POLL_MS = 100;
+const ANDROID_IDLE_MS = 1000; // Android keyboards compose whenever they are open, so wait only until typing pauses
+
+// Rebases steps that were made on `base` onto `doc`. Returns a Transform.
+function rebase(steps, base, doc) {
+  const mapping = new Mapping(steps.map((step) => step.getMap().invert()).reverse()), result = new Transform(doc);
+  mapping.appendMapping(patch(new Transform(base), doc).mapping);
+  steps.forEach((step, index) => {
+    const undone = steps.length - 1 - index, mapped = step.map(mapping.slice(undone + 1));
+    if (mapped && !result.maybeStep(mapped).failed) mapping.appendMap(mapped.getMap(), undone);
+  });
+  return result;
+}
+
+// The changes that the plugin's state has recorded and that were not written yet, oldest first.
+function pendingChanges(state) {
+  const changes = [];
+  for (let change = key.getState(state).change; change && !change.taken; change = change.previous) changes.push(change);
+  return changes.reverse();
+}
+
+function takeChanges(state) {
+  return pendingChanges(state).map((change) => Object.assign(change, { taken: true, previous: null }));
+}
+
+// Adds to ProseMirror's JSON what the core cannot know without a schema: the shape of each block.
+function withShapes(json, schema) {
+  const type = schema.nodeType(json.type), role = type.spec.tableRole?.replace("header_", "");
+  if (!type.isBlock) return json;
+  const shape = type.isTextblock ? (type.whitespace === "pre" ? "pre" : "line") : type.isLeaf ? "leaf" : role ?? "box";
+  return { ...json, shape, content: json.content?.map((child) => withShapes(child, schema)) };
+}
+
+export class Binding {
+  showing = false; // a transaction of ours is being dispatched
+  #notes = null; // null until the document is loaded
+  #watcher;
+  #outline;
+  #fitter;
+  #shadow = null; // null if the document cannot be read
+  #overlay;
+  #selection = null; // stable cursors for a text selection, if the view is not behind
+  #stops = []; // functions that remove listeners
+  #busy = false;
+  #hidden = false;
+  #typedAt = 0;
+  #timer = null;
+
+  constructor(view, doc, settings) {
+    Object.assign(this, { view, doc, settings, attached: true, closed: false });
+    this.#overlay = new Overlay(this);
+    if (doc.richLoaded) queueMicrotask(() => this.start());
+    else doc.loadRich().then(() => this.start(), (error) => settings.failed(error));
+  }
+
+  get ready() {
+    return this.#shadow !== null && !this.doc.destroyed;
+  }
+
+  get editable() {
+    return this.ready && mayWrite(this.doc);
+  }
+
+  /** Fills the editor, unless that has happened or the document is still loading. */
+  start() {
+    const { doc, view: { state } } = this;
+    if (this.#notes !== null || this.closed || doc.destroyed || !doc.richLoaded) return;
+    this.#notes = doc.rich.notes;
+    this.#watcher = this.#notes.watch();
+    this.#outline = new Outline(this.#notes, state.schema.topNodeType.inlineContent);
+    this.#fitter = new Fitter(state.schema);
+    const begin = () => this.#guard(() => this.#addContent());
+    this.#stops = [doc.on("rich", () => this.update()), doc.on("synced", begin), ...this.#overlay.listen(),
+      doc.on("access", () => this.dispatch(this.view.state.tr))];
+    this.#guard(() => this.#refresh());
+    const early = pendingChanges(state); // they count only if they were made on what the document has
+    if (early.length > 0 && !this.#shadow?.node.eq(early[0].before) && takeChanges(state).some(({ wanted }) => wanted))
+      this.settings.failed(new Error("weft: an edit was discarded, because the document was not loaded yet"));
+    this.update();
+    begin();
+    if (!this.closed) this.#overlay.draw(true, true);
+  }
+
+  close() {
+    this.closed = true;
+    clearTimeout(this.#timer);
+    for (const stop of this.#stops) stop();
+    this.#watcher?.close();
+    this.#overlay.close();
+  }
+
+  /** Writes what the user has changed, and shows what has changed in the document. */
+  update({ reveal = false } = {}) {
+    if (this.#busy || !this.attached || this.#notes === null || this.doc.destroyed) return;
+    this.#busy = true;
+    try {
+      const changes = takeChanges(this.view.state);
+      if (changes.some(({ wanted }) => wanted)) this.#guard(() => this.#write(changes));
+      this.#guard(() => this.#show(reveal));
+    } finally {
+      this.#busy = false;
+    }
+    if (key.getState(this.view.state).change?.taken === false) this.update(); // a listener has edited
+  }
+
+  /** Dispatches a transaction of ours. Plugins that answer it with repairs are refused, or every reader would write. */
+  dispatch(tr) {
+    const { showing } = this;
+    this.showing = true;
+    try {
+      if (this.attached) this.view.dispatch(tr.setMeta(key, tr.getMeta(key) ?? {}).setMeta("addToHistory", false));
+    } finally {
+      this.showing = showing;
+    }
+  }
+
+  /** Undoes or redoes one of the user's own steps, and moves the caret there. name: "undo" or "redo". */
+  step(name) {
+    this.#busy = true;
+    try {
+      this.doc.undo[name]();
+    } finally {
+      this.#busy = false;
+    }
+    this.update({ reveal: true });
+  }
+
+  #guard(call) {
+    try {
+      call();
+    } catch (error) {
+      this.settings.failed(error);
+    }
+  }
+
+  // Only a node knows that a document is empty. A document that is offline on purpose has to trust its own copy.
+  #addContent() {
+    const { doc, settings: { content }, view: { state: { schema } } } = this;
+    if (!content || !this.editable || this.#notes.length > 0 || !(doc.synced || doc.offline)) return;
+    this.settings = { ...this.settings, content: null };
+    schema.nodeFromJSON(content).check();
+    const blocks = schema.topNodeType.inlineContent ? [{ type: "paragraph", content: content.content }]
+      : content.content?.map((block) => withShapes(block, schema));
+    doc.rich.initialize({ ...content, content: blocks });
+  }
+
+  // Brings the shadow up to date with the document.
+  #refresh() {
+    const changes = this.#watcher.take();
+    if (changes === null) return;
+    const all = changes.all || this.#shadow === null;
+    if (all) this.#selection = null;
+    this.#shadow = null;
+    this.#outline.update({ ...changes, all });
+    this.#shadow = this.#fitter.fit(this.#outline.root);
+    if (this.#fitter.hidden && !this.#hidden)
+      this.settings.failed(new Error("weft: some blocks are hidden, because the editor's schema has no room for them"));
+    this.#hidden = this.#fitter.hidden;
+  }
+
+  #write(changes) {
+    this.#refresh();
+    const shadow = this.#shadow, notes = this.#notes, [{ before }] = changes;
+    let steps = changes.flatMap((change) => change.steps), { doc } = this.view.state;
+    if (shadow.node.eq(before)) adopt(shadow, before);
+    else ({ steps, doc } = rebase(steps, before, shadow.node));
+    this.#selection = null;
+    this.#typedAt = performance.now();
+    const edit = () => notes.edit(() => {
+      if (steps.length === 1 && writeText(notes, shadow, steps[0])) return;
+      write(notes, shadow, doc, new Mapping(steps.map((step) => step.getMap())));
+    }, this.view);
+    if (changes.some(({ undoable }) => undoable)) edit();
+    else this.doc.undo.ignore(edit);
+  }
+
+  #show(reveal) {
+    this.#refresh();
+    if (this.#shadow === null) return;
+    const { state } = this.view, { node } = this.#shadow;
+    if (node !== state.doc) {
+      const tr = patch(state.tr, node);
+      if (tr.docChanged) {
+        if (!reveal && this.#mustWait(tr)) return;
+        if (reveal) this.#reveal(tr);
+        else this.#restoreSelection(tr);
+        if (state.storedMarks) tr.setStoredMarks(state.storedMarks);
+        this.dispatch(tr.setMeta(fromDocument, true));
+      }
+      if (node.eq(this.view.state.doc)) adopt(this.#shadow, this.view.state.doc);
+    }
+    this.#rememberSelection();
+    this.#overlay.follow(node !== state.doc);
+  }
+
+  // Changing the line on which an input method is composing would end the composition.
+  #mustWait(tr) {
+    const { $head } = this.view.state.selection;
+    if (!this.view.composing || (this.settings.android && performance.now() - this.#typedAt > ANDROID_IDLE_MS))
+      return false;
+    const { pos, deletedAcross } = tr.mapping.mapResult($head.pos), $after = tr.doc.resolve(pos);
+    if (!deletedAcross && $after.depth === $head.depth && $after.parent.eq($head.parent)) return false;
+    this.#selection = null;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.update(), COMPOSING_POLL_MS);
+    return true;
+  }
+
+  // ------------------------------------------------------------------------------------------------------ positions
+
+  /** Whether the view shows exactly what the document has. */
+  get current() {
+    return this.ready && this.#shadow.node === this.view.state.doc;
+  }
+
+  // The mapping from an editor's document to the shadow's.
+  #mappingFrom(doc) {
+    this.#refresh();
+    return patch(new Transform(doc), this.#shadow.node).mapping;
+  }
+
+  /** The indexes in the text for a range of an editor's document: { from, to }. Null if no line is stored there. */
+  toIndexes(doc, from, to) {
+    const mapping = this.#mappingFrom(doc);
+    const near = (pos, direction) => indexNear(this.#notes, this.#shadow, mapping.map(pos), direction);
+    const start = near(from, 1) ?? near(from, -1), end = from === to ? start : near(to, -1) ?? start;
+    return start === null ? null : { from: Math.min(start, end), to: Math.max(start, end) };
+  }
+
+  /** Returns a function from an index of the text to a position in an editor's document, or to null if it is hidden. */
+  positionsIn(doc) {
+    const mapping = this.#mappingFrom(doc).invert();
+    return (index) => {
+      const pos = positionAt(this.#notes, this.#outline, this.#shadow, index);
+      return pos === null ? null : mapping.map(pos);
+    };
+  }
+
+  #rememberSelection() {
+    const { selection } = this.view.state;
+    this.#selection = null;
+    if (!this.current || !(selection instanceof TextSelection)) return;
+    const ends = selection.empty ? [selection.$head] : [selection.$anchor, selection.$head];
+    const cursors = ends.map(($pos) => {
+      const index = $pos.parent.isInline ? null : indexAt(this.#notes, this.#shadow, $pos);
+      return index === null ? null : this.doc.cursor(index, $pos.pos < selection.to ? "before" : "after");
+    });
+    if (!cursors.includes(null)) this.#selection = { of: selection, cursors };
+  }
+
+  // Steps say nothing about text that moved to another block, so the selection follows its characters instead.
+  #restoreSelection(tr) {
+    if (this.#selection?.of !== this.view.state.selection) return;
+    const ends = this.#selection.cursors.map((cursor) => {
+      const index = this.doc.position(cursor);
+      return index === null ? null : positionAt(this.#notes, this.#outline, this.#shadow, index);
+    });
+    if (ends.includes(null)) return;
+    const selection = TextSelection.between(tr.doc.resolve(ends[0]), tr.doc.resolve(ends.at(-1)));
+    if (!selection.eq(tr.selection)) tr.setSelection(selection);
+  }
+
+  // Puts the caret after the first text that an undo changed. Changes of formatting leave it alone.
+  #reveal(tr) {
+    let end = null;
+    tr.mapping.maps.at(-1).forEach((from, to, newFrom, newTo) => (end = newTo));
+    if (end === null || tr.steps.at(-1).gapFrom !== undefined) this.#restoreSelection(tr);
+    else tr.setSelection(Selection.near(tr.doc.resolve(end), -1));
+    tr.scrollIntoView();
+  }
+}

@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: MIT
+// Fits a document's tree to a ProseMirror schema. It never writes, so whatever cannot be shown stays in the document.
+//
+//     missing content                    is filled in
+//     an unknown or misplaced box        is left out, and its content is shown
+//     an unknown line                    is shown as a paragraph
+//     an unknown embed                   is shown as its character
+//     unknown marks and attributes       are not shown
+//
+// The result is a shadow of the editor's document: { node, source, children, parent }. `source` is a line or box of the
+// outline, or null for a filler. `children` is null for a textblock. Unchanged sources keep their shadows;
+// `within` is the type of parent in which a shadow can be used again as it is.
+import { Fragment, Mark } from "prosemirror-model";
+import { NO_VALUES } from "./outline.js";
+
+const REFITTED_MAX = 64; // if more children of a box change, fitting all of them costs little more
+
+/** The attributes that a node type or mark type takes from stored values; null if it refuses them. */
+export function attrsOf(type, values) {
+  const attrs = Object.create(null);
+  try {
+    for (const [name, attr] of Object.entries(type.attrs)) {
+      const stored = values !== null && Object.hasOwn(values, name);
+      attrs[name] = stored ? values[name] : attr.hasDefault ? attr.default : null; // null is not stored
+      attr.validate?.(attrs[name]);
+    }
+    return attrs;
+  } catch {
+    return null;
+  }
+}
+
+/** The mark for a stored key and value; null if the schema has none. */
+export function markOf(schema, key, value) {
+  const type = schema.marks[key] ?? schema.marks[key.slice(0, key.lastIndexOf("/"))];
+  const attrs = type && attrsOf(type, value);
+  return attrs ? type.create(attrs) : null;
+}
+
+// Marks are added in the order of their names and values, so all editors agree on which exclude others or come first.
+function marksOf(parent, stored) {
+  let set = Mark.none;
+  if (typeof stored !== "object" || stored === null) return set;
+  const marks = Object.keys(stored).map((key) => markOf(parent.schema, key, stored[key]))
+    .filter((mark) => mark && parent.allowsMarkType(mark.type));
+  const orderOf = ({ type, attrs }) => `${type.name} ${JSON.stringify(attrs)}`;
+  for (const mark of marks.sort((a, b) => (orderOf(a) < orderOf(b) ? -1 : 1))) set = mark.addToSet(set);
+  return set;
+}
+
+function embedOf(schema, match, values, marks) {
+  const type = schema.nodes[values.$type];
+  const attrs = type?.isInline && !type.isText && match?.matchType(type) && attrsOf(type, values);
+  if (!attrs) return null;
+  try {
+    const node = type.create(attrs, Fragment.fromJSON(schema, values.$content), marks);
+    node.check();
+    return node;
+  } catch {
+    return type.createAndFill(attrs, null, marks); // this schema cannot show the content
+  }
+}
+
+function inlineContent(type, pieces) {
+  const { schema } = type;
+  let match = type.contentMatch;
+  return Fragment.fromArray(pieces.map(({ text, marks, embed }) => {
+    const set = marksOf(type, marks), node = (embed && embedOf(schema, match, embed, set)) || schema.text(text, set);
+    match = match?.matchType(node.type);
+    return node;
+  }));
+}
+
+function makeShadow(node, source, children) {
+  const shadow = { node, source, children, parent: null, within: null };
+  for (const child of children ?? []) child.parent = shadow;
+  return shadow;
+}
+
+const nodesOf = (shadows) => Fragment.fromArray(shadows.map(({ node }) => node));
+const fillers = ({ content }) => content.map((node) => makeShadow(node, null, node.isTextblock ? null
+  : fillers(node.content)));
+
+// Puts a shadow into the wrappers that its place requires; null if they cannot be completed.
+function wrapped(shadow, wrappers) {
+  return wrappers.reduceRight((inner, type) => {
+    const rest = inner && type.contentMatch.matchType(inner.node.type).fillBefore(Fragment.empty, true);
+    const children = rest && [inner, ...fillers(rest)];
+    return children && makeShadow(type.create(null, nodesOf(children)), null, children);
+  }, shadow);
+}
+
+export class Fitter {
+  hidden = false; // whether the last result lacks something for which the schema has no room
+  #schema;
+  #textblocks;
+  #cells;
+
+  constructor(schema) {
+    const types = Object.values(schema.nodes), { paragraph } = schema.nodes;
+    this.#schema = schema;
+    this.#textblocks = types.filter((type) => type.isTextblock && !type.hasRequiredAttrs())
+      .sort((a, b) => (b === paragraph) - (a === paragraph));
+    this.#cells = types.filter((type) => type.spec.tableRole === "cell");
+  }
+
+  /** Returns the shadow of the whole document. */
+  fit(root) {
+    const type = this.#schema.topNodeType;
+    if (root.shadow) return root.shadow;
+    const attrs = attrsOf(type, root.values) ?? attrsOf(type, NO_VALUES);
+    if (type.inlineContent) {
+      const [line] = root.children;
+      return root.shadow = line.shadow = makeShadow(type.create(attrs, inlineContent(type, line.pieces)), line, null);
+    }
+    this.hidden = false;
+    return root.shadow = this.#refit(root, type, attrs, null) ?? this.#fitBox(root, type, attrs, null, true).shadow;
+  }
+
+  // Returns { shadow, rest } for a box or a leaf; see #fill(). There is no shadow if it cannot be completed.
+  #fitBox(source, type, attrs, marks, isTop = false) {
+    const sources = source.children ?? [], { children, matches, complete, rest } = this.#fill(type, sources, isTop);
+    const shadow = (complete || isTop) && makeShadow(type.create(attrs, nodesOf(children), marks), source, children);
+    const isExact = shadow && children.length === sources.length &&
+      children.every((child, i) => child.source === sources[i] && child.within === type);
+    source.fitted = isExact ? { shadow, matches, sources: sources.slice(), changed: new Set() } : null;
+    return { shadow, rest };
+  }
+
+  // Updates the shadow of a box whose children all fit as they are, without looking at those that have not changed.
+  // Returns null if that is not possible. matches[i] is the state of the content expression before child i.
+  #refit(source, type, attrs, marks) {
+    const { fitted, children } = source;
+    if (fitted?.shadow.node.type !== type) return null;
+    source.fitted = null;
+    const { shadow, matches, sources, changed } = fitted, shorter = Math.min(sources.length, children.length);
+    let from = 0, tail = 0;
+    while (from < shorter && sources[from] === children[from]) from++;
+    while (tail < shorter && sources[sources.length - 1 - tail] === children[children.length - 1 - tail]) tail++;
+    if (changed.size > REFITTED_MAX) return null;
+    for (const index of [...changed].map((child) => children.indexOf(child)).filter((index) => index >= 0))
+      [from, tail] = [Math.min(from, index), Math.min(tail, children.length - 1 - index)];
+    tail = Math.min(tail, shorter - from);
+    const middle = children.slice(from, children.length - tail), count = sources.length - tail - from;
+    const shadows = [], states = [];
+    if (middle.length > REFITTED_MAX) return null;
+    for (const child of middle) {
+      const match = states.at(-1) ?? matches[from];
+      if (child.shadow?.within !== type) this.#place(type, match, child);
+      const next = child.shadow?.within === type && match.matchType(child.shadow.node.type);
+      if (!next) return null;
+      shadows.push(Object.assign(child.shadow, { parent: shadow }));
+      states.push(next);
+    }
+    const last = states.at(-1) ?? matches[from];
+    if (tail > 0 ? last !== matches[from + count] : !last.validEnd) return null;
+    shadow.children.splice(from, count, ...shadows);
+    sources.splice(from, count, ...middle);
+    matches.splice(from + 1, count, ...states);
+    changed.clear();
+    shadow.node = type.create(attrs, count !== shadows.length ? nodesOf(shadow.children)
+      : shadows.reduce((content, { node }, i) => content.replaceChild(from + i, node), shadow.node.content), marks);
+    source.fitted = fitted;
+    return shadow;
+  }
+
+  // The types to try for a line or box: its own, then any that can show its content.
+  #typesFor({ values, children }) {
+    const own = this.#schema.nodes[values.$type];
+    if (!children) {
+      const fits = own?.isBlock && (own.isTextblock || values.$shape === "leaf");
+      return fits ? [own, ...this.#textblocks] : this.#textblocks;
+    }
+    const types = own?.isBlock && !own.isLeaf && !own.isTextblock ? [own] : [];
+    return values.$shape === "cell" ? [...types, ...this.#cells] : types;
+  }
+
+  // Returns the children for a node of type `parent`, and the rest of `sources`, which is left to the node around it.
+  #fill(parent, sources, isTop = false) {
+    const children = [], matches = [parent.contentMatch], stack = sources.slice().reverse(), spilled = [];
+    const inGrid = parent.spec.tableRole === "table" || parent.spec.tableRole === "row";
+    let match = parent.contentMatch;
+    while (stack.length > 0) {
+      const source = stack.pop(), { shadow } = source;
+      const next = shadow?.within === parent && match.matchType(shadow.node.type);
+      if (next) {
+        children.push(shadow);
+        matches.push(match = next);
+        continue;
+      }
+      const placed = this.#place(parent, match, source);
+      for (const child of placed?.shadows ?? []) {
+        children.push(child);
+        matches.push(match = match.matchType(child.node.type));
+      }
+      const rest = placed?.rest ?? source.children;
+      if (placed && inGrid) for (const each of rest) spilled.push(each); // shown after the table, which stays whole
+      else if (rest) for (let i = rest.length - 1; i >= 0; i--) stack.push(rest[i]);
+      else if (isTop) this.hidden = true;
+      else {
+        stack.push(source);
+        break;
+      }
+    }
+    const end = match.fillBefore(Fragment.empty, true);
+    return { children: end ? children.concat(fillers(end)) : children, matches, complete: end !== null,
+      rest: spilled.concat(stack.reverse()) };
+  }
+
+  // Returns { shadows, rest }: a source's shadow with the fillers that it needs at `match`. Null if it does not fit.
+  #place(parent, match, source) {
+    const types = this.#typesFor(source);
+    source.shadow = null;
+    for (const type of types) {
+      const attrs = source.refused?.includes(type) ? null : attrsOf(type, source.values);
+      if (attrs === null) continue;
+      const before = match.matchType(type) ? Fragment.empty : match.fillBefore(Fragment.from(type.create(attrs)));
+      const wrappers = before ? [] : match.findWrapping(type);
+      if (!wrappers || wrappers.some(({ spec }) => spec.tableRole)) continue;
+      const marks = marksOf(wrappers.at(-1) ?? parent, source.values.$marks);
+      const { shadow: own, rest } = this.#fitAs(source, type, attrs, marks), outer = own && wrapped(own, wrappers);
+      if (!outer) {
+        source.refused = [...source.refused ?? [], type]; // or nested refusals would take exponential time
+        continue;
+      }
+      source.shadow = own;
+      own.within = type === types[0] && outer === own && rest.length === 0 ? parent : null;
+      return { shadows: [...fillers(before ?? Fragment.empty), outer], rest };
+    }
+    source.fitted = null; // its children go elsewhere
+    return null;
+  }
+
+  #fitAs(source, type, attrs, marks) {
+    if (type.isTextblock) {
+      const content = inlineContent(type, source.pieces);
+      const node = type.validContent(content) && type.create(attrs, content, marks);
+      return { shadow: node && makeShadow(node, source, null), rest: [] };
+    }
+    const shadow = source.children && this.#refit(source, type, attrs, marks);
+    return shadow ? { shadow, rest: [] } : this.#fitBox(source, type, attrs, marks);
+  }
+}
+
+/** Makes a shadow refer to the nodes of an equal document, so that later comparisons need only check identity. */
+export function adopt(shadow, node) {
+  if (shadow.node === node) return;
+  shadow.node = node;
+  shadow.children?.forEach((child, index) => adopt(child, node.child(index)));
+}

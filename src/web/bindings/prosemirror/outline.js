@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: MIT
+// A copy of a document's tree, kept up to date by reading only the lines that changed.
+//
+//     a line   { id, bare, path, values, pieces, length, previous, next, parent }   linked in the order of the text
+//     a box    { id, values, children, parent }                                     id is null for a hole in a table
+//
+// The core decides what the tree is (weft/rich.h). This file splices changed lines into its copy, which is exact as
+// long as they stay within one table cell, or outside all tables. For any other change it asks the core for the
+// structure again, which reads no text. `shadow`, `refused` and `fitted` are caches of fit.js; see invalidate().
+
+export const EMBED = "\ufffc";
+export const NO_VALUES = Object.freeze(Object.create(null));
+
+const SPLICED_LINES_MAX = 64; // a splice takes time for each sibling, so regrouping is faster beyond this
+const TABLE_SHAPES = new Set(["table", "row", "column", "cell"]);
+
+/** Identifies a line. Text without a "\n" of its own is known by the leaf before it, or by nothing. */
+export const keyOf = ({ id, after }) => id ?? `after ${after}`;
+
+/** Where the text of a line begins now. */
+export function startOf(notes, line) {
+  const id = line.id ?? line.after;
+  return id ? notes.indexOf(id) + 1 : line.offset ?? 0;
+}
+
+function commonLength(a, b) {
+  let length = 0;
+  while (length < a.length && a[length] === b[length]) length++;
+  return length;
+}
+
+const samePath = (a, b) => a.path.length === b.path.length && commonLength(a.path, b.path) === a.path.length;
+const samePlace = (a, b) => keyOf(a) === keyOf(b) && samePath(a, b);
+const hasContent = (line) => line.length > 0 || line.values.$shape === "leaf";
+
+// Tells fit.js that a node has changed, and so have the boxes around it.
+function invalidate(node) {
+  for (; node; node = node.parent) {
+    node.shadow = node.refused = null;
+    node.parent?.fitted?.changed.add(node);
+  }
+}
+
+function makeBox(id, values, children) {
+  const box = { id, values, children, parent: null, shadow: null, refused: null, fitted: null };
+  for (const child of children) child.parent = box;
+  return box;
+}
+
+// Merges the children on both sides of `index` if they are the same box, and so on inside.
+function joinAt(parent, index) {
+  const left = parent.children[index - 1], right = parent.children[index];
+  if (!left?.children || !right?.children || left.id !== right.id) return;
+  const seam = left.children.length;
+  for (const child of right.children) child.parent = left;
+  left.children = left.children.concat(right.children);
+  left.fitted = null; // it has not been told which of these children have changed
+  parent.children.splice(index, 1);
+  invalidate(left);
+  joinAt(left, seam);
+}
+
+// Removes a line, and the boxes that it leaves empty.
+function detach(line) {
+  let node = line;
+  while (node.parent.parent && node.parent.children.length === 1) node = node.parent;
+  const { parent } = node, index = parent.children.indexOf(node);
+  parent.children.splice(index, 1);
+  invalidate(parent);
+  joinAt(parent, index);
+}
+
+// Reads the text, marks and embeds of consecutive lines. A piece is { text, marks, embed }, where `embed` has the
+// values of a U+FFFC.
+function readContent(notes, found) {
+  if (found.length === 0) return [];
+  const first = found[0].start, last = found.at(-1).end, text = notes.read(first, last);
+  const stretches = notes.marks(first, last);
+  let next = 0;
+  return found.map(({ id, after, offset, bare, path, start, end }) => {
+    const pieces = [];
+    for (let at = start; at < end;) {
+      while (stretches[next].end <= at) next++;
+      const { marks, end: stop } = stretches[next];
+      for (const part of text.slice(at - first, Math.min(stop, end) - first).split(/(\ufffc)/)) {
+        const embed = part === EMBED ? notes.values(notes.idAt(at)) : null;
+        if (part !== "") pieces.push({ text: part, marks, embed });
+        at += part.length;
+      }
+    }
+    const values = id === null || bare ? NO_VALUES : notes.values(id);
+    return { id, after, offset, bare, path, values, pieces, length: end - start,
+      previous: null, next: null, parent: null, shadow: null, refused: null };
+  });
+}
+
+export class Outline {
+  root = null;
+  #notes;
+  #flat;
+  #head = { path: [], next: null }; // comes before the first line
+  #lines = new Map(); // by key
+  #boxes = new Map(); // id -> values, of the boxes on any path and of columns
+  #fragile = new Set(); // tables whose grid depends on which cells are empty
+
+  /** flat: the whole text is one line, because the editor's top node holds text. */
+  constructor(notes, flat) {
+    this.#notes = notes;
+    this.#flat = flat;
+  }
+
+  /** Catches up with the changes that a watcher of the notes has collected. */
+  update({ all, root, boxes, ranges }) {
+    if (all || this.#flat || this.root === null) return this.#readAll();
+    if (root) {
+      this.root.values = this.#notes.values("root");
+      invalidate(this.root);
+    }
+    const work = { regroup: false, covered: -1 };
+    const moved = this.#updateBoxes(boxes, work);
+    for (const { from, to } of [...ranges, ...moved].sort((a, b) => a.from - b.from))
+      if (to > work.covered) this.#reread(Math.max(from, work.covered), to, work);
+    if (work.regroup) this.#regroup();
+  }
+
+  /** The line that contains an index of the text; undefined if there is none. */
+  lineAt(index) {
+    if (this.#flat) return this.#head.next;
+    const found = this.#notes.lines(index, index).at(-1);
+    return found && this.#lines.get(keyOf(found));
+  }
+
+  #readAll() {
+    const notes = this.#notes, { length } = notes;
+    const offset = this.#flat && length > 0 && notes.lines(0, 0).length === 0 ? 1 : 0; // skip a leading "\n"
+    const found = this.#flat ? [{ id: null, after: null, offset, path: [], start: offset, end: length }]
+      : notes.lines(0, length);
+    const lines = readContent(notes, found);
+    this.#lines.clear();
+    this.#boxes.clear();
+    this.#link(this.#head, lines, null);
+    if (this.#flat) this.root = makeBox("root", notes.values("root"), lines);
+    else this.#regroup();
+  }
+
+  #valuesOf(id) {
+    if (!this.#boxes.has(id)) this.#boxes.set(id, this.#notes.values(id));
+    return this.#boxes.get(id);
+  }
+
+  #link(previous, lines, next) {
+    for (const line of lines) {
+      this.#lines.set(keyOf(line), line);
+      for (const id of line.path) this.#valuesOf(id);
+      line.previous = previous;
+      previous = previous.next = line;
+    }
+    previous.next = next;
+    if (next) next.previous = previous;
+  }
+
+  // Builds all boxes anew from the core's structure. The lines and their shadows stay.
+  #regroup() {
+    const fragile = this.#fragile = new Set();
+    const build = ({ id, after, cell, children }, parent) => {
+      if (!children) return this.#lines.get(keyOf({ id, after }));
+      const values = id === null ? NO_VALUES : this.#valuesOf(id);
+      const axis = cell?.$column ? this.#valuesOf(cell.$column) : values.$shape === "row" ? values : null;
+      if (axis && axis.$shown !== true) fragile.add(cell ? axis.$parent : parent);
+      return makeBox(id, cell ? { ...values, ...cell } : values, children.map((child) => build(child, id)));
+    };
+    for (let line = this.#head.next; line; line = line.next) line.parent = null;
+    const children = this.#notes.structure().map((child) => build(child, null));
+    this.root = makeBox("root", this.#notes.values("root"), children);
+    for (let line = this.#head.next; line; line = line.next) {
+      let node = line.parent, depth = line.path.length;
+      while (depth > 0 && node?.id === line.path[depth - 1]) [node, depth] = [node.parent, depth - 1];
+      if (node === this.root && depth === 0) continue;
+      for (const id of line.path) if (TABLE_SHAPES.has(this.#valuesOf(id).$shape)) fragile.add(id);
+    }
+  }
+
+  // Rereads the values of boxes. Returns the ranges of the lines whose paths may have changed.
+  #updateBoxes(ids, work) {
+    const changed = new Set(), moved = new Set(), ranges = [];
+    for (const id of ids) {
+      const before = this.#boxes.get(id), values = this.#notes.values(id);
+      if (TABLE_SHAPES.has(values.$shape) || TABLE_SHAPES.has(before?.$shape)) work.regroup = true;
+      if (before === undefined) continue;
+      this.#boxes.set(id, values);
+      changed.add(id);
+      if (before.$parent !== values.$parent) moved.add(id);
+    }
+    for (let line = changed.size > 0 ? this.#head.next : null, open = false; line; line = line.next) {
+      const wasOpen = open;
+      open = false;
+      if (!line.path.some((id) => changed.has(id))) continue;
+      for (let box = line.parent; box && !work.regroup; box = box.parent) {
+        if (!changed.has(box.id)) continue;
+        box.values = this.#boxes.get(box.id);
+        invalidate(box);
+      }
+      if (!(open = line.path.some((id) => moved.has(id)))) continue;
+      const to = Math.min(startOf(this.#notes, line), this.#notes.length);
+      if (wasOpen) ranges.at(-1).to = to;
+      else ranges.push({ from: Math.max(0, to - 1), to });
+    }
+    return ranges;
+  }
+
+  // Finds the lines from the one that contains `from` up to the first one after `to` that is still in its place.
+  #window(from, to) {
+    const notes = this.#notes, { length } = notes;
+    const isStable = (line) => {
+      const known = line.id !== null && line.start > to && this.#lines.get(line.id);
+      return known && known.bare === line.bare && samePath(known, line);
+    };
+    for (let reach = Math.min(to + 1, length); ;) {
+      const found = notes.lines(from, reach), stable = found.findIndex(isStable);
+      if (found[0]?.id === null && found[0].start > 0) from = found[0].start - 1; // include the leaf before it
+      else if (stable >= 0) return { from, found: found.slice(0, stable), stable: found[stable] };
+      else if (reach === length) return { from, found, stable: null };
+      else reach = Math.min(length, Math.max((found.at(-1)?.end ?? 0) + 1, 2 * reach - from));
+    }
+  }
+
+  #reread(start, end, work) {
+    const { from, found, stable } = this.#window(start, end), next = stable && this.#lines.get(stable.id);
+    const first = from === 0 || found[0].id === null ? this.#head.next : this.#lines.get(found[0].id);
+    let olds = [], news = readContent(this.#notes, found), previous = first?.previous ?? this.#head, after = next;
+    for (let line = first; line !== next; line = line.next) olds.push(line);
+    work.covered = stable ? stable.start - 1 : Infinity;
+    const flips = (old, line) => hasContent(old) !== hasContent(line) && this.#isFragile(old);
+    const keep = (old, line) => {
+      if (flips(old, line)) work.regroup = true;
+      Object.assign(old, { bare: line.bare, values: line.values, pieces: line.pieces, length: line.length });
+      invalidate(old);
+      return old;
+    };
+    const shorter = Math.min(olds.length, news.length);
+    let left = 0, right = 0;
+    for (; left < shorter && samePlace(olds[left], news[left]); left++) previous = keep(olds[left], news[left]);
+    for (; left + right < shorter && samePlace(olds.at(-1 - right), news.at(-1 - right)); right++)
+      after = keep(olds.at(-1 - right), news.at(-1 - right));
+    [olds, news] = [olds, news].map((lines) => lines.slice(left, lines.length - right));
+    if (olds.length + news.length === 0) return;
+    for (const old of olds) this.#lines.delete(keyOf(old));
+    this.#link(previous, news, after);
+    work.regroup ||= !this.#canSplice(previous, olds, news, after);
+    if (work.regroup) return;
+    news.reduce((anchor, line) => this.#attach(anchor, line), olds.at(-1) ?? previous);
+    olds.forEach(detach);
+  }
+
+  #isFragile(line) {
+    return this.#fragile.size > 0 && line.path.some((id) => this.#fragile.has(id));
+  }
+
+  // The part of a line's path that ends with its table cell, as a string; "" outside of tables.
+  #scopeOf({ path }) {
+    let { length } = path;
+    while (length > 0 && !TABLE_SHAPES.has(this.#valuesOf(path[length - 1]).$shape)) length--;
+    return path.slice(0, length).join();
+  }
+
+  #canSplice(previous, olds, news, next) {
+    const lines = [...olds, ...news], scope = this.#scopeOf(lines[0]);
+    const inScope = (line) => line !== null && this.#scopeOf(line) === scope;
+    if (lines.length > SPLICED_LINES_MAX || !lines.every(inScope) || this.#isFragile(lines[0])) return false;
+    if (this.#fragile.size > 0 && !(inScope(previous) && (next === null || inScope(next)))) return false;
+    if (olds.length === 0) return inScope(previous);
+    return news.length > 0 || scope === "" || inScope(previous) || inScope(next);
+  }
+
+  // Inserts a line after another, splitting the boxes that they don't share. Returns the line.
+  #attach(anchor, line) {
+    const shared = commonLength(anchor.path, line.path);
+    let node = anchor;
+    for (let depth = anchor.path.length; depth > shared; depth--) {
+      const box = node.parent, rest = box.children.splice(box.children.indexOf(node) + 1);
+      if (rest.length > 0) {
+        const half = Object.assign(makeBox(box.id, box.values, rest), { parent: box.parent });
+        box.parent.children.splice(box.parent.children.indexOf(box) + 1, 0, half);
+        invalidate(box);
+      }
+      node = box;
+    }
+    const parent = node.parent ?? this.root, index = parent.children.indexOf(node) + 1;
+    const child = line.path.slice(shared).reduceRight((inner, id) => makeBox(id, this.#valuesOf(id), [inner]), line);
+    child.parent = parent;
+    parent.children.splice(index, 0, child);
+    invalidate(parent);
+    joinAt(parent, index + 1);
+    return line;
+  }
+}

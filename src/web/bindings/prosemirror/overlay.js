@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: MIT
+// What is drawn over the text: other people's carets and selections, and the ranges of comments. These are decorations,
+// so they need nothing in the schema. Steps move them along, and they are placed exactly again a moment later.
+//
+//     .weft-caret, .weft-selected    see caret.js; --weft-color is the person's color
+//     .weft-comment[data-comment]    the text of a thread that is not resolved
+import { Decoration, DecorationSet } from "prosemirror-view";
+import { Caret, styles } from "../caret.js";
+import { key } from "./keys.js";
+
+const SETTLE_MS = 100; // the delay between a change of the text and placing the decorations again
+const NAME_MAX = 40; // characters of a name that are shown
+
+const STYLES = {
+  ...styles,
+  ".weft-place": { position: "relative", userSelect: "none" },
+  ".weft-place > .weft-caret": { top: "0", bottom: "0", left: "0" },
+  ".weft-selected": { backgroundColor: "color-mix(in srgb, var(--weft-color) 22%, transparent)" },
+  ":where(.weft-comment)": { backgroundColor: "rgba(255, 200, 0, .3)" },
+};
+
+const hyphenated = (name) => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+const cssOf = (rules) => Object.entries(rules).map(([name, value]) =>
+  (typeof value === "object" ? `${name}{${cssOf(value)}}` : `${hyphenated(name)}:${value};`)).join("");
+
+export class Overlay {
+  #binding;
+  #carets = new Map(); // by the person's id
+  #comments = []; // the decorations of comments, as of the last time that they were placed
+  #drawn = "[]"; // what the view shows, as JSON; null if steps have moved it since
+  #shared = null; // the selection that the others were last told about
+  #style = null;
+  #timer = null;
+
+  constructor(binding) {
+    this.#binding = binding;
+  }
+
+  /** Returns functions that stop listening. */
+  listen() {
+    const { doc, view } = this.#binding;
+    this.#shared = view.state.selection;
+    const reshare = () => this.#shared = null; // after a renewal, the same text has new ids
+    return [doc.on("presence", () => this.draw()), doc.on("comments", () => this.draw(true)), doc.on("epoch", reshare)];
+  }
+
+  /** Call this after each update of the view. changed: whether its text changed. */
+  follow(changed) {
+    const { doc, settings, view: { state } } = this.#binding, { selection } = state;
+    if (changed && this.#drawn !== "[]") {
+      this.#drawn = null;
+      this.#drawLater();
+    }
+    if (!settings.cursors || !key.getState(state).touched || selection === this.#shared) return;
+    const range = this.#binding.toIndexes(state.doc, selection.from, selection.to);
+    const [anchor, head] = selection.anchor <= selection.head ? [range?.from, range?.to] : [range?.to, range?.from];
+    this.#shared = selection;
+    doc.presence.set({ cursor: range && { anchor, head } });
+  }
+
+  #drawLater() {
+    this.#timer ??= setTimeout(() => {
+      this.#timer = null;
+      this.draw(true);
+    }, SETTLE_MS);
+  }
+
+  /** Places the decorations. force: dispatch even if there are none, so that the view updates. */
+  draw(commentsChanged = false, force = false) {
+    const binding = this.#binding, { doc, settings, view } = binding;
+    binding.update();
+    if (!binding.ready || !binding.attached) return;
+    if (!binding.current || view.composing) return this.#drawLater();
+    const positionOf = binding.positionsIn(view.state.doc);
+    if (commentsChanged || this.#drawn === null)
+      this.#comments = doc.comments.list().filter(({ resolved }) => !resolved)
+        .map(({ id, from, to }) => ({ id, from: positionOf(from), to: positionOf(to) }));
+    const people = (settings.cursors ? doc.presence.others : []).filter(({ cursor }) => cursor)
+      .map(({ id, name = "", color = "gray", cursor: { anchor, head } }) =>
+        ({ id, name: name.slice(0, NAME_MAX), color, anchor: positionOf(anchor), head: positionOf(head) }))
+      .filter(({ anchor, head }) => anchor !== null && head !== null);
+    const drawn = JSON.stringify([...this.#comments, ...people]);
+    if (drawn === this.#drawn && !force) return;
+    this.#drawn = drawn;
+    const decorations = [...this.#commentDecorations(), ...this.#caretDecorations(people)];
+    if (decorations.length > 0) this.#addStyles();
+    binding.dispatch(view.state.tr.setMeta(key, { decorations: DecorationSet.create(view.state.doc, decorations) }));
+  }
+
+  #commentDecorations() {
+    return this.#comments.filter(({ from, to }) => from !== null && from < to).map(({ id, from, to }) =>
+      Decoration.inline(from, to, { class: "weft-comment", "data-comment": id }));
+  }
+
+  #caretDecorations(people) {
+    for (const [id, caret] of this.#carets) {
+      if (people.some((person) => person.id === id)) continue;
+      caret.remove();
+      this.#carets.delete(id);
+    }
+    return people.flatMap((person) => {
+      const { id, color, anchor, head } = person;
+      const place = () => {
+        const element = document.createElement("span");
+        element.className = "weft-place";
+        element.setAttribute("aria-hidden", "true");
+        if (!this.#carets.has(id)) this.#carets.set(id, new Caret());
+        this.#carets.get(id).show(person);
+        element.append(this.#carets.get(id).element);
+        return element;
+      };
+      this.#carets.get(id)?.show(person);
+      const caret = Decoration.widget(head, place, { key: `weft ${id}`, side: 1, ignoreSelection: true });
+      return anchor === head ? [caret] : [caret, Decoration.inline(Math.min(anchor, head), Math.max(anchor, head),
+        { class: "weft-selected", style: `--weft-color: ${color}` })];
+    });
+  }
+
+  #addStyles() {
+    const { root } = this.#binding.view;
+    if (this.#style !== null || !root) return;
+    this.#style = Object.assign(document.createElement("style"), { textContent: cssOf(STYLES) });
+    (root.head ?? root).prepend(this.#style);
+  }
+
+  close() {
+    const { doc, settings } = this.#binding;
+    clearTimeout(this.#timer);
+    for (const caret of this.#carets.values()) caret.remove();
+    this.#style?.remove();
+    if (settings.cursors && !doc.destroyed && doc.presence.state?.cursor) doc.presence.set({ cursor: null });
+  }
+}

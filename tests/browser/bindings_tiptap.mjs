@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: MIT
+// Tiptap in a real browser, on real nodes: keys, an outage, an input method, pasting and dragging.
+import assert from "node:assert/strict";
+
+import { there } from "./support/browser.mjs";
+import { Cluster, until } from "./support/cluster.mjs";
+import { BROWSER, openPage } from "./support/fixture.mjs";
+import { run } from "./support/tap.mjs";
+
+const skip = BROWSER !== "chromium" || there() ? null : "no chromium";
+const cluster = skip === null ? await Cluster.start(2) : null;
+const page = skip === null ? await openPage("bindings_tiptap_page.js") : null;
+
+const place = (...args) => page.evaluate((all) => globalThis.place(...all), args);
+const shown = () => page.evaluate(() => globalThis.shown());
+
+async function allShow(wanted) {
+  await until(`all show ${wanted}`, async () => {
+    for (const each of await shown()) assert.equal(each, wanted);
+    return true;
+  });
+  assert.deepEqual(await page.evaluate(() => errors), []);
+}
+
+async function begin(name, origins, content) {
+  await page.evaluate((all) => globalThis.begin(...all), [name, origins, content]);
+  await page.waitForFunction(() => Object.values(people).every(({ doc, editor }) => doc.synced && !editor.isEmpty));
+}
+
+const twoPeople = (name, content) =>
+  begin(name, { ada: cluster.nodes[0].origin, ben: cluster.nodes[0].origin }, content);
+
+async function threePeopleWriteWhileOneIsOfflineAndANodeIsKilled() {
+  const [first, second] = cluster.nodes, both = [first.origin, second.origin];
+  await begin("outage", { ada: second.origin, ben: both, eve: both }, "<p>milk</p><p>end</p>");
+  await allShow('doc(paragraph("milk"), paragraph("end"))');
+  await page.evaluate(() => people.eve.doc.disconnect());
+  await place("eve", "milk");
+  await page.keyboard.press("Control+b");
+  await page.keyboard.type(" now");
+  await place("ada", "milk");
+  await page.keyboard.press("Control+Shift+8");
+  await second.kill();
+  await page.keyboard.press("Home");
+  await page.waitForFunction(() => people.ada.editor.state.selection.$head.parentOffset === 0);
+  await page.keyboard.type("oat ");
+  await place("ben", "end");
+  await page.keyboard.press("Enter");
+  await page.keyboard.type("## Next");
+  await second.start();
+  await page.evaluate(() => people.eve.doc.connect());
+  const list = 'bulletList(listItem(paragraph("oat milk", bold(" now"))))';
+  await allShow(`doc(${list}, paragraph("end"), heading("Next"), paragraph)`);
+  await page.waitForFunction(() => document.querySelector("#ada h2 .weft-caret")?.textContent === "ben");
+  await place("eve", "end");
+  for (let i = 0; i < 4; i++) await page.keyboard.press("Control+z"); // at most one step for each key
+  await allShow('doc(bulletList(listItem(paragraph("oat milk"))), paragraph("end"), heading("Next"), paragraph)');
+  await cluster.equal("outage");
+}
+
+async function aCompositionSurvivesEditsOnItsLine() {
+  if (!page.compose) return `${BROWSER} has no input method here`;
+  await twoPeople("composed", "<p>left right</p>");
+  await place("ada", "left");
+  await page.compose("に");
+  await until("Ben sees what is composed", async () => (await shown())[1].includes("に"));
+  await page.evaluate(() => people.ben.editor.view.dispatch(people.ben.editor.state.tr.insertText("The ", 1)));
+  await page.waitForFunction(() => people.ada.doc.text.toString().includes("The"));
+  await page.compose("にほん");
+  await page.commit("日本");
+  await allShow('doc(paragraph("The left日本 right"))');
+}
+
+async function pastedAndDraggedContentArrives() {
+  await twoPeople("pasted", "<p>one <em>two</em></p><p>three</p>");
+  await place("ada", "three");
+  await page.evaluate(() =>
+    people.ada.editor.view.pasteHTML("<p>!</p><table><tr><td><b>a</b></td><td>b</td></tr></table><p>z</p>"));
+  const table = 'table(tableRow(tableCell(paragraph(bold("a"))), tableCell(paragraph("b"))))';
+  await allShow(`doc(paragraph("one ", italic("two")), paragraph("three!"), ${table}, paragraph("z"))`);
+  await place("ben", "two", true);
+  await page.evaluate(() => {
+    const { view } = people.ben.editor, dataTransfer = new DataTransfer();
+    const send = (type, pos) => {
+      const { left, top, bottom } = view.coordsAtPos(pos), clientY = (top + bottom) / 2;
+      view.dom.dispatchEvent(
+        new DragEvent(type, { dataTransfer, clientX: left, clientY, bubbles: true, cancelable: true }));
+    };
+    view.dom.scrollIntoView();
+    send("dragstart", view.state.selection.from + 1);
+    send("drop", view.state.doc.content.size - 1);
+  });
+  await allShow(`doc(paragraph("one "), paragraph("three!"), ${table}, paragraph("z", italic("two")))`);
+}
+
+await run([threePeopleWriteWhileOneIsOfflineAndANodeIsKilled, aCompositionSurvivesEditsOnItsLine,
+  pastedAndDraggedContentArrives], { skip });
+await page?.close();
+await cluster?.stop();

@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: MIT
+// Rich text in Tiptap editors: what people do at the same time ends up where they meant it.
+import assert from "node:assert/strict";
+
+import { Cluster, until } from "../browser/support/cluster.mjs";
+import { run } from "../browser/support/tap.mjs";
+import { binding, CURRENT, Extension, importExample, load, Node, OLDER, Person, StarterKit, sync } from "./editors.mjs";
+
+const { Plugin } = await load("prosemirror-state"), { Decoration, DecorationSet } = await load("prosemirror-view");
+const cluster = await Cluster.start(1), [node] = cluster.nodes;
+const everybody = [];
+let documents = 0;
+
+// Opens a new document with some content for Ada and Ben. Each argument after it has the options of one more person.
+async function start(content, ...more) {
+  const name = `rich-${documents++}`;
+  const people = await Promise.all([{ author: "Ada" }, { author: "Ben" }, ...more].map((options) =>
+    Person.open(node, name, options)));
+  everybody.push(...people);
+  await sync(...people);
+  people[0].editor.commands.setContent(content);
+  await sync(...people);
+  return people;
+}
+
+async function allShow(people, html) {
+  await sync(...people);
+  for (const person of people) assert.deepEqual([person.html, person.errors], [html, []]);
+}
+
+const paragraphs = (...texts) => texts.map((text) => `<p>${text}</p>`).join("");
+const list = (...items) =>
+  `<ul>${items.map((item) => `<li>${/^</.test(item) ? item : `<p>${item}</p>`}</li>`).join("")}</ul>`;
+const row = (cells) => `<tr>${cells.map((text) => `<td><p>${text}</p></td>`).join("")}</tr>`;
+const table = (...rows) => `<table>${rows.map(row).join("")}</table>`;
+
+async function marksOverlapAndCoverWhatOthersTypeInside() {
+  const [ada, ben] = await start("<p>red green blue</p>");
+  ada.at("|red green|").toggleBold().setMark("tag", { title: "a" }).run();
+  ben.at("|green blue|").toggleItalic().run();
+  ben.at("red |").insertContent("pale ").run();
+  await allShow([ada, ben],
+    '<p><strong><mark title="a">red pale </mark><em><mark title="a">green</mark></em></strong><em> blue</em></p>');
+}
+
+async function boldGrowsAtItsEndButALinkDoesNot() {
+  const [ada, ben] = await start("<p>see this now</p>");
+  ada.at("|this|").toggleBold().setMark("link", { href: "x" }).run();
+  ben.at("this|").insertContent("!").run();
+  await allShow([ada, ben], '<p>see <strong><a href="x">this</a>!</strong> now</p>');
+}
+
+async function splittingJoiningAndWrappingKeepWhatOthersType() {
+  const [ada, ben] = await start(paragraphs("north south", "east", "west"));
+  ada.at("north| south").splitBlock().wrapIn("blockquote").run();
+  ada.at("|west").joinBackward().run();
+  ben.at("south|").insertContent("ern").run();
+  ben.at("west|").insertContent("wards").run();
+  await allShow([ada, ben], "<p>north</p><blockquote><p> southern</p></blockquote><p>eastwestwards</p>");
+}
+
+async function anItemAddedToAListThatIsCutInTwoLandsInItsHalf() {
+  const [ada, ben] = await start(list("tea", "jam", "oil", "salt"));
+  ada.at("|jam").liftListItem("listItem").run();
+  ben.at("oil|").splitListItem("listItem").insertContent("rice").run();
+  ben.at("|salt").sinkListItem("listItem").run();
+  await allShow([ada, ben], `${list("tea")}<p>jam</p>${list("oil", `<p>rice</p>${list("salt")}`)}`);
+}
+
+async function aNewRowAndANewColumnMakeAFullTable() {
+  const [ada, ben] = await start(table(["a", "b"]));
+  ada.at("|a").addRowAfter().run();
+  ben.at("|a").addColumnAfter().run();
+  await allShow([ada, ben], table(["a", "", "b"], ["", "", ""]));
+  ada.at("b¶¶|").insertContent("hole").run();
+  await allShow([ada, ben], table(["a", "", "b"], ["", "hole", ""]));
+}
+
+async function undoTakesBackOnlyTheUsersOwnEdits() {
+  const [ada, ben] = await start("<p>one two</p>");
+  ada.at("|one two|").toggleBold().run();
+  ada.at("one|").splitBlock().run();
+  await sync(ada, ben);
+  ben.at("two|").insertContent("s").run();
+  await sync(ada, ben);
+  ada.editor.commands.undo();
+  await allShow([ada, ben], "<p><strong>one twos</strong></p>");
+  assert.equal(ada.caret, "one| twos");
+  ada.editor.commands.undo();
+  await allShow([ada, ben], "<p>one twos</p>");
+  ada.editor.commands.redo();
+  await allShow([ada, ben], "<p><strong>one twos</strong></p>");
+}
+
+async function undoSkipsTransactionsThatAreNotForTheHistory() {
+  const [ada, ben] = await start("<p>one</p>");
+  ada.at("one|").insertContent(" two").run();
+  ada.at("|one").setMeta("addToHistory", false).insertContent("zero ").run();
+  ada.editor.commands.undo();
+  await allShow([ada, ben], "<p>zero one</p>");
+}
+
+async function anOlderSchemaDestroysNothing() {
+  const [ada, , old] = await start('<aside tone="warm"><p>ask <img src="x"> <a href="y">her now</a></p></aside>',
+    { extensions: OLDER });
+  assert.equal(old.html, "<p>ask \ufffc her now</p>");
+  old.at("|ask|").toggleItalic().run();
+  old.at("her| now").splitBlock().run();
+  await sync(ada, old);
+  assert.equal(ada.html,
+    '<aside tone="warm"><p><em>ask</em> <img src="x"> <a href="y">her</a></p><p><a href="y"> now</a></p></aside>');
+}
+
+async function readingNeverWrites() {
+  const extensions = [StarterKit.configure({ undoRedo: false })]; // it appends a paragraph to any other last block
+  const [ada, , reader] = await start("<h1>Only a heading</h1>", { extensions });
+  const version = reader.doc.version();
+  reader.at("a |heading").run();
+  reader.editor.view.dispatch(reader.editor.state.tr.setMeta("focus", {}));
+  assert.deepEqual([reader.doc.version(), reader.html], [version, ada.html]);
+}
+
+async function peopleWhoStartFromTheSameContentGetItOnce() {
+  const content = `<h2>Agenda</h2>${list("budget")}${table(["x", "y"])}<p></p>`;
+  const people = await Promise.all([0, 1].map(() => Person.open(node, "template", { content, connect: false })));
+  everybody.push(...people);
+  people[0].at("Agenda|").insertContent("!").run();
+  people[1].at("budget|").insertContent("?").run();
+  for (const { doc } of people) doc.connect();
+  await allShow(people, content.replace("Agenda", "Agenda!").replace("budget", "budget?"));
+  const late = await Person.open(node, "template", { content: "<p>another template</p>" });
+  everybody.push(late);
+  await allShow([...people, late], people[0].html);
+}
+
+async function commentsStayOnTheirText() {
+  const [ada, ben] = await start("<p>a rather long sentence</p>");
+  const ranges = ({ editor: { state } }) => binding.comments(state).map(({ body, author, from, to }) =>
+    [body, author, state.doc.textBetween(from, to, "¶")]);
+  ada.at("|rather long|").addComment("Too vague").run();
+  ben.at("rather |").splitBlock().toggleBulletList().run();
+  await sync(ada, ben);
+  assert.deepEqual(ranges(ben), [["Too vague", "Ada", "rather ¶long"]]);
+  const drawn = () => [...ben.editor.view.dom.querySelectorAll(".weft-comment")].map((span) => span.textContent);
+  assert.deepEqual(drawn(), ["rather ", "long"]);
+  ben.doc.comments.resolve(ben.doc.comments.list()[0].id);
+  assert.deepEqual(drawn(), []);
+}
+
+async function caretsFollowTheirTextAndOthersSeeThem() {
+  const [ada, ben] = await start("<p>left right</p>");
+  ada.doc.presence.set({ name: "Ada", color: "teal" });
+  ada.at("ri|ght").run();
+  ben.at("left |").splitBlock().setHeading({ level: 2 }).wrapIn("blockquote").run();
+  await sync(ada, ben);
+  assert.equal(ada.caret, "ri|ght");
+  for (const { gate } of [ada, ben]) gate.open();
+  await until("Ben sees Ada's caret", () => ben.editor.view.dom.querySelector("h2")?.textContent === "riAdaght");
+}
+
+async function remoteChangesKeepDecorations() {
+  const plugin = new Plugin({ state: { init: () => DecorationSet.empty,
+    apply: (tr, set) => tr.getMeta("decorations") ?? set.map(tr.mapping, tr.doc) } });
+  const extensions = [...CURRENT, Extension.create({ addProseMirrorPlugins: () => [plugin] })];
+  const [ada, , reader] = await start("<p>first middle last</p>", { extensions });
+  const { editor } = reader, decorations = DecorationSet.create(editor.state.doc, [Decoration.inline(7, 13, {})]);
+  editor.view.dispatch(editor.state.tr.setMeta("decorations", decorations));
+  for (const change of [
+    () => ada.at("first|").insertContent("!").run() && ada.at("last|").insertContent("?").run(),
+    () => ada.at("|first! middle last|").toggleBold().run(),
+    () => ada.at("first!|").splitBlock().run(),
+    () => ada.at("|middle").toggleBulletList().run(),
+  ]) {
+    change();
+    await sync(ada, reader);
+    assert.deepEqual(plugin.getState(editor.state).find().map(({ from, to }) => editor.state.doc.textBetween(from, to)),
+      ["middle"]);
+  }
+}
+
+async function editsOnALineThatIsBeingComposedWait() {
+  const [ada, ben] = await start("<p>start end</p>");
+  ada.at("start |").run();
+  Object.defineProperty(ada.editor.view, "composing", { value: true, configurable: true });
+  ada.type("k");
+  ben.at("|start").insertContent("The ").run();
+  ben.at("end|").insertContent("ing").run();
+  await sync(ada, ben);
+  ada.type("a ");
+  assert.equal(ada.html, "<p>start ka end</p>");
+  delete ada.editor.view.composing;
+  binding.catchUp(ada.editor.view);
+  await allShow([ada, ben], "<p>The start ka ending</p>");
+  assert.equal(ada.caret, "The start ka |ending");
+}
+
+async function aTopNodeMayHoldTextDirectly() {
+  const extensions = [Node.create({ name: "doc", topNode: true, content: "text*" }),
+    Node.create({ name: "text", group: "inline" }), CURRENT.at(-1)];
+  const people = await Promise.all([0, 1].map(() => Person.open(node, "title", { extensions })));
+  everybody.push(...people);
+  await sync(...people);
+  people[0].type("My title");
+  await sync(...people);
+  people[1].editor.chain().setTextSelection({ from: 0, to: 2 }).setMark("tag", { title: "t" }).run();
+  await allShow(people, '<mark title="t">My</mark> title');
+}
+
+async function aValueThatIsTooLargeIsReportedAndTheRestIsKept() {
+  const [ada, ben] = await start("<p>picture</p>");
+  ada.at("picture|").insertContent([{ type: "text", text: ": " },
+    { type: "image", attrs: { src: "x".repeat(20000), alt: "large" } }]).run();
+  assert.match(ada.errors.pop().message, /"src" has \d+ bytes/);
+  await allShow([ada, ben], '<p>picture: <img alt="large"></p>');
+}
+
+async function aYjsDocumentMovesToWeft() {
+  const { moveFromYjs } = await importExample("tiptap/from_yjs.js");
+  const { prosemirrorJSONToYDoc } = await import("../../src/web/node_modules/y-prosemirror/src/y-prosemirror.js");
+  const [source] = await start(`<h2>Old <em>notes</em></h2>${list("one", "two")}${table(["a", "b"])}<hr>` +
+    '<aside tone="warm"><p><img src="x"><a href="y">link</a></p></aside><pre><code>a\nb</code></pre><p></p>');
+  const ydoc = prosemirrorJSONToYDoc(source.editor.schema, source.editor.getJSON(), "default");
+  const people = [await Person.open(node, "moved"), await Person.open(node, "moved")];
+  everybody.push(...people);
+  await moveFromYjs(ydoc, people[0].doc, CURRENT);
+  await allShow(people, source.html);
+  await assert.rejects(moveFromYjs(ydoc, people[1].doc, CURRENT), /not empty/);
+}
+
+async function aChangeReadsOnlyTheLinesAroundIt() {
+  const many = Array.from({ length: 150 }, (_, index) => `line ${index}.`);
+  for (const content of [paragraphs(...many), list(...many), table(...many.map((text) => [text]))]) {
+    const people = await start(content), [ada, ben] = people, lines = [];
+    for (const { doc: { rich: { notes } } } of people) {
+      const { lines: read } = notes;
+      notes.lines = (...range) => read(...range).map((line) => (lines.push(line), line));
+      notes.structure = () => assert.fail("the whole structure was read");
+    }
+    ada.at("line| 75.").first(({ commands }) => [() => commands.splitListItem("listItem"), commands.splitBlock]).run();
+    ada.type("x");
+    ada.at("|line 20|.").toggleBold().run();
+    await allShow([ada, ben], ada.html);
+    assert(lines.length < 60, `${lines.length} lines were read`);
+  }
+}
+
+await run([
+  marksOverlapAndCoverWhatOthersTypeInside, boldGrowsAtItsEndButALinkDoesNot,
+  splittingJoiningAndWrappingKeepWhatOthersType, anItemAddedToAListThatIsCutInTwoLandsInItsHalf,
+  aNewRowAndANewColumnMakeAFullTable, undoTakesBackOnlyTheUsersOwnEdits, undoSkipsTransactionsThatAreNotForTheHistory,
+  anOlderSchemaDestroysNothing, readingNeverWrites, peopleWhoStartFromTheSameContentGetItOnce, commentsStayOnTheirText,
+  caretsFollowTheirTextAndOthersSeeThem, remoteChangesKeepDecorations, editsOnALineThatIsBeingComposedWait,
+  aTopNodeMayHoldTextDirectly, aValueThatIsTooLargeIsReportedAndTheRestIsKept, aYjsDocumentMovesToWeft,
+  aChangeReadsOnlyTheLinesAroundIt,
+]);
+for (const person of everybody) await person.close();
+await cluster.stop();
