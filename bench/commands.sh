@@ -10,6 +10,7 @@ bench_compare() {
   enabled wasm || meson configure build -Dwasm=enabled >build/setup.log
   ninja_in build weft src/web/core/weft_core_full.wasm
   modules bench/compare --omit=dev
+  modules src/web # ProseMirror
   exec node bench/compare/compare.mjs "$@"
 }
 

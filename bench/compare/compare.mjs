@@ -25,6 +25,7 @@ without one: automerge-paper, rustcode, friendsforever, node_nodecc.
   -l SECONDS     limit of one library on one trace, after which its other tasks are left out; default 300
   -p PEER,...    some of ${PEERS.join(", ")}
   -f FILE        takes results of an earlier run (ndjson) instead of measuring
+  --editors      only measures rich text in ProseMirror, which otherwise follows the traces when all is measured
   --plot FILE    draws the results as SVG; docs/compare.svg when all is measured
 `;
 
@@ -47,6 +48,7 @@ const { values: options, positionals } = argumentsOf({
     output: { type: "string", short: "o", default: "table" }, seconds: { type: "string", short: "s", default: "2" },
     limit: { type: "string", short: "l", default: "300" }, peers: { type: "string", short: "p", default: PEERS.join() },
     from: { type: "string", short: "f" }, plot: { type: "string" }, help: { type: "boolean", short: "h" },
+    editors: { type: "boolean" },
   },
 });
 
@@ -139,6 +141,24 @@ function table(results) {
   return lines.join("\n");
 }
 
+// Measures and prints the rows of editors.mjs.
+function compareEditors() {
+  const program = fileURLToPath(new URL("editors.mjs", import.meta.url));
+  const rows = ["paragraphs", "list", "table"].flatMap((shape) => ["weft", "yjs"].map((peer) =>
+    JSON.parse(execFileSync(process.execPath, [program, peer, shape]))));
+  if (options.output === "ndjson") return rows.forEach((row) => console.log(JSON.stringify(row)));
+  console.log("### Rich text in ProseMirror\n");
+  console.log("Milliseconds at the author / at a reader, median; bytes added to the history.\n");
+  console.log("| | 1,000 paragraphs | a key | Enter | a mark | open | Enter, bytes | a mark, bytes |");
+  console.log(`| --- | --- |${" ---: |".repeat(6)}`);
+  for (const { peer, shape, key, enter, mark, open_ms: openMs } of rows) {
+    const cells = [peer === "yjs" ? "y-prosemirror" : peer, shape === "paragraphs" ? "alone" : `in one ${shape}`,
+      ...[key, enter, mark].map((task) => `${figure(task.author_ms)} / ${figure(task.reader_ms)}`),
+      ...[openMs, enter.bytes, mark.bytes].map(figure)];
+    console.log(`| ${cells.join(" | ")} |`);
+  }
+}
+
 function filesOf(words) {
   try {
     return find(words);
@@ -149,6 +169,8 @@ function filesOf(words) {
 
 if (options.help) {
   process.stdout.write(USAGE);
+} else if (options.editors) {
+  compareEditors();
 } else {
   const results = [];
   const report = (result) => {
@@ -169,6 +191,7 @@ if (options.help) {
     console.log(`${model}, ${length} cores, node ${process.version}; milliseconds of the processor, least / median\n`);
     console.log(table(results));
   }
+  if (all) compareEditors();
   if (options.plot) {
     const { draw } = await import("./plot.mjs");
     fs.writeFileSync(options.plot, draw(results.map((result) => ({ ...result, label: label(result) }))));
