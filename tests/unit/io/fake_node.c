@@ -26,6 +26,7 @@
 #include "node/basics/frame.h"
 #include "node/endpoints.h"
 #include "node/node.h"
+#include "receive.h"
 
 #define FLOOD_CLIENTS 64
 #define WATCHERS 64
@@ -547,9 +548,12 @@ uint64_t fake_read_until(int fd, char *out, uint64_t capacity, const char *until
     uint64_t size = 0;
     out[0] = '\0';
     while (size + 1 < capacity && strstr(out, until) == NULL) {
-        ssize_t got = recv(fd, out + size, 1, 0);
-        if (got <= 0)
+        ssize_t got = receive_some(fd, out + size, 1);
+        if (got <= 0) {
+            fprintf(stderr, "fake client: \"%s\" did not arrive: %s\n", until,
+                    got == 0 ? "the node closed the connection" : strerror(errno));
             break;
+        }
         size += (uint64_t)got;
         out[size] = '\0';
     }
@@ -560,7 +564,7 @@ uint64_t fake_read_all(int fd, char *out, uint64_t capacity, bool *ended_out)
 {
     uint64_t size = 0;
     ssize_t got = 1;
-    while (size + 1 < capacity && (got = recv(fd, out + size, capacity - size - 1, 0)) > 0)
+    while (size + 1 < capacity && (got = receive_some(fd, out + size, capacity - size - 1)) > 0)
         size += (uint64_t)got;
     out[size] = '\0';
     *ended_out = got == 0;
@@ -571,7 +575,7 @@ bool fake_ends(int fd)
 {
     char bytes[4096];
     ssize_t got;
-    while ((got = recv(fd, bytes, sizeof(bytes), 0)) > 0) {
+    while ((got = receive_some(fd, bytes, sizeof(bytes))) > 0) {
     }
     return got == 0 || (got < 0 && errno == ECONNRESET);
 }
@@ -622,19 +626,14 @@ void fake_websocket_send(int fd, uint8_t first, const void *bytes, uint64_t size
     free(frame);
 }
 
-static bool read_exactly(int fd, void *out, uint64_t size)
-{
-    return size == 0 || recv(fd, out, size, MSG_WAITALL) == (ssize_t)size;
-}
-
 int fake_websocket_read(int fd, char *out, uint64_t capacity, uint64_t *size_out)
 {
     uint8_t head[10];
-    if (!read_exactly(fd, head, 2))
+    if (!receive_all(fd, head, 2))
         return -1;
     uint64_t size = head[1] & 0x7f;
     unsigned extra = size == 126 ? 2 : size == 127 ? 8 : 0;
-    if (!read_exactly(fd, head + 2, extra))
+    if (!receive_all(fd, head + 2, extra))
         return -1;
     if (extra > 0)
         size = 0;
@@ -642,7 +641,7 @@ int fake_websocket_read(int fd, char *out, uint64_t capacity, uint64_t *size_out
         size = size << 8 | head[2 + i];
     if (size > capacity)
         fail("a frame is larger than the test expects");
-    if (!read_exactly(fd, out, size))
+    if (!receive_all(fd, out, size))
         return -1;
     *size_out = size;
     return head[0];

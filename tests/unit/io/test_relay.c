@@ -15,6 +15,7 @@
 
 #include <nng/protocol/bus0/bus.h>
 
+#include "receive.h"
 #include "support/tap.h"
 
 #define DEADLINE_MS 20000
@@ -172,7 +173,7 @@ static void a_peer_reset_ends_reading_without_failing_writes(void)
         struct bench bench = set_up();
         push_through(bench.outer, bench.inner, 100);
         reset(bench.outer);
-        tap_checks(recv(bench.inner, bytes, sizeof bytes, 0) == 0, "%s", strerror(errno));
+        tap_checks(receive_some(bench.inner, bytes, sizeof bytes) == 0, "%s", strerror(errno));
         for (int i = 0; i < 100; i++) {
             tap_checks(send(bench.inner, bytes, sizeof bytes, MSG_NOSIGNAL) == sizeof bytes,
                        "write %d: %s", i, strerror(errno));
@@ -188,14 +189,14 @@ static void nng_sees_no_end_while_it_is_in_the_middle_of_a_message(void)
         struct bench bench = set_up();
         char byte;
         tap_check(send(bench.inner, half, part, MSG_NOSIGNAL) == (ssize_t)part);
-        tap_check(recv(bench.outer, &byte, 1, 0) == 1);
+        tap_check(receive_some(bench.outer, &byte, 1) == 1);
         reset(bench.outer);
         struct pollfd end = {.fd = bench.inner, .events = POLLIN};
         tap_checks(poll(&end, 1, 100) == 0, "after %zu bytes", part);
         tap_check(send(bench.inner, half + part, sizeof half - part, MSG_NOSIGNAL) >= 0);
         tap_check(poll(&end, 1, 100) == 0);
         tap_check(send(bench.inner, half + 16, 50, MSG_NOSIGNAL) == 50);
-        tap_checks(recv(bench.inner, &byte, 1, 0) == 0, "%s", strerror(errno));
+        tap_checks(receive_some(bench.inner, &byte, 1) == 0, "%s", strerror(errno));
         tear_down(&bench);
     }
 }
@@ -211,7 +212,7 @@ static void the_last_bytes_arrive_before_the_end_of_the_stream(void)
         shutdown(from, SHUT_WR);
         ssize_t taken;
         size_t got = 0;
-        while ((taken = recv(to, bytes, sizeof bytes, 0)) > 0)
+        while ((taken = receive_some(to, bytes, sizeof bytes)) > 0)
             got += (size_t)taken;
         tap_checks(taken == 0 && got == sizeof bytes, "%zu: %s", got, strerror(errno));
         close(bench.outer);
@@ -271,7 +272,7 @@ static void a_gate_to_nowhere_ends_reading_and_leaks_nothing(void)
         be_patient_on(fd);
         (void)!send(fd, BUS_GREETING, 8, MSG_NOSIGNAL);
         char byte;
-        tap_checks(recv(fd, &byte, 1, 0) == 0, "%s: %s", nowhere[i % 3], strerror(errno));
+        tap_checks(receive_some(fd, &byte, 1) == 0, "%s: %s", nowhere[i % 3], strerror(errno));
         close(fd);
         peers_relay_close_gate(relay, gate);
         before = i == 2 ? count_descriptors() : before; // the loop and the resolver keep some
@@ -357,7 +358,7 @@ static int greet(uint16_t port)
     int fd = connect_to(port);
     be_patient_on(fd);
     tap_check(send(fd, BUS_GREETING, 8, MSG_NOSIGNAL) == 8);
-    tap_check(recv(fd, greeting, 8, MSG_WAITALL) == 8);
+    tap_check(receive_all(fd, greeting, 8));
     return fd;
 }
 
