@@ -105,6 +105,12 @@ async function typingContinuesThroughARenewal() {
   }
   await Promise.all(flushed);
   await synced(one);
+  one.disconnect(); // so that this edit is certain to be reapplied, and stays in the history that undo needs
+  one.text.insert(one.text.length, "!");
+  typed += "!";
+  assert((await fetch(`${first.origin}/v1/docs/typed-on/renew`, { method: "POST" })).ok);
+  one.connect();
+  await synced(one);
   assert.deepEqual([one.text.toString(), await first.text("typed-on"), lost, least], [typed, typed, [], 10]);
   one.undo.undo();
   await synced(one);
@@ -365,7 +371,7 @@ async function pagesOnOneDeviceStayInSyncWithoutANode() {
   await sameText([one, two], "one two");
   const late = await at.open("tabs", options);
   await sameText([late], "one two");
-  await late.flush({ level: "kept" });
+  await Promise.all([one, two, late].map((page) => page.flush({ level: "kept" }))); // each saves its own edits
   assert.equal((await at.open("tabs", { connect: false })).pending.count, 4);
   for (let i = 0; i < 450; i++) {
     [one, two, late][i % 3].text.insert(0, `${i} `);
@@ -445,8 +451,6 @@ async function aDestroyedDocumentSaysSoAndClosesItsConnection() {
   await nowhere.destroy();
 }
 
-// A node confirms a digest only after a second without edits, so these tests mostly wait for `synced`. They overlap,
-// so each needs its own documents and devices, and none may stop a node.
 await run([
   offlineEditsSurviveARestartAndMerge,
   theLastEditsBeforeClosingAreSavedEvenDuringCompaction,
@@ -469,9 +473,5 @@ await run([
   editsThatOnePageFailedToSaveStayPendingInAnother,
   editsUnderTwoNamesStayPendingInThePageThatReceivesThem,
   aDestroyedDocumentSaysSoAndClosesItsConnection,
-], {
-  eachMs: 120000,
-  atOnce: 4,
-  alone: [offlineEditsCarryOverWhenALongDocumentIsRenewed], // blocks this process for longer than the client's timeouts
-});
+], { eachMs: 120000 });
 await stop();
