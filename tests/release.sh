@@ -40,7 +40,7 @@ torture_suites() {
   build_tests
   need gcc-s390x-linux-gnu libc6-dev-s390x-cross qemu-user # a big-endian machine
   grep -q big_endian_history build/build.ninja || reconfigure -Dtests=enabled
-  ninja_in build
+  ninja_in build "${everything[@]}"
   phase "torture: the long tests"
   run_suites build --setup long --suite torture
 }

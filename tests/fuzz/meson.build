@@ -6,7 +6,8 @@ fuzz_seeds = custom_target('fuzz_seeds',
   depend_files: files('../golden/delta.txt', '../golden/initial.txt', '../golden/snapshot.txt',
     '../golden/version.txt'),
   command: [files('seeds.py'), meson.project_source_root() / 'tests/golden', '--lines'],
-  capture: true)
+  capture: true,
+  build_by_default: true)
 foreach name : fuzz_targets
   test('replay_' + name,
     executable('replay_' + name, 'fuzz_' + name + '.c', 'replay.c',
