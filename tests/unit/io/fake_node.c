@@ -17,6 +17,7 @@
 #include <sodium/crypto_shorthash.h>
 #include <weft/memory.h>
 
+#include "blocking.h"
 #include "codec/pack.h"
 #include "io/admin/admin.h"
 #include "io/clients/client_ip.h"
@@ -26,7 +27,6 @@
 #include "node/basics/frame.h"
 #include "node/endpoints.h"
 #include "node/node.h"
-#include "receive.h"
 
 #define FLOOD_CLIENTS 64
 #define WATCHERS 64
@@ -528,14 +528,7 @@ int fake_connect_from(uint16_t port, uint8_t host)
 
 void fake_send(int fd, const void *bytes, uint64_t size)
 {
-    const char *at = bytes;
-    while (size > 0) {
-        ssize_t sent = send(fd, at, size, MSG_NOSIGNAL);
-        if (sent <= 0)
-            return; // the peer has had enough; what it says is read later
-        at += sent;
-        size -= (uint64_t)sent;
-    }
+    (void)send_all(fd, bytes, size); // if the peer has had enough, its reason is read later
 }
 
 void fake_send_text(int fd, const char *text)

@@ -15,7 +15,7 @@
 
 #include <nng/protocol/bus0/bus.h>
 
-#include "receive.h"
+#include "blocking.h"
 #include "support/tap.h"
 
 #define DEADLINE_MS 20000
@@ -175,7 +175,7 @@ static void a_peer_reset_ends_reading_without_failing_writes(void)
         reset(bench.outer);
         tap_checks(receive_some(bench.inner, bytes, sizeof bytes) == 0, "%s", strerror(errno));
         for (int i = 0; i < 100; i++) {
-            tap_checks(send(bench.inner, bytes, sizeof bytes, MSG_NOSIGNAL) == sizeof bytes,
+            tap_checks(send_all(bench.inner, bytes, sizeof bytes),
                        "write %d: %s", i, strerror(errno));
         }
         tear_down(&bench);
@@ -208,7 +208,7 @@ static void the_last_bytes_arrive_before_the_end_of_the_stream(void)
         struct bench bench = set_up();
         int from = side == 0 ? bench.outer : bench.inner;
         int to = side == 0 ? bench.inner : bench.outer;
-        tap_check(send(from, bytes, sizeof bytes, MSG_NOSIGNAL) == sizeof bytes);
+        tap_check(send_all(from, bytes, sizeof bytes));
         shutdown(from, SHUT_WR);
         ssize_t taken;
         size_t got = 0;
