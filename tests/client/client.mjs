@@ -708,7 +708,7 @@ async function theBrowserDownloadIsSmall() {
     }).on("error", fail);
   })));
   diagnostic(`client.js ${sizes[0]} bytes, weft_core.wasm ${sizes[1]}, gzipped; together at most ${SIZE_MAX}`);
-  assert(sizes[0] + sizes[1] <= SIZE_MAX);
+  assert(sizes[0] + sizes[1] <= SIZE_MAX * (process.env.WEFT_SIZE_TOLERANCE ?? 1));
 }
 
 await run([

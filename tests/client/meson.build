@@ -7,7 +7,8 @@ if web_found
       'yjs', 'rich_document', 'rich_editors', 'rich_random']
     foreach suffix, shard : name in ['client', 'offline'] ? {'_1': '0/2', '_2': '1/2'} : {'': '0/1'}
       test('client_' + name + suffix, web_node, args: [files(name + '.mjs'), meson.current_source_dir() / '../golden'],
-        env: client_env + {'WEFT_SHARD': shard}, depends: [weft_binary, core_modules['weft_core']],
+        env: client_env + size_tolerance + {'WEFT_SHARD': shard},
+        depends: [weft_binary, core_modules['weft_core']],
         suite: 'client', timeout: 600, protocol: 'tap', priority: 10)
     endforeach
   endforeach

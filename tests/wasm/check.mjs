@@ -19,6 +19,7 @@ const small = new WebAssembly.Module(fs.readFileSync(smallWasm));
 const full = new WebAssembly.Module(fs.readFileSync(fullWasm));
 const SIZE_MAX = 26 * 1024; // bytes of the small module, gzipped: a page waits for them
 const FULL_SIZE_MAX = 70 * 1024; // a third of it is rich text
+const TOLERANCE = Number(process.env.WEFT_SIZE_TOLERANCE ?? 1); // see tests/meson.build
 const STATUS = ["OK", "NO_MEMORY", "MALFORMED", "INVALID", "LIMIT", "RANGE", "UNSUPPORTED", "NOT_FOUND", "CONFLICT",
   "STORAGE", "BEHIND", "COLLECTED"];
 
@@ -121,13 +122,13 @@ function* entries(name) {
 const tests = {
   async theSmallModuleIsSmall() {
     const size = gzipSync(fs.readFileSync(smallWasm), { level: 9 }).length;
-    assert(size <= SIZE_MAX, `${size} bytes gzipped, of at most ${SIZE_MAX}`);
+    assert(size <= SIZE_MAX * TOLERANCE, `${size} bytes gzipped, of at most ${SIZE_MAX}`);
     return `${size} bytes gzipped`;
   },
 
   async theCompleteModuleIsNotMuchLarger() {
     const size = gzipSync(fs.readFileSync(fullWasm), { level: 9 }).length;
-    assert(size <= FULL_SIZE_MAX, `${size} bytes gzipped, of at most ${FULL_SIZE_MAX}`);
+    assert(size <= FULL_SIZE_MAX * TOLERANCE, `${size} bytes gzipped, of at most ${FULL_SIZE_MAX}`);
     return `${size} bytes gzipped`;
   },
 

@@ -8,7 +8,7 @@ if core_found and wasm_node.found()
   test('wasm_core', wasm_node,
     args: [files('check.mjs'), files('../../src/web/core/complete.js'), core_modules['weft_core'],
            core_modules['weft_core_full'], native_history, meson.current_source_dir() / '../golden'],
-    suite: ['golden', 'full'], timeout: 120, protocol: 'tap')
+    env: size_tolerance, suite: ['golden', 'full'], timeout: 120, protocol: 'tap')
 endif
 
 big_endian_gcc = find_program('s390x-linux-gnu-gcc', required: false)

@@ -175,8 +175,8 @@ static void a_peer_reset_ends_reading_without_failing_writes(void)
         reset(bench.outer);
         tap_checks(receive_some(bench.inner, bytes, sizeof bytes) == 0, "%s", strerror(errno));
         for (int i = 0; i < 100; i++) {
-            tap_checks(send_all(bench.inner, bytes, sizeof bytes),
-                       "write %d: %s", i, strerror(errno));
+            tap_checks(send_all(bench.inner, bytes, sizeof bytes), "write %d: %s", i,
+                       strerror(errno));
         }
         tear_down(&bench);
     }
