@@ -11,13 +11,18 @@
 #include "node/storage/journal.h"
 #include "node/storage/pace.h"
 
+uint64_t catalog_edited_ms(struct node *node, const struct room *room)
+{
+    return room->edited_ms ? room->edited_ms : node->clock->wall_ms(node->clock);
+}
+
 /// Stages the document's entry in the catalog. If the room is evicted before the entry is on disk,
 /// or the entry never gets there, an outdated place remains among the recent documents. Lists skip
 /// it.
 static void save(struct node *node, struct room *room)
 {
     if (doc_store_save_summary(&node->storage.doc_store, document_name(room->document), room->doc,
-                               &room->head, &room->times, node->clock->wall_ms(node->clock)))
+                               &room->head, &room->times, catalog_edited_ms(node, room)))
         journal_fail(node);
     room->catalog_due = false;
     room->catalog_ms = node->now_ms;
@@ -28,6 +33,7 @@ void catalog_changed(struct node *node, struct room *room)
     if (room->health == ROOM_DAMAGED || !room->doc)
         return;
     room->catalog_due = true;
+    room->edited_ms = node->clock->wall_ms(node->clock);
     // Each document has its own pages in the catalog. A busy node leaves them to the next pause,
     // when the documents of a whole tick share a commit.
     bool first =

@@ -9,6 +9,8 @@
 
 /// Call this after staging an entry of a room's document.
 void catalog_changed(struct node *node, struct room *room);
+/// Returns when the last edit of a room arrived here, or the current time if that is not known.
+uint64_t catalog_edited_ms(struct node *node, const struct room *room);
 /// Stages whatever the catalog lacks about a room's document, if the store accepts writes.
 void catalog_update(struct node *node, struct room *room);
 /// Updates the catalog for all documents that are being edited. Call it when the node ends.

@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "node/basics/basics.h"
+#include "node/rooms/catalog.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
 #include "node/storage/doc_store.h"
@@ -20,7 +21,7 @@ static void save(struct node *node, struct room *room)
     // A partly staged record would be worse than none, so give up the batch.
     if (doc_store_save(&node->storage.doc_store, document_name(room->document), room->doc,
                        &room->head, &room->times, room->changed_number,
-                       node->clock->wall_ms(node->clock))) {
+                       catalog_edited_ms(node, room))) {
         journal_fail(node);
         return;
     }

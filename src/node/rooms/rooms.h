@@ -110,6 +110,7 @@ struct room {
     uint32_t strikes;    // digests of others in a row that differed though nothing was missing
     size_t memory;       // as of the last look
     bool catalog_due;    // the catalog lacks the latest edits
+    uint64_t edited_ms;  // Unix time when the last edit arrived here; 0: none since it was loaded
     uint64_t catalog_ms; // when the catalog was updated
 
     // Which edits are on disk. Own edits are published when their batch is.

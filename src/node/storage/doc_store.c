@@ -541,7 +541,12 @@ static enum weft_status put_summary(const struct doc_store *doc_store, struct sp
     uint64_t newest = times_newest(times);
     next->recorded = true;
     next->current = true;
-    next->wall_ms = newest ? newest * 1000 : wall_ms;
+    // Times have whole seconds. Keep the milliseconds if they are known, so that documents that
+    // changed in the same second are listed in the right order.
+    if (newest == 0 || wall_ms / 1000 == newest)
+        next->wall_ms = wall_ms;
+    else if (next->wall_ms / 1000 != newest)
+        next->wall_ms = newest * 1000;
     next->listed = weft_doc_stats(doc).atoms > 0;
     return put_head(doc_store, name, before, next, &summary);
 }

@@ -91,7 +91,8 @@ WEFT_MUST_USE enum weft_status doc_store_text(struct span *text_out,
 /// Stages a document's snapshot, which includes journal entries up to `through`, and its change
 /// record. Updates `head` as if they were committed.
 /// @param times When operations arrived.
-/// @param wall_ms The current time, used for operations without one.
+/// @param wall_ms When the last edit arrived, or the current time. Used if operations have no time,
+/// and for the milliseconds if it is in the same second as the last of them.
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status doc_store_save(const struct doc_store *doc_store, struct span name,
                                               struct weft_doc *doc, struct doc_store_head *head,

@@ -87,6 +87,19 @@ Test(lists, recently_changed_documents_come_first_with_author_and_first_line)
     cr_expect_eq(rig->response.status, 400);
 }
 
+Test(lists, documents_that_changed_in_the_same_second_are_in_order)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    put_as(rig, "a", "x", "Ada");
+    rig_wait(rig, 10);
+    put_as(rig, "b", "x", "Ada");
+    cr_expect_str_eq(names(rig, (struct request_params){0}), " b a");
+    rig_wait(rig, 10);
+    put_as(rig, "a", "y", "Ada");
+    rig_wait(rig, 5000);
+    cr_expect_str_eq(names(rig, (struct request_params){0}), " a b");
+}
+
 Test(lists, the_first_line_shown_does_not_just_repeat_the_name)
 {
     struct rig *rig = start_with_three();
