@@ -2,6 +2,7 @@
 // weft bench: benchmarks of the core and of running nodes.
 #include <errno.h>
 #include <netdb.h>
+#include <signal.h>
 #include <string.h>
 
 #include "bench/commands.h"
@@ -68,7 +69,6 @@ static int read_options(struct scenarios *scenarios, const struct arguments *arg
 {
     uint64_t seconds = 3;
     uint64_t rate = 1;
-    scenarios->documents = 100;
     int code = arguments_number(&seconds, arguments, "seconds", CONFIG_COUNT, 1, 3600);
     if (code == EXIT_FINE)
         code = arguments_number(&scenarios->connections, arguments, "connections", CONFIG_COUNT, 10,
@@ -132,6 +132,7 @@ int run_bench_serve(const struct arguments *arguments)
     if (code != EXIT_FINE)
         return code;
     interrupt_watch();
+    signal(SIGPIPE, SIG_IGN);
     if (running) {
         dialect_set_credential(credential());
         scenario_run(&scenarios, find_scenario("people"));

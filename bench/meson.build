@@ -15,13 +15,17 @@ bench_sources = files(
   'serve/dialect.c',
   'serve/dialect_peers.c',
   'serve/figures.c',
+  'serve/handshakes.c',
   'serve/hold.c',
+  'serve/http.c',
   'serve/limit.c',
   'serve/load.c',
   'serve/load_type.c',
   'serve/machine.c',
   'serve/scenarios.c',
   'serve/server.c',
+  'serve/slow_link.c',
+  'serve/store.c',
 )
 
 measured = get_option('b_sanitize') == 'none' # sanitized builds are not benchmarked

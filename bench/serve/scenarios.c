@@ -9,9 +9,11 @@
 #include <unistd.h>
 
 #include "bench/trace/replay.h"
+#include "handshakes.h"
 #include "hold.h"
 #include "load.h"
 #include "programs/cli/interrupt.h"
+#include "store.h"
 
 enum {
     AT_ONCE = 64,          // connections being opened where that is not what is measured
@@ -25,7 +27,7 @@ enum {
 /// A server with its clients.
 struct trial {
     struct server server;
-    struct server other; // only for two nodes
+    struct server other; // a second node, or a slow link
     struct load load;
     struct usage usage; // when the trial or the last course began
 };
@@ -193,6 +195,25 @@ static const char *run_documents(struct scenarios *scenarios, enum server_kind k
     return error;
 }
 
+/// A load that all servers can carry, so that their latencies can be compared.
+static const char *run_steady(struct scenarios *scenarios, enum server_kind kind)
+{
+    const struct crowd crowd = {.connections = 2000, .documents = 1000, .writers = 1000};
+    struct figures *figures = &scenarios->figures[kind];
+    const char *error = begin(&trial, scenarios, kind, &crowd);
+    if (error == NULL)
+        error = type(&trial, crowd.writers, 0, 2 * WARM_SECONDS); // creates the documents
+    if (error == NULL)
+        error = type(&trial, crowd.writers, 0, scenarios->seconds);
+    if (error != NULL)
+        return error;
+    figure_set_latency(figures, STEADY_LATENCY, &trial.load.delivering);
+    double written = server_usage(&trial.server).written_bytes - trial.usage.written_bytes;
+    if (kind == SERVER_WEFT && written > 0) // a folder in memory has no such count
+        figure_set(figures, STEADY_WRITTEN, written / 1e6 / trial.load.seconds);
+    return NULL;
+}
+
 static const char *run_nodes(struct scenarios *scenarios, enum server_kind kind)
 {
     enum { WRITERS = 100, RATE = 1000 };
@@ -269,6 +290,28 @@ static const char *run_opening(struct scenarios *scenarios, enum server_kind kin
     return error;
 }
 
+/// Opens a document with a history over a slow link. The bare server shows what connecting takes.
+static const char *run_slow(struct scenarios *scenarios, enum server_kind kind)
+{
+    const struct crowd crowd = {.connections = 1, .documents = 1};
+    const char *error = begin(&trial, scenarios, kind, &crowd);
+    if (error == NULL && kind == SERVER_WEFT)
+        error = write_histories(&trial.load);
+    if (error != NULL)
+        return error;
+    struct load_options options = trial.load.options;
+    load_finish(&trial.load);
+    error = server_start_slow_link(&trial.other, &scenarios->place, &trial.server);
+    if (error != NULL)
+        return error;
+    options.readers_to = trial.other.address;
+    error = connect_all(&trial, &options, &crowd);
+    if (error == NULL)
+        figure_set(&scenarios->figures[kind], SLOW_SECONDS,
+                   (double)trial.load.joining.max_ns / 1e9);
+    return error;
+}
+
 /// Writes and syncs a file for a second.
 static const char *sync_disk(struct scenarios *scenarios)
 {
@@ -315,8 +358,9 @@ static const char *run_durable(struct scenarios *scenarios, enum server_kind kin
 static const char *run_people(struct scenarios *scenarios, enum server_kind kind)
 {
     uint32_t connections = scenarios->connections > 0 ? (uint32_t)scenarios->connections : 1000;
-    uint32_t documents =
-        scenarios->documents < connections ? (uint32_t)scenarios->documents : connections;
+    uint32_t documents = scenarios->documents > 0 ? (uint32_t)scenarios->documents : 100;
+    if (documents > connections)
+        documents = connections;
     const struct crowd crowd = {
         .connections = connections, .documents = documents, .writers = documents};
     struct figures *figures = &scenarios->figures[kind];
@@ -341,9 +385,13 @@ const struct scenario scenarios_all[SCENARIOS_MAX] = {
     {.name = "storm", .kinds = ALL, .run = run_storm},
     {.name = "idle", .kinds = ALL, .run = run_idle},
     {.name = "documents", .kinds = ALL, .run = run_documents},
+    {.name = "steady", .kinds = ALL, .run = run_steady},
     {.name = "nodes", .kinds = SHARING, .run = run_nodes},
     {.name = "opening", .kinds = OURS, .run = run_opening},
     {.name = "durable", .kinds = OURS, .run = run_durable},
+    {.name = "slow", .kinds = OURS, .run = run_slow},
+    {.name = "tls", .kinds = 1 << SERVER_WEFT, .run = handshakes_run},
+    {.name = "store", .kinds = 1 << SERVER_WEFT, .asked = true, .run = store_run},
     {.name = "hold", .kinds = OURS, .asked = true, .run = hold_run},
     {.name = "people", .kinds = 1 << SERVER_WEFT, .asked = true, .run = run_people},
 };

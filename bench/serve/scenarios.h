@@ -10,11 +10,11 @@ enum { SCENARIOS_MAX = 16, SCENARIO_NOTE_BYTES = 256 };
 struct scenarios {
     struct server_place place;
     double seconds; // of each course
-    // Of `people` and `hold`:
+    // Of `people`, `store` and `hold`:
     struct sockaddr_in node; // a running one
     uint64_t connections;    // 0: as many as the scenario has otherwise
-    uint64_t documents;
-    double rate; // edits a second in each document
+    uint64_t documents;      // the same
+    double rate;             // edits a second in each document
     struct figures figures[SERVER_KINDS];
     unsigned faults; // of weft and of the machine; peers have their own limits
     /// Is told what is being measured, and what failed.

@@ -21,6 +21,7 @@
 
 #include "limit.h"
 #include "programs/cli/interrupt.h"
+#include "slow_link.h"
 
 enum {
     ARGUMENTS_MAX = 20,
@@ -147,6 +148,10 @@ static pid_t begin_weft(const struct server *server, const struct server *other)
     add_word(&words, "--pull=tcp://127.0.0.1:%u", free_port());
     add_word(&words, "--admin=127.0.0.1:%u", free_port());
     add_word(&words, "--log-level=warning");
+    if (server->certificate != NULL) {
+        add_word(&words, "--tls-cert=%s", server->certificate);
+        add_word(&words, "--tls-key=%s", server->certificate);
+    }
     if (other != NULL)
         add_word(&words, "--join=tcp://127.0.0.1:%u", other->link);
     pid_t pid = begin_process(server);
@@ -271,6 +276,33 @@ const char *server_start(struct server *server_out, struct server_place *place,
     return error != NULL ? error : begin(server_out, place, other);
 }
 
+const char *server_start_tls(struct server *server_out, struct server_place *place,
+                             const char *certificate)
+{
+    const char *error = settle(server_out, place, SERVER_WEFT);
+    server_out->link = free_port();
+    server_out->certificate = certificate;
+    return error != NULL ? error : begin(server_out, place, NULL);
+}
+
+const char *server_start_slow_link(struct server *server_out, struct server_place *place,
+                                   const struct server *target)
+{
+    const char *error = settle(server_out, place, target->kind);
+    if (error != NULL)
+        return error;
+    const struct sockaddr *address = (const struct sockaddr *)&server_out->address;
+    int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (bind(listener, address, sizeof(server_out->address)) != 0 || listen(listener, 1) != 0) {
+        error = strerror(errno);
+    } else if ((server_out->pids[0] = begin_process(server_out)) == 0) {
+        slow_link_serve(listener, target->address);
+        _exit(1);
+    }
+    close(listener);
+    return error;
+}
+
 const char *server_start_edge(struct server *server_out, struct server_place *place,
                               const struct server *node)
 {
@@ -335,6 +367,7 @@ struct usage server_usage(const struct server *server)
             usage.cpu_us += (double)used.tv_sec * 1e6 + (double)used.tv_nsec / 1e3;
         // Not the pages of files, which the system can take back.
         usage.bytes += read_number(server->pids[i], "smaps_rollup", "Anonymous:") * 1024;
+        usage.written_bytes += read_number(server->pids[i], "io", "write_bytes:");
     }
     return usage;
 }

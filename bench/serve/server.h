@@ -43,12 +43,14 @@ struct server {
     pid_t pids[SERVER_PROCESSES]; // 0: none
     uint16_t link;                // port where other servers join: weft's gossip, or Redis
     char data[SERVER_PATH_BYTES];
+    const char *certificate; // of weft, with its key; borrowed; NULL: no TLS
 };
 
 /// What the processes of a server use.
 struct usage {
     double cpu_us;
     double bytes;
+    double written_bytes; // to the disk, as the kernel counts them
 };
 
 /// @param place_out Its folder is in $TMPDIR or /var/tmp.
@@ -63,6 +65,13 @@ void server_place_close(struct server_place *place);
 /// @return NULL, or what went wrong.
 const char *server_start(struct server *server_out, struct server_place *place,
                          enum server_kind kind, bool shares, const struct server *other);
+/// Starts weft with TLS.
+/// @param certificate A PEM file that also has the key.
+const char *server_start_tls(struct server *server_out, struct server_place *place,
+                             const char *certificate);
+/// Starts a proxy that leads to another server over a slow link (slow_link.h).
+const char *server_start_slow_link(struct server *server_out, struct server_place *place,
+                                   const struct server *target);
 /// Starts a process that holds connections for a node of weft.
 const char *server_start_edge(struct server *server_out, struct server_place *place,
                               const struct server *node);

@@ -273,6 +273,15 @@ def bench_serve_reaches_every_client():
             raise Failed(f"documents {names}")
 
 
+def bench_serve_measures_a_store_and_a_slow_link():
+    """weft bench serve: a new node gets all documents of a store, and a slow link costs its round trips"""
+    lines = weft("bench", "serve", "store", "slow", "-d", "300", "-o", "ndjson").stdout.splitlines()
+    bare, node = map(json.loads, lines)
+    if node["store_documents"] != 300 or node["store_copy_s"] <= 0 or bare["slow_s"] < 0.3 or node["slow_s"] < 0.45:
+        raise Failed(f"{bare} {node}")
+
+
 run(edits_reach_all, a_fourth_node_joins_empty, a_node_says_how_to_add_one,
     people_on_other_machines_are_told_where_to_go, verify_names_the_difference, membership, pages_of_members,
-    a_power_cut, a_data_directory_gives_access_to_its_node, bench_serve_reaches_every_client)
+    a_power_cut, a_data_directory_gives_access_to_its_node, bench_serve_reaches_every_client,
+    bench_serve_measures_a_store_and_a_slow_link)

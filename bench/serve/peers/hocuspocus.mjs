@@ -3,6 +3,8 @@
 import { Redis } from "@hocuspocus/extension-redis";
 import { Server } from "@hocuspocus/server";
 
+import "./backlog.mjs";
+
 const [port, redis] = process.argv.slice(2).map(Number);
 const extensions = redis ? [new Redis({ host: "127.0.0.1", port: redis })] : [];
 await new Server({ port, address: "127.0.0.1", quiet: true, stopOnSignals: false, extensions }).listen();

@@ -6,6 +6,8 @@ import { createAdapter } from "@socket.io/redis-adapter";
 import Redis from "ioredis";
 import { Server } from "socket.io";
 
+import "./backlog.mjs";
+
 const [port, redis] = process.argv.slice(2).map(Number);
 const server = http.createServer();
 const publisher = new Redis(redis);

@@ -58,7 +58,7 @@ const struct command bench_core_command = {
 static const struct command_option serve_options[] = {
     {"seconds", 's', "S", "length of each measurement; default 3"},
     {"connections", 'c', "N", "number of clients for URL (default 1000) or hold (500000)"},
-    {"documents", 'd', "N", "number of documents for URL; one client types in each; default 100"},
+    {"documents", 'd', "N", "number of documents for URL (default 100) or store (1000000)"},
     {"rate", 'r', "R", "edits per second in each document for URL; default 1"},
     {"plot", '\0', "FILE", "also draw the figures as SVG"},
     {"peers", '\0', "DIR", "also measure the other servers, in bench/serve/peers of weft's source"},
@@ -76,9 +76,13 @@ const struct command bench_serve_command = {
         "  storm      12,000 people connect at once\n"
         "  idle       10,000 people do nothing\n"
         "  documents  5 people type in each of 1,000 documents\n"
+        "  steady     1,000 edits a second in 1,000 documents: latency, and bytes written\n"
         "  nodes      people at one node read what others type at another\n"
         "  opening    documents are opened for the first time after a restart\n"
         "  durable    edits reach the disk\n"
+        "  slow       a document is opened over a slow link\n"
+        "  tls        1,500 people connect over TLS while somebody is connected\n"
+        "  store      a million documents are listed, and a new node copies them; only if named\n"
         "  hold       500,000 people are connected, and some of them type; runs only if named",
     .options = serve_options,
     .examples = {"weft bench serve",

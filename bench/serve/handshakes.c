@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: MIT
+// Implements handshakes.h.
+#include "handshakes.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <openssl/pem.h>
+#include <openssl/rsa.h>
+
+#include "http.h"
+#include "load.h"
+
+enum { CROWD = 1500, KEY_BITS = 2048, PAUSE_MS = 5 };
+
+/// Writes a self-signed certificate and its key into one file.
+static bool write_certificate(const char *path)
+{
+    EVP_PKEY *key = EVP_RSA_gen(KEY_BITS);
+    X509 *certificate = X509_new();
+    FILE *file = fopen(path, "we");
+    bool ok = key && certificate && file &&
+              X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_ASC,
+                                         (const unsigned char *)"localhost", -1, -1, 0) &&
+              X509_set_issuer_name(certificate, X509_get_subject_name(certificate)) &&
+              X509_gmtime_adj(X509_getm_notBefore(certificate), 0) &&
+              X509_gmtime_adj(X509_getm_notAfter(certificate), 24 * 3600) &&
+              X509_set_pubkey(certificate, key) && X509_sign(certificate, key, EVP_sha256()) &&
+              PEM_write_X509(file, certificate) &&
+              PEM_write_PrivateKey(file, key, NULL, NULL, 0, NULL, NULL);
+    if (file && fclose(file) != 0)
+        ok = false;
+    X509_free(certificate);
+    EVP_PKEY_free(key);
+    return ok;
+}
+
+/// Sends the first message of a handshake, and does not wait for the response.
+static bool begin_handshake(struct http_client *client)
+{
+    int fd = (int)BIO_get_fd(client->bio, NULL);
+    int flags = fcntl(fd, F_GETFL);
+    fcntl(fd, F_SETFL, flags | O_NONBLOCK);
+    bool ok = BIO_do_handshake(client->bio) > 0 || BIO_should_retry(client->bio);
+    fcntl(fd, F_SETFL, flags);
+    return ok;
+}
+
+/// Connects the whole crowd at once, and gets a response on each connection. The process then ends.
+static bool connect_crowd(struct sockaddr_in address, SSL_CTX *tls)
+{
+    static struct http_client crowd[CROWD];
+    for (int i = 0; i < CROWD; i++)
+        if (!http_client_open(&crowd[i], address, tls) || !begin_handshake(&crowd[i]))
+            return false;
+    for (int i = 0; i < CROWD; i++)
+        if (!http_client_send(&crowd[i], "GET", "/readyz", ""))
+            return false;
+    for (int i = 0; i < CROWD; i++)
+        if (http_client_receive(&crowd[i]) != 200)
+            return false;
+    return true;
+}
+
+static const char *measure(struct figures *figures, struct http_client *person,
+                           struct sockaddr_in address, SSL_CTX *tls)
+{
+    static struct latency latency;
+    int status = 0;
+    bool ok = true;
+    if (!http_client_open(person, address, tls) || http_client_get(person, "/readyz") != 200)
+        return "the node does not respond over TLS";
+    memset(&latency, 0, sizeof(latency));
+    uint64_t begin_ns = load_now_ns();
+    pid_t crowd = fork();
+    if (crowd == 0)
+        _exit(connect_crowd(address, tls) ? 0 : 1);
+    if (crowd < 0)
+        return "cannot start another process";
+    while (waitpid(crowd, &status, WNOHANG) == 0) {
+        uint64_t sent_ns = load_now_ns();
+        ok = ok && http_client_get(person, "/readyz") == 200;
+        latency_add(&latency, load_now_ns() - sent_ns);
+        usleep(PAUSE_MS * 1000);
+    }
+    if (!ok || status != 0)
+        return "not all connections were served";
+    figure_set(figures, TLS_SECONDS, (double)(load_now_ns() - begin_ns) / 1e9);
+    figure_set_latency(figures, TLS_LATENCY, &latency);
+    return NULL;
+}
+
+const char *handshakes_run(struct scenarios *scenarios, enum server_kind kind)
+{
+    char path[SERVER_PATH_BYTES + 8];
+    struct server node = {.kind = kind};
+    struct http_client person = {0};
+    snprintf(path, sizeof(path), "%s/tls.pem", scenarios->place.data);
+    if (!write_certificate(path))
+        return "cannot create a certificate";
+    SSL_CTX *tls = SSL_CTX_new(TLS_client_method());
+    if (!tls)
+        return "out of memory";
+    const char *error = server_start_tls(&node, &scenarios->place, path);
+    if (!error)
+        error = measure(&scenarios->figures[kind], &person, node.address, tls);
+    http_client_close(&person);
+    SSL_CTX_free(tls);
+    server_stop(&node);
+    return error;
+}
