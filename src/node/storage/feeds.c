@@ -177,6 +177,20 @@ static void add_to_index(struct node *node, struct feed *feed, uint64_t sequence
     feed->index_count++;
 }
 
+/// Adds a feed to those that change with the pending batch.
+static void add_dirty(struct node *node, struct feed *feed)
+{
+    if (feed->dirty)
+        return;
+    if (node_grow(node, &node->storage.dirty_feeds, &node->storage.dirty_feed_capacity,
+                  node->storage.dirty_feed_count, sizeof(*node->storage.dirty_feeds))) {
+        node->storage.pending->failed = true;
+        return;
+    }
+    feed->dirty = true;
+    node->storage.dirty_feeds[node->storage.dirty_feed_count++] = feed;
+}
+
 void feeds_advance(struct node *node, struct feed *feed, uint64_t number)
 {
     assert(feed->synced <= feed->prefix);
@@ -187,7 +201,8 @@ void feeds_advance(struct node *node, struct feed *feed, uint64_t number)
         feed->index_count = 0;
     }
     add_to_index(node, feed, feed->prefix, number);
-    feeds_touch(node, feed);
+    feed->record_behind = true;
+    add_dirty(node, feed);
 }
 
 void feeds_adopt(struct node *node, struct feed *feed, uint64_t prefix)
@@ -202,8 +217,12 @@ void feeds_adopt(struct node *node, struct feed *feed, uint64_t prefix)
 void feeds_replay(struct node *node, uint64_t incarnation, uint64_t sequence, uint64_t number)
 {
     struct feed *feed = feeds_find(node, incarnation);
-    if (!feed || sequence > feed->prefix)
+    if (!feed)
         return;
+    if (sequence > feed->prefix) {
+        feed->prefix = feed->synced = sequence;
+        feeds_touch(node, feed);
+    }
     // After a comparison the feed may be ahead of the journal. Its entries in the journal then
     // start here.
     bool follows = feed->first != 0 && sequence == feed->peer_prefix + 1;
@@ -236,6 +255,8 @@ void feeds_shift(struct node *node, uint64_t number)
 {
     for (uint32_t i = 0; i < node->storage.feed_count; i++) {
         struct feed *feed = node->storage.feeds[i];
+        if (feed->record_behind)
+            feeds_touch(node, feed);
         // The rest begins at the first remaining index entry; entries before it count as gone.
         while (feed->index_count > 0 && feed->index[feed->index_first].number < number) {
             feed->index_first++;
@@ -249,15 +270,8 @@ void feeds_shift(struct node *node, uint64_t number)
 
 void feeds_touch(struct node *node, struct feed *feed)
 {
-    if (feed->dirty)
-        return;
-    if (node_grow(node, &node->storage.dirty_feeds, &node->storage.dirty_feed_capacity,
-                  node->storage.dirty_feed_count, sizeof(*node->storage.dirty_feeds))) {
-        node->storage.pending->failed = true;
-        return;
-    }
-    feed->dirty = true;
-    node->storage.dirty_feeds[node->storage.dirty_feed_count++] = feed;
+    feed->record_due = true;
+    add_dirty(node, feed);
 }
 
 enum weft_status feeds_stage_one(struct node *node, const struct feed *feed)
@@ -278,8 +292,11 @@ void feeds_stage(struct node *node, struct batch *batch)
         struct feed *feed = node->storage.dirty_feeds[i];
         assert(feed->dirty);
         feed->dirty = false;
-        if (feeds_stage_one(node, feed) || node_grow(node, &batch->feeds, &batch->feed_capacity,
-                                                     batch->feed_count, sizeof(*batch->feeds))) {
+        enum weft_status status = feed->record_due ? feeds_stage_one(node, feed) : WEFT_OK;
+        if (feed->record_due)
+            feed->record_due = feed->record_behind = false;
+        if (status || node_grow(node, &batch->feeds, &batch->feed_capacity, batch->feed_count,
+                                sizeof(*batch->feeds))) {
             batch->failed = true;
             continue;
         }
@@ -301,6 +318,7 @@ static void return_to_disk(struct feed *feed)
 {
     feed->prefix = feed->synced;
     feed->dirty = false;
+    feed->record_due = feed->record_behind = true; // its record may have been in the lost batch
     while (feed->index_count > 0 &&
            feed->index[feed->index_first + feed->index_count - 1].sequence > feed->prefix)
         feed->index_count--;

@@ -58,9 +58,12 @@ struct feed {
     uint64_t continues;    // the incarnation before it on its node; 0: none
     uint64_t continued_to; // up to this entry; or FEED_ORIGIN_UNKNOWN
     bool own;
-    bool dirty;             // its record must be staged
-    bool retired;           // used only by feeds_retire()
-    bool branched;          // the same: several feeds continue it
+    bool dirty; // it has changed since the last batch was closed
+    // If a feed only gets entries, its record is not written, because the journal shows them.
+    bool record_due;    // it has changed in another way
+    bool record_behind; // its record lacks entries, so it must be written before they are pruned
+    bool retired;       // used only by feeds_retire()
+    bool branched;      // the same: several feeds continue it
     struct feed *successor; // the same: the feed that continues it
     uint64_t journal_start;
     uint64_t first; // entries first..prefix are in the journal; 0: none

@@ -365,6 +365,21 @@ Test(journal, its_limit_holds_during_an_import_because_writers_wait)
     cr_expect(rig_shows(rig, "note-0", "one of many notes that a script imports"));
 }
 
+Test(journal, a_feed_keeps_its_length_across_restarts_with_and_without_pruning)
+{
+    for (uint64_t limit = 1; limit <= LIMIT_JOURNAL_BYTES; limit *= LIMIT_JOURNAL_BYTES) {
+        struct rig *rig = rig_start(limit == 1 ? "a" : "b",
+                                    &(struct node_limits){.journal_bytes_max = limit}, NULL);
+        rig_put_many(rig, "n", 3, "text", "");
+        rig_wait(rig, 100);
+        uint64_t prefix = rig->node->storage.feeds[0]->prefix;
+        cr_assert_geq(prefix, 3);
+        cr_assert_eq(sim_store_count(rig->store, STORE_JOURNAL) == 0, limit == 1);
+        rig_restart(rig);
+        cr_expect_eq(rig->node->storage.feeds[0]->continued_to, prefix);
+    }
+}
+
 /// Makes an edit every `gap_ms` for two seconds.
 /// @param after_ack Whether each edit also waits until the one before it is on disk.
 /// @return The number of edits.
