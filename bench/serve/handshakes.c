@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -14,7 +15,7 @@
 #include "http.h"
 #include "load.h"
 
-enum { CROWD = 1500, KEY_BITS = 2048, PAUSE_MS = 5 };
+enum { CROWD = 1500, KEY_BITS = 2048, PAUSE_MS = 5, START_TRIES = 4000 };
 
 /// Writes a self-signed certificate and its key into one file.
 static bool write_certificate(const char *path)
@@ -53,15 +54,21 @@ static bool begin_handshake(struct http_client *client)
 static bool connect_crowd(struct sockaddr_in address, SSL_CTX *tls)
 {
     static struct http_client crowd[CROWD];
+    struct rlimit limit = {0, 0};
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
+        setrlimit(RLIMIT_NOFILE, &(struct rlimit){limit.rlim_max, limit.rlim_max});
     for (int i = 0; i < CROWD; i++)
         if (!http_client_open(&crowd[i], address, tls) || !begin_handshake(&crowd[i]))
             return false;
-    for (int i = 0; i < CROWD; i++)
-        if (!http_client_send(&crowd[i], "GET", "/readyz", ""))
+    for (int i = 0; i < CROWD; i++) {
+        if (http_client_get(&crowd[i], "/readyz") == 200)
+            continue;
+        // On a busy machine, this process may be so slow that the node gives up waiting for it.
+        http_client_close(&crowd[i]);
+        if (!http_client_open(&crowd[i], address, tls) ||
+            http_client_get(&crowd[i], "/readyz") != 200)
             return false;
-    for (int i = 0; i < CROWD; i++)
-        if (http_client_receive(&crowd[i]) != 200)
-            return false;
+    }
     return true;
 }
 
@@ -71,7 +78,10 @@ static const char *measure(struct figures *figures, struct http_client *person,
     static struct latency latency;
     int status = 0;
     bool ok = true;
-    if (!http_client_open(person, address, tls) || http_client_get(person, "/readyz") != 200)
+    int response = http_client_open(person, address, tls) ? 503 : 0;
+    for (int i = 0; i < START_TRIES && response == 503; i++, usleep(PAUSE_MS * 1000))
+        response = http_client_get(person, "/readyz");
+    if (response != 200)
         return "the node does not respond over TLS";
     memset(&latency, 0, sizeof(latency));
     uint64_t begin_ns = load_now_ns();
@@ -87,7 +97,7 @@ static const char *measure(struct figures *figures, struct http_client *person,
         usleep(PAUSE_MS * 1000);
     }
     if (!ok || status != 0)
-        return "not all connections were served";
+        return ok ? "not all of the crowd were served" : "the open connection was not served";
     figure_set(figures, TLS_SECONDS, (double)(load_now_ns() - begin_ns) / 1e9);
     figure_set_latency(figures, TLS_LATENCY, &latency);
     return NULL;
