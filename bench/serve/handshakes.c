@@ -50,26 +50,40 @@ static bool begin_handshake(struct http_client *client)
     return ok;
 }
 
-/// Connects the whole crowd at once, and gets a response on each connection. The process then ends.
-static bool connect_crowd(struct sockaddr_in address, SSL_CTX *tls)
+/// Connects clients at once, and sends a request on each connection.
+/// @return How many got a response.
+static int connect_at_once(int count, struct sockaddr_in address, SSL_CTX *tls)
 {
     static struct http_client crowd[CROWD];
+    static bool alive[CROWD];
+    int served = 0;
+    for (int i = 0; i < count; i++)
+        alive[i] = http_client_open(&crowd[i], address, tls) && begin_handshake(&crowd[i]);
+    for (int i = 0; i < count; i++)
+        alive[i] = alive[i] && http_client_send(&crowd[i], "GET", "/readyz", "");
+    for (int i = 0; i < count; i++)
+        served += alive[i] && http_client_receive(&crowd[i]) == 200;
+    for (int i = 0; i < count; i++)
+        http_client_close(&crowd[i]);
+    return served;
+}
+
+/// Connects the whole crowd. On a busy machine, this process may be so slow that the node gives up
+/// waiting for some clients. They try again, in smaller groups.
+static bool connect_crowd(struct sockaddr_in address, SSL_CTX *tls)
+{
     struct rlimit limit = {0, 0};
+    int left = CROWD;
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
         setrlimit(RLIMIT_NOFILE, &(struct rlimit){limit.rlim_max, limit.rlim_max});
-    for (int i = 0; i < CROWD; i++)
-        if (!http_client_open(&crowd[i], address, tls) || !begin_handshake(&crowd[i]))
-            return false;
-    for (int i = 0; i < CROWD; i++) {
-        if (http_client_get(&crowd[i], "/readyz") == 200)
-            continue;
-        // On a busy machine, this process may be so slow that the node gives up waiting for it.
-        http_client_close(&crowd[i]);
-        if (!http_client_open(&crowd[i], address, tls) ||
-            http_client_get(&crowd[i], "/readyz") != 200)
-            return false;
+    for (int most = CROWD; left > 0 && most > 0;) {
+        int count = left < most ? left : most;
+        int served = connect_at_once(count, address, tls);
+        left -= served;
+        if (served < count)
+            most /= 4;
     }
-    return true;
+    return left == 0;
 }
 
 static const char *measure(struct figures *figures, struct http_client *person,
