@@ -69,6 +69,9 @@ test('sim 2 of 2', sim, suite: ['sim', 'full'], timeout: 900, args: ['--seeds', 
 foreach variant : [
   ['forks', ['--kept', files('kept_seeds_forks.txt'), '--forks'], 100, 100],
   ['undeletes', ['--undeletes'], 1, 100],
+  ['notes', ['--notes', '--undeletes'], 1, 20],
+  ['notes_forks', ['--notes', '--forks'], 21, 20],
+  ['notes_renews', ['--notes', '--renews'], 41, 10],
   ['renews', ['--kept', files('kept_seeds_renews.txt'), '--renews'], 300, 100],
 ]
   first = variant[2]

@@ -7,6 +7,7 @@
 //   sim --scenario NAME | --scenarios        scripted ones (scenarios.h)
 //   sim --plan S                             what a seed switches on
 //   ... --forks                              with authors who use one id twice
+//   ... --notes                              with clients that write marks and comments
 //   ... --undeletes                          with documents that are deleted and restored
 //   ... --renews                             with documents that are renewed
 //
@@ -183,7 +184,7 @@ struct arguments {
     const char *kept;
     const char *scenario; // "" means all
     bool plan;
-    struct simulation_options mode; // forks, undeletes, renews
+    struct simulation_options mode; // forks, undeletes, renews, notes
 };
 
 static int run_many(const struct arguments *arguments)
@@ -225,6 +226,7 @@ static int run_one(const struct arguments *arguments)
         .steps_max = arguments->steps,
         .forks = arguments->mode.forks,
         .undeletes = arguments->mode.undeletes,
+        .notes = arguments->mode.notes,
         .renews = arguments->mode.renews,
         .verbose = arguments->verbose,
     };
@@ -243,7 +245,8 @@ static bool parse_switch(struct arguments *arguments, const char *text)
     } switches[] = {{"--verbose", &arguments->verbose},
                     {"--forks", &mode->forks},
                     {"--undeletes", &mode->undeletes},
-                    {"--renews", &mode->renews}};
+                    {"--renews", &mode->renews},
+ {"--notes", &mode->notes}};
     for (size_t i = 0; i < sizeof(switches) / sizeof(switches[0]); i++)
         if (strcmp(text, switches[i].name) == 0)
             return *switches[i].value = true;
@@ -308,7 +311,7 @@ int main(int argc, char **argv)
             stderr,
             "usage: sim --seed S [--steps N] [--verbose] | --seeds A..B [--shard I/N] "
             "[--kept FILE] | --scenario NAME [--verbose] | --scenarios | --plan S, and --forks, "
-            "--undeletes, --renews\n");
+            "--undeletes, --renews, --notes\n");
         return 2;
     }
     if (arguments.scenario != NULL)

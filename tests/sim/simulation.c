@@ -147,8 +147,8 @@ static void start_all(struct cluster *cluster)
 const char *simulation_modes(const struct simulation_options *options)
 {
     static char modes[50];
-    snprintf(modes, sizeof(modes), "%s%s%s", options->forks ? " --forks" : "",
-             options->undeletes ? " --undeletes" : "", options->renews ? " --renews" : "");
+    snprintf(modes, sizeof(modes), "%s%s%s%s", options->forks ? " --forks" : "",
+             options->undeletes ? " --undeletes" : "", options->renews ? " --renews" : "", options->notes ? " --notes" : "");
     return modes;
 }
 
@@ -165,6 +165,7 @@ struct simulation_result simulation_run(const struct simulation_options *options
         fault_plan_undelete(&plan);
     if (options->renews)
         fault_plan_renew(&plan);
+    plan.notes = options->notes;
     cluster_init(&cluster, options->seed, options->verbose, &plan);
     struct world *world = &cluster.world;
     fault_plan_note(&plan, world);

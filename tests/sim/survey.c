@@ -2,6 +2,8 @@
 // Reading the whole cluster through its own HTTP API, and judging it.
 #include "survey.h"
 
+#include <weft/rich.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -263,12 +265,32 @@ bool survey_agrees(const struct survey *survey, char *why, size_t why_size)
     return true;
 }
 
+/// Returns whether a document shows the same formatting as a copy that reads all notes at once.
+static bool index_is_right(const struct weft_doc *doc)
+{
+    struct weft_buffer bytes[3];
+    struct weft_doc *copy = NULL;
+    for (size_t i = 0; i < 3; i++)
+        weft_buffer_init(&bytes[i], NULL);
+    bool right = weft_doc_version(&bytes[0], doc) == WEFT_OK &&
+                 weft_doc_checkout(&copy, doc, bytes[0].data, bytes[0].size) == WEFT_OK &&
+                 weft_rich_json(&bytes[1], doc) == WEFT_OK &&
+                 weft_rich_json(&bytes[2], copy) == WEFT_OK &&
+                 span_equal(span_of_buffer(&bytes[1]), span_of_buffer(&bytes[2]));
+    weft_doc_destroy(copy);
+    for (size_t i = 0; i < 3; i++)
+        weft_buffer_finish(&bytes[i]);
+    return right;
+}
+
 static void check_replica(const struct survey *survey, const struct sim_room *room)
 {
     struct marker_list text = {0};
     struct weft_buffer bytes;
     weft_buffer_init(&bytes, NULL);
     const char *broken = weft_doc_check(room->doc);
+    if (broken == NULL && survey->cluster->plan.notes && !index_is_right(room->doc))
+        broken = "a copy shows other formatting";
     if (broken != NULL)
         world_fail(survey_world(survey), "client %u document %u: %s", room->client->index,
                    room->document, broken);
