@@ -652,10 +652,48 @@ static enum weft_status paint_stretch(void *context, const struct rich_stretch *
     return WEFT_OK;
 }
 
+static enum weft_status refuse_full(void *context, const struct rich_stretch *stretch)
+{
+    (void)context;
+    return stretch->count < WEFT_RICH_MARKS_MAX ? WEFT_OK : WEFT_LIMIT;
+}
+
+// Removes all marks if some may be hidden behind the limit. Otherwise they would appear when those
+// in front of them are removed.
+static enum weft_status clear_hidden_marks(struct replace *replace)
+{
+    const struct rich_index *index = replace->index;
+    enum weft_status status =
+        rich_marks_visit(replace->doc, WEFT_UTF8, 0, replace->text.size, refuse_full, NULL);
+    if (status != WEFT_LIMIT)
+        return status;
+    status = reset_numbers(&replace->scratch, NOTES_TABLE_COUNT + index->keys.count);
+    for (uint32_t i = 0; i < index->pairs.count && status == WEFT_OK; i++) {
+        const struct rich_pair *pair = rich_pair_at(index, i);
+        struct weft_rich_value removal = rich_index_value(index, i);
+        uint32_t *seen = number_at(&replace->scratch, pair->key);
+        if (rich_note_at(index, pair->note)->form != WEFT_NOTE_MARK || *seen != RICH_NONE)
+            continue;
+        *seen = i;
+        removal.type = WEFT_RICH_NONE;
+        status = weft_rich_mark(replace->writer, WEFT_CURSOR_START, WEFT_CURSOR_END,
+                                (struct weft_rich_values){&removal, 1});
+    }
+    if (status != WEFT_OK)
+        return status;
+    status = weft_rich_commit(replace->writer);
+    if (status != WEFT_OK)
+        return status;
+    return rich_index_open(&replace->index, replace->doc);
+}
+
 // Writes all notes. The document has the right text by now.
 static enum weft_status write_notes(struct replace *replace)
 {
     enum weft_status status = rich_index_open(&replace->index, replace->doc);
+    if (status != WEFT_OK)
+        return status;
+    status = clear_hidden_marks(replace);
     if (status != WEFT_OK)
         return status;
     status = choose_boxes(replace);

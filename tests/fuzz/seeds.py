@@ -5,6 +5,7 @@
     seeds.py GOLDEN OUT       a file for each input: OUT/TARGET/NAME
     seeds.py GOLDEN --lines   "TARGET HEX" lines on stdout, for the tests
 """
+import json
 import pathlib
 import sys
 
@@ -44,6 +45,16 @@ def rows():
     yield first + second[:7] + bytes([0]) + gone + first + gone + back
 
 
+def rich_json():
+    """A document with a node of each shape."""
+    node = lambda name, *content, **attrs: {"type": name, "attrs": attrs, "content": content}
+    text = {"type": "text", "text": "a\n\u00e9", "marks": [{"type": "n", "attrs": {"i": i}} for i in (1, 2.5)]}
+    line = node("heading", text, node("note", text), level=2)
+    cell = node("tableCell", line, colspan=2, rowspan=2)
+    table = node("table", node("tableRow", cell, node("tableCell")), node("tableRow"))
+    return json.dumps(node("doc", table, node("own", node("rule")), title=None), separators=",:").encode()
+
+
 def seeds(golden):
     deltas = [v["bytes"] for v in vectors(golden / "delta.txt") if "bytes" in v]
     deltas += [v["delta"] for v in vectors(golden / "initial.txt") if "delta" in v]
@@ -60,6 +71,11 @@ def seeds(golden):
         yield "version", bytes([len(version)]) + version + versions[(i + 1) % len(versions)]
     for row in rows():
         yield "runs", row
+    notes = [(v["run"], v.get("payload") or v["read"]) for v in vectors(golden / "notes.txt") if "run" in v]
+    notes = [run + bytes([len(payload)]) + payload for run, payload in notes]
+    yield from (("notes", run) for run in notes + [b"".join(notes)])
+    yield from (("rich_json", v["json"]) for v in vectors(golden / "notes.txt") if "json" in v)
+    yield "rich_json", rich_json()
 
 
 def main():
