@@ -228,6 +228,7 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_doc_apply(struct weft_apply_result 
 struct weft_delta_extent {
     uint64_t atoms;
     uint64_t lamport; // the greatest of all atoms
+    uint32_t kinds;   // bit k is set if it has a run of kind k
 };
 
 /// Measures a delta without applying it, so that a node can refuse it early. Two things are worth
@@ -359,7 +360,8 @@ struct weft_doc_stats {
     uint64_t spans;      // pieces of the sequence
     uint64_t agents;
     uint64_t parked_runs;
-    size_t memory; // bytes allocated by this document
+    uint32_t payload_kinds; // bit k is set if it has a run of kind k, from 3 on
+    size_t memory;          // bytes allocated by this document
 };
 /// Returns the document's statistics. Cost: O(1).
 WEFT_API struct weft_doc_stats weft_doc_stats(const struct weft_doc *doc);

@@ -46,6 +46,8 @@ extern "C" {
 #define WEFT_RICH_MARKS_MAX 64
 /// The greatest size of one note with its keys and values, in bytes.
 #define WEFT_RICH_NOTE_BYTES_MAX 16000
+/// The kinds of runs that hold notes, as in weft_doc_stats().
+#define WEFT_RICH_KINDS (1u << WEFT_RUN_NOTES | 1u << WEFT_RUN_COMMENTS)
 /// The UTF-8 of U+FFFC, the character of an embed.
 #define WEFT_RICH_EMBED "\xef\xbf\xbc"
 

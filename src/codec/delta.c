@@ -328,6 +328,7 @@ enum weft_status delta_check(struct delta_totals *totals_out,
         agent = run.agent;
         rga_need_run(&totals.need, &run);
         totals.atoms += run.length;
+        totals.kinds |= 1u << run.kind;
         if (run.lamport + run.length - 1 > totals.lamport)
             totals.lamport = run.lamport + run.length - 1;
     }

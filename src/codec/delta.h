@@ -86,6 +86,7 @@ struct delta_totals {
     struct rga_need need; // of all its runs
     uint64_t atoms;
     uint64_t lamport; // the greatest of any atom
+    uint32_t kinds;   // one bit for each kind of run
 };
 
 /// Checks a whole delta.

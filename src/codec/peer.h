@@ -106,6 +106,8 @@ enum peer_heartbeat_flag {
     PEER_LEAVING = 8,  // leaves for good: do not dial or count it any more
     PEER_SEEKING = 16, // knows no cluster yet, and has not heard all members that it should join
     PEER_GUARDED = 32, // has access control
+    PEER_KNOWS_NOTES = 256, // understands runs with a header of names, unlike version 0.9
+    PEER_USES_NOTES = 512,  // documents of its cluster have such runs
 };
 
 enum peer_presence_flag {

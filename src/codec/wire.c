@@ -29,6 +29,7 @@ const char *wire_code_reason(uint32_t code)
         {WIRE_AUTH_UNAVAILABLE, "auth_unavailable"},
         {WIRE_DRAINING, "draining"},
         {WIRE_BEHIND, "behind"},
+        {WIRE_UPGRADING, "upgrading"},
         {WIRE_STORAGE_FULL, "storage_full"},
         {WIRE_SLOW_CONSUMER, "slow_consumer"},
         {WIRE_MISSING, "missing"},
@@ -118,6 +119,7 @@ static const struct {
     {"gather_bytes", offsetof(struct wire_limits, gather_bytes)},
     {"presence_bytes", offsetof(struct wire_limits, presence_bytes)},
     {"version_bytes", offsetof(struct wire_limits, version_bytes)}, // left out if it is 0
+    {"kinds", offsetof(struct wire_limits, kinds)},                 // the same; needs version_bytes
 };
 #define LIMIT_FIELD_COUNT (sizeof(limit_fields) / sizeof(limit_fields[0]))
 
@@ -145,7 +147,8 @@ static void read_limits(struct pack_reader *reader, void *value)
 
 static void write_limits(struct pack_writer *writer, const void *value)
 {
-    uint32_t count = LIMIT_FIELD_COUNT - (((const struct wire_limits *)value)->version_bytes == 0);
+    const struct wire_limits *all = value;
+    uint32_t count = LIMIT_FIELD_COUNT - (all->version_bytes == 0 ? 2 : all->kinds == 0);
     pack_map(writer, count);
     for (size_t i = 0; i < count; i++) {
         uint64_t limit;

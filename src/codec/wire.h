@@ -78,6 +78,7 @@ enum wire_code {
     WIRE_AUTH_UNAVAILABLE = 4501,
     WIRE_DRAINING = 4503,
     WIRE_BEHIND = 4504,
+    WIRE_UPGRADING = 4505,
     WIRE_STORAGE_FULL = 4507,
     WIRE_SLOW_CONSUMER = 4508,
     WIRE_MISSING = 4510,
@@ -99,6 +100,7 @@ struct wire_limits {
     uint64_t gather_bytes;
     uint64_t presence_bytes;
     uint64_t version_bytes; // 0: an older node, which does not know WIRE_JOIN_RELATIVE
+    uint64_t kinds;         // one bit for each kind of run that may be written; 0: an older node
 };
 
 /// A person in a document, as described by a node.

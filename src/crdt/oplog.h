@@ -42,6 +42,7 @@ struct oplog {
     struct ordmap starts; // agent << 32 | seq -> row
     struct pool payloads; // struct payload
     struct weft_buffer payload_bytes;
+    uint32_t payload_kinds;      // one bit for each kind of which a row has a payload
     uint32_t found;              // row of the last oplog_find(); the next one is probably near
     uint32_t hints[OPLOG_HINTS]; // rows found earlier, near which others will be found
     struct oplog_hints many;     // used instead while many rows are appended

@@ -259,6 +259,7 @@ static enum rga_outcome apply_payload(struct rga *rga, const struct weft_run *ru
         .target_agent = AGENT_NONE,
     };
     oplog_append(&rga->log);
+    rga->log.payload_kinds |= 1u << run->kind;
     advance(rga, op->agent, run);
     return RGA_APPLIED;
 }

@@ -53,6 +53,7 @@ enum weft_status rga_load_payload(struct rga_load *load, struct op *op, struct s
     if (!oplog_reserve_payloads(log, 1, payload.size))
         return WEFT_NO_MEMORY;
     op->iv = oplog_add_payload(log, payload);
+    log->payload_kinds |= 1u << op_kind(op);
     return WEFT_OK;
 }
 

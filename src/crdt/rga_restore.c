@@ -110,7 +110,7 @@ static bool find_notes(struct restore *restore)
 {
     const struct rga *rga = restore->rga;
     size_t size = rga->agents.pool.count * sizeof(struct covers_range);
-    if (rga->log.payloads.count == 0)
+    if ((rga->log.payload_kinds & 1u << WEFT_RUN_NOTES) == 0)
         return true;
     if (weft_buffer_reserve(&restore->notes, size) != WEFT_OK)
         return false;

@@ -218,12 +218,13 @@ enum weft_status weft_delta_measure(struct weft_delta_extent *extent_out, const 
     struct delta_totals totals;
     struct weft_run run;
     if (delta_read_one(&run, bytes)) {
-        *extent_out = (struct weft_delta_extent){run.length, run.lamport + run.length - 1};
+        *extent_out =
+            (struct weft_delta_extent){run.length, run.lamport + run.length - 1, 1u << run.kind};
         return WEFT_OK;
     }
     enum weft_status status = delta_check(&totals, &allocator, bytes, false);
     if (status == WEFT_OK)
-        *extent_out = (struct weft_delta_extent){totals.atoms, totals.lamport};
+        *extent_out = (struct weft_delta_extent){totals.atoms, totals.lamport, totals.kinds};
     return status;
 }
 

@@ -14,6 +14,7 @@ struct weft_doc_stats weft_doc_stats(const struct weft_doc *doc)
         .spans = rga->tree.slots,
         .agents = rga->authors,
         .parked_runs = rga->parking.count,
+        .payload_kinds = rga->log.payload_kinds,
         .memory = doc->memory->used + sizeof(*doc) + sizeof(*doc->unsettled) +
                   sizeof(*doc->writer) + sizeof(*doc->memory) + sizeof(*doc->rich),
     };

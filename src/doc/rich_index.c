@@ -614,7 +614,7 @@ static bool read_new_rows(struct rich_index *index)
     bool ok = true;
     weft_buffer_init(&reading.names, &index->rga->allocator);
     weft_buffer_init(&reading.strings, &index->rga->allocator);
-    if (log->payloads.count == 0)
+    if ((log->payload_kinds & WEFT_RICH_KINDS) == 0)
         index->rows = log->ops.count;
     for (; ok && index->rows < log->ops.count; index->rows++) {
         const struct op *op = oplog_at(log, index->rows);

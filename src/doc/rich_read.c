@@ -6,7 +6,7 @@
 enum weft_status weft_rich_is_rich(bool *rich_out, const struct weft_doc *doc)
 {
     struct rich_index *index;
-    if (doc_rga(doc)->log.payloads.count == 0) {
+    if ((doc_rga(doc)->log.payload_kinds & 1u << WEFT_RUN_NOTES) == 0) {
         *rich_out = false;
         return WEFT_OK;
     }

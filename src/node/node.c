@@ -22,6 +22,7 @@
 #include "node/cluster/gossip.h"
 #include "node/cluster/members.h"
 #include "node/cluster/replicas.h"
+#include "node/cluster/upgrade.h"
 #include "node/commit.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
@@ -77,22 +78,6 @@ static enum weft_status put_meta(struct node *node, const char *key, enum weft_s
     return encoded ? encoded
                    : node->store->put(node->store, STORE_META, span_of_text(key),
                                       span_of_buffer(&node->scratch));
-}
-
-static enum weft_status check_format(struct node *node)
-{
-    struct span value;
-    uint64_t format;
-    enum weft_status status =
-        node->store->get(node->store, &value, STORE_META, span_of_text(RECORD_META_FORMAT));
-    if (status == WEFT_OK) {
-        status = record_u64_decode(&format, value);
-        return status ? status : format > RECORD_FORMAT ? WEFT_UNSUPPORTED : WEFT_OK;
-    }
-    if (status != WEFT_NOT_FOUND)
-        return status;
-    node->scratch.size = 0;
-    return put_meta(node, RECORD_META_FORMAT, record_u64_encode(&node->scratch, RECORD_FORMAT));
 }
 
 /// Sets the node's name: the configured one, the stored one, or a new one.
@@ -156,7 +141,7 @@ static enum weft_status open_store(struct node *node, const struct node_config *
         !take_name(node->client_address, config->client_address) ||
         !take_name(node->build, config->build))
         return WEFT_MALFORMED;
-    enum weft_status status = check_format(node);
+    enum weft_status status = upgrade_load(node);
     if (status)
         return status;
     status = set_name(node, config->name);

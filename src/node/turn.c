@@ -32,6 +32,7 @@
 #include "node/cluster/pull.h"
 #include "node/cluster/replicas.h"
 #include "node/cluster/spread.h"
+#include "node/cluster/upgrade.h"
 #include "node/commit.h"
 #include "node/requests/changes.h"
 #include "node/requests/request.h"
@@ -141,6 +142,7 @@ static void end_turn(struct node *node)
     checkpoint_prune_journal(node, JOURNAL_PRUNE_CHECKPOINTS);
     handle_pending_flags(node);
     cluster_id_stage(node);
+    upgrade_stage(node);
     commit_begin(node);
     acks_flush(node);
     gossip_flush(node, node->draining);
@@ -188,6 +190,7 @@ static void committed(struct node *node, const struct node_event *event)
 {
     replicas_end_turn(node);
     cluster_id_committed(node, event->status);
+    upgrade_committed(node, event->status);
     commit_done(node, event->batch, event->status);
     handle_pending_flags(node);
     node->opened = true;

@@ -73,10 +73,13 @@ static void say_join_options(struct golden *golden, const struct wire_message *m
 
 static void say_limits(struct golden *golden, const struct wire_limits *limits)
 {
-    char newer[40] = "";
+    char newer[80] = "";
     if (limits->version_bytes > 0)
         snprintf(newer, sizeof newer, " version_bytes %llu",
                  (unsigned long long)limits->version_bytes);
+    if (limits->kinds > 0)
+        snprintf(newer + strlen(newer), sizeof newer / 2, " kinds %llu",
+                 (unsigned long long)limits->kinds);
     golden_say(golden,
                "limits frame_bytes %llu document_bytes %llu document_atoms %llu name_bytes %llu "
                "rooms %llu gather_bytes %llu presence_bytes %llu%s",

@@ -44,7 +44,7 @@ struct fault_plan {
     FAULT_PLAN_MAP(FAULT_PLAN_FIELD)
 #undef FAULT_PLAN_FIELD
     bool forks;     // clients start with a copy of what another one stored, its id included
-    bool notes; // clients write marks and comments
+    bool notes;     // clients write marks and comments
     bool undeletes; // recovery copies are put back
     bool renews;    // documents begin anew with their text, also at two nodes at once
     bool rot;       // records on the first node's disk are damaged; all other disks stay whole

@@ -246,7 +246,7 @@ static bool parse_switch(struct arguments *arguments, const char *text)
                     {"--forks", &mode->forks},
                     {"--undeletes", &mode->undeletes},
                     {"--renews", &mode->renews},
- {"--notes", &mode->notes}};
+                    {"--notes", &mode->notes}};
     for (size_t i = 0; i < sizeof(switches) / sizeof(switches[0]); i++)
         if (strcmp(text, switches[i].name) == 0)
             return *switches[i].value = true;

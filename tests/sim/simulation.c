@@ -148,7 +148,8 @@ const char *simulation_modes(const struct simulation_options *options)
 {
     static char modes[50];
     snprintf(modes, sizeof(modes), "%s%s%s%s", options->forks ? " --forks" : "",
-             options->undeletes ? " --undeletes" : "", options->renews ? " --renews" : "", options->notes ? " --notes" : "");
+             options->undeletes ? " --undeletes" : "", options->renews ? " --renews" : "",
+             options->notes ? " --notes" : "");
     return modes;
 }
 

@@ -38,7 +38,7 @@ struct simulation_options {
     uint64_t seed;
     uint64_t steps_max; // 0: no bound
     bool forks;         // authors fork too
-    bool notes; // clients write marks and comments too
+    bool notes;         // clients write marks and comments too
     bool undeletes;     // recovery copies are put back too
     bool renews;        // documents are renewed too
     bool verbose;

@@ -17,6 +17,7 @@
 #include "node/clients/rights.h"
 #include "node/clients/subscription.h"
 #include "node/clients/waiting.h"
+#include "node/cluster/upgrade.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/epoch.h"
 #include "node/rooms/heal.h"
@@ -87,6 +88,10 @@ static struct refusal admit(struct node *node, struct room *room, struct span de
     }
     struct weft_delta_extent extent;
     enum weft_status status = weft_delta_measure(&extent, delta.data, delta.size);
+    if (status == WEFT_OK && (extent.kinds & ROOMS_NEW_KINDS) && !upgrade_is_complete(node)) {
+        return (struct refusal){
+            .code = WIRE_UPGRADING, .reason = METRICS_REJECT_LIMIT, .detail = UPGRADE_DETAIL};
+    }
     if (status == WEFT_OK && !edit_fits(node, room, delta.size, &code))
         return (struct refusal){.code = code, .reason = METRICS_REJECT_LIMIT};
     if (status == WEFT_OK && !edit_extent_fits(node, room->doc, &extent))

@@ -21,6 +21,7 @@
 #include "node/clients/subscription.h"
 #include "node/cluster/fetch.h"
 #include "node/cluster/spread.h"
+#include "node/cluster/upgrade.h"
 #include "node/rooms/epoch.h"
 #include "node/rooms/renewal.h"
 #include "node/rooms/room.h"
@@ -114,7 +115,8 @@ static void hello(struct node *node, struct client_id id, const struct wire_mess
                    .rooms = node->limits.rooms_per_client_max,
                    .gather_bytes = node->limits.client_gather_bytes_max,
                    .presence_bytes = PRESENCE_BYTES_MAX,
-                   .version_bytes = CLIENT_VERSION_BYTES},
+                   .version_bytes = CLIENT_VERSION_BYTES,
+                   .kinds = upgrade_kinds(node)},
         .cluster = node->cluster.identity.ids,
     };
     if (client->principal && !client->principal->all) {

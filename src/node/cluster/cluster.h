@@ -57,6 +57,13 @@ struct member {
     uint64_t access_edits;    // how many edits of the access list it has confirmed
 };
 
+/// Whether the cluster uses operations that weft 0.9 does not understand (upgrade.h).
+struct cluster_upgrade {
+    bool in_use;
+    bool due;            // the format number must be staged
+    struct batch *batch; // the batch with the staged number, until it is on disk
+};
+
 /// The cluster that this node belongs to (cluster_id.h).
 struct cluster_identity {
     struct cluster_ids ids; // none: not known yet
@@ -159,6 +166,7 @@ struct barrier {
 
 struct cluster {
     struct cluster_identity identity;
+    struct cluster_upgrade upgrade;
     uint64_t spread_ms; // when the access list was last changed here; 0: never
     bool access_ready;  // the list was compared with a member, or none is needed
     struct member *members[MEMBERS_MAX];

@@ -14,6 +14,7 @@
 #include "node/cluster/members_dial.h"
 #include "node/cluster/pull.h"
 #include "node/cluster/replicas.h"
+#include "node/cluster/upgrade.h"
 #include "node/rooms/edit.h"
 #include "node/storage/disk.h"
 #include "node/storage/feeds.h"
@@ -148,6 +149,7 @@ void gossip_beat(struct node *node, bool now)
         (node->draining ? PEER_DRAINING : 0U) | (node->cluster.caught_up ? 0U : PEER_CATCHING_UP) |
         (disk_is_well(node) ? 0U : PEER_READ_ONLY) | (node->leaving ? PEER_LEAVING : 0U) |
         (node->cluster.identity.seeking ? PEER_SEEKING : 0U) | (node->guard ? PEER_GUARDED : 0U);
+    message.flags |= upgrade_flags(node);
     struct pack_writer writer = node_begin_message(node, &message);
     put_members(node, &writer);
     feeds_put_list(node, &writer, true, FEEDS_NEEDED);
@@ -243,6 +245,7 @@ static void take_heartbeat(struct node *node, const struct peer_message *message
     struct member *member = members_heartbeat(node, message);
     if (!member)
         return;
+    upgrade_received(node, member, met);
     if (!met) {
         // The member continues an incarnation of which this node knows more, so part of its history
         // was lost.

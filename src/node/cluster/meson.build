@@ -15,4 +15,5 @@ node_sources += files(
   'replicas.c',
   'spread.c',
   'spread_ask.c',
+  'upgrade.c',
 )

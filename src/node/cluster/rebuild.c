@@ -3,6 +3,7 @@
 #include "node/cluster/rebuild.h"
 
 #include <weft/fork.h>
+#include <weft/rich.h>
 
 #include "node/basics/basics.h"
 #include "node/cluster/members.h"
@@ -108,18 +109,17 @@ static bool find_epoch(struct node *node, const struct document *document,
 }
 
 /// Starts a new epoch because nobody has anything of the `lost` one any more. It begins with the
-/// last text that exists, like a renewed document. Pages and nodes that are still in the lost epoch
+/// last content that exists, like a renewed document. Pages and nodes that are still in the lost epoch
 /// are then told that it ended. Otherwise they would wait forever for everybody else to catch up.
 static bool begin_behind(struct node *node, struct fetch *fetch, const struct weft_epoch *lost)
 {
     struct weft_epoch next = {.counter = lost->counter + 1};
-    struct weft_buffer text;
+    struct weft_doc *last = fetch->doc;
+    fetch->doc = NULL; // otherwise begin() would destroy it
     node->entropy->fill(node->entropy, next.random, sizeof(next.random));
-    weft_buffer_init(&text, &node->allocator);
     bool begun =
-        weft_doc_text(&text, fetch->doc) == WEFT_OK && begin(node, fetch, &next) == WEFT_OK &&
-        (text.size == 0 || weft_doc_insert_initial(fetch->doc, text.data, text.size) == WEFT_OK);
-    weft_buffer_finish(&text);
+        begin(node, fetch, &next) == WEFT_OK && weft_rich_copy_initial(fetch->doc, last) == WEFT_OK;
+    weft_doc_destroy(last);
     return begun;
 }
 

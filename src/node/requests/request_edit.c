@@ -7,6 +7,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include <weft/rich.h>
+
 #include "node/cluster/members.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
@@ -197,19 +199,41 @@ enum weft_status handle_erase_document(struct node *node, const struct request_p
     return epoch_begin(node, room, &next, true, (struct span){0});
 }
 
-/// Starts the next epoch with the same text.
+/// Appends the delta with which an epoch begins if it continues the room's document: its text,
+/// formatting, data and comments. Appends nothing if it has none of these.
+static enum weft_status append_renewed(struct weft_buffer *out, struct node *node,
+                                       const struct room *room, const struct weft_epoch *epoch)
+{
+    struct weft_doc_options options =
+        doc_store_options(&node->storage.doc_store, document_name(room->document), epoch);
+    struct weft_doc *doc;
+    enum weft_status status = weft_doc_create(&doc, &options);
+    if (status)
+        return status;
+    status = weft_rich_copy_initial(doc, room->doc);
+    if (status == WEFT_OK)
+        status = weft_doc_delta_since(out, doc, NULL, 0);
+    weft_doc_destroy(doc);
+    return status;
+}
+
+/// Starts the next epoch with the same content.
 enum weft_status handle_renew_document(struct node *node, const struct request_params *params,
                                        struct room *room, uint64_t agent)
 {
     (void)agent; // belongs to the epoch that ends
     struct weft_epoch next = epoch_next(node, room, false);
-    struct weft_buffer text;
+    struct weft_doc_stats stats = weft_doc_stats(room->doc);
+    bool has_notes = (stats.payload_kinds & WEFT_RICH_KINDS) != 0;
+    struct weft_buffer content; // a delta if the document has notes, otherwise just the text
     struct weft_buffer version;
-    if (weft_doc_stats(room->doc).atoms == 0)
+    struct weft_apply_result result;
+    if (stats.atoms == 0)
         return WEFT_NOT_FOUND;
-    weft_buffer_init(&text, &node->allocator);
+    weft_buffer_init(&content, &node->allocator);
     weft_buffer_init(&version, &node->allocator);
-    enum weft_status status = weft_doc_text(&text, room->doc);
+    enum weft_status status = has_notes ? append_renewed(&content, node, room, &next)
+                                        : weft_doc_text(&content, room->doc);
     if (status)
         goto out;
     status = weft_doc_version(&version, room->doc);
@@ -220,12 +244,15 @@ enum weft_status handle_renew_document(struct node *node, const struct request_p
     status = epoch_begin(node, room, &next, true, span_of_buffer(&version));
     if (status)
         goto out;
-    status =
-        create_text(node, room, span_of_buffer(&text), authors_agent(node, room, params->author));
+    if (has_notes && content.size > 0)
+        status = weft_doc_apply(&result, room->doc, WEFT_APPLY_STRICT, content.data, content.size);
+    else
+        status = create_text(node, room, span_of_buffer(&content),
+                             authors_agent(node, room, params->author));
     if (status)
         journal_fail(node); // otherwise the text would be lost
 out:
-    weft_buffer_finish(&text);
+    weft_buffer_finish(&content);
     weft_buffer_finish(&version);
     return status;
 }

@@ -19,9 +19,12 @@
 
 static void measure(struct node *node, struct room *room)
 {
-    size_t memory = room->doc ? weft_doc_stats(room->doc).memory : 0;
-    node->metrics.documents_bytes += memory - room->memory;
-    room->memory = memory;
+    struct weft_doc_stats stats = {0};
+    if (room->doc)
+        stats = weft_doc_stats(room->doc);
+    node->metrics.documents_bytes += stats.memory - room->memory;
+    node->rooms.has_new_kinds |= (stats.payload_kinds & ROOMS_NEW_KINDS) != 0;
+    room->memory = stats.memory;
 }
 
 static void drop_points(struct room *room)

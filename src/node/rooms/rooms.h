@@ -188,12 +188,16 @@ struct staged_rooms {
     uint64_t copy_bytes; // added by clients to recovery copies (recovery.h)
 };
 
+/// The kinds of runs that weft 0.9 does not understand, as bits: 3, and 7 to 15.
+#define ROOMS_NEW_KINDS 0xff88U
+
 struct rooms {
     struct staged_rooms pending;
     struct staged_rooms inflight;
     uint64_t checkpoint_bytes; // of snapshots in the pending batch
     uint32_t count;
     uint32_t next_number;
+    bool has_new_kinds;   // since the start, some document has had runs of ROOMS_NEW_KINDS
     struct room *flagged; // the turn must act on these rooms
     struct room *turn;    // have something to publish at the end of the turn
     struct list quiet;
