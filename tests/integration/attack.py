@@ -356,7 +356,7 @@ def handshakes_stall_nobody():
         context.check_hostname = False
         person = http.client.HTTPSConnection(node.address, 9338, context=context, timeout=30)
         person.connect()
-        attacker, waits = subprocess.Popen(command("handshakes", node.address)), []
+        attacker, waits = subprocess.Popen(command("greet", node.address)), []
         try:
             for _ in range(50 * SECONDS):
                 began = time.monotonic()
@@ -375,7 +375,7 @@ def handshakes_stall_nobody():
         raise Failed(f"one response in a hundred took {p99:.0f} ms or more")
 
 
-if sys.argv[1:2] == ["handshakes"]:
+if sys.argv[1:2] == ["greet"]:
     begin_handshakes(sys.argv[2])
 elif sys.argv[1:2] == ["attack"]:
     attack(sys.argv[2:])

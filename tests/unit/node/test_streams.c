@@ -69,7 +69,7 @@ static void expect_changes(struct rig *rig, const char *expected, char *place_ou
 {
     char data[256];
     snprintf(data, sizeof data, "data: {\"documents\":[%s]}\n", expected);
-    cr_assert_eq(rig->streamed.count, 1, "%zu events for %s", rig->streamed.count, expected);
+    cr_assert_eq(rig->streamed.count, 1, "%u events for %s", rig->streamed.count, expected);
     char *event = (char *)rig->streamed.items[0].data;
     event[rig->streamed.items[0].size] = '\0';
     cr_assert_not_null(strstr(event, data), "%s instead of %s", event, data);
