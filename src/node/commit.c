@@ -12,6 +12,7 @@
 #include "node/clients/subscription.h"
 #include "node/clients/waiting.h"
 #include "node/cluster/gossip.h"
+#include "node/cluster/pull.h"
 #include "node/requests/request.h"
 #include "node/requests/watch.h"
 #include "node/rooms/authors.h"
@@ -59,16 +60,17 @@ void commit_begin(struct node *node)
 
 void commit_make_room(struct node *node)
 {
-    struct storage *storage = &node->storage;
+    const struct storage *storage = &node->storage;
     uint64_t low = storage->journal_low;
-    node->cluster.pull_due |= storage->journal_full;
-    storage->journal_full = false;
+    if (storage->journal_full)
+        pull_soon(node);
+    journal_set_full(node, false);
     if (storage->inflight || !journal_exceeds(node, JOURNAL_FULL_SHARE))
         return;
     checkpoint_prune_journal(node, JOURNAL_FULL_CHECKPOINTS);
     // If nothing could be pruned, edits must not wait, or they might wait for ever.
     if (storage->journal_low > low && journal_exceeds(node, JOURNAL_FULL_SHARE)) {
-        storage->journal_full = true;
+        journal_set_full(node, true);
         close_batch(node);
     }
 }

@@ -107,6 +107,11 @@ bool journal_exceeds(const struct node *node, uint32_t share)
     return node->storage.journal_bytes > limit - limit / share;
 }
 
+void journal_set_full(struct node *node, bool full)
+{
+    node->storage.journal_full = full;
+}
+
 uint64_t journal_synced(const struct node *node)
 {
     return (node->storage.inflight && node->storage.inflight->entries

@@ -51,6 +51,8 @@ bool journal_writable(const struct node *node, uint32_t *code_out);
 
 /// Returns whether less than 1/`share` of max_journal_bytes is free.
 bool journal_exceeds(const struct node *node, uint32_t share);
+/// Notes whether the inflight batch makes room in the journal, so that edits of other nodes wait.
+void journal_set_full(struct node *node, bool full);
 /// Returns the number of the last entry on disk.
 uint64_t journal_synced(const struct node *node);
 /// Reads where the journal begins in the store's current view. node->storage.journal_low is ahead
