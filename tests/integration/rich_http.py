@@ -94,6 +94,28 @@ def markdown_survives_other_nodes_and_the_command_line():
         equal(weft("cat", a.data, "plan", "-f", "html").stdout.decode()[:14], "<h1>Plan</h1>\n", "from a directory")
 
 
+def commands_show_notes():
+    """dump, log, blame, diff and check show formatting and comments, alike for a node and its directory"""
+    def output(*arguments):
+        return weft(*arguments, check=False).stdout.decode()
+    with Cluster(1).start() as (node,):
+        put(node, "plan", MARKDOWN, "# Plan\n\nbuy *oat* milk", X_Weft_Author="Ada")
+        call(node, "POST", "plan", "/versions?label=first")
+        put(node, "plan", MARKDOWN, "# Plan\n\nbuy oat **milk**", X_Weft_Author="Ben")
+        call(node, "POST", "plan", "/comments", {"from": 1, "to": 5, "body": "Why?"})
+        blame = json.loads(output("blame", node.url, "plan", "--formatting", "-o", "json"))
+        equal([(row["author"], row["formatting"], row["text"]) for row in blame],
+              [("Ada", "heading", "Plan"), ("Ada", "level=1", "Plan"), ("Ben", "bold", "milk")], "blame")
+        diff = weft("diff", node.url, "plan", "--from", "first", check=False)
+        equal((diff.returncode, diff.stdout.decode()), (1, '[-italic-] "oat"\n{+bold+} "milk"\n'), "diff")
+        equal("mark bold" in output("log", node.url, "plan"), True, "the log names the mark")
+        dump = output("dump", node.url, "plan", "--notes")
+        equal([word in dump for word in ("heading", "italic", "Why?")], [True] * 3, dump)
+        node.stop()
+        equal(output("dump", node.data, "plan", "--notes"), dump, "the dump of the directory")
+        weft("check", node.data)
+
+
 def markdown_changes_only_what_it_can_express():
     """a PUT of Markdown keeps colours, mentions, empty paragraphs, comments and the title"""
     def document(day):
@@ -274,6 +296,7 @@ def examples_of_the_specification():
     equal((wrong, changed), ([], []), "examples that differ, at once and after a round trip")
 
 
-run(markdown_survives_other_nodes_and_the_command_line, markdown_changes_only_what_it_can_express,
+run(markdown_survives_other_nodes_and_the_command_line, commands_show_notes,
+    markdown_changes_only_what_it_can_express,
     plain_documents_stay_plain, each_format_has_an_etag, comments_and_data_work_in_plain_documents,
     scripts_are_harmless, expensive_markdown_is_refused, examples_of_the_specification)

@@ -2,6 +2,7 @@
 // weft dump: prints the contents of a document. All replicas with the same operations give the same
 // result, over the network and from a directory.
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "node/basics/epoch_hex.h"
 #include "programs/cli/history.h"
@@ -64,19 +65,59 @@ static int print_runs(const struct arguments *arguments, const struct history *h
     return output_end(&output, EXIT_FINE);
 }
 
+/// Returns all notes and comments, in the order of the history.
+static json_t *notes_json(const struct history *history)
+{
+    json_t *rows = json_array();
+    for (size_t i = 0; rows && i < history->count; i++) {
+        json_t *notes =
+            run_has_notes(&history->runs[i]) ? run_notes(history, &history->runs[i]) : NULL;
+        json_array_extend(rows, notes);
+        json_decref(notes);
+    }
+    return rows;
+}
+
+static int print_notes(const struct arguments *arguments, const struct history *history)
+{
+    static const char *const columns[] = {"lamport", "id",     "kind",   "form",
+                                          "undone",  "target", "values", NULL};
+    struct output output;
+    json_t *rows = notes_json(history);
+    printf("\n");
+    output_begin(&output, arguments, columns);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_copy(json_array_get(rows, i));
+        char *values = json_dumps(json_object_get(row, "values"), JSON_COMPACT);
+        json_object_set_new(row, "values", json_string(values));
+        free(values);
+        output_row(&output, row);
+    }
+    json_decref(rows);
+    return output_end(&output, EXIT_FINE);
+}
+
 static int dump(const struct arguments *arguments, struct weft_doc *doc)
 {
     struct history history;
     bool table = arguments->format == FORMAT_TABLE;
     bool runs = arguments_has(arguments, "runs");
+    bool notes = arguments_has(arguments, "notes");
     json_t *head = NULL;
     if (history_init(&history, doc) == WEFT_OK)
         head = head_of(arguments_word(arguments, 1), doc, &history, table);
     if (head && runs && !table)
         json_object_set_new(head, "runs", runs_json(&history));
+    if (head && notes && !table)
+        json_object_set_new(head, "notes", notes_json(&history));
+    else if (head && json_object_size(history.notes) > 0)
+        json_object_set_new(head, "notes",
+                            json_integer((json_int_t)json_object_size(history.notes)));
     int code = output_object(arguments, head);
     if (code == EXIT_FINE && runs && table)
         code = print_runs(arguments, &history);
+    if (code == EXIT_FINE && notes && table)
+        code = print_notes(arguments, &history);
     history_finish(&history);
     return code;
 }
@@ -94,12 +135,13 @@ static int run_dump(const struct arguments *arguments)
 
 static const struct command_option dump_options[] = {
     {"runs", 'r', NULL, "list runs of operations: time, id, kind, length, target, text"},
+    {"notes", 'n', NULL, "list the notes: formatting, structure, comments and small data"},
     {.name = NULL},
 };
 
 const struct command dump_command = {
     .name = "dump",
-    .arguments = "URL|DIR DOC [--runs]",
+    .arguments = "URL|DIR DOC [--runs] [--notes]",
     .summary = "Show the internals of a document: epoch, digest, counts, version vector.",
     .details = "Ids have the form AGENT:SEQ, with the agent in hexadecimal.",
     .options = dump_options,

@@ -12,6 +12,7 @@
 #include "node/basics/epoch_hex.h"
 #include "programs/cli/diff_text.h"
 #include "programs/cli/ids.h"
+#include "programs/cli/notes.h"
 #include "programs/cli/people.h"
 #include "programs/cli/runs.h"
 #include "programs/cli/source.h"
@@ -177,6 +178,33 @@ static int blame(const struct look *look, const struct weft_buffer *text)
     return output_end(&blame.output, print_status_error(status));
 }
 
+/// Lists the formatting, with the author of the note that decides it.
+static int blame_formatting(const struct look *look)
+{
+    static const char *const columns[] = {"index",  "length",     "time", "id",
+                                          "author", "formatting", "text", NULL};
+    struct output output;
+    struct people people;
+    json_t *rows = NULL;
+    enum weft_status status = people_init(&people, look->doc);
+    if (status == WEFT_OK)
+        status = notes_formatting(&rows, look->doc, &look->version);
+    output_begin(&output, look->arguments, columns);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_incref(json_array_get(rows, i));
+        struct weft_id id = {0};
+        char time[TIME_BYTES];
+        id_parse(&id, json_string_value(json_object_get(row, "id")));
+        time_format(time, 1000 * times_of(&look->times, id.agent, id.seq));
+        json_object_update_new(
+            row, json_pack("{s:s, s:s?}", "time", time, "author", people_name(&people, id.agent)));
+        output_row(&output, row);
+    }
+    json_decref(rows);
+    people_finish(&people);
+    return output_end(&output, print_status_error(status));
+}
+
 static int run_blame(const struct arguments *arguments)
 {
     struct look look;
@@ -184,11 +212,18 @@ static int run_blame(const struct arguments *arguments)
     weft_buffer_init(&text, NULL);
     int code = look_at(&look, &text, arguments);
     if (code == EXIT_FINE)
-        code = blame(&look, &text);
+        code =
+            arguments_has(arguments, "formatting") ? blame_formatting(&look) : blame(&look, &text);
     weft_buffer_finish(&text);
     look_close(&look);
     return code;
 }
+
+static const struct command_option blame_options[] = {
+    {"at", 'a', "VERSION", "the version to show; default: the latest"},
+    {"formatting", '\0', NULL, "show who set each mark, block type and attribute instead"},
+    {.name = NULL},
+};
 
 const struct command blame_command = {
     .name = "blame",
@@ -196,7 +231,7 @@ const struct command blame_command = {
     .summary = "Show who wrote each part of a document.",
     .details = "Columns: index and length in characters, time of arrival, id, author, "
                "text.\n" VERSION_HELP,
-    .options = show_options,
+    .options = blame_options,
     .examples = {"weft blame http://127.0.0.1:9338 notes", "weft blame ./data notes -o ndjson"},
     .positional_min = 2,
     .positional_max = 2,
@@ -234,6 +269,67 @@ static bool show_span(void *context, const struct weft_diff_span *span)
     return true;
 }
 
+/// Identifies a row of formatting, wherever its text has moved.
+static json_t *formatting_key(const json_t *row)
+{
+    return json_sprintf("%s %s", json_string_value(json_object_get(row, "id")),
+                        json_string_value(json_object_get(row, "formatting")));
+}
+
+static json_t *formatting_set(const json_t *rows)
+{
+    json_t *set = json_object();
+    for (size_t i = 0; set && i < json_array_size(rows); i++) {
+        json_t *key = formatting_key(json_array_get(rows, i));
+        json_object_set_new(set, json_string_value(key), json_true());
+        json_decref(key);
+    }
+    return set;
+}
+
+/// Shows the formatting in `rows` that `others` does not have.
+static void show_formatting(struct diff *diff, const json_t *rows, const json_t *others, bool added)
+{
+    json_t *set = formatting_set(others);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        json_t *key = formatting_key(row);
+        bool is_common = json_object_get(set, json_string_value(key)) != NULL;
+        json_decref(key);
+        if (is_common)
+            continue;
+        diff->different = true;
+        if (!diff->table) {
+            json_object_set_new(row, "kind", json_string(added ? "formatted" : "unformatted"));
+            output_row(&diff->output, json_incref(row));
+            continue;
+        }
+        printf("%s", added ? "{+" : "[-");
+        print_tame(json_string_value(json_object_get(row, "formatting")));
+        printf("%s \"", added ? "+}" : "-]");
+        print_tame(json_string_value(json_object_get(row, "text")));
+        printf("\"\n");
+    }
+    json_decref(set);
+}
+
+static int diff_formatting(struct diff *diff, const struct look *look,
+                           const struct weft_buffer *after)
+{
+    json_t *old = NULL;
+    json_t *new = NULL;
+    enum weft_status status = notes_formatting(&old, look->doc, &look->version);
+    if (status == WEFT_OK)
+        status = notes_formatting(&new, look->doc, after);
+    if (status == WEFT_OK) {
+        show_formatting(diff, old, new, false);
+        show_formatting(diff, new, old, true);
+    }
+    json_decref(old);
+    json_decref(new);
+    return print_status_error(status);
+}
+
 static int diff(const struct look *look, const struct weft_buffer *after)
 {
     struct diff diff = {.table = look->arguments->format == FORMAT_TABLE};
@@ -246,10 +342,12 @@ static int diff(const struct look *look, const struct weft_buffer *after)
     int code = print_status_error(weft_doc_visit_diff(look->doc, WEFT_SCALARS, look->version.data,
                                                       look->version.size, after->data, after->size,
                                                       show_span, &diff));
+    if (diff.table && !diff_text_finish(&diff.text))
+        code = print_error(EXIT_REFUSED, "out of memory");
+    if (code == EXIT_FINE)
+        code = diff_formatting(&diff, look, after);
     if (!diff.table)
         code = output_end(&diff.output, code);
-    else if (!diff_text_finish(&diff.text))
-        code = print_error(EXIT_REFUSED, "out of memory");
     return code == EXIT_FINE && diff.different ? EXIT_DIFFERENT : code;
 }
 
@@ -281,9 +379,9 @@ const struct command diff_command = {
     .name = "diff",
     .arguments = "URL|DIR DOC --from VERSION [--to VERSION]",
     .summary = "Compare two versions of a document.",
-    .details =
-        "Prints the changed lines, with [-deleted-] and {+inserted+} text. Exit code 1 means that "
-        "there are differences. Programs can use -o ndjson.\n" VERSION_HELP,
+    .details = "Prints the changed lines, with [-deleted-] and {+inserted+} text, then the changes "
+               "of formatting. Exit code 1 means that "
+               "there are differences. Programs can use -o ndjson.\n" VERSION_HELP,
     .options = diff_options,
     .examples = {"weft diff http://127.0.0.1:9338 notes --from 4817eb1d899ef435:12",
                  "weft diff ./data notes --from '' -o ndjson"},

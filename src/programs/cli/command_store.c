@@ -12,6 +12,7 @@
 #include <weft/fork.h>
 
 #include "base/endian.h"
+#include "programs/cli/notes.h"
 #include "programs/cli/output.h"
 #include "programs/cli/source.h"
 
@@ -61,6 +62,12 @@ static void check_document(void *context, const struct source_document *document
         if (strcmp(hex, document->digest) != 0)
             wrong = "its operations do not give the digest that is recorded";
     }
+    uint64_t void_notes = 0;
+    if (!wrong && notes_check(&void_notes, doc) != WEFT_OK)
+        wrong = "its notes describe a tree that is too large to read";
+    if (void_notes > 0)
+        printf("document \"%s\": %" PRIu64 " malformed notes, which have no effect\n",
+               document->name, void_notes);
     weft_doc_destroy(doc);
     print_cuts(checking, name);
     if (!wrong)

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "programs/cli/notes.h"
+
 struct gathered {
     struct weft_buffer runs; // struct weft_run
     enum weft_status status;
@@ -163,7 +165,8 @@ enum weft_status history_init(struct history *history, const struct weft_doc *do
     for (size_t i = 0; !failed && i < count; i++)
         failed = !add_weft_run(history, &runs[i]);
     weft_buffer_finish(&gathered.runs);
-    if (failed)
+    history->notes = notes_by_id(doc);
+    if (failed || !history->notes)
         return WEFT_NO_MEMORY;
     if (history->count > 0)
         qsort(history->runs, history->count, sizeof(*history->runs), compare_times);
@@ -174,6 +177,7 @@ void history_finish(struct history *history)
 {
     weft_buffer_finish(&history->list);
     weft_buffer_finish(&history->text);
+    json_decref(history->notes);
 }
 
 // --------------------------------------------------------------------------------------- comparing

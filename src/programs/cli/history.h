@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: MIT
 // A document's operations in a uniform order, however a replica stores or received them. Atoms are
 // joined into the longest possible runs, sorted by (Lamport time, agent), which is a causal order.
-// May include: weft/.
+// May include: weft/, jansson.
 #ifndef WEFT_PROGRAMS_CLI_HISTORY_H
 #define WEFT_PROGRAMS_CLI_HISTORY_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include <jansson.h>
 
 #include <weft/doc.h>
 
@@ -31,6 +33,7 @@ struct history {
     size_t count;
     struct weft_buffer list;
     struct weft_buffer text;
+    json_t *notes; // from notes_by_id()
 };
 
 /// Builds the history of a document. Always call history_finish() afterwards.

@@ -7,6 +7,7 @@
 
 #include "base/varint.h"
 #include "programs/cli/ids.h"
+#include "programs/cli/notes.h"
 
 #define AGENT_BYTES 8
 
@@ -14,7 +15,7 @@ const char *const run_columns[] = {"lamport", "id", "kind", "length", "target", 
 
 /// Returns what an operation other than an edit says: the name in a label or of an author,
 /// otherwise nothing.
-static struct span note_text(uint8_t kind, struct span payload)
+static struct span name_in(uint8_t kind, struct span payload)
 {
     uint64_t number;
     uint64_t size;
@@ -27,6 +28,36 @@ static struct span note_text(uint8_t kind, struct span payload)
     else
         return (struct span){NULL, 0};
     return weft_name_is_valid(rest.data, rest.size) ? rest : (struct span){NULL, 0};
+}
+
+bool run_has_notes(const struct history_run *run)
+{
+    return run->kind == WEFT_RUN_NOTES || run->kind == WEFT_RUN_COMMENTS;
+}
+
+json_t *run_notes(const struct history *history, const struct history_run *run)
+{
+    json_t *rows = json_array();
+    for (uint64_t i = 0; i < run->length; i++) {
+        char id[ID_BYTES];
+        id_format(id, (struct weft_id){run->agent, run->seq + i});
+        if (json_array_append(rows, json_object_get(history->notes, id)))
+            break;
+    }
+    return rows;
+}
+
+static json_t *excerpt_of(const struct history *history, const struct history_run *run)
+{
+    struct span text = {history->text.data + run->text_offset, run->text_size};
+    if (!run_has_notes(run)) {
+        text = run->kind == WEFT_RUN_INSERT ? text : name_in(run->kind, text);
+        return text.size > 0 ? output_excerpt(text, EXCERPT_WIDTH) : json_string("");
+    }
+    json_t *rows = run_notes(history, run);
+    json_t *summary = notes_summary(rows);
+    json_decref(rows);
+    return summary;
 }
 
 json_t *run_json(const struct history *history, const struct history_run *run)
@@ -45,11 +76,14 @@ json_t *run_json(const struct history *history, const struct history_run *run)
         json_object_set_new(row, "text", output_text(text));
     } else if (row && run->kind == WEFT_RUN_DELETE) {
         json_object_set_new(row, "backward", json_boolean(run->backward));
+    } else if (row && run_has_notes(run)) {
+        json_object_del(row, "target");
+        json_object_set_new(row, "notes", run_notes(history, run));
     } else if (row && run->kind > WEFT_RUN_UNDELETE) {
-        struct span note = note_text(
+        struct span name = name_in(
             run->kind, (struct span){history->text.data + run->text_offset, run->text_size});
         json_object_del(row, "target");
-        json_object_set_new(row, "name", note.size > 0 ? output_text(note) : json_null());
+        json_object_set_new(row, "name", name.size > 0 ? output_text(name) : json_null());
     }
     return row;
 }
@@ -67,15 +101,10 @@ json_t *run_cells(const struct history *history, const struct history_run *run)
 {
     char id[ID_BYTES];
     char target[16 + ID_BYTES] = "";
-    struct span text = {history->text.data + run->text_offset, run->text_size};
     id_format(id, (struct weft_id){run->agent, run->seq});
     if (run->kind <= WEFT_RUN_UNDELETE)
         format_target(target, run->left, run->backward, run->target);
-    struct span note = run->kind == WEFT_RUN_INSERT ? text : note_text(run->kind, text);
-    json_t *shown = run->kind == WEFT_RUN_INSERT || note.size > 0
-                        ? output_excerpt(note, EXCERPT_WIDTH)
-                        : json_string("");
     return json_pack("{s:I, s:s, s:s, s:I, s:s, s:o}", "lamport", (json_int_t)run->lamport, "id",
                      id, "kind", history_kind(run->kind), "length", (json_int_t)run->length,
-                     "target", target, "text", shown);
+                     "target", target, "text", excerpt_of(history, run));
 }

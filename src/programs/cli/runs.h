@@ -17,4 +17,10 @@ json_t *run_json(const struct history *history, const struct history_run *run);
 /// Returns a run as one line: the values of the columns.
 json_t *run_cells(const struct history *history, const struct history_run *run);
 
+/// Returns whether a run consists of notes or comments.
+bool run_has_notes(const struct history_run *run);
+/// Returns an owned array with the rows of such a run's notes (notes.h). A malformed run has fewer
+/// rows than atoms.
+json_t *run_notes(const struct history *history, const struct history_run *run);
+
 #endif
