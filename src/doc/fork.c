@@ -239,10 +239,14 @@ enum weft_status weft_doc_overlap(struct weft_buffer *out, const struct weft_doc
     struct overlap overlap = {doc, own, out, 0, WEFT_OK};
     size_t before = out->size;
     enum weft_status status = weft_version_visit(version, size, count_overlapped, &overlap);
-    status = status ? status : version_put_count(out, overlap.count);
-    status = status ? status : weft_version_visit(version, size, put_overlapped, &overlap);
-    status = status ? status : overlap.status;
-    if (status != WEFT_OK)
+    if (status)
+        return status;
+    status = version_put_count(out, overlap.count);
+    if (status == WEFT_OK)
+        status = weft_version_visit(version, size, put_overlapped, &overlap);
+    if (status == WEFT_OK)
+        status = overlap.status;
+    if (status)
         out->size = before;
     return status;
 }
@@ -261,10 +265,14 @@ enum weft_status weft_doc_find_cut(struct weft_cut *cut_out, struct weft_doc *do
     bool changed = false;
     weft_buffer_init(&cuts, &doc->memory->parent);
     enum weft_status status = weft_doc_chain_at(here, doc, at.agent, at.seq + 1);
-    status = status ? status : weft_cuts_add(&changed, &cuts, &cut);
-    status = status ? status : weft_doc_rebuild(&other, &rebuilt, &cuts, doc);
-    status = status ? status : weft_doc_apply(&result, other, WEFT_APPLY_STRICT, delta, delta_size);
-    status = status ? status : weft_doc_chain_at(there, other, at.agent, at.seq + 1);
+    if (status == WEFT_OK)
+        status = weft_cuts_add(&changed, &cuts, &cut);
+    if (status == WEFT_OK)
+        status = weft_doc_rebuild(&other, &rebuilt, &cuts, doc);
+    if (status == WEFT_OK)
+        status = weft_doc_apply(&result, other, WEFT_APPLY_STRICT, delta, delta_size);
+    if (status == WEFT_OK)
+        status = weft_doc_chain_at(there, other, at.agent, at.seq + 1);
     weft_doc_destroy(other);
     weft_buffer_finish(&cuts);
     if (status != WEFT_OK)

@@ -109,8 +109,10 @@ void heal_save_branch(struct node *node, struct room *room, struct weft_id at, s
     bool changed = false;
     weft_buffer_init(&cuts, &node->allocator);
     enum weft_status status = weft_cuts_add(&changed, &cuts, &cut);
-    status = status ? status : weft_doc_rebuild(&start, &rebuilt, &cuts, room->doc);
-    status = status ? status : save_whole(node, room, start ? start : room->doc, &copy);
+    if (status == WEFT_OK)
+        status = weft_doc_rebuild(&start, &rebuilt, &cuts, room->doc);
+    if (status == WEFT_OK)
+        status = save_whole(node, room, start ? start : room->doc, &copy);
     weft_doc_destroy(start);
     weft_buffer_finish(&cuts);
     if (status) {
@@ -138,9 +140,11 @@ static enum weft_status stage(struct node *node, struct room *room, struct weft_
     uint64_t wall_ms = node->clock->wall_ms(node->clock);
     enum weft_status status = save_cuts(node, room, cuts);
     // As in rebuild.c: the snapshot has the number of an entry that reaches the disk with it.
-    status = status ? status : stage_loose(node, room, RECORD_EPOCH, (struct span){NULL, 0});
-    return status ? status
-                  : doc_store_save(&node->storage.doc_store, name, doc, &room->head, &room->times,
+    if (status == WEFT_OK)
+        status = stage_loose(node, room, RECORD_EPOCH, (struct span){NULL, 0});
+    if (status)
+        return status;
+    return doc_store_save(&node->storage.doc_store, name, doc, &room->head, &room->times,
                                    node->storage.journal_next - 1, wall_ms);
 }
 
@@ -185,7 +189,8 @@ static enum weft_status rebuild(struct node *node, struct room *room, struct wef
     struct doc_store_copy copy = copy_of(room, &digest);
     if (status == WEFT_OK && rebuilt->atoms_dropped > 0)
         status = save_whole(node, room, room->doc, &copy);
-    status = status ? status : stage(node, room, doc, span_of_buffer(cuts));
+    if (status == WEFT_OK)
+        status = stage(node, room, doc, span_of_buffer(cuts));
     if (status) {
         weft_doc_destroy(doc);
         journal_fail(node);
@@ -244,8 +249,10 @@ enum weft_status heal_learn(struct node *node, struct room *room, struct span mo
         return WEFT_OK;
     weft_buffer_init(&cuts, &node->allocator);
     enum weft_status status = weft_buffer_append(&cuts, room->cuts.data, room->cuts.size);
-    status = status ? status : weft_cuts_merge(&changed, &cuts, more.data, more.size);
-    status = status ? status : enter(node, room, &cuts, changed);
+    if (status == WEFT_OK)
+        status = weft_cuts_merge(&changed, &cuts, more.data, more.size);
+    if (status == WEFT_OK)
+        status = enter(node, room, &cuts, changed);
     weft_buffer_finish(&cuts);
     return status;
 }
@@ -264,8 +271,10 @@ enum weft_status heal_compare(struct node *node, struct room *room, struct span 
         bool changed = false;
         status = weft_doc_find_cut(&cut, room->doc, at, delta.data, delta.size);
         cuts.size = 0;
-        status = status ? status : weft_cuts_add(&changed, &cuts, &cut);
-        status = status ? status : heal_learn(node, room, span_of_buffer(&cuts));
+        if (status == WEFT_OK)
+            status = weft_cuts_add(&changed, &cuts, &cut);
+        if (status == WEFT_OK)
+            status = heal_learn(node, room, span_of_buffer(&cuts));
         if (status == WEFT_OK) {
             node_log_document(node, NODE_LOG_WARNING, "fork_found", name, "agent=%016llx seq=%llu",
                               (unsigned long long)at.agent, (unsigned long long)at.seq);
@@ -289,7 +298,8 @@ static enum weft_status follow(struct node *node, struct room *room, struct span
         return WEFT_OK;
     weft_buffer_init(&cuts, &node->allocator);
     enum weft_status status = weft_buffer_append(&cuts, room->cuts.data, room->cuts.size);
-    status = status ? status : weft_cuts_follow(&changed, &cuts, delta.data, delta.size);
+    if (status == WEFT_OK)
+        status = weft_cuts_follow(&changed, &cuts, delta.data, delta.size);
     bool within = status == WEFT_OK && (!changed || is_within(room, &node->version, &cuts));
     if (status == WEFT_OK && changed && within && save_cuts(node, room, span_of_buffer(&cuts))) {
         journal_fail(node);
@@ -312,8 +322,9 @@ enum weft_status heal_apply(struct node *node, struct room *room,
 {
     *runs_cut_out = 0;
     enum weft_status status = follow(node, room, delta, may_rebuild);
-    return status ? status
-                  : weft_doc_apply_within(result_out, runs_cut_out, room->doc, &room->cuts,
+    if (status)
+        return status;
+    return weft_doc_apply_within(result_out, runs_cut_out, room->doc, &room->cuts,
                                           delta.data, delta.size);
 }
 
