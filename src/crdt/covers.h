@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Counts how many deletes apply to each element, and remembers which delete atoms were cancelled.
-// This starts with the first undelete, or when there are very many deletes (rga_has_many_deletes()).
+// This starts with the first undelete, or once there are many deletes (rga_has_many_deletes()).
 // Before that, the tree alone says what is deleted, and nothing is stored here.
 //
 //   deletes     (agent, seq) of elements     -> number of deletes that are not cancelled

@@ -68,6 +68,7 @@ io_sources = files(
   'store/file.c',
   'store/format.c',
   'store/batch.c',
+  'store/compact.c',
   'store/open.c',
   'store/record.c',
   'store/space.c',

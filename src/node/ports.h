@@ -55,6 +55,10 @@ enum store_table {
     STORE_TABLE_COUNT
 };
 
+/// A key in STORE_META. Writing any value to it asks the store to wipe all removed records from its
+/// files soon. The store removes the key when it has done so.
+#define STORE_META_ERASED "erased"
+
 /// Whether a store accepts writes.
 enum store_health {
     STORE_WRITABLE,

@@ -177,7 +177,34 @@ async function aSavedCopyWithCollectedTextIsSkippedWithAWarning() {
   assert.deepEqual(errors, ["copy_skipped"], "the first visit replaces the copy");
 }
 
+async function erasingDeletesTheSavedTextAndAllCopies() {
+  const request = (method, path) => fetch(`${first.origin}/v1/docs/erased${path}`, { method });
+  await first.put("erased", "deleted secret");
+  const here = device(), away = device(), open = await here.open("erased"), closed = await away.open("erased");
+  await Promise.all([synced(open), synced(closed)]);
+  await request("DELETE", "");
+  await first.put("erased", "erased secret");
+  for (const doc of [open, closed]) await until("the new text", () => doc.text.toString() === "erased secret");
+  assert.equal((await closed.copies()).length, 1);
+  await away.close(closed);
+  const events = [];
+  open.on("epoch", (event) => events.push(event));
+  await request("POST", "/erase");
+  for (const doc of [open, await away.open("erased")]) {
+    await until("the erasure", () => doc.synced && doc.text.length === 0);
+    assert.deepEqual(await doc.copies(), []);
+    await until("no saved copy", async () => (await doc.storage.copies("erased")).length === 0);
+    assert.deepEqual((await doc.storage.load("erased")).rows, []);
+  }
+  assert.deepEqual(events, [{ reason: "epoch", deleted: true, erased: true, recovery: null }]);
+  await first.put("erased", "a new text");
+  await until("the new text", () => open.text.toString() === "a new text");
+  await request("DELETE", "");
+  await until("a copy of what came after the erasure", async () => (await open.copies()).length === 1);
+}
+
 await run([
+  erasingDeletesTheSavedTextAndAllCopies,
   aSavedCopyWithCollectedTextIsSkippedWithAWarning,
   deliveredEditsAreNotPendingAfterAPageCloses,
   deliveredEditsAreNotPendingAfterAllTabsCloseAtOnce,

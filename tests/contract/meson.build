@@ -10,7 +10,7 @@ test('store', test_store,
   args: ['--tap=/dev/stdout', '--quiet'])
 
 test_store_lmdb = executable('test_store_lmdb', 'test_store_lmdb.c', 'test_store_damage.c',
-  'test_store_processes.c', 'lmdb_fixture.c', store_fixture_sources,
+  'test_store_compact.c', 'test_store_processes.c', 'lmdb_fixture.c', store_fixture_sources,
   include_directories: root_inc,
   dependencies: [io_dep, criterion])
 test('store_lmdb', test_store_lmdb,

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 """A document is deleted and recreated while a client is away. The client is notified and its edits stay separate."""
 import json
+import pathlib
 
 from support.client import Editor, JOIN, ORPHANS
 from support.cluster import Cluster, Failed, wait_until, weft
@@ -150,5 +151,37 @@ def two_restores_give_one_document():
         cluster.verify()
 
 
-run(offline_edits_of_a_lost_epoch, connected_clients_are_notified, deterministic_creation,
+def erased_text_leaves_the_files():
+    """erased text leaves the files of every node, also of one that was down; weft compact shrinks a running node"""
+    def has_secret(node):
+        try:
+            files = [file for file in pathlib.Path(node.data).iterdir() if file.is_file()]
+            return any(b"Diagnosis" in file.read_bytes() for file in files)
+        except FileNotFoundError:  # the node has just renamed it
+            return True
+
+    with Cluster(2) as cluster:
+        cluster.start()
+        one, other = cluster[0], cluster[1]
+        weft("put", one.url, "kept", stdin=b"stays")
+        weft("put", one.url, "d", stdin=b"Diagnosis in a recovery copy\n" * 400)
+        cluster.wait_equal("d")
+        recreate(one, "d", "Diagnosis in the text\n" * 400)
+        cluster.wait_equal("d", holds=lambda text: "in the text" in text)
+        other.stop()
+        weft("put", one.url, "d", stdin=b"Diagnosis that the other node never saw\n")
+        weft("erase", one.url, "d")
+        if not has_secret(other):
+            raise Failed("the test does not find the text where it is")
+        other.start()
+        for node in (one, other):
+            wait_until(lambda: not has_secret(node), 90, f"the text to leave the files of {node.name}")
+        if b"now has" not in weft("compact", one.data).stderr:
+            raise Failed("weft compact does not report the size")
+        weft("put", one.url, "kept", stdin=b"stays, and changes")
+        cluster.wait_equal("kept", holds=lambda text: text == "stays, and changes")
+        weft("check", one.data)
+
+
+run(erased_text_leaves_the_files, offline_edits_of_a_lost_epoch, connected_clients_are_notified, deterministic_creation,
     two_restores_give_one_document)

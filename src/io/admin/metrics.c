@@ -207,6 +207,8 @@ static void write_store(struct page *page, const struct admin_sample *sample)
     gauge(page, "weft_lmdb_map_bytes", store->map_bytes, "Current size of the memory map.");
     gauge(page, "weft_lmdb_limit_bytes", store->limit_bytes, "Maximum size of the memory map.");
     counter(page, "weft_lmdb_map_growths_total", store->map_growths, "Times the memory map grew.");
+    gauge(page, "weft_lmdb_erasure_pending", store->erasure_pending,
+          "1 while the data file may still contain erased text.");
     gauge(page, "weft_lmdb_readers", store->readers, "Reader slots in use.");
     seconds(page, "weft_lmdb_oldest_reader_seconds", (double)store->oldest_reader_ms / 1000.0,
             "How long the oldest reader has kept old pages from being reused.");

@@ -34,7 +34,8 @@ struct http_api {
     bool draining;
     struct http_params_buffers buffers; // for the current request
     struct http_removal removal;
-    struct http_connection *backup; // waits for the current backup; NULL if it has left
+    struct http_connection *backup;     // waits for the current backup; NULL if it has left
+    struct http_connection *compaction; // the same for a compaction
     char refused[REFUSED_ORIGINS_MAX][ORIGIN_BYTES_MAX];
     uint32_t refused_count;
 };
@@ -261,6 +262,16 @@ static void serve_asset(struct http_api *api, struct http_connection *connection
     http_requests_submit_with(&api->requests, connection, &reader.params, respond_page, api);
 }
 
+/// Responds with the node's reason for refusing an operation.
+static void pass_refusal(struct http_connection *connection, const struct node_response *response)
+{
+    const char *fields = response->status == 401 ? "WWW-Authenticate: Bearer\r\n" : NULL;
+    http_respond(connection, &(struct http_response){.status = response->status,
+                                                     .content_type = response->content_type,
+                                                     .body = response->body,
+                                                     .fields = fields});
+}
+
 /// Starts a backup, if the node said that the client may operate it.
 static void begin_backup(void *context, struct http_connection *connection,
                          const struct node_response *response)
@@ -271,13 +282,7 @@ static void begin_backup(void *context, struct http_connection *connection,
     struct http_params_reader reader = reader_of(api, connection);
     http_params_read(&reader, (struct span){NULL, 0});
     if (reader.status != 0 || response->status >= 400) {
-        http_respond(connection,
-                     &(struct http_response){.status = response->status,
-                                             .content_type = response->content_type,
-                                             .body = response->body,
-                                             .fields = response->status == 401
-                                                           ? "WWW-Authenticate: Bearer\r\n"
-                                                           : NULL});
+        pass_refusal(connection, response);
         return;
     }
     snprintf(path, sizeof(path), "%.*s", (int)reader.params.target.size,
@@ -313,6 +318,46 @@ static void handle_start_backup(struct http_api *api, struct http_connection *co
                                 const struct request_params *params)
 {
     http_requests_submit_with(&api->requests, connection, params, begin_backup, api);
+}
+
+/// Starts a compaction, if the node said that the client may operate it.
+static void begin_compaction(void *context, struct http_connection *connection,
+                             const struct node_response *response)
+{
+    struct http_api *api = context;
+    if (response->status >= 400) {
+        pass_refusal(connection, response);
+    } else if (api->compaction) {
+        http_problem(connection, 409, WIRE_BAD_REQUEST, "another compaction is running", NULL);
+    } else {
+        api->compaction = connection;
+        api->config.compact(api->config.context);
+    }
+}
+
+void http_api_compacted(struct http_api *api, const char *problem, uint64_t bytes_before,
+                        uint64_t bytes_after)
+{
+    char body[96];
+    struct http_connection *connection = api->compaction;
+    api->compaction = NULL;
+    if (!connection)
+        return;
+    if (problem[0] != '\0') {
+        http_problem(connection, 500, WIRE_INTERNAL, problem, NULL);
+        return;
+    }
+    snprintf(body, sizeof(body), "{\"bytes_before\":%llu,\"bytes_after\":%llu}\n",
+             (unsigned long long)bytes_before, (unsigned long long)bytes_after);
+    http_respond(connection, &(struct http_response){.status = 200,
+                                                     .content_type = "application/json",
+                                                     .body = span_of_text(body)});
+}
+
+static void handle_compact_store(struct http_api *api, struct http_connection *connection,
+                                 const struct request_params *params)
+{
+    http_requests_submit_with(&api->requests, connection, params, begin_compaction, api);
 }
 
 static void handle_remove_copies(struct http_api *api, struct http_connection *connection,
@@ -398,6 +443,8 @@ static void api_left(void *context, struct http_connection *connection)
     struct http_api *api = context;
     if (connection == api->backup)
         api->backup = NULL; // continues without its client
+    else if (connection == api->compaction)
+        api->compaction = NULL; // the same
     else if (connection == api->removal.connection)
         api->removal.connection = NULL; // the same
     else

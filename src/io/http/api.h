@@ -44,6 +44,8 @@ struct http_api_config {
     /// Starts a backup into a new directory. After WEFT_OK, http_api_backed_up() follows.
     /// @param error HTTP_API_ERROR_BYTES; one line on failure.
     enum weft_status (*backup)(void *context, const char *path, char *error);
+    /// Starts to compact the store. http_api_compacted() follows.
+    void (*compact)(void *context);
     void *context;
     struct log *log; // may be NULL
 };
@@ -63,6 +65,10 @@ void http_api_adopt(struct http_api *api, int fd, bool trusted);
 /// Reports that the backup has ended.
 /// @param text One line, empty on success.
 void http_api_backed_up(struct http_api *api, enum weft_status status, const char *text);
+/// Reports that a compaction has ended.
+/// @param problem One line, empty on success.
+void http_api_compacted(struct http_api *api, const char *problem, uint64_t bytes_before,
+                        uint64_t bytes_after);
 /// Ends streams at once, and other connections after their next response. New requests get 503.
 void http_api_drain(struct http_api *api);
 struct http_counts http_api_count(const struct http_api *api);

@@ -41,6 +41,14 @@ static int copy(struct store_lmdb *store, const char *path, const char *name)
     return code;
 }
 
+static void wait_for_new_file(struct store_lmdb *store)
+{
+    pthread_mutex_lock(&store->mutex);
+    while (store->compaction.replacing)
+        pthread_cond_wait(&store->turned, &store->mutex);
+    pthread_mutex_unlock(&store->mutex);
+}
+
 static void *backup_run(void *context)
 {
     struct store_lmdb *store = context;
@@ -49,6 +57,7 @@ static void *backup_run(void *context)
     char text[STORE_LMDB_ERROR_BYTES] = "";
     int code = ENAMETOOLONG;
     if ((size_t)snprintf(name, sizeof(name), "%s/data.mdb", backup->path) < sizeof(name)) {
+        wait_for_new_file(store);
         store_lmdb_view_enter(store);
         code = copy(store, backup->path, name);
         store_lmdb_view_leave(store);

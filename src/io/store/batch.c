@@ -48,6 +48,7 @@ void store_lmdb_batch_reset(struct store_lmdb_batch *batch)
 {
     batch->number = 0;
     batch->frees = false;
+    batch->erases = false;
     batch->size = 0;
     batch->payload = 0;
     batch->value_greatest = 0;

@@ -28,6 +28,7 @@
 struct store_lmdb_batch {
     uint64_t number;         // given by commit()
     bool frees;              // it frees space, and may use the space reserved for this
+    bool erases;             // it writes STORE_META_ERASED
     uint8_t *bytes;          // owned; the edits, one after the other
     size_t size;             // size of the edits
     size_t capacity;         // allocated bytes

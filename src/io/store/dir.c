@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -14,8 +15,8 @@
 #include "io/store/impl.h"
 
 /// The files that weft and LMDB create in a data directory.
-static const char *const file_names[] = {"data.mdb", "lock.mdb", "weft.lock", "weft.used",
-                                         "weft.probe"};
+static const char *const file_names[] = {"data.mdb",  "lock.mdb",   "weft.lock",
+                                         "weft.used", "weft.probe", "compact.mdb"};
 
 /// A lock of the open file. It is not shared with other descriptors, and ends with the process.
 static const struct flock whole_file = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
@@ -75,6 +76,14 @@ enum weft_status store_lmdb_dir_lock(int *lock_fd_out, const char *path, char *e
         (void)ftruncate(fd, 0);
     *lock_fd_out = fd;
     return WEFT_OK;
+}
+
+int store_lmdb_dir_share(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    while (fd >= 0 && flock(fd, LOCK_SH) != 0 && errno == EINTR)
+        continue;
+    return fd;
 }
 
 bool store_lmdb_dir_has_writer(const char *path)

@@ -6,7 +6,8 @@
 //
 // To enlarge the map, no transaction of this process may be open. Between two of its own
 // transactions, the store thread waits for a backup to end, sets `growing`, which blocks new views,
-// and waits for the open ones. The loop waits for it only as long as an munmap and an mmap take.
+// and waits for the open ones. The loop waits for it only as long as an munmap and an mmap take. A
+// compaction replaces the environment in the same way.
 #ifndef WEFT_IO_STORE_IMPL_H
 #define WEFT_IO_STORE_IMPL_H
 
@@ -43,10 +44,32 @@ struct store_lmdb_backup {
     void *context;
 };
 
+/// The state of compact.c.
+struct store_lmdb_compaction {
+    // Used by the store thread.
+    MDB_env *env; // of the new file; NULL: no compaction is in progress
+    MDB_dbi tables[STORE_TABLE_COUNT];
+    MDB_dbi format_table;
+    // Earlier tables are copied, and this one up to and including `key`.
+    unsigned table;
+    uint8_t key[STORE_LMDB_KEY_BYTES_MAX];
+    size_t key_size;   // 0: nothing of this table
+    bool erased_again; // since the copy began, so the new file may contain erased bytes too
+    uint64_t began_ms;
+    uint64_t due_ms; // the earliest time at which an erasure starts the next one
+
+    // Protected by the store's mutex.
+    bool requested; // by store_lmdb_compact()
+    bool woken;     // the store thread has not seen the request yet
+    bool replacing; // the files are being replaced, so a new backup waits
+    bool has_result;
+    struct store_lmdb_compacted result;
+};
+
 struct store_lmdb {
     struct store port; // must come first, so that a pointer to it also points to the store
 
-    // Constant while open.
+    // Constant while open, except that a compaction replaces the environment and the witness.
     MDB_env *env;
     MDB_dbi tables[STORE_TABLE_COUNT];
     MDB_dbi format_table;
@@ -108,6 +131,7 @@ struct store_lmdb {
     struct store_lmdb_stats stats;
 
     // Used by both.
+    struct store_lmdb_compaction compaction;
     _Atomic int health; // enum store_health
 };
 
@@ -116,10 +140,13 @@ void store_lmdb_port_init(struct store_lmdb *store);
 /// Enters a view, which prevents the map from growing. Waits while the map grows.
 void store_lmdb_view_enter(struct store_lmdb *store);
 void store_lmdb_view_leave(struct store_lmdb *store);
+/// Waits for a backup and for the open views, and blocks new ones until store_lmdb_views_allow().
+void store_lmdb_views_block(struct store_lmdb *store);
+void store_lmdb_views_allow(struct store_lmdb *store);
 
 // env.c: LMDB's environments, which processes in other containers may use too.
 /// Opens an environment in a directory.
-/// @param flags MDB_RDONLY or 0.
+/// @param flags For mdb_env_open().
 /// @param map_bytes 0: LMDB's default.
 /// @return 0, or an error of LMDB or the system; nothing is open then.
 int store_lmdb_env_open(MDB_env **env_out, const char *path, unsigned flags, uint64_t map_bytes);
@@ -130,6 +157,22 @@ int64_t store_lmdb_env_pid(int64_t number);
 
 // writer.c: the store thread.
 void *store_lmdb_writer_run(void *store);
+/// Writes one edit to a table.
+/// @return 0, or an error of LMDB or the system.
+int store_lmdb_edit_write(MDB_txn *txn, MDB_dbi dbi, struct store_lmdb_edit *edit);
+/// Refuses all further batches, because of an error of LMDB or the system.
+void store_lmdb_set_broken(struct store_lmdb *store, int code);
+
+// compact.c: rewriting the file. Called on the store thread, or before it starts.
+/// Removes what an interrupted compaction left, and finds out whether one is due.
+void store_lmdb_compact_init(struct store_lmdb *store);
+/// Does one slice of work, if there is any.
+/// @return when to call it again; UINT64_MAX: after the next batch or request.
+uint64_t store_lmdb_compact_step(struct store_lmdb *store);
+/// Notes a batch that was written to the data file.
+void store_lmdb_compact_note_batch(struct store_lmdb *store, struct store_lmdb_batch *batch);
+/// Closes and removes the new file, if there is one.
+void store_lmdb_compact_abandon(struct store_lmdb *store);
 
 // space.c: free space. Called on the store thread, or before it starts.
 /// Updates the statistics. Counts free pages only with `count_free`.
@@ -171,6 +214,10 @@ int store_lmdb_space_turn_over(struct store_lmdb *store);
 WEFT_MUST_USE enum weft_status store_lmdb_dir_check_files(const char *path, char *error);
 /// Locks weft.lock for this process, or finds out which process has locked it.
 WEFT_MUST_USE enum weft_status store_lmdb_dir_lock(int *lock_fd_out, const char *path, char *error);
+/// Keeps a compaction from replacing the files until the returned descriptor is closed. Waits while
+/// one is replacing them.
+/// @return -1 if the directory cannot be opened.
+int store_lmdb_dir_share(const char *path);
 /// Returns whether a process writes to the directory.
 bool store_lmdb_dir_has_writer(const char *path);
 /// Creates the directory if necessary.

@@ -212,9 +212,11 @@ static enum weft_status open_all(struct store_lmdb *store, const struct store_lm
         return status;
     store_lmdb_space_check_readers(store);
     store_lmdb_space_refresh(store, true);
-    if (!store->read_only)
-        store_lmdb_space_reserve(store);
-    return store->read_only ? WEFT_OK : thread_start(store, error);
+    if (store->read_only)
+        return WEFT_OK;
+    store_lmdb_space_reserve(store);
+    store_lmdb_compact_init(store);
+    return thread_start(store, error);
 }
 
 static void sync_init(struct store_lmdb *store)
@@ -262,7 +264,10 @@ enum weft_status store_lmdb_open(struct store_lmdb **store_out,
     sync_init(store);
     store_lmdb_port_init(store);
 
+    int share_fd = store->read_only ? store_lmdb_dir_share(path) : -1;
     enum weft_status status = open_all(store, options, error);
+    if (share_fd >= 0)
+        close(share_fd);
     if (status != WEFT_OK) {
         store_lmdb_close(store);
         return status;

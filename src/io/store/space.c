@@ -122,20 +122,9 @@ void store_lmdb_space_check_readers(struct store_lmdb *store)
 /// Changes the size of the map while no other transaction of this process is open.
 static int set_map_alone(struct store_lmdb *store, uint64_t bytes)
 {
-    pthread_mutex_lock(&store->mutex);
-    while (store->backup.running)
-        pthread_cond_wait(&store->turned, &store->mutex);
-    store->growing = true;
-    while (store->views > 0)
-        pthread_cond_wait(&store->turned, &store->mutex);
-    pthread_mutex_unlock(&store->mutex);
-
+    store_lmdb_views_block(store);
     int code = mdb_env_set_mapsize(store->env, bytes);
-
-    pthread_mutex_lock(&store->mutex);
-    store->growing = false;
-    pthread_cond_broadcast(&store->turned);
-    pthread_mutex_unlock(&store->mutex);
+    store_lmdb_views_allow(store);
     return code;
 }
 

@@ -39,6 +39,8 @@ static enum weft_status stage(struct store_lmdb *store, enum store_table table, 
 static enum weft_status port_put(struct store *port, enum store_table table, struct span key,
                                  struct span value)
 {
+    if (table == STORE_META && span_equal(key, span_of_text(STORE_META_ERASED)))
+        self_of(port)->pending->erases = true;
     return stage(self_of(port), table, false, key, value);
 }
 
@@ -163,6 +165,25 @@ void store_lmdb_view_leave(struct store_lmdb *store)
     store->views--;
     if (store->views == 0)
         pthread_cond_broadcast(&store->turned);
+    pthread_mutex_unlock(&store->mutex);
+}
+
+void store_lmdb_views_block(struct store_lmdb *store)
+{
+    pthread_mutex_lock(&store->mutex);
+    while (store->backup.running && !store->compaction.replacing)
+        pthread_cond_wait(&store->turned, &store->mutex);
+    store->growing = true;
+    while (store->views > 0)
+        pthread_cond_wait(&store->turned, &store->mutex);
+    pthread_mutex_unlock(&store->mutex);
+}
+
+void store_lmdb_views_allow(struct store_lmdb *store)
+{
+    pthread_mutex_lock(&store->mutex);
+    store->growing = false;
+    pthread_cond_broadcast(&store->turned);
     pthread_mutex_unlock(&store->mutex);
 }
 

@@ -34,8 +34,8 @@ struct store_lmdb_options {
     bool read_only;             // next to a running writer or without one; put() must not be called
     uint64_t map_bytes_initial; // initial address space; 0 means 256 MiB
     uint64_t map_bytes_max;     // how far it may grow; 0 means 1 TiB
-    /// Called on the store thread when store_lmdb_next() has something. It must only wake the loop.
-    /// May be NULL.
+    /// Called on the store thread when store_lmdb_next() or store_lmdb_next_compacted() has
+    /// something. It must only wake the loop. May be NULL.
     void (*completed)(void *context);
     void *context;
     const struct weft_allocator *allocator; // for staging; copied; NULL means libc
@@ -94,6 +94,7 @@ struct store_lmdb_stats {
     uint64_t oldest_reader_lag; // transactions that the oldest reader keeps; 0: none
     uint64_t oldest_reader_ms;  // how long it has been the oldest, at least
     int64_t oldest_reader_pid;  // 0: none
+    bool erasure_pending;       // the file may still contain erased bytes (STORE_META_ERASED)
     bool map_full;              // with STORE_FULL: the map has reached its limit, not the disk
     char problem[STORE_LMDB_ERROR_BYTES]; // why the store is not writable, or empty
 };
@@ -116,6 +117,23 @@ WEFT_MUST_USE enum weft_status
 store_lmdb_backup(struct store_lmdb *store, const char *path,
                   void (*done)(void *context, enum weft_status status, const char *text),
                   void *context, char *error);
+
+/// Starts to rewrite the data file without its free pages, unless that is in progress. Commits and
+/// reads continue. The disk needs room for a second copy. The store also does this by itself after
+/// a batch that writes STORE_META_ERASED. Closing the store abandons it.
+void store_lmdb_compact(struct store_lmdb *store);
+
+/// How a compaction ended.
+struct store_lmdb_compacted {
+    enum weft_status status; // WEFT_OK or WEFT_STORAGE
+    uint64_t bytes_before;   // size of the file, if WEFT_OK
+    uint64_t bytes_after;
+    char problem[STORE_LMDB_ERROR_BYTES]; // otherwise, one line that says why
+};
+
+/// Takes the result of the last compaction.
+/// @return false if none has ended since the last call.
+bool store_lmdb_next_compacted(struct store_lmdb *store, struct store_lmdb_compacted *result_out);
 
 // ---------------------------------------------------------------------------------------- checking
 

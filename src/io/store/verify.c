@@ -216,6 +216,7 @@ enum weft_status store_lmdb_verify(const char *path,
     struct verify v = {.path = path, .visitor = visitor ? visitor : &silent, .error = error};
     char text[STORE_LMDB_ERROR_BYTES];
     v.error = text;
+    int share_fd = store_lmdb_dir_share(path);
     v.status = store_lmdb_file_open(&v.file, path, text);
     if (v.status == WEFT_NOT_FOUND && store_lmdb_dir_is_marked(path)) {
         snprintf(text, sizeof(text), "data.mdb is missing or empty, but there was data before");
@@ -228,6 +229,8 @@ enum weft_status store_lmdb_verify(const char *path,
         store_lmdb_file_close(&v.file);
         free(v.value);
     }
+    if (share_fd >= 0)
+        close(share_fd);
     *report_out = v.report;
     if (v.status == WEFT_OK && (v.report.damages > 0 || v.report.records_bad > 0)) {
         snprintf(error, STORE_LMDB_ERROR_BYTES,

@@ -41,10 +41,9 @@ static void set_map_full(struct store_lmdb *store, bool map_full)
 
 // --------------------------------------------------------------------------------------- one batch
 
-static int edit_write(struct store_lmdb *store, MDB_txn *txn, struct store_lmdb_edit *edit)
+int store_lmdb_edit_write(MDB_txn *txn, MDB_dbi dbi, struct store_lmdb_edit *edit)
 {
     const struct store_lmdb_table *table = &store_lmdb_tables[edit->table];
-    MDB_dbi dbi = store->tables[edit->table];
     MDB_val key = {edit->key.size, (void *)(uintptr_t)edit->key.data};
     if (edit->removes) {
         int code = mdb_del(txn, dbi, &key, NULL);
@@ -70,7 +69,7 @@ static int batch_write(struct store_lmdb *store, struct store_lmdb_batch *batch)
     size_t cursor = 0;
     struct store_lmdb_edit edit;
     while (code == 0 && store_lmdb_batch_next(batch, &cursor, &edit))
-        code = edit_write(store, txn, &edit);
+        code = store_lmdb_edit_write(txn, store->tables[edit.table], &edit);
     if (code != 0) {
         mdb_txn_abort(txn);
         return code;
@@ -112,7 +111,7 @@ static enum weft_status disk_full(struct store_lmdb *store, int code)
     return WEFT_LIMIT;
 }
 
-static enum weft_status broken(struct store_lmdb *store, int code)
+void store_lmdb_set_broken(struct store_lmdb *store, int code)
 {
     char problem[STORE_LMDB_ERROR_BYTES];
     snprintf(problem, sizeof(problem),
@@ -120,6 +119,11 @@ static enum weft_status broken(struct store_lmdb *store, int code)
              store->path, mdb_strerror(code));
     set_map_full(store, false);
     set_health(store, STORE_BROKEN, problem);
+}
+
+static enum weft_status broken(struct store_lmdb *store, int code)
+{
+    store_lmdb_set_broken(store, code);
     return WEFT_STORAGE;
 }
 
@@ -170,21 +174,21 @@ static enum weft_status batch_commit(struct store_lmdb *store, struct store_lmdb
         store_lmdb_space_shrink(store);
     if (code != 0)
         return batch_failed(store, batch, code);
-
+    store_lmdb_compact_note_batch(store, batch);
     return WEFT_OK;
 }
 
 // ------------------------------------------------------------------------------------------- queue
 
 /// Takes the next batch.
-/// @return NULL if `until_ms` has passed or the store stops.
+/// @return NULL if `until_ms` has passed, the store stops or a compaction was requested.
 static struct store_lmdb_batch *queue_take(struct store_lmdb *store, uint64_t until_ms,
                                            enum weft_status *doomed_out)
 {
     struct timespec until = {(time_t)(until_ms / 1000), (long)(until_ms % 1000) * 1000000};
     pthread_mutex_lock(&store->mutex);
     int code = 0;
-    while (store->queue_count == 0 && !store->stopping && code == 0)
+    while (store->queue_count == 0 && !store->stopping && !store->compaction.woken && code == 0)
         code = pthread_cond_timedwait(&store->wake, &store->mutex, &until);
     struct store_lmdb_batch *batch = NULL;
     if (store->queue_count > 0) {
@@ -319,6 +323,8 @@ void *store_lmdb_writer_run(void *context)
     bool done = false;
     while (!done) {
         uint64_t due = housekeeping(store);
+        uint64_t compact_due = store_lmdb_compact_step(store);
+        due = compact_due < due ? compact_due : due;
         enum weft_status doomed = WEFT_OK;
         struct store_lmdb_batch *batch = queue_take(store, due, &doomed);
         if (batch) {
@@ -327,10 +333,12 @@ void *store_lmdb_writer_run(void *context)
         }
         pthread_mutex_lock(&store->mutex);
         done = store->stopping && store->queue_count == 0;
-        store->stopped = done;
-        if (done)
-            pthread_cond_broadcast(&store->turned);
         pthread_mutex_unlock(&store->mutex);
     }
+    store_lmdb_compact_abandon(store);
+    pthread_mutex_lock(&store->mutex);
+    store->stopped = true;
+    pthread_cond_broadcast(&store->turned);
+    pthread_mutex_unlock(&store->mutex);
     return NULL;
 }

@@ -12,6 +12,7 @@
 
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
+#include "node/basics/erasure.h"
 #include "node/basics/json.h"
 #include "node/limits.h"
 #include "node/requests/request.h"
@@ -212,7 +213,10 @@ static enum weft_status read_copy(struct put_back *copy_out, struct node *node,
     times_init(&copy_out->times, &node->allocator);
     times_init(&times, &node->allocator);
     weft_buffer_init(&renamed, &node->allocator);
-    enum weft_status status = gather(&kept, &times, node, &options, delta);
+    // A requester may still have a copy that was erased. It must not bring that back.
+    bool erased = epoch->counter < erasure_before(&room->head.epoch);
+    enum weft_status status =
+        erased ? WEFT_NOT_FOUND : gather(&kept, &times, node, &options, delta);
     if (status)
         goto out;
     options.epoch = room->head.epoch;

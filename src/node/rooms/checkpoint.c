@@ -180,6 +180,8 @@ void checkpoint_prune_journal(struct node *node, uint32_t checkpoints_max)
         status = prune.status;
     if (prune.end > node->storage.journal_low && status == WEFT_OK)
         status = journal_put_meta(node, RECORD_META_JOURNAL, prune.end);
+    if (erases && prune.end >= node->storage.journal_erase && status == WEFT_OK)
+        status = journal_put_meta(node, STORE_META_ERASED, 1);
     if (status) {
         if (status != WEFT_STORAGE || prune.entries > 0) // part of it is staged
             journal_fail(node);

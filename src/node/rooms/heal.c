@@ -145,7 +145,7 @@ static enum weft_status stage(struct node *node, struct room *room, struct weft_
     if (status)
         return status;
     return doc_store_save(&node->storage.doc_store, name, doc, &room->head, &room->times,
-                                   node->storage.journal_next - 1, wall_ms);
+                          node->storage.journal_next - 1, wall_ms);
 }
 
 /// Gives the room another document and a new number.
@@ -324,8 +324,8 @@ enum weft_status heal_apply(struct node *node, struct room *room,
     enum weft_status status = follow(node, room, delta, may_rebuild);
     if (status)
         return status;
-    return weft_doc_apply_within(result_out, runs_cut_out, room->doc, &room->cuts,
-                                          delta.data, delta.size);
+    return weft_doc_apply_within(result_out, runs_cut_out, room->doc, &room->cuts, delta.data,
+                                 delta.size);
 }
 
 bool heal_is_cut(const struct room *room, uint64_t agent)

@@ -183,6 +183,8 @@ void journal_fail(struct node *node)
 void journal_erase(struct node *node)
 {
     node->storage.journal_erase = node->storage.journal_next;
+    if (journal_put_meta(node, STORE_META_ERASED, 1))
+        journal_fail(node);
 }
 
 void journal_pruned(struct node *node, uint64_t low, uint64_t bytes, uint32_t entries)

@@ -73,8 +73,8 @@ void journal_note_foreign(struct node *node, size_t before);
 bool journal_may_gather(const struct node *node);
 /// Notes that entries below `low` leave the journal with the pending batch.
 void journal_pruned(struct node *node, uint64_t low, uint64_t bytes, uint32_t entries);
-/// Notes that the journal contains erased text, so that its entries are removed as soon as they are
-/// checkpointed.
+/// Notes that the journal and the store contain erased text. The entries are removed as soon as
+/// they are in snapshots, and the store wipes what was removed.
 void journal_erase(struct node *node);
 /// Notes that an entry of a document is removed with the pending batch. Its number is kept until
 /// the batch is on disk: if the batch fails, the entry is still needed.

@@ -149,7 +149,8 @@ const struct command erase_command = {
     .name = "erase",
     .arguments = "URL|DIR DOC",
     .summary = "Delete a document for good on all nodes, with its history and recovery copies.",
-    .details = "Nobody can bring it back. Backups and people's devices keep what they have.",
+    .details = "Nobody can bring it back. Each node then rewrites its data file. Devices delete "
+               "their copies when they next open the document. Backups keep what they have.",
     .examples = {"weft erase http://127.0.0.1:9338 notes", "weft erase ./data notes"},
     .positional_min = 2,
     .positional_max = 2,

@@ -143,6 +143,7 @@ static int open_clients(struct serve *serve)
                                        HELD_BODIES * options->limits.document_bytes_max,
                                    .ready = serve_ready,
                                    .backup = serve_back_up,
+                                   .compact = serve_compact,
                                    .context = serve,
                                    .log = serve->log};
     if (http_api_create(&serve->http, &http) != WEFT_OK)

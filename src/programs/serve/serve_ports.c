@@ -122,6 +122,18 @@ void serve_store_completed(void *context)
     uv_async_send(&serve->store_wake);
 }
 
+static void report_compaction(struct serve *serve, const struct store_lmdb_compacted *result)
+{
+    if (result->status)
+        log_printf(serve->log, NODE_LOG_ERROR, "compaction_failed", "why=\"%s\"", result->problem);
+    else
+        log_printf(serve->log, NODE_LOG_NOTICE, "compacted", "bytes_before=%llu bytes_after=%llu",
+                   (unsigned long long)result->bytes_before,
+                   (unsigned long long)result->bytes_after);
+    if (serve->http)
+        http_api_compacted(serve->http, result->problem, result->bytes_before, result->bytes_after);
+}
+
 void serve_store_woken(uv_async_t *async)
 {
     struct serve *serve = async->data;
@@ -131,6 +143,9 @@ void serve_store_woken(uv_async_t *async)
         loop_step(&serve->loop,
                   &(struct node_event){.kind = NODE_COMMITTED, .batch = batch, .status = status});
     }
+    struct store_lmdb_compacted compacted;
+    if (store_lmdb_next_compacted(serve->store, &compacted))
+        report_compaction(serve, &compacted);
 }
 
 // ------------------------------------------------------------------------------------------- audit
@@ -204,6 +219,12 @@ enum weft_status serve_back_up(void *context, const char *path, char *error)
 {
     struct serve *serve = context;
     return store_lmdb_backup(serve->store, path, backup_done, serve, error);
+}
+
+void serve_compact(void *context)
+{
+    struct serve *serve = context;
+    store_lmdb_compact(serve->store);
 }
 
 void serve_backup_woken(uv_async_t *async)

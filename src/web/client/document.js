@@ -140,6 +140,10 @@ export class WeftDocument extends Emitter {
 
   /** Resolves to the recovery copies: [{ key, epoch, text, delta, at, reason }]. */
   async copies() {
+    return (await this.#savedCopies()).filter((copy) => !this.#replication.isErased(copy));
+  }
+
+  async #savedCopies() {
     await this.#loaded;
     await this.#replication.persistence.settled();
     return inTime(this.#options.store.copies(this.name));
@@ -151,10 +155,11 @@ export class WeftDocument extends Emitter {
     this.refused = (await this.copies()).filter(({ reason }) => reason === "refused");
   }
 
-  // For a user who may no longer read the document. Copies of their own refused edits are kept.
-  async forgetCopies() {
-    for (const { key, reason } of await this.copies().catch(() => []))
-      if (reason !== "refused") await this.forgetCopy(key).catch(() => {});
+  // Deletes some copies. By default, this is for a user who may no longer read the document: copies of their own
+  // refused edits are kept.
+  async forgetCopies(matches = ({ reason }) => reason !== "refused") {
+    for (const copy of await this.#savedCopies().catch(() => []))
+      if (matches(copy)) await this.forgetCopy(copy.key).catch(() => {});
   }
 
   /** Sends an HTTP request as this user to the current or last node. `what`: a path below the document, or absolute. */

@@ -18,6 +18,16 @@ export function sameEpoch(a, b) {
   return a === null || b === null || compareEpochs(a, b) === 0;
 }
 
+const ERASURE_MARK = 0xff6572617365n; // the byte ff, then "erase"
+
+/** Whether an epoch says that everything of an older one was erased (src/node/basics/erasure.h). */
+export function erases(epoch, older) {
+  if (epoch === null || older === null) return false;
+  const view = ({ buffer, byteOffset }) => new DataView(buffer, byteOffset), bytes = view(epoch);
+  return bytes.getBigUint64(8) >> 16n === ERASURE_MARK &&
+    view(older).getBigUint64(0) < bytes.getBigUint64(0) - BigInt(~bytes.getUint32(14) >>> 0);
+}
+
 /**
  * Selects the rows, or messages from tabs, that belong to a replica of a document (replica.js). Rows without a cluster
  * match by URL. A replica without a cluster adopts the one that was last seen at its URLs.

@@ -102,7 +102,7 @@ export interface Events {
    * deleted: whether the document was deleted.
    * recovery: a copy of the local text, or only of the user's own edits if they were refused.
    */
-  epoch: { reason: string; deleted: boolean; recovery: Copy | null };
+  epoch: { reason: string; deleted: boolean; erased: boolean; recovery: Copy | null };
 }
 
 export interface Text {

@@ -11,7 +11,7 @@
 // persistence.js describe.
 import { difference } from "./difference.js";
 import { hold, holdLater } from "./emitter.js";
-import { compareEpochs, FIRST_EPOCH, latestEpoch, rowsOf, sameEpoch } from "./epochs.js";
+import { compareEpochs, erases, FIRST_EPOCH, latestEpoch, rowsOf, sameEpoch } from "./epochs.js";
 import { inTime, Persistence } from "./persistence.js";
 import { Replica } from "./replica.js";
 import { Merged } from "./merged.js";
@@ -160,17 +160,25 @@ export class Replication {
     before?.free();
   }
 
+  /** Whether a recovery copy has text that was erased. The epochs of another cluster say nothing about that. */
+  isErased = ({ epoch, reason }) => reason !== "cluster" && erases(this.replica?.epoch ?? null, epoch);
+
+  #forgetErased() {
+    if (erases(this.replica.epoch, FIRST_EPOCH)) this.#document.forgetCopies(this.isErased);
+  }
+
   // Swaps the replicas and keeps a recovery copy of the old one. A renewed document starts with the old text; edits
   // that came too late to be included are reapplied in the new replica.
   #takeNext() {
     this.hurry(); // the page may close before the copy is stored
     const { replica } = this, { doc, epoch, agent } = replica, next = this.#next, { reason } = next.given;
-    const text = doc.text(), elsewhere = reason === "cluster", copy = copyOfReplica(replica, next.given);
+    const text = doc.text(), elsewhere = reason === "cluster", erased = !elsewhere && erases(next.epoch, epoch);
+    const copy = erased ? null : copyOfReplica(replica, next.given);
     if (reason === REFUSED && copy !== null) this.#document.refused.push(copy);
     const begun = this.#core.create({ name: this.#document.name, epoch: next.epoch });
     applyBeginning(begun, next.doc);
     const isSame = sameEpoch(epoch, next.epoch), deleted = reason === "epoch" && !isSame && begun.length === 0;
-    const renewed = !(elsewhere || reason === REFUSED || begun.length === 0 || isSame);
+    const renewed = !(elsewhere || erased || reason === REFUSED || begun.length === 0 || isSame);
     const known = renewed && (next.given.left.get(agent) ?? next.given.version.get(agent) ?? 0n);
     const late = renewed && doc.nextSeq(agent) > known ? this.on.rich()?.lateNotes(doc, begun, agent, known) : null;
     const changes = renewed ? changesUpon(begun.text(), doc, agent, next.given, late) : null;
@@ -178,6 +186,7 @@ export class Replication {
     this.#next = null;
     this.#begin(next);
     this.persistence.setAside(replica, copy ?? { reason });
+    this.#forgetErased();
     this.persistence.touch();
     if (elsewhere) this.persistence.doubt(true); // this device may have rows of the new cluster's document
     const whole = next.doc.deltaSince();
@@ -187,7 +196,7 @@ export class Replication {
     begun.destroy();
     if (changes === null) this.on.refuse({ reason });
     this.on.reached(true);
-    this.#document.emit("epoch", { reason, deleted, recovery: changes === null ? copy : null });
+    this.#document.emit("epoch", { reason, deleted, erased, recovery: changes === null ? copy : null });
     this.changed();
   }
 
@@ -292,6 +301,7 @@ export class Replication {
 
   copy(rows, lost, copies) {
     const { epoch = rows[0].epoch, text, reason } = lost;
+    if (this.isErased({ epoch, reason })) return null;
     if (reason === REFUSED) return text ? lost : null;
     const doc = this.#core.create({ name: this.#document.name, epoch });
     try {
@@ -364,8 +374,11 @@ export class Replication {
   // -------------------------------------------------------------------------------------------------- for the room
 
   renew(epoch) {
-    if (this.#next !== null) this.#prepare(epoch);
-    else this.#begin(this.#create(epoch));
+    if (this.#next !== null) return this.#prepare(epoch);
+    const erased = erases(epoch, this.replica.epoch);
+    this.#begin(this.#create(epoch));
+    this.#forgetErased();
+    if (erased) this.#document.emit("epoch", { reason: "epoch", deleted: true, erased, recovery: null });
   }
 
   // The epoch is now known, and everything written so far belongs to it. Rewrite the rows to record that, or they would
@@ -373,6 +386,7 @@ export class Replication {
   adopt(epoch) {
     if (compareEpochs(epoch, FIRST_EPOCH) !== 0) this.replica.move(this.#core, epoch);
     this.replica.epoch = epoch;
+    this.#forgetErased();
     if (!this.syncTarget().empty) this.persistence.doubt(true);
   }
 

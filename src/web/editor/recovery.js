@@ -23,7 +23,7 @@ export class Recovery {
       doc.on("status", (status) => showRestorable(status === "connected")),
       doc.on("synced", () => this.lookBack()),
       doc.on("presence", (others) => this.noteDeleter(others)),
-      doc.on("epoch", ({ recovery }) => this.onEpoch(recovery)),
+      doc.on("epoch", ({ recovery, erased }) => (erased ? this.onErased() : this.onEpoch(recovery))),
     ];
   }
 
@@ -62,6 +62,15 @@ export class Recovery {
       return;
     }
     if (text.length === 0 && recovery.text !== "" && !presence.state?.deletes) this.goAway(recovery);
+  }
+
+  // The client has deleted its copies, so there is nothing to offer any more.
+  onErased() {
+    this.endOffer();
+    unnotice("refused");
+    this.comeBack();
+    this.onEpoch(null);
+    notice("epoch", "This document was erased for everyone. It can't be restored.", { tone: "bad" });
   }
 
   // The user wrote offline, and has since lost the right to write.

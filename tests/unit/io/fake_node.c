@@ -335,6 +335,12 @@ static bool ready(void *context)
     return !fake->drain;
 }
 
+static void compact(void *context)
+{
+    struct fake_node *fake = context;
+    http_api_compacted(fake->api, "", 2, 1);
+}
+
 static enum weft_status backup(void *context, const char *path, char *error)
 {
     struct fake_node *fake = context;
@@ -422,6 +428,7 @@ struct fake_node *fake_node_start(void)
                                   .operable = true,
                                   .ready = ready,
                                   .backup = backup,
+                                  .compact = compact,
                                   .context = fake,
                                   .connections_max = 128,
                                   .name_bytes_max = 256,

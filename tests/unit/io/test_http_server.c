@@ -642,6 +642,7 @@ static void a_node_is_operated_by_programs_and_not_by_pages(void)
          "{\"removed\":1,\"refused\":0}", NULL},
         {ASK("POST /v1/recoveries/remove", "Content-Length: 2\r\n", "a\n"), "400", "1 to 1000"},
         {ASK("POST /v1/backup?to=/tmp/x", "", ""), "{\"done\":true}", NULL},
+        {ASK("POST /v1/compact", "", ""), "{\"bytes_before\":2,\"bytes_after\":1}", NULL},
         {ASK("POST /v1/backup?to=/taken", "", ""), "409", "is \\\"taken\\\""},
         {ASK("POST /v1/backup?to=relative", "", ""), "400", "absolute"},
         {ASK("GET /v1/backup?to=/tmp/x", "", ""), "405", "Allow: POST"},

@@ -237,6 +237,25 @@ Test(access_cluster, erasing_leaves_nothing_on_any_node_however_long_it_was_away
     cr_expect(has_copies(a));
 }
 
+Test(access_cluster, a_copy_that_a_client_kept_cannot_restore_an_erased_document)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct author author;
+    author_init(&author, document, 7);
+    rig_greet(rig, 0, 0);
+    author_type(&author, rig, 0, rig_join(rig, 0, document), "a secret");
+    rig_settle(rig);
+    cr_assert_eq(rig_request(rig, &endpoint_erase_document, document, ""), 200);
+    rig_submit(rig, &(struct request_params){
+                        .endpoint = &endpoint_restore_copy,
+                        .document = rig_text(document),
+                        .body = span_of_buffer(&author.delta),
+                        .after = rig_text("000000000000000000000000000000000000000000000000")});
+    cr_assert_eq(rig->response.status, 404, "%s", rig->response.body);
+    cr_assert_not(rig_shows(rig, document, "a secret"));
+    author_finish(&author);
+}
+
 Test(access_cluster, an_open_node_cannot_stay_in_a_cluster_with_access_control)
 {
     struct rig *guarded = rig_start_guarded("a", NULL);
