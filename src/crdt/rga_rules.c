@@ -146,7 +146,7 @@ bool rga_delete_is_valid(struct rga *rga, const struct op *op)
     struct rga_targets first = rga_targets_at(rga, range.agent, range.first, range.end);
     if (!rga_piece_is_valid(op, &first))
         return false;
-    if (first.end == range.end)
+    if (!SIZE_FIRST && first.end == range.end)
         return true;
     struct rga_targets last = rga_targets_at(rga, range.agent, range.end - 1, range.end);
     index_new_rows(rga);
