@@ -350,6 +350,11 @@ async function anEmptyDocumentIsJoinedBeforeTheNodeHasAnswered() {
   server.close();
 }
 
+async function requestsKeepThePathUnderWhichAProxyServesANode() {
+  const one = await device([`${first.origin}/weft/`]).open("notes", { connect: false });
+  assert.equal((await one.http("versions")).url, `${first.origin}/weft/v1/docs/notes/versions`);
+}
+
 async function loneSurrogatesAreRefusedAndChangeNothing() {
   const one = await device().open("halves");
   one.text.insert(0, "a😀b");
@@ -730,6 +735,7 @@ await run([
   aClientWhoseBaseTheNodeNeverHadJoinsWithItsWholeVersion,
   aHistoryIsShownOnlyWhenCompleteAndResumesAfterALostConnection,
   anEmptyDocumentIsJoinedBeforeTheNodeHasAnswered,
+  requestsKeepThePathUnderWhichAProxyServesANode,
   loneSurrogatesAreRefusedAndChangeNothing,
   killingANodeDuringTypingLosesAndDuplicatesNothing,
   aRestartedOrRestoredNodeIsSentTheEditsItLacks,

@@ -162,10 +162,10 @@ export class WeftDocument extends Emitter {
       if (matches(copy)) await this.forgetCopy(copy.key).catch(() => {});
   }
 
-  /** Sends an HTTP request as this user to the current or last node. `what`: a path below the document, or absolute. */
+  /** Sends an HTTP request as this user to the current or last node. `what`: a path below the document, or `/v1/…`. */
   async http(what = "", options = {}) {
     const path = what.startsWith("/") ? what : `/v1/docs/${encodeURIComponent(this.name)}${what && `/${what}`}`;
-    const url = new URL(path, this.#session.urls[this.#session.url].replace("ws", "http")); // wss: https
+    const url = new URL(`.${path}`, this.#session.urls[this.#session.url].replace("ws", "http")); // wss: https
     const headers = { ...options.headers, ...await this.#session.credentials.headers(this.token) };
     return fetch(url, { ...options, headers });
   }
