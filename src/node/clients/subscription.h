@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // A subscription is one client in one room, from JOIN to LEAVE. Private to node/.
 //
-//   JOINING --all sent--> JOINED --SYNC_POINT--> LIVE --too slow for the ring--> BEHIND --RESYNC--> LOST
-//      ^                                                                                        |
-//      +----------------------------------------- SYNC -----------------------------------------+
+//   JOINING --all sent--> JOINED --SYNC_POINT--> LIVE --too slow--> BEHIND --RESYNC--> LOST
+//      ^                                                                               |
+//      +------------------------------------- SYNC ------------------------------------+
 //
 // May include: node/state.h.
 #ifndef WEFT_NODE_SUBSCRIPTION_H
