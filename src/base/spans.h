@@ -49,4 +49,18 @@ static inline struct span span_next(const struct weft_buffer *list, size_t *at)
     return item;
 }
 
+/// Appends an element to a list that span_next() reads.
+/// @return WEFT_OK, or WEFT_NO_MEMORY with the list unchanged.
+static inline enum weft_status span_push(struct weft_buffer *list, struct span element)
+{
+    uint32_t size = (uint32_t)element.size;
+    size_t before = list->size;
+    if (weft_buffer_append(list, &size, sizeof(size)) ||
+        weft_buffer_append(list, element.data, element.size)) {
+        list->size = before;
+        return WEFT_NO_MEMORY;
+    }
+    return WEFT_OK;
+}
+
 #endif

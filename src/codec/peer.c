@@ -7,6 +7,7 @@
 
 #include <weft/fork.h>
 
+#include "base/spans.h"
 #include "codec/record.h"
 #include "codec/wire.h"
 
@@ -37,6 +38,15 @@ static void read_document(struct pack_reader *reader, void *value)
 }
 
 static const struct pack_kind document = {read_document, write_str};
+
+static void read_document_or_empty(struct pack_reader *reader, void *value)
+{
+    struct span text = pack_read_str(reader);
+    reader->failed |= text.size > 0 && !record_name_valid(text);
+    *(struct span *)value = text;
+}
+
+static const struct pack_kind document_or_empty = {read_document_or_empty, write_str};
 
 static const struct pack_field feed_fields[] = {FIELD(feed, incarnation, pack_kind_u64),
                                                 FIELD(feed, prefix, pack_kind_u64),
@@ -146,6 +156,27 @@ void peer_put_person(struct pack_writer *writer, const struct peer_person *perso
     pack_struct(writer, person, person_fields, 3);
 }
 
+static const struct pack_field notice_fields[] = {
+    FIELD(notice, serial, pack_kind_u64), FIELD(notice, document, document), {NULL, 0}};
+
+static void read_notice(struct pack_reader *reader, void *value)
+{
+    pack_read_struct(reader, value, notice_fields, 2);
+}
+
+void peer_put_notice(struct pack_writer *writer, const struct peer_notice *notice)
+{
+    pack_struct(writer, notice, notice_fields, 2);
+}
+
+void peer_put_entries(struct pack_writer *writer, const struct weft_buffer *list, uint32_t count)
+{
+    size_t at = 0;
+    pack_array(writer, count);
+    for (uint32_t i = 0; i < count; i++)
+        pack_bin(writer, span_next(list, &at));
+}
+
 static void read_bytes(struct pack_reader *reader, void *value)
 {
     *(struct span *)value = pack_read_bin(reader);
@@ -188,6 +219,11 @@ bool peer_next_person(struct peer_person *person_out, struct peer_list *list)
     return next(person_out, list, read_person);
 }
 
+bool peer_next_notice(struct peer_notice *notice_out, struct peer_list *list)
+{
+    return next(notice_out, list, read_notice);
+}
+
 bool peer_next_bytes(struct span *bytes_out, struct peer_list *list)
 {
     return next(bytes_out, list, read_bytes);
@@ -203,6 +239,7 @@ static void read_list(struct pack_reader *reader, void *value, uint32_t count_ma
         struct peer_digest digest;
         struct peer_chain chain;
         struct peer_person person;
+        struct peer_notice notice;
         struct span bytes;
     } item;
     uint32_t count = pack_read_array(reader);
@@ -225,6 +262,7 @@ LIST(members, PEER_MEMBERS_MAX, read_member)
 LIST(digests, UINT32_MAX, read_digest)
 LIST(chains, UINT32_MAX, read_chain)
 LIST(people, PEER_PEOPLE_MAX, read_person)
+LIST(notices, UINT32_MAX, read_notice)
 LIST(entries, UINT32_MAX, read_bytes)
 
 // ---------------------------------------------------------------------------------------- messages
@@ -263,7 +301,7 @@ static const struct pack_kind response = {read_status, write_status};
 static const struct layout {
     enum peer_type type;
     uint32_t least; // required fields; older nodes omit the others
-    struct pack_field fields[12];
+    struct pack_field fields[16];
 } layouts[] = {
     {PEER_ENTRIES,
      3,
@@ -273,7 +311,9 @@ static const struct layout {
      {MESSAGE(self, feed), MESSAGE(flags, pack_kind_u32), MESSAGE(name, name),
       MESSAGE(gossip_address, name), MESSAGE(pull_address, name), MESSAGE(client_address, name),
       MESSAGE(members, members), MESSAGE(feeds, feeds), MESSAGE(digests, digests),
-      MESSAGE(cluster, cluster_ids_kind), MESSAGE(build, name)}},
+      MESSAGE(cluster, cluster_ids_kind), MESSAGE(build, name), MESSAGE(journal, pack_kind_u64),
+      MESSAGE(documents_fetched, pack_kind_u64), MESSAGE(entries_received, pack_kind_u64),
+      MESSAGE(notices, notices)}},
     {PEER_SYNCED, 2, {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(feeds, feeds)}},
     {PEER_PRESENCE,
      4,
@@ -287,7 +327,8 @@ static const struct layout {
      5,
      {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(checkpoint_incarnation, pack_kind_u64),
       MESSAGE(checkpoint, pack_kind_u64), MESSAGE(cursor, pack_kind_bin),
-      MESSAGE(count_max, pack_kind_u32)}},
+      MESSAGE(count_max, pack_kind_u32), MESSAGE(followed_incarnation, pack_kind_later_u64),
+      MESSAGE(followed, pack_kind_later_u64)}},
     {PEER_PULL_DOCUMENT,
      5,
      {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(document, document),
@@ -301,6 +342,14 @@ static const struct layout {
      4,
      {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(epoch, wire_kind_epoch),
       MESSAGE(version, pack_kind_bin), MESSAGE(entries, entries)}},
+    {PEER_PULL_BATCH,
+     3,
+     {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(bytes_max, pack_kind_u32),
+      MESSAGE(entries, entries)}},
+    {PEER_PULL_COPIES,
+     3,
+     {MESSAGE(document, document_or_empty), MESSAGE(local_only, pack_kind_bool),
+      MESSAGE(cursor, pack_kind_bin)}},
     {PEER_RANGE,
      4,
      {MESSAGE(response, response), MESSAGE(more, pack_kind_bool), MESSAGE(entries, entries),
@@ -319,6 +368,11 @@ static const struct layout {
      4,
      {MESSAGE(response, response), MESSAGE(epoch, wire_kind_epoch), MESSAGE(cuts, cuts),
       MESSAGE(chains, chains)}},
+    {PEER_BATCH, 1, {MESSAGE(entries, entries)}},
+    {PEER_COPIES,
+     3,
+     {MESSAGE(response, response), MESSAGE(cursor, wire_kind_bin_or_nil),
+      MESSAGE(entries, entries)}},
 };
 
 /// Returns NULL for an unknown type.
@@ -349,17 +403,42 @@ enum weft_status peer_decode(struct peer_message *message_out, struct span bytes
     return reader.failed || pack_left(&reader) > 0 ? WEFT_MALFORMED : WEFT_OK;
 }
 
+/// Returns how many of the fields that older nodes omit are part of a message.
+static uint32_t count_optional(const struct peer_message *message)
+{
+    switch (message->type) {
+    case PEER_HEARTBEAT:
+        return message->flags & PEER_EXTENDED ? 6U : message->build.size > 0 ? 2U : 1U;
+    case PEER_PULL_CHANGED:
+        return message->followed_incarnation != 0 ? 2U : 0U;
+    case PEER_DOCUMENT:
+        return message->wall_ms > 0 ? 3U : message->times.size > 0 ? 1U : 0U;
+    default:
+        return 0;
+    }
+}
+
 void peer_begin(struct pack_writer *writer, const struct peer_message *message)
 {
     const struct layout *layout = layout_of(message->type);
-    uint32_t more =
-        (message->type == PEER_HEARTBEAT) + (message->build.size > 0) + (message->times.size > 0);
-    more += message->wall_ms > 0 ? 3 : 0; // empty times, version and wall_ms
+    uint32_t count = layout->least + count_optional(message);
     uint32_t scalars = 0;
-    while (scalars < layout->least && layout->fields[scalars].kind->write)
+    while (scalars < count && layout->fields[scalars].kind->write)
         scalars++;
-    pack_array(writer, 2 + layout->least + more);
+    pack_array(writer, 2 + count);
     pack_u64(writer, PEER_VERSION);
     pack_u64(writer, message->type);
     pack_fields(writer, message, layout->fields, scalars);
+}
+
+void peer_put_heartbeat_end(struct pack_writer *writer, const struct peer_message *message)
+{
+    cluster_ids_put(writer, &message->cluster);
+    if (count_optional(message) > 1)
+        pack_str(writer, message->build);
+    if (message->flags & PEER_EXTENDED) {
+        pack_u64(writer, message->journal);
+        pack_u64(writer, message->documents_fetched);
+        pack_u64(writer, message->entries_received);
+    }
 }

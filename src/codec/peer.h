@@ -70,6 +70,12 @@ struct peer_person {
     struct span state;   // nil: left
 };
 
+/// Announces that the recovery copies of a document have grown.
+struct peer_notice {
+    uint64_t serial; // counts the sender's notices since its start, from 1
+    struct span document;
+};
+
 /// A list inside a decoded message.
 struct peer_list {
     struct pack_reader reader;
@@ -81,6 +87,7 @@ bool peer_next_member(struct peer_member *member_out, struct peer_list *list);
 bool peer_next_digest(struct peer_digest *digest_out, struct peer_list *list);
 bool peer_next_chain(struct peer_chain *chain_out, struct peer_list *list);
 bool peer_next_person(struct peer_person *person_out, struct peer_list *list);
+bool peer_next_notice(struct peer_notice *notice_out, struct peer_list *list);
 bool peer_next_bytes(struct span *bytes_out, struct peer_list *list);
 
 enum peer_type {
@@ -93,10 +100,14 @@ enum peer_type {
     PEER_PULL_DOCUMENT = 18,
     PEER_PULL_CHAINS = 19,
     PEER_PULL_ACCESS = 20,
+    PEER_PULL_BATCH = 21,
+    PEER_PULL_COPIES = 22, // only in a batch
     PEER_RANGE = 32,
     PEER_CHANGED = 33,
     PEER_DOCUMENT = 34,
     PEER_CHAINS = 35,
+    PEER_BATCH = 36,
+    PEER_COPIES = 37,
 };
 
 enum peer_heartbeat_flag {
@@ -106,6 +117,9 @@ enum peer_heartbeat_flag {
     PEER_LEAVING = 8,  // leaves for good: do not dial or count it any more
     PEER_SEEKING = 16, // knows no cluster yet, and has not heard all members that it should join
     PEER_GUARDED = 32, // has access control
+    PEER_COPYING = 64, // has never had everything, and knows of a member that has or had more
+    // Serves PULL_BATCH, and its heartbeat has all fields. Nodes of version 0.9 do not set this.
+    PEER_EXTENDED = 128,
     PEER_KNOWS_NOTES = 256, // understands runs with a header of names, unlike version 0.9
     PEER_USES_NOTES = 512,  // documents of its cluster have such runs
 };
@@ -139,17 +153,26 @@ struct peer_message {
     struct peer_list digests;   // HEARTBEAT, CHANGED
     struct cluster_ids cluster; // HEARTBEAT; none: unknown there, or an older node
     struct span build;          // HEARTBEAT: version of the program; empty: an older node
-    struct peer_list entries;   // ENTRIES, RANGE: journal values; DOCUMENT, PULL_ACCESS: deltas
-    struct peer_list chains;    // CHAINS
-    struct peer_list people;    // PRESENCE
-    uint64_t wall_ms;   // DOCUMENT for a PULL_ACCESS: the sender's clock; `version` is set, too
-    struct span times;  // DOCUMENT: when its operations arrived (times.h); may be empty
-    uint32_t bytes_max; // PULL_RANGE, PULL_DOCUMENT
-    uint32_t count_max; // PULL_CHANGED
+    // ENTRIES, RANGE: journal values; DOCUMENT, PULL_ACCESS: deltas; PULL_BATCH, BATCH: messages;
+    // COPIES: keys and values in turn
+    struct peer_list entries;
+    struct peer_list chains; // CHAINS
+    struct peer_list people; // PRESENCE
+    struct span times;       // DOCUMENT: when its operations arrived (times.h); may be empty
+    uint32_t bytes_max;      // PULL_RANGE, PULL_DOCUMENT, PULL_BATCH
+    uint32_t count_max;      // PULL_CHANGED
+    uint64_t wall_ms; // DOCUMENT for a PULL_ACCESS: the sender's clock; `version` is set, too
     uint64_t checkpoint_incarnation; // PULL_CHANGED, CHANGED
-    uint64_t checkpoint;       // PULL_CHANGED, CHANGED: a journal number of the answering node
-    struct span cursor;        // PULL_CHANGED; CHANGED: of the next page; nil at the end
-    struct span document;      // PULL_DOCUMENT, PULL_CHAINS, PRESENCE
+    uint64_t checkpoint;           // PULL_CHANGED, CHANGED: a journal number of the answering node
+    uint64_t followed_incarnation; // PULL_CHANGED: of a second, weaker checkpoint; 0: none
+    uint64_t followed;             // PULL_CHANGED: its journal number
+    uint64_t journal;              // HEARTBEAT: the last journal number on disk; 0: not stated
+    uint64_t documents_fetched;    // HEARTBEAT: since the sender started
+    uint64_t entries_received;     // HEARTBEAT: the same
+    struct peer_list notices;      // HEARTBEAT
+    bool local_only;           // PULL_COPIES: only parts that other nodes do not make themselves
+    struct span cursor;        // PULL_CHANGED, PULL_COPIES; in responses, nil: the end
+    struct span document;      // PULL_DOCUMENT, PULL_CHAINS, PRESENCE; PULL_COPIES: or empty
     struct weft_epoch epoch;   // PULL_DOCUMENT, DOCUMENT, PULL_CHAINS, CHAINS, PULL_ACCESS
     struct span version;       // PULL_DOCUMENT, PULL_ACCESS; PULL_CHAINS: where each chain ends
     struct span cuts;          // PULL_CHAINS, CHAINS (weft/fork.h)
@@ -171,7 +194,12 @@ void peer_put_member(struct pack_writer *writer, const struct peer_member *membe
 void peer_put_chain(struct pack_writer *writer, const struct peer_chain *chain);
 void peer_put_person(struct pack_writer *writer, const struct peer_person *person);
 void peer_put_digest(struct pack_writer *writer, const struct peer_digest *digest);
-// Write a list's head with pack_array(), and entries and deltas with pack_bin(). A HEARTBEAT ends
-// with cluster_ids_put() and, unless it is empty, `build` as pack_str().
+void peer_put_notice(struct pack_writer *writer, const struct peer_notice *notice);
+/// Writes a whole list of `entries`: the first `count` elements of a list that span_push() made.
+void peer_put_entries(struct pack_writer *writer, const struct weft_buffer *list, uint32_t count);
+/// Writes the single fields of a HEARTBEAT that follow its digests. With PEER_EXTENDED, the list of
+/// notices must come next.
+void peer_put_heartbeat_end(struct pack_writer *writer, const struct peer_message *message);
+// Write the head of any other list with pack_array().
 
 #endif

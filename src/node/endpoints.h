@@ -53,8 +53,9 @@ enum endpoint_flag {
     ENDPOINT_ACCESS_LIST = 1 << 7,    // reads or edits the access list, so the node needs a guard
     // Operates the node. Web pages may not, and without access control only its own machine may.
     ENDPOINT_OPERATION = 1 << 8,
-    ENDPOINT_FORMATS = 1 << 9,       // Accept chooses params->format
-    ENDPOINT_WRITES_NOTES = 1 << 10, // refused until every member understands notes
+    ENDPOINT_FORMATS = 1 << 9,        // Accept chooses params->format
+    ENDPOINT_WRITES_NOTES = 1 << 10,  // refused until every member understands notes
+    ENDPOINT_ALL_DOCUMENTS = 1 << 11, // looks at all documents, so the node must have caught up
 };
 
 /// Chooses between rows with the same method and path.

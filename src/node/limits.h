@@ -93,7 +93,8 @@
 // Beyond max_recovery_bytes, documents are divided into this many batches by hash. Each batch may
 // still add an equal share of max_recovery_bytes.
 #define RECOVERY_SHARES 1024U
-#define RECOVERY_REMOVED_MAX 4096U         // parts of a copy deleted with one batch
+#define RECOVERY_NOTICES_MAX 16U   // documents whose copies grew, remembered for other nodes
+#define RECOVERY_REMOVED_MAX 4096U // parts of a copy deleted with one batch
 #define RECOVERY_READ_BYTES (256ULL << 20) // largest copy that HTTP reads, and the memory for it
 #define TIMES_PER_ENTRY 2048U              // steps in one journal entry: 40 KB at most
 // Whole documents are stored in parts of this size, each in a row of pages.
@@ -156,13 +157,19 @@
 #define PULL_ENTRIES_MIN 256U
 #define PULL_MEMORY_MS 150U
 #define PULL_PAGE_DOCUMENTS 256U
-#define PULL_PAGE_LOADS 32U // documents loaded to compute the digests of a page
+#define PULL_PAGE_NAMES 1024U // in a page of all documents, which needs no search for duplicates
+// A page or a batch ends once it has loaded this many documents, and they take this much memory.
+#define PULL_PAGE_LOADS 32U
+#define PULL_LOAD_BYTES (8U << 20)
+#define PULL_BATCH_MAX 256U           // documents in one pull
+#define PULL_BATCH_BYTES (512U << 10) // of its response
+#define PULL_STAGED_BYTES (4U << 20)  // with more waiting for the disk, no batch is requested
 #define PULL_RETRY_MS 500U
 #define COMPARISONS_MAX 4U           // members to compare documents with at the same time
 #define COMPARISON_PATIENCE_MS 1000U // until the next one starts; it would find much the same
-#define FETCHES_MAX 8U               // documents fetched from one member at the same time
+#define FETCHES_MAX 8U               // pulls for documents from one member at the same time
 #define FETCH_PATIENCE_MS 1000U      // until another member is asked as well
-#define FETCHES_WAITING_MAX 1024U
+#define FETCHES_WAITING_MAX 8192U
 #define BARRIERS_MAX 64U // replicated acks for edits that were already known
 #define DIGESTS_PER_HEARTBEAT 8U
 #define DIGEST_QUIET_MS 2000U

@@ -16,6 +16,7 @@
 #include "node/clients/client.h"
 #include "node/clients/presence.h"
 #include "node/clients/waiting.h"
+#include "node/cluster/catch_up.h"
 #include "node/cluster/cluster_id.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/fetch.h"
@@ -129,6 +130,8 @@ static void init(struct node *node, const struct node_config *config)
     room_init_all(node);
     gossip_init(node);
     compare_init(node);
+    catch_up_init(node);
+    fetch_init_all(node);
     client_init_all(node);
     request_init_all(node);
     authors_forget(node);
@@ -212,6 +215,7 @@ void node_destroy(struct node *node)
     replicas_finish(node);
     gossip_finish(node);
     compare_finish(node);
+    catch_up_finish(node);
     stage_finish(node);
     waiting_finish(node);
     journal_finish(node);

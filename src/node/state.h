@@ -30,6 +30,7 @@ enum node_flag {
     NODE_REPLICATED = 4,     // other disks hold more: acks may be due
     NODE_ACCESS_CHANGED = 8, // rights may have changed
     NODE_EXPOSED = 16,       // a member has access control, and this node does not
+    NODE_COPYING = 32,       // this node has joined a cluster: what its clients have is incomplete
 };
 
 struct node {

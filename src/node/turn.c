@@ -23,6 +23,7 @@
 #include "node/clients/presence.h"
 #include "node/clients/rights.h"
 #include "node/clients/subscription.h"
+#include "node/cluster/catch_up.h"
 #include "node/cluster/cluster_id.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/fetch.h"
@@ -92,6 +93,8 @@ static void handle_pending_flags(struct node *node)
         acks_refeed(node, sequence, barrier);
         request_refeed(node, sequence, barrier);
     }
+    if (pending_flags & NODE_COPYING)
+        client_close_joined(node, WIRE_BEHIND);
     if (pending_flags & NODE_EXPOSED)
         end_exposure(node);
     if (pending_flags & NODE_ACCESS_CHANGED) {
@@ -143,6 +146,7 @@ static void end_turn(struct node *node)
     handle_pending_flags(node);
     cluster_id_stage(node);
     upgrade_stage(node);
+    catch_up_run(node);
     commit_begin(node);
     acks_flush(node);
     gossip_flush(node, node->draining);
@@ -191,6 +195,9 @@ static void committed(struct node *node, const struct node_event *event)
     replicas_end_turn(node);
     cluster_id_committed(node, event->status);
     upgrade_committed(node, event->status);
+    catch_up_committed(node, event->status);
+    if (event->status)
+        compare_abort_all(node);
     commit_done(node, event->batch, event->status);
     handle_pending_flags(node);
     node->opened = true;
@@ -201,11 +208,12 @@ static void committed(struct node *node, const struct node_event *event)
         run_queue(node, true);
 }
 
-/// Moves clients to another node while only that one can store edits. After an I/O error this
-/// process can never store again, so it shuts down.
+/// Moves clients to another node while only that one can store edits, or has the documents. After
+/// an I/O error this process can never store again, so it shuts down.
 static void move_clients(struct node *node)
 {
-    bool moving = !node->draining && !disk_is_well(node) && members_take_edits(node);
+    bool moving = !node->draining && (!disk_is_well(node) || catch_up_is_copying(node)) &&
+                  members_take_edits(node);
     client_move(node, moving);
     if (moving && node->store->health(node->store) == STORE_BROKEN) {
         node_log(node, NODE_LOG_ERROR, "storage_failed",
@@ -240,7 +248,6 @@ static void tick(struct node *node, uint64_t late_ms)
         run_queue(node, true);
     }
     pull_schedule(node);
-    compare_tick(node);
 }
 
 // ------------------------------------------------------------------------------------------ events

@@ -266,11 +266,11 @@ Test(golden, messages_between_clients_and_nodes)
 
 static const struct shape peer_shapes[] = {
     {PEER_ENTRIES, "ENTRIES", "Swb"},
-    {PEER_HEARTBEAT, "HEARTBEAT", "Sfngpcmhdzv"},
+    {PEER_HEARTBEAT, "HEARTBEAT", "SfngpcmhdE"},
     {PEER_SYNCED, "SYNCED", "ih"},
     {PEER_PRESENCE, "PRESENCE", "iDfP"},
     {PEER_PULL_RANGE, "PULL_RANGE", "ixh"},
-    {PEER_PULL_CHANGED, "PULL_CHANGED", "iCKuk"},
+    {PEER_PULL_CHANGED, "PULL_CHANGED", "iCKukF"},
     {PEER_PULL_DOCUMENT, "PULL_DOCUMENT", "iDeVx"},
     {PEER_RANGE, "RANGE", "aobh"},
     {PEER_CHANGED, "CHANGED", "aCKudh"},
@@ -278,6 +278,10 @@ static const struct shape peer_shapes[] = {
     {PEER_PULL_CHAINS, "PULL_CHAINS", "iDeVG"},
     {PEER_CHAINS, "CHAINS", "aeGH"},
     {PEER_PULL_ACCESS, "PULL_ACCESS", "ieVb"},
+    {PEER_PULL_BATCH, "PULL_BATCH", "ixb"},
+    {PEER_BATCH, "BATCH", "b"},
+    {PEER_PULL_COPIES, "PULL_COPIES", "Dlu"},
+    {PEER_COPIES, "COPIES", "aub"},
 };
 
 static void say_feed(struct golden *golden, const char *what, const struct peer_feed *feed)
@@ -339,6 +343,36 @@ static void say_list(struct golden *golden, char field, const struct peer_messag
         golden_say_hex(golden, "entry", bytes);
         pack_bin(writer, bytes);
     }
+}
+
+/// Says what follows the digests of a heartbeat, and writes it again.
+static void say_heartbeat_end(struct golden *golden, const struct peer_message *message,
+                              struct pack_writer *writer)
+{
+    struct peer_list notices = message->notices;
+    struct peer_notice notice;
+    say_cluster(golden, "cluster", &message->cluster);
+    golden_say_text(golden, "version", message->build);
+    peer_put_heartbeat_end(writer, message);
+    if (!(message->flags & PEER_EXTENDED))
+        return;
+    golden_say(golden, "journal %llu documents %llu entries %llu",
+               (unsigned long long)message->journal, (unsigned long long)message->documents_fetched,
+               (unsigned long long)message->entries_received);
+    pack_array(writer, notices.count);
+    while (peer_next_notice(&notice, &notices)) {
+        golden_say(golden, "notice %llu", (unsigned long long)notice.serial);
+        golden_say_text(golden, "notice document", notice.document);
+        peer_put_notice(writer, &notice);
+    }
+}
+
+static void say_followed(struct golden *golden, const struct peer_message *message)
+{
+    if (message->followed_incarnation != 0)
+        golden_say(golden, "followed %016llx to %llu",
+                   (unsigned long long)message->followed_incarnation,
+                   (unsigned long long)message->followed);
 }
 
 static void say_peer_field(struct golden *golden, char field, const struct peer_message *message)
@@ -403,6 +437,9 @@ static void say_peer_field(struct golden *golden, char field, const struct peer_
     case 'o':
         golden_say(golden, "more %d", message->more);
         break;
+    case 'l':
+        golden_say(golden, "local only %d", message->local_only);
+        break;
     default:
         cr_assert_fail("no field %c", field);
     }
@@ -427,14 +464,11 @@ Test(golden, messages_between_nodes)
         golden_say(&golden, "%s", shape->name);
         for (const char *field = shape->fields; *field != '\0'; field++) {
             bool list = strchr("mhdbHP", *field) != NULL;
-            if (*field == 'z') {
-                say_cluster(&golden, "cluster", &message.cluster);
-                cluster_ids_put(&writer, &message.cluster);
-            } else if (*field == 'v') {
-                golden_say_text(&golden, "version", message.build);
-                if (message.build.size > 0)
-                    pack_str(&writer, message.build);
-            } else if (list)
+            if (*field == 'E')
+                say_heartbeat_end(&golden, &message, &writer);
+            else if (*field == 'F')
+                say_followed(&golden, &message);
+            else if (list)
                 say_list(&golden, *field, &message, &writer);
             else
                 say_peer_field(&golden, *field, &message);

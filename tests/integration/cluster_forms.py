@@ -260,6 +260,29 @@ def a_data_directory_gives_access_to_its_node():
             raise Failed(f"the audit log has {told}")
 
 
+def a_new_node_copies_everything():
+    """a new node has all documents and recovery copies when it is ready, and verify notices a missing copy"""
+    with Cluster(1, options=["--max-journal-bytes", "1MiB"]) as cluster:
+        cluster.start()
+        old = cluster[0]
+        old.request("PUT", old.document("contract"), body=b"the only copy")
+        old.request("DELETE", old.document("contract"))
+        for number in range(40):  # so that the journal no longer has the beginning
+            old.request("PUT", old.document(f"note-{number}"), body=b"word " * 8000)
+        new = cluster.add()
+        new.start()
+        listed = json.loads(new.get("/v1/docs").body)["documents"]
+        copies = json.loads(new.get("/v1/recovery").body)["recovery"]
+        if len(listed) != 40 or [copy["document"] for copy in copies] != ["contract"]:
+            raise Failed(f"ready with {len(listed)} documents and the copies {copies}")
+        verify = ["verify", "--all", "--wait", "0s", "--nodes", f"{old.url},{new.url}"]
+        weft(*verify)
+        weft("recovery", "rm", new.data, "contract", copies[0]["epoch"])
+        result = weft(*verify, check=False)
+        if result.returncode != 1 or f"there is none at {new.url}".encode() not in result.stdout:
+            raise Failed(f"{result}")
+
+
 def bench_serve_reaches_every_client():
     """weft bench serve: all clients join, and every edit reaches the disk and everyone in its document"""
     with Cluster(1) as cluster:
@@ -281,7 +304,8 @@ def bench_serve_measures_a_store_and_a_slow_link():
         raise Failed(f"{bare} {node}")
 
 
-run(edits_reach_all, a_fourth_node_joins_empty, a_node_says_how_to_add_one,
+run(a_new_node_copies_everything,
+    edits_reach_all, a_fourth_node_joins_empty, a_node_says_how_to_add_one,
     people_on_other_machines_are_told_where_to_go, verify_names_the_difference, membership, pages_of_members,
     a_power_cut, a_data_directory_gives_access_to_its_node, bench_serve_reaches_every_client,
     bench_serve_measures_a_store_and_a_slow_link)

@@ -15,6 +15,7 @@ sim_sources = files(
   'sim_editor.c',
   'sim_entropy.c',
   'sim_hear.c',
+  'sim_join.c',
   'sim_network.c',
   'sim_node.c',
   'sim_people.c',

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Handles a node's messages about a room: what the simulator checks and records for each.
+#include "sim_node.h"
 #include "sim_room.h"
 
 #include <stdio.h>
@@ -276,6 +277,8 @@ static void on_point(struct sim_room *room, const struct wire_message *message, 
     if (!equal)
         return;
     room->client->cluster->synced++;
+    sim_join_check_synced(room->client->cluster->nodes[room->client->slot], room->document,
+                          room->doc, sent_us);
     room->digest = digest;
     struct ledger *ledger = ledger_of(room);
     for (uint32_t i = 0; i < room->mirror.count; i++)
@@ -373,7 +376,8 @@ static void on_error(struct sim_room *room, const struct wire_message *message)
         }
         room->state = ROOM_OUT;
         room->retry_us = world->now_us + world_between(world, 100000, 1000000);
-        if (message->code == WIRE_BEHIND)
+        if (message->code == WIRE_BEHIND &&
+            message->detail.size == 0) // else the node is catching up
             on_behind(room);
         break;
     default:

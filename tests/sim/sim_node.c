@@ -157,6 +157,7 @@ void sim_node_destroy(struct sim_node *node)
     assert(node->node == NULL);
     sim_disk_destroy(node->disk);
     sim_disk_destroy(node->backup);
+    sim_join_finish(&node->join);
     free(node);
 }
 
@@ -247,6 +248,7 @@ void sim_node_start(struct sim_node *node)
     node->turn_pending = false;
     node->draining = false;
     sim_entropy_init(&node->entropy, world_random(world, UINT64_MAX));
+    sim_join_starts(node);
     enum weft_status status = create(node);
     if (status != WEFT_OK) {
         node->node = NULL;
@@ -354,6 +356,7 @@ void sim_node_empty(struct sim_node *node)
     if (node->seed_count == 0 && node->cluster->node_count > 1)
         node->seeds[node->seed_count++] = node->slot == 0 ? 1 : 0; // it has forgotten the others
     ledger_note_loss(&node->cluster->ledger, node->slot, 0);
+    sim_join_begin(node);
     world_note(&node->cluster->world, "n%u loses its directory", node->slot);
 }
 
@@ -403,6 +406,7 @@ void sim_node_step(struct sim_node *node, const struct node_event *event)
     world_trace(world, node->slot << 8 | event->kind, event->bytes.data, event->bytes.size);
     node->stepping = true;
     uint64_t before = work_done();
+    sim_join_steps(node);
     node_step(node->node, event);
     node->work += work_done() - before;
     node->stepping = false;

@@ -17,6 +17,7 @@
 
 #include "sim_clock.h"
 #include "sim_entropy.h"
+#include "sim_join.h"
 #include "world.h"
 
 #define SIM_SLOTS_MAX 48 // client connections at once
@@ -48,6 +49,7 @@ struct sim_node {
     struct sim_disk *disk;   // the directory
     struct sim_disk *backup; // an older copy of it; NULL while there is none
     uint64_t backup_us;
+    struct sim_join join;
     struct node *node; // NULL while the process is down
     uint64_t boot;     // lives so far
     uint64_t paused_until_us;

@@ -33,12 +33,16 @@ static bool clients_are_settled(const struct cluster *cluster, char *why, size_t
     return true;
 }
 
-/// One that was told to end before all was healed answers still, and not for long.
+/// Returns whether all nodes have caught up. One that drains still answers, but not for long.
 static bool nodes_stay(const struct cluster *cluster, char *why, size_t why_size)
 {
     for (uint32_t i = 0; i < cluster->node_count; i++) {
         snprintf(why, why_size, "n%u drains", i);
         if (cluster->nodes[i]->node != NULL && cluster->nodes[i]->draining)
+            return false;
+        snprintf(why, why_size, "n%u is still catching up", i);
+        if (cluster->nodes[i]->node != NULL &&
+            (node_unready(cluster->nodes[i]->node) & NODE_UNREADY_CATCHING_UP))
             return false;
     }
     return true;

@@ -33,6 +33,9 @@
 /// with hundreds of nodes that are gone for good, each is tried every few minutes.
 #define PEERS_LOST_MS 20000
 #define PEERS_LOST_PAUSE_MS 1000
+/// While this many addresses are dialed in vain, a new one counts as lost until it has connected.
+/// A list of members that are all gone then costs one attempt each.
+#define PEERS_EAGER_MAX 16
 #define PEERS_TICK_MS 500
 #define PEERS_CLOSE_SECONDS 1 // for connections to close at the end
 

@@ -18,8 +18,10 @@ static struct dialing *find_dialing(struct dialings *dialings, int dialer)
 void dialings_pipe_up(struct dialings *dialings, int dialer)
 {
     struct dialing *dialing = find_dialing(dialings, dialer);
-    if (dialing)
+    if (dialing) {
         dialing->live++;
+        dialing->doubtful = false;
+    }
 }
 
 void dialings_pipe_down(struct dialings *dialings, int dialer)
@@ -41,7 +43,7 @@ static struct dialing *find_address(struct dialings *dialings, struct span text)
 
 static bool is_long_lost(const struct dialing *dialing, uint64_t now)
 {
-    return dialing->live == 0 && now - dialing->lost_ms >= PEERS_LOST_MS;
+    return dialing->live == 0 && (dialing->doubtful || now - dialing->lost_ms >= PEERS_LOST_MS);
 }
 
 static void start_dialing(struct dialings *dialings, struct dialing *dialing)
@@ -63,6 +65,15 @@ static void end_dialing(struct dialings *dialings, struct dialing *dialing)
     dialing->dialed = false;
 }
 
+/// Counts the addresses that have no connection and are dialed again quickly.
+static uint32_t count_eager(const struct dialings *dialings, uint64_t now)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < dialings->count; i++)
+        count += dialings->items[i].live == 0 && !is_long_lost(&dialings->items[i], now);
+    return count;
+}
+
 void dialings_add(struct dialings *dialings, struct span text)
 {
     struct peers_address address;
@@ -74,9 +85,10 @@ void dialings_add(struct dialings *dialings, struct span text)
                        PEERS_ADDRESSES_MAX);
         return;
     }
+    uint64_t now = uv_now(dialings->bus->base->config.loop);
+    bool doubtful = count_eager(dialings, now) >= PEERS_EAGER_MAX;
     struct dialing *dialing = &dialings->items[dialings->count++];
-    *dialing =
-        (struct dialing){.address = address, .lost_ms = uv_now(dialings->bus->base->config.loop)};
+    *dialing = (struct dialing){.address = address, .doubtful = doubtful, .lost_ms = now};
     start_dialing(dialings, dialing);
 }
 

@@ -369,6 +369,16 @@ void client_move(struct node *node, bool moving)
     node->clients.moving = moving;
 }
 
+void client_close_joined(struct node *node, uint32_t code)
+{
+    for (uint32_t slot = node->clients.ready.first, next; slot != NO_SLOT; slot = next) {
+        const struct client *client = &node->clients.table[slot];
+        next = client->next;
+        if (client->rooms > 0)
+            client_close(node, (struct client_id){slot, client->generation}, code);
+    }
+}
+
 void client_move_all(struct node *node)
 {
     send_move(node, true);

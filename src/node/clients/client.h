@@ -57,6 +57,8 @@ void client_move_all(struct node *node);
 /// While `moving`, tells clients to move to another node, each at most once a minute. Called every
 /// tick.
 void client_move(struct node *node, bool moving);
+/// Closes the connections of all clients that have joined a room.
+void client_close_joined(struct node *node, uint32_t code);
 void client_init_all(struct node *node);
 void client_finish_all(struct node *node);
 

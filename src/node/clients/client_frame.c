@@ -19,6 +19,7 @@
 #include "node/clients/presence.h"
 #include "node/clients/rights.h"
 #include "node/clients/subscription.h"
+#include "node/cluster/catch_up.h"
 #include "node/cluster/fetch.h"
 #include "node/cluster/spread.h"
 #include "node/cluster/upgrade.h"
@@ -299,6 +300,10 @@ static void join(struct node *node, struct client_id id, const struct wire_messa
         // copy, which must not happen just because the access list is damaged.
         refuse_join(node, id, message->ref,
                     node->access.readable ? WIRE_FORBIDDEN : WIRE_AUTH_UNAVAILABLE, NULL);
+        return;
+    }
+    if (!catch_up_knows(node, message->name)) {
+        refuse_join(node, id, message->ref, WIRE_BEHIND, CATCH_UP_DETAIL);
         return;
     }
     switch (room_open(node, message->name, &room)) {

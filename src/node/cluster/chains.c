@@ -52,9 +52,11 @@ static enum weft_status read_page(struct node *node, const struct fetch *fetch,
     page->after = fetch->after;
     node->version.size = 0;
     enum weft_status status = weft_doc_version(&node->version, room->doc);
-    status = status ? status
-                    : weft_version_visit(node->version.data, node->version.size, add_entry, page);
-    return status ? status : page->status;
+    if (status == WEFT_OK)
+        status = weft_version_visit(node->version.data, node->version.size, add_entry, page);
+    if (status)
+        return status;
+    return page->status;
 }
 
 /// Reads the agents that differ, each with a position halfway between the last equal and the first
@@ -77,8 +79,9 @@ static enum weft_status put_page(struct node *node, const struct page *page)
 {
     node->version.size = 0;
     enum weft_status status = version_put_count(&node->version, page->count);
-    return status ? status
-                  : weft_buffer_append(&node->version, page->entries.data, page->entries.size);
+    if (status)
+        return status;
+    return weft_buffer_append(&node->version, page->entries.data, page->entries.size);
 }
 
 enum weft_status chains_request(struct node *node, struct fetch *fetch, struct room *room,
@@ -91,7 +94,8 @@ enum weft_status chains_request(struct node *node, struct fetch *fetch, struct r
         return status;
     weft_buffer_init(&page.entries, &node->allocator);
     status = fetch->forks.size ? read_middles(fetch, &page) : read_page(node, fetch, room, &page);
-    status = status ? status : put_page(node, &page);
+    if (status == WEFT_OK)
+        status = put_page(node, &page);
     weft_buffer_finish(&page.entries);
     if (status)
         return status;
@@ -219,7 +223,8 @@ static enum weft_status conclude(struct node *node, struct fetch *fetch, struct 
                           (unsigned long long)search->agent, (unsigned long long)search->low);
         status = add_cut(&cuts, search, room);
     }
-    status = status ? status : heal_learn(node, room, span_of_buffer(&cuts));
+    if (status == WEFT_OK)
+        status = heal_learn(node, room, span_of_buffer(&cuts));
     weft_buffer_finish(&cuts);
     fetch->forks.size = 0;
     fetch->after = status ? 0 : UINT64_MAX;

@@ -9,6 +9,7 @@
 #include <weft/doc.h>
 
 #include "base/bytes.h"
+#include "base/list.h"
 #include "codec/peer.h"
 #include "node/limits.h"
 #include "node/ports.h"
@@ -29,23 +30,28 @@ struct member {
     uint32_t flags;                      // enum peer_heartbeat_flag, from its last heartbeat
     uint64_t last_seen_ms; // last message that it sent itself; 0: only known from others
     bool met;              // it has sent a heartbeat itself
+    uint64_t met_ms;       // when it sent the first one
     bool near;             // it is heard at present, so people connected there are shown
     uint32_t pipe_count;
     bool dialed;
-    uint64_t lone_ms;                // since when it is known without a pipe
-    uint64_t own_synced;             // of this node's feed, as it last reported
-    uint64_t next_life;              // a later incarnation on the same disk; 0: none known
-    bool behind;                     // it reported entries that this node lacks
-    uint64_t lag;                    // how many
-    uint64_t lag_ms;                 // since when each of its lists has named such entries; 0: not
-    bool pulling;                    // a range pull is in progress
-    uint32_t fetches;                // temporary: documents being fetched from it
-    uint64_t pull_after_ms;          // wait until then, after a failure
-    uint32_t stalls;                 // replies in a row without a usable entry
-    bool must_compare;               // it answered GONE, or lost part of its history
-    bool unsure;                     // in the last comparison it did not say what it holds
-    uint64_t checkpoint_incarnation; // from the last comparison with it
-    uint64_t checkpoint;
+    uint64_t lone_ms;           // since when it is known without a pipe
+    uint64_t own_synced;        // of this node's feed, as it last reported
+    uint64_t next_life;         // a later incarnation on the same disk; 0: none known
+    bool behind;                // it reported entries that this node lacks
+    uint64_t lag;               // how many
+    uint64_t lag_ms;            // since when each of its lists has named such entries; 0: not
+    bool pulling;               // a range pull is in progress
+    uint32_t fetches;           // temporary: pulls for documents in progress
+    uint64_t pull_after_ms;     // wait until then, after a failure
+    uint32_t stalls;            // replies in a row without a usable entry
+    bool must_compare;          // it answered GONE, or lost part of its history
+    bool unsure;                // in the last comparison it did not say what it holds
+    uint32_t batch_size;        // documents to request in one pull; 0: as many as possible
+    uint64_t followed_number;   // of the last CHECKPOINT_FOLLOWED that was staged for it
+    uint64_t followed_ms;       // when that was
+    uint64_t notice_serial;     // of its last notice about recovery copies that was handled
+    uint64_t documents_fetched; // its progress, from its last heartbeat
+    uint64_t entries_received;
     bool access_synced;                // both nodes have each other's access list
     bool access_inflight;              // a request for that is in progress
     bool access_partial;               // that request carries only a part of what the member lacks
@@ -98,20 +104,32 @@ struct pull {
     uint64_t ticket; // 0: free
     enum pull_kind kind;
     uint64_t incarnation; // of the member that was asked
-    struct fetch *fetch;  // PULL_FETCH
     uint64_t edits;       // PULL_ACCESS: how many edits of the list it will confirm
 };
 #define PULLS_MAX 48U // the transport carries 64
 
-enum fetch_reason { FETCH_COMPARE, FETCH_DIGEST, FETCH_BEHIND, FETCH_DAMAGED, FETCH_CHAINS };
+enum fetch_reason {
+    FETCH_COMPARE,
+    FETCH_DIGEST,
+    FETCH_BEHIND,
+    FETCH_DAMAGED,
+    FETCH_CHAINS,
+    FETCH_COPIES,
+    FETCH_LOCAL_COPIES,
+};
 
-/// A document whose missing operations this node fetches.
+/// A document whose missing operations or recovery copies this node fetches.
 struct fetch {
-    struct fetch *next;
+    struct list_node link; // in cluster.fetches
+    struct fetch *chain;   // the next one whose name has the same hash
+    uint64_t hash;
     enum fetch_reason reason;
     uint64_t incarnation;  // the member to ask; 0: any
-    bool inflight;         // a pull is in progress
-    uint64_t requested_ms; // since when
+    uint64_t ticket;       // of the pull in progress; 0: none
+    uint32_t position;     // in the batch of that pull
+    uint64_t requested_ms; // when that pull began, or when the fetch was added
+    bool refused;          // the last response said that the member cannot read the document
+    bool missed_epoch;     // an epoch ended while this node was not looking
     uint32_t failures;
     uint32_t missing; // answers that lacked something that the own journal depends on
     uint64_t not_before_ms;
@@ -119,6 +137,7 @@ struct fetch {
     struct weft_buffer forks;  // FETCH_CHAINS: struct fork_search each
     uint64_t after;            // the same: agents up to this one have been compared
     bool send_cuts;            // the same: cuts were found that the other node must hear of
+    struct weft_buffer cursor; // FETCH_COPIES, FETCH_LOCAL_COPIES: where the next page begins
     struct weft_doc *doc;      // FETCH_DAMAGED: what has arrived so far
     uint32_t name_size;
     uint8_t name[];
@@ -134,6 +153,12 @@ struct fork_search {
     uint8_t chain[32]; // the other node's chain over `high` atoms
 };
 
+/// A place in another node's journal.
+struct journal_position {
+    uint64_t incarnation; // of the process that had reached it; 0: none
+    uint64_t number;
+};
+
 /// A comparison with another node: document by document, finds what it has and this node lacks.
 struct comparison {
     uint64_t incarnation; // of the member; 0: unused
@@ -143,13 +168,36 @@ struct comparison {
     uint32_t failures;
     uint64_t retry_ms;
     uint64_t started_ms;
-    uint64_t checkpoint_incarnation; // where the next comparison can start
-    uint64_t checkpoint;
+    struct journal_position compared; // where it starts (compare_checkpoint.h)
+    struct journal_position followed; // the same
+    struct journal_position next;     // where the next comparison can start
+    bool from_source;                 // the member was a source (catch_up.h) when it began
+    bool incomplete;                  // the member could not read some documents
     struct weft_buffer cursor;
-    uint32_t fetches; // documents of it that are waiting or being fetched
-    // The other node's list of feeds when the comparison began, still encoded.
-    struct weft_buffer feeds;
-    uint32_t feed_count;
+    uint32_t fetches;       // documents of it that are waiting or being fetched
+    struct feed_list feeds; // of the other node, when the comparison began
+};
+
+enum catch_up_stage { CATCH_UP_NEW, CATCH_UP_COPYING, CATCH_UP_RETURNING, CATCH_UP_SERVING };
+
+/// How far this node is from having what its cluster has (catch_up.h).
+struct catch_up {
+    enum catch_up_stage stage;
+    bool gave_up;       // it was new, and began to serve because nobody answered
+    bool commit_failed; // the last one did
+    bool record_due;    // RECORD_META_COPYING must be staged
+    uint64_t source;    // incarnation of the member that `target` is from; 0: there is no target
+    struct feed_list target;
+    uint64_t target_ms;       // when it was received
+    uint32_t rounds;          // targets that were replaced because they had become old
+    bool compares_all;        // no member has everything, so it has begun to compare with each
+    bool copies_requested;    // all recovery copies have been fetched, or are being fetched
+    uint32_t copy_fetches;    // for that, in progress
+    struct batch *last_batch; // ends the copying once it is on disk; NULL: none yet
+    uint64_t progress_ms;     // when something last arrived
+    uint64_t logged_ms;
+    // Documents that exist but could not be fetched: u32 size, name, ...
+    struct weft_buffer unreadable;
 };
 
 /// Everything that was held here at one moment. An ack that waits for it needs other nodes that
@@ -190,7 +238,8 @@ struct cluster {
     uint64_t synced_ms;   // last SYNCED sent
     uint32_t recent_sent; // position in storage.recent
 
-    bool caught_up; // since the start, this node has completed a comparison or needed none
+    struct catch_up catch_up;
+    uint64_t adopted_number; // the last journal number when feeds were last adopted; 0: never
     // The journal had a damaged entry, and no comparison with a member that is sure of its data is
     // complete. Until then, this node does not say in comparisons what it holds.
     bool unsure;
@@ -200,8 +249,8 @@ struct cluster {
     uint64_t range_ms;    // when the last range pull began
     uint32_t range_pulls; // in progress
     uint64_t next_ticket;
-    struct fetch *fetches; // waiting and in progress, oldest first
-    struct fetch *fetches_last;
+    struct list fetches;      // waiting and in progress, oldest first
+    struct idmap fetch_index; // by hash of the name, chained
     uint32_t fetch_count;
     struct comparison comparisons[COMPARISONS_MAX];
 

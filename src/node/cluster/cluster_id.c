@@ -19,7 +19,9 @@ static enum weft_status read_record(struct node *node, struct record_cluster *re
     struct span value;
     enum weft_status status =
         node->store->get(node->store, &value, STORE_META, span_of_text(RECORD_META_CLUSTER));
-    return status ? status : record_cluster_decode(record_out, value);
+    if (status)
+        return status;
+    return record_cluster_decode(record_out, value);
 }
 
 static bool has_documents(struct node *node)

@@ -3,6 +3,8 @@
 #include "node/cluster/compare.h"
 
 #include "node/basics/basics.h"
+#include "node/cluster/catch_up.h"
+#include "node/cluster/compare_checkpoint.h"
 #include "node/cluster/digests.h"
 #include "node/cluster/fetch.h"
 #include "node/cluster/members.h"
@@ -24,7 +26,7 @@ void compare_init(struct node *node)
 {
     for (uint32_t i = 0; i < COMPARISONS_MAX; i++) {
         weft_buffer_init(&node->cluster.comparisons[i].cursor, &node->allocator);
-        weft_buffer_init(&node->cluster.comparisons[i].feeds, &node->allocator);
+        weft_buffer_init(&node->cluster.comparisons[i].feeds.bytes, &node->allocator);
     }
 }
 
@@ -32,14 +34,8 @@ void compare_finish(struct node *node)
 {
     for (uint32_t i = 0; i < COMPARISONS_MAX; i++) {
         weft_buffer_finish(&node->cluster.comparisons[i].cursor);
-        weft_buffer_finish(&node->cluster.comparisons[i].feeds);
+        weft_buffer_finish(&node->cluster.comparisons[i].feeds.bytes);
     }
-}
-
-void compare_tick(struct node *node)
-{
-    if (!compare_any(node) && node->now_ms - node->started_ms >= CATCHING_UP_MS)
-        node->cluster.caught_up = true; // alone or cut off: it serves the documents it has
 }
 
 bool compare_any(const struct node *node)
@@ -54,7 +50,6 @@ static void reset(struct node *node, struct comparison *comparison)
 {
     comparison->inflight = false;
     comparison->cursor.size = 0;
-    comparison->feeds.size = 0;
     for (uint32_t i = 0; i < PULLS_MAX; i++) {
         if (node->cluster.pulls[i].kind == PULL_CHANGED &&
             node->cluster.pulls[i].incarnation == comparison->incarnation) {
@@ -88,7 +83,15 @@ void compare_begin(struct node *node, struct member *member)
     comparison->retry_ms = node->now_ms;
     comparison->started_ms = node->now_ms;
     comparison->fetches = 0;
-    comparison->feed_count = 0;
+    comparison->incomplete = false;
+    comparison->from_source = catch_up_is_source(node, member);
+    comparison->compared = comparison->followed = (struct journal_position){0};
+    if (!node->cluster.unsure) { // otherwise any document may have lost an edit
+        comparison->compared =
+            compare_checkpoint_load(node, CHECKPOINT_COMPARED, member->incarnation);
+        comparison->followed =
+            compare_checkpoint_load(node, CHECKPOINT_FOLLOWED, member->incarnation);
+    }
     node->metrics.comparisons++;
     node_log(node, NODE_LOG_INFO, "comparison_began", "peer=%s", member->name);
 }
@@ -99,20 +102,29 @@ static void give_up(struct node *node, struct comparison *comparison)
     reset(node, comparison);
 }
 
+void compare_abort_all(struct node *node)
+{
+    for (uint32_t i = 0; i < COMPARISONS_MAX; i++)
+        if (node->cluster.comparisons[i].incarnation != 0)
+            give_up(node, &node->cluster.comparisons[i]);
+}
+
 static void request_page(struct node *node, struct comparison *comparison, struct member *member)
 {
     struct peer_message request = {
         .type = PEER_PULL_CHANGED,
-        .checkpoint_incarnation = member->checkpoint_incarnation,
-        .checkpoint = member->checkpoint,
+        .checkpoint_incarnation = comparison->compared.incarnation,
+        .checkpoint = comparison->compared.number,
+        .followed_incarnation = comparison->followed.incarnation,
+        .followed = comparison->followed.number,
         .cursor = span_of_buffer(&comparison->cursor),
-        .count_max = PULL_PAGE_DOCUMENTS,
+        .count_max = PULL_PAGE_NAMES,
     };
     request.self.incarnation = node->storage.incarnation;
     struct pack_writer writer = node_begin_message(node, &request);
     if (pack_writer_end(&writer) == WEFT_OK) {
         comparison->inflight =
-            pull_send(node, PULL_CHANGED, member, NULL, span_of_buffer(&node->message));
+            pull_send(node, PULL_CHANGED, member, span_of_buffer(&node->message));
     }
 }
 
@@ -132,30 +144,40 @@ static bool nobody_is_sure(struct node *node)
     return true;
 }
 
-/// Ends a comparison. All differences have been fetched, so this node has what the other one had at
-/// the beginning.
-static void finish(struct node *node, struct comparison *comparison, struct member *member)
+/// Counts the entries that the other node had at the beginning as held.
+static void adopt_feeds(struct node *node, struct peer_list list)
 {
-    struct peer_list list = {pack_reader_of(span_of_buffer(&comparison->feeds)),
-                             comparison->feed_count};
+    bool any = false;
     feeds_declare(node, list);
     feeds_read_list(node, list, NULL);
-    for (uint32_t i = 0; i < node->storage.feed_count; i++)
-        feeds_adopt(node, node->storage.feeds[i], node->storage.feeds[i]->peer_prefix);
+    for (uint32_t i = 0; i < node->storage.feed_count; i++) {
+        struct feed *feed = node->storage.feeds[i];
+        any |= feed->peer_prefix > feed->prefix;
+        feeds_adopt(node, feed, feed->peer_prefix);
+    }
+    if (any)
+        compare_checkpoint_adopted(node);
+}
+
+/// Ends a comparison whose differences have all been fetched.
+static void finish(struct node *node, struct comparison *comparison, struct member *member)
+{
+    adopt_feeds(node, feed_list_read(&comparison->feeds));
     // A member that is sure names at least its own feed.
-    member->unsure = comparison->feed_count == 0;
+    member->unsure = comparison->feeds.count == 0;
     if (node->cluster.unsure && (!member->unsure || nobody_is_sure(node))) {
         node->cluster.unsure = false;
         checkpoint_drop_damaged(node);
     }
-    node->cluster.caught_up = true;
     if (!member->unsure) {
-        member->checkpoint_incarnation = comparison->checkpoint_incarnation;
-        member->checkpoint = comparison->checkpoint;
+        compare_checkpoint_save(node, CHECKPOINT_COMPARED, comparison->next);
+        catch_up_clear_unreadable(node);
         member->must_compare = false;
         member->behind = true; // pull what has been added since
     } else {
         member->pull_after_ms = node->now_ms + 4 * PULL_RETRY_MS;
+        if (comparison->from_source)
+            catch_up_exhausted(node, member);
     }
     node->metrics.comparisons_done++;
     node_log(node, NODE_LOG_INFO, "comparison_done", "peer=%s ms=%llu", member->name,
@@ -164,30 +186,34 @@ static void finish(struct node *node, struct comparison *comparison, struct memb
     pull_soon(node);
 }
 
-static void go_on(struct node *node, struct comparison *comparison)
+static void advance(struct node *node, struct comparison *comparison)
 {
     struct member *member = members_find(node, comparison->incarnation);
-    if (!member || member->state != MEMBER_HERE || comparison->failures > COMPARE_FAILURES_MAX) {
-        if (member) {
+    bool done = comparison->pages_done && comparison->fetches == 0;
+    bool failed =
+        !member || member->state != MEMBER_HERE || comparison->failures > COMPARE_FAILURES_MAX;
+    if (failed || (done && comparison->incomplete)) {
+        if (!failed && comparison->from_source)
+            catch_up_exhausted(node, member);
+        if (member)
             member->pull_after_ms = node->now_ms + 4 * PULL_RETRY_MS;
-            member->checkpoint_incarnation = 0; // the member may not accept that one any more
-        }
         give_up(node, comparison);
         return;
     }
     if (comparison->inflight || node->now_ms < comparison->retry_ms)
         return;
-    if (!comparison->pages_done && comparison->fetches < PULL_PAGE_DOCUMENTS)
-        request_page(node, comparison, member);
-    else if (comparison->pages_done && comparison->fetches == 0)
+    if (done)
         finish(node, comparison, member);
+    else if (!comparison->pages_done && comparison->fetches <= PULL_PAGE_NAMES &&
+             node->cluster.fetch_count <= FETCHES_WAITING_MAX - COMPARISONS_MAX * PULL_PAGE_NAMES)
+        request_page(node, comparison, member);
 }
 
 void compare_run(struct node *node)
 {
     for (uint32_t i = 0; i < COMPARISONS_MAX; i++)
         if (node->cluster.comparisons[i].incarnation != 0)
-            go_on(node, &node->cluster.comparisons[i]);
+            advance(node, &node->cluster.comparisons[i]);
 }
 
 static void fail(struct node *node, struct comparison *comparison)
@@ -195,19 +221,6 @@ static void fail(struct node *node, struct comparison *comparison)
     comparison->inflight = false;
     comparison->failures++;
     comparison->retry_ms = node->now_ms + PULL_RETRY_MS;
-}
-
-/// Keeps the message's list of feeds as it is encoded.
-static bool save_feeds(struct comparison *comparison, struct peer_list feeds)
-{
-    const uint8_t *from = feeds.reader.at;
-    struct peer_list walk = feeds;
-    struct peer_feed item;
-    while (peer_next_feed(&item, &walk)) {
-    }
-    comparison->feeds.size = 0;
-    comparison->feed_count = feeds.count;
-    return weft_buffer_append(&comparison->feeds, from, (size_t)(walk.reader.at - from)) == WEFT_OK;
 }
 
 static bool take_items(struct node *node, struct comparison *comparison, struct peer_list items)
@@ -250,14 +263,20 @@ void compare_page(struct node *node, uint64_t incarnation, const struct peer_mes
         return;
     }
     if (comparison->first_page) {
-        if (!save_feeds(comparison, message->feeds)) {
+        if (!feed_list_save(&comparison->feeds, message->feeds)) {
             fail(node, comparison);
             return;
         }
-        comparison->checkpoint_incarnation = message->checkpoint_incarnation;
-        comparison->checkpoint = message->checkpoint;
+        comparison->next =
+            (struct journal_position){message->checkpoint_incarnation, message->checkpoint};
         comparison->first_page = false;
     }
+    if (message->checkpoint_incarnation != comparison->next.incarnation) {
+        // Another process has taken over the address, perhaps with another disk.
+        comparison->failures = COMPARE_FAILURES_MAX + 1;
+        return;
+    }
+    comparison->from_source &= message->checkpoint_incarnation == incarnation;
     // A page may be requested twice. Its documents are still fetched only once.
     if (!take_items(node, comparison, message->digests)) {
         fail(node, comparison);
@@ -281,4 +300,12 @@ void compare_fetched(struct node *node, uint64_t incarnation, bool done)
         // Documents that were not fetched must not count as held.
         comparison->failures = COMPARE_FAILURES_MAX + 1;
     }
+}
+
+void compare_skipped(struct node *node, uint64_t incarnation, struct span name)
+{
+    struct comparison *comparison = find(node, incarnation);
+    if (comparison)
+        comparison->incomplete = true;
+    compare_fetched(node, incarnation, catch_up_add_unreadable(node, name));
 }

@@ -4,7 +4,7 @@
 // beginning. Private to node/.
 //
 //   first time    pages by name, all documents
-//   later         pages by its journal numbers, from the checkpoint of the last comparison
+//   later         pages by its journal numbers, from a checkpoint (compare_checkpoint.h)
 //
 // If a comparison takes long, another one starts with another member, so that a slow member holds
 // up nothing.
@@ -19,8 +19,8 @@
 void compare_begin(struct node *node, struct member *member);
 void compare_init(struct node *node);
 void compare_finish(struct node *node);
-/// Marks a node as caught up if it has found nobody to compare with for a while. Called every tick.
-void compare_tick(struct node *node);
+/// Gives up all comparisons, because a batch failed that may have had some of their documents.
+void compare_abort_all(struct node *node);
 /// Returns whether a comparison is in progress.
 bool compare_any(const struct node *node);
 /// Asks for the next pages if possible, and ends comparisons whose documents have all been fetched.
@@ -30,6 +30,9 @@ void compare_page(struct node *node, uint64_t incarnation, const struct peer_mes
 void compare_failed(struct node *node, uint64_t incarnation);
 /// Notes that one of the documents was fetched, or given up.
 void compare_fetched(struct node *node, uint64_t incarnation, bool done);
+/// Notes that one of the documents was given up because the member cannot read it. The comparison
+/// continues with the others, but its feeds will not be adopted.
+void compare_skipped(struct node *node, uint64_t incarnation, struct span name);
 
 /// Collects a page for another node in node->scratch.
 /// @param cursor_out Of the next page; empty at the end.

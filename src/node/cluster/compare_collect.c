@@ -19,6 +19,7 @@
 #include "base/spans.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/digests.h"
+#include "node/rooms/room.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/feeds.h"
@@ -35,6 +36,7 @@ struct page {
     uint64_t number;  // number of the last entry
     uint64_t end;     // last entry to read
     bool full;
+    uint64_t loaded_bytes; // memory of the documents that were loaded for their digests
     enum weft_status status;
 };
 
@@ -49,13 +51,11 @@ static bool holds(const struct page *page, struct span name)
 /// @return false: the page is full, and the name belongs to the next one.
 static bool append(struct page *page, struct span name)
 {
-    uint32_t size = (uint32_t)name.size;
     if (page->count == page->count_max) {
         page->full = true;
         return false;
     }
-    if (weft_buffer_append(&page->names, &size, sizeof(size)) ||
-        weft_buffer_append(&page->names, name.data, name.size)) {
+    if (span_push(&page->names, name)) {
         page->status = WEFT_NO_MEMORY;
         return false;
     }
@@ -131,8 +131,9 @@ struct since {
 
 static enum weft_status put_cursor(struct weft_buffer *out, char mode, struct span rest)
 {
-    enum weft_status status = weft_buffer_append(out, &mode, 1);
-    return status ? status : weft_buffer_append(out, rest.data, rest.size);
+    if (weft_buffer_append(out, &mode, 1))
+        return WEFT_NO_MEMORY;
+    return weft_buffer_append(out, rest.data, rest.size);
 }
 
 static enum weft_status put_since(struct weft_buffer *out, const struct since *since)
@@ -157,8 +158,10 @@ static enum weft_status collect_names(struct page *page, struct span after,
 {
     enum weft_status status =
         doc_store_list(&page->node->storage.doc_store, after, (struct span){0}, visit_name, page);
-    if (status || page->status || !page->full)
-        return status ? status : page->status;
+    if (status)
+        return status;
+    if (page->status || !page->full)
+        return page->status;
     return put_cursor(cursor_out, 'N', last_name(page));
 }
 
@@ -169,8 +172,10 @@ static enum weft_status collect_journal(struct page *page, struct since since,
     page->end = since.end;
     enum weft_status status =
         doc_store_journal(&page->node->storage.doc_store, since.journal + 1, visit_entry, page);
-    if (status || page->status || !page->full)
-        return status ? status : page->status;
+    if (status)
+        return status;
+    if (page->status || !page->full)
+        return page->status;
     since.journal = page->number;
     return put_since(cursor_out, &since);
 }
@@ -183,8 +188,10 @@ static enum weft_status collect_changes(struct page *page, struct since since,
     page->number = since.change;
     enum weft_status status =
         store->scan(store, STORE_CHANGES, record_key_span(&key), visit_change, page);
-    if (status || page->status)
-        return status ? status : page->status;
+    if (status)
+        return status;
+    if (page->status)
+        return page->status;
     since.change = page->full ? page->number : CHANGES_DONE;
     return put_since(cursor_out, &since);
 }
@@ -195,6 +202,8 @@ static enum weft_status collect_since(struct page *page, const struct peer_messa
     const uint8_t *cursor = request->cursor.data;
     struct since since = {request->checkpoint, request->checkpoint, journal_synced(page->node)};
     uint64_t low;
+    if (page->count_max > PULL_PAGE_DOCUMENTS)
+        page->count_max = PULL_PAGE_DOCUMENTS;
     enum weft_status status = journal_read_low(page->node, &low);
     if (status)
         return status;
@@ -235,23 +244,25 @@ static enum weft_status put_item(struct page *page, struct span name, bool *dirt
     const struct document *document = documents_find(node, name);
     struct peer_digest item;
     uint8_t bytes[WIRE_EPOCH_SIZE];
-    uint32_t size = (uint32_t)name.size;
+    bool was_open = document && document->room;
     if (document && document->room && !room_clean(document->room)) {
         *dirty_out = true;
         return WEFT_OK;
     }
     enum weft_status status = digests_of(node, name, &item);
+    document = documents_find(node, name);
+    if (!was_open && document && document->room) {
+        page->loaded_bytes += document->room->memory;
+        room_close(node, document->room);
+    }
     if (status == WEFT_MALFORMED)
         item = (struct peer_digest){.document = name};
     else if (status)
         return status;
     wire_epoch_encode(bytes, &item.epoch);
-    status = weft_buffer_append(&node->scratch, &size, sizeof(size));
-    status = status ? status : weft_buffer_append(&node->scratch, name.data, name.size);
-    status = status ? status : weft_buffer_append(&node->scratch, bytes, sizeof(bytes));
-    return status
-               ? status
-               : weft_buffer_append(&node->scratch, item.digest.bytes, sizeof(item.digest.bytes));
+    if (span_push(&node->scratch, name) || weft_buffer_append(&node->scratch, bytes, sizeof(bytes)))
+        return WEFT_NO_MEMORY;
+    return weft_buffer_append(&node->scratch, item.digest.bytes, sizeof(item.digest.bytes));
 }
 
 size_t compare_next_collected(const struct weft_buffer *page, size_t at,
@@ -272,7 +283,7 @@ static uint32_t put_items(struct page *page, uint32_t *count_out, bool *dirty_ou
     uint32_t done = 0;
     for (size_t at = 0; at < page->names.size; done++) {
         size_t before = page->node->scratch.size;
-        if (page->node->metrics.documents_loads >= loads)
+        if (page->node->metrics.documents_loads >= loads && page->loaded_bytes >= PULL_LOAD_BYTES)
             break;
         page->status = put_item(page, span_next(&page->names, &at), dirty_out);
         if (page->status || *dirty_out)
@@ -282,16 +293,34 @@ static uint32_t put_items(struct page *page, uint32_t *count_out, bool *dirty_ou
     return done;
 }
 
+/// Returns the request with the better one of its two checkpoints as `checkpoint`. After the first
+/// page, the cursor has the position, and any valid checkpoint will do.
+static struct peer_message choose_checkpoint(struct node *node, const struct peer_message *request)
+{
+    struct peer_message chosen = *request;
+    uint64_t adopted = node->cluster.adopted_number;
+    if (!compare_knows(node, request->followed_incarnation, request->followed) ||
+        (request->cursor.size == 0 && adopted > 0 && request->followed <= adopted))
+        return chosen;
+    if (request->followed > request->checkpoint ||
+        !compare_knows(node, request->checkpoint_incarnation, request->checkpoint)) {
+        chosen.checkpoint_incarnation = request->followed_incarnation;
+        chosen.checkpoint = request->followed;
+    }
+    return chosen;
+}
+
 enum weft_status compare_collect(struct node *node, const struct peer_message *request,
                                  uint32_t *count_out, struct weft_buffer *cursor_out,
                                  bool *dirty_out)
 {
+    struct peer_message chosen = choose_checkpoint(node, request);
     struct page page = {.node = node, .count_max = request->count_max};
-    if (page.count_max == 0 || page.count_max > PULL_PAGE_DOCUMENTS)
-        page.count_max = PULL_PAGE_DOCUMENTS;
+    if (page.count_max == 0 || page.count_max > PULL_PAGE_NAMES)
+        page.count_max = PULL_PAGE_NAMES;
     weft_buffer_init(&page.names, &node->allocator);
     node->scratch.size = 0;
-    enum weft_status status = collect(&page, request, cursor_out);
+    enum weft_status status = collect(&page, &chosen, cursor_out);
     if (status == WEFT_OK) {
         uint32_t done = put_items(&page, count_out, dirty_out);
         status = page.status;
@@ -299,7 +328,7 @@ enum weft_status compare_collect(struct node *node, const struct peer_message *r
             // The page ends earlier, so collect it again to get the right cursor.
             page.names.size = cursor_out->size = 0;
             page = (struct page){.node = node, .names = page.names, .count_max = done};
-            status = collect(&page, request, cursor_out);
+            status = collect(&page, &chosen, cursor_out);
         }
     }
     weft_buffer_finish(&page.names);

@@ -45,7 +45,9 @@ enum weft_status digests_of(struct node *node, struct span name, struct peer_dig
     if (!fresh && !head.recorded)
         return WEFT_NOT_FOUND;
     status = room_open(node, name, &room);
-    return status ? status : digest_of_room(room, item_out);
+    if (status)
+        return status;
+    return digest_of_room(room, item_out);
 }
 
 // ----------------------------------------------------------------------------------------- sending

@@ -2,15 +2,20 @@
 // Implements node/cluster/fetch.h.
 #include "node/cluster/fetch.h"
 
+#include <assert.h>
 #include <string.h>
 
+#include "base/spans.h"
 #include "node/basics/basics.h"
+#include "node/cluster/catch_up.h"
 #include "node/cluster/chains.h"
 #include "node/cluster/compare.h"
+#include "node/cluster/copies.h"
 #include "node/cluster/digests.h"
 #include "node/cluster/members.h"
 #include "node/cluster/pull.h"
 #include "node/cluster/rebuild.h"
+#include "node/rooms/checkpoint.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/epoch.h"
 #include "node/rooms/room.h"
@@ -19,6 +24,7 @@
 #include "node/storage/journal.h"
 
 #define FETCH_FAILURES_MAX 6U
+#define BATCH_SIZE_MIN 4U
 
 static struct span name_of(const struct fetch *fetch)
 {
@@ -27,10 +33,27 @@ static struct span name_of(const struct fetch *fetch)
 
 // -------------------------------------------------------------------------------------------- list
 
+static struct fetch *fetch_of(struct list_node *link)
+{
+    return LIST_ITEM(link, struct fetch, link);
+}
+
+static bool is_for_copies(const struct fetch *fetch)
+{
+    return fetch->reason == FETCH_COPIES || fetch->reason == FETCH_LOCAL_COPIES;
+}
+
+void fetch_init_all(struct node *node)
+{
+    idmap_init(&node->cluster.fetch_index, &node->allocator);
+}
+
 enum fetch_outcome fetch_add(struct node *node, enum fetch_reason reason, uint64_t incarnation,
                              struct span name, const struct weft_digest *digest)
 {
-    for (struct fetch *other = node->cluster.fetches; other; other = other->next)
+    uint64_t hash = documents_hash(node, name);
+    struct fetch *first = idmap_find(&node->cluster.fetch_index, hash);
+    for (const struct fetch *other = first; other; other = other->chain)
         if (other->reason == reason && other->incarnation == incarnation &&
             span_equal(name_of(other), name))
             return FETCH_THERE;
@@ -41,60 +64,73 @@ enum fetch_outcome fetch_add(struct node *node, enum fetch_reason reason, uint64
     struct fetch *fetch = node_alloc(node, sizeof(*fetch) + name.size);
     if (!fetch)
         return FETCH_FULL;
+    if (!first && idmap_set(&node->cluster.fetch_index, hash, fetch)) {
+        node_free(node, fetch, sizeof(*fetch) + name.size);
+        return FETCH_FULL;
+    }
+    if (first) {
+        fetch->chain = first->chain;
+        first->chain = fetch;
+    }
+    fetch->hash = hash;
     fetch->reason = reason;
     fetch->incarnation = incarnation;
+    fetch->requested_ms = node->now_ms;
     weft_buffer_init(&fetch->forks, &node->allocator);
+    weft_buffer_init(&fetch->cursor, &node->allocator);
     fetch->name_size = (uint32_t)name.size;
     memcpy(fetch->name, name.data, name.size);
     if (digest)
         fetch->digest = *digest;
-    if (node->cluster.fetches_last)
-        node->cluster.fetches_last->next = fetch;
-    else
-        node->cluster.fetches = fetch;
-    node->cluster.fetches_last = fetch;
+    list_append(&node->cluster.fetches, &fetch->link);
     node->cluster.fetch_count++;
     pull_soon(node);
     return FETCH_ADDED;
 }
 
+static void unindex(struct node *node, const struct fetch *fetch)
+{
+    struct idmap *index = &node->cluster.fetch_index;
+    struct fetch *before = idmap_find(index, fetch->hash);
+    if (before != fetch) {
+        while (before->chain != fetch)
+            before = before->chain;
+        before->chain = fetch->chain;
+        return;
+    }
+    idmap_remove(index, fetch->hash);
+    if (fetch->chain) {
+        enum weft_status status = idmap_set(index, fetch->hash, fetch->chain);
+        assert(status == WEFT_OK); // a slot has just become free
+    }
+}
+
 static void remove_fetch(struct node *node, struct fetch *fetch)
 {
-    struct fetch *before = NULL;
-    struct fetch *at = node->cluster.fetches;
-    while (at != fetch) {
-        before = at;
-        at = at->next;
-    }
-    if (before)
-        before->next = fetch->next;
-    else
-        node->cluster.fetches = fetch->next;
-    if (node->cluster.fetches_last == fetch)
-        node->cluster.fetches_last = before;
-    for (uint32_t i = 0; i < PULLS_MAX; i++)
-        if (node->cluster.pulls[i].fetch == fetch)
-            node->cluster.pulls[i].fetch = NULL;
+    assert(node->cluster.fetch_count > 0);
+    unindex(node, fetch);
+    list_remove(&node->cluster.fetches, &fetch->link);
     node->cluster.fetch_count--;
     weft_doc_destroy(fetch->doc);
     weft_buffer_finish(&fetch->forks);
+    weft_buffer_finish(&fetch->cursor);
     node_free(node, fetch, sizeof(*fetch) + fetch->name_size);
 }
 
 void fetch_cancel(struct node *node, uint64_t incarnation)
 {
-    for (struct fetch *fetch = node->cluster.fetches; fetch;) {
-        struct fetch *next = fetch->next;
+    for (struct fetch *fetch = fetch_of(node->cluster.fetches.first), *next; fetch; fetch = next) {
+        next = fetch_of(fetch->link.next);
         if (fetch->reason == FETCH_COMPARE && fetch->incarnation == incarnation)
             remove_fetch(node, fetch);
-        fetch = next;
     }
 }
 
 void fetch_finish_all(struct node *node)
 {
-    while (node->cluster.fetches)
-        remove_fetch(node, node->cluster.fetches);
+    while (!list_is_empty(&node->cluster.fetches))
+        remove_fetch(node, fetch_of(node->cluster.fetches.first));
+    idmap_finish(&node->cluster.fetch_index);
 }
 
 void fetch_behind(struct node *node, struct span name)
@@ -125,19 +161,34 @@ static void compare_chains(struct node *node, const struct fetch *fetch)
 /// Removes a fetch that is done or was given up.
 static void end(struct node *node, struct fetch *fetch, bool done)
 {
-    enum fetch_reason reason = fetch->reason;
-    uint64_t incarnation = fetch->incarnation;
-    if (done && reason == FETCH_DIGEST)
+    if (done && fetch->reason == FETCH_DIGEST)
         digests_fetched(node, name_of(fetch), &fetch->digest);
-    if (done && (reason == FETCH_DIGEST || reason == FETCH_COMPARE))
+    if (done && (fetch->reason == FETCH_DIGEST || fetch->reason == FETCH_COMPARE))
         compare_chains(node, fetch);
-    node->metrics.documents_fetched += done && reason != FETCH_CHAINS;
+    if (fetch->reason == FETCH_COMPARE && !done && fetch->refused)
+        compare_skipped(node, fetch->incarnation, name_of(fetch));
+    else if (fetch->reason == FETCH_COMPARE)
+        compare_fetched(node, fetch->incarnation, done);
+    if (is_for_copies(fetch) && fetch->name_size == 0)
+        catch_up_copies_fetched(node, !done && fetch->reason == FETCH_COPIES);
+    node->metrics.documents_fetched +=
+        done && fetch->reason != FETCH_CHAINS && !is_for_copies(fetch);
     remove_fetch(node, fetch);
-    if (reason == FETCH_COMPARE)
-        compare_fetched(node, incarnation, done);
 }
 
-// ------------------------------------------------------------------------------------------ asking
+/// Tries a fetch again later, or gives it up.
+static void fail(struct node *node, struct fetch *fetch)
+{
+    fetch->ticket = 0;
+    fetch->failures++;
+    fetch->not_before_ms = node->now_ms + PULL_RETRY_MS;
+    if (fetch->reason == FETCH_DAMAGED)
+        fetch->not_before_ms = node->now_ms + PULL_RETRY_MS * (fetch->failures % 32);
+    else if (fetch->failures >= FETCH_FAILURES_MAX)
+        end(node, fetch, false);
+}
+
+// ---------------------------------------------------------------------------------------- requests
 
 /// Chooses the member to ask: the requested one, or any connected one, and another one after each
 /// failure.
@@ -159,6 +210,14 @@ static enum weft_status read_version(struct node *node, struct fetch *fetch,
                                      struct weft_epoch *epoch_out)
 {
     struct room *room;
+    struct doc_store_head head;
+    if (!documents_find(node, name_of(fetch)) &&
+        doc_store_head(&head, &node->storage.doc_store, name_of(fetch)) == WEFT_OK &&
+        !head.recorded) {
+        node->version.size = 0;
+        *epoch_out = head.epoch;
+        return WEFT_OK; // there is nothing to load
+    }
     enum weft_status status = room_open(node, name_of(fetch), &room);
     node->version.size = 0; // loading has used it
     if (status == WEFT_MALFORMED) {
@@ -176,7 +235,9 @@ static enum weft_status request_chains(struct node *node, struct fetch *fetch,
 {
     struct room *room;
     enum weft_status status = room_open(node, name_of(fetch), &room);
-    status = status ? status : chains_request(node, fetch, room, request);
+    if (status)
+        return status;
+    status = chains_request(node, fetch, room, request);
     if (status == WEFT_NOT_FOUND) {
         // The histories agree, so the other node lacks something. It will hear of this digest.
         documents_remember(node, room->document);
@@ -186,33 +247,36 @@ static enum weft_status request_chains(struct node *node, struct fetch *fetch,
     return status;
 }
 
-static void send_request(struct node *node, struct fetch *fetch, struct member *member)
+/// Encodes the next request of a fetch in node->message.
+/// @return false if there is none. The fetch has then ended or failed, and may have been freed.
+static bool encode_request(struct node *node, struct fetch *fetch)
 {
     struct peer_message request = {.type = PEER_PULL_DOCUMENT, .bytes_max = PULL_BYTES};
-    enum weft_status status = fetch->reason == FETCH_CHAINS
-                                  ? request_chains(node, fetch, &request)
-                                  : read_version(node, fetch, &request.epoch);
-    if (status == WEFT_NOT_FOUND) {
+    enum weft_status status = WEFT_OK;
+    if (is_for_copies(fetch)) {
+        request.type = PEER_PULL_COPIES;
+        request.local_only = fetch->reason == FETCH_LOCAL_COPIES;
+        request.cursor = span_of_buffer(&fetch->cursor);
+    } else if (fetch->reason == FETCH_CHAINS) {
+        status = request_chains(node, fetch, &request);
+    } else {
+        status = read_version(node, fetch, &request.epoch);
+    }
+    if (status == WEFT_OK) {
+        request.self.incarnation = node->storage.incarnation;
+        request.document = name_of(fetch);
+        request.version = span_of_buffer(&node->version);
+        struct pack_writer writer = node_begin_message(node, &request);
+        status = pack_writer_end(&writer);
+    }
+    if (status == WEFT_NOT_FOUND)
         end(node, fetch, true);
-        return;
-    }
-    if (status) {
-        fetch_failed(node, fetch);
-        return;
-    }
-    request.self.incarnation = node->storage.incarnation;
-    request.document = name_of(fetch);
-    request.version = span_of_buffer(&node->version);
-    struct pack_writer writer = node_begin_message(node, &request);
-    if (pack_writer_end(&writer) == WEFT_OK) {
-        fetch->inflight =
-            pull_send(node, PULL_FETCH, member, fetch, span_of_buffer(&node->message));
-        fetch->requested_ms = node->now_ms;
-        member->fetches += fetch->inflight;
-    }
+    else if (status)
+        fail(node, fetch);
+    return status == WEFT_OK;
 }
 
-/// Counts the documents that are being fetched from each member.
+/// Counts the pulls for documents that are in progress with each member.
 static void count_fetches(struct node *node)
 {
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
@@ -232,8 +296,9 @@ static bool is_coming(const struct node *node, const struct fetch *fetch)
 {
     if (fetch->reason != FETCH_COMPARE)
         return false;
-    for (const struct fetch *other = node->cluster.fetches; other; other = other->next)
-        if (other->inflight && other->reason == FETCH_COMPARE &&
+    for (const struct fetch *other = idmap_find(&node->cluster.fetch_index, fetch->hash); other;
+         other = other->chain)
+        if (other->ticket != 0 && other->reason == FETCH_COMPARE &&
             node->now_ms - other->requested_ms < FETCH_PATIENCE_MS &&
             span_equal(name_of(other), name_of(fetch)))
             return true;
@@ -248,51 +313,130 @@ static bool has_come(struct node *node, const struct fetch *fetch)
            memcmp(own.digest.bytes, fetch->digest.bytes, sizeof(own.digest.bytes)) == 0;
 }
 
-/// Asks for a document unless it has to wait.
-static void request_in_turn(struct node *node, struct fetch *fetch, struct member *member)
+/// Returns whether a fetch of copies should wait for the document's batch. That batch may have
+/// this node's own copy, and duplicates are only found on disk.
+static bool waits_for_disk(struct node *node, const struct fetch *fetch)
 {
-    if (member->fetches >= FETCHES_MAX || is_coming(node, fetch))
-        return;
-    if (has_come(node, fetch))
+    const struct document *document =
+        is_for_copies(fetch) ? documents_find(node, name_of(fetch)) : NULL;
+    return document && document->room && document->room->staged &&
+           node->now_ms - fetch->requested_ms < FETCH_PATIENCE_MS;
+}
+
+static bool is_due(const struct node *node, const struct fetch *fetch)
+{
+    return fetch->ticket == 0 && node->now_ms >= fetch->not_before_ms;
+}
+
+/// Encodes the request of a fetch that is due in node->message, unless the fetch has to wait.
+/// @return Whether there is a request. If not, the fetch may have been freed.
+static bool prepare(struct node *node, struct fetch *fetch)
+{
+    if (is_coming(node, fetch) || waits_for_disk(node, fetch))
+        return false;
+    if (has_come(node, fetch)) {
         end(node, fetch, true);
-    else
-        send_request(node, fetch, member);
+        return false;
+    }
+    return encode_request(node, fetch);
+}
+
+static bool goes_in_batch(const struct fetch *fetch, const struct member *member)
+{
+    return is_for_copies(fetch) ||
+           (fetch->reason == FETCH_COMPARE && (member->flags & PEER_EXTENDED));
+}
+
+/// Returns whether this node can take another batch from a member. While memory is short, it takes
+/// one at a time, because open documents may keep it short for ever.
+static bool may_send_batch(const struct node *node, const struct member *member)
+{
+    return member->fetches < (pull_has_no_memory(node) ? 1U : FETCHES_MAX) &&
+           node->store->staged(node->store) < PULL_STAGED_BYTES;
+}
+
+/// Requests the next documents of a member with one pull.
+/// @return Whether there were any.
+static bool send_batch(struct node *node, struct member *member)
+{
+    struct fetch *batch[PULL_BATCH_MAX];
+    uint32_t count_max = member->batch_size > 0 ? member->batch_size : PULL_BATCH_MAX;
+    uint32_t count = 0;
+    uint64_t memory_max = node->metrics.documents_bytes + PULL_LOAD_BYTES;
+    struct weft_buffer requests;
+    weft_buffer_init(&requests, &node->allocator);
+    for (struct fetch *fetch = fetch_of(node->cluster.fetches.first), *next;
+         fetch && count < count_max && requests.size < PULL_BYTES &&
+         node->metrics.documents_bytes < memory_max;
+         fetch = next) {
+        next = fetch_of(fetch->link.next);
+        if (fetch->incarnation == member->incarnation && is_due(node, fetch) &&
+            goes_in_batch(fetch, member) && prepare(node, fetch) &&
+            span_push(&requests, span_of_buffer(&node->message)) == WEFT_OK)
+            batch[count++] = fetch;
+    }
+    struct peer_message request = {.type = PEER_PULL_BATCH, .bytes_max = PULL_BATCH_BYTES};
+    request.self.incarnation = node->storage.incarnation;
+    struct pack_writer writer = node_begin_message(node, &request);
+    peer_put_entries(&writer, &requests, count);
+    weft_buffer_finish(&requests);
+    if (pack_writer_end(&writer) || count == 0)
+        return false;
+    uint64_t ticket = pull_send(node, PULL_FETCH, member, span_of_buffer(&node->message));
+    for (uint32_t i = 0; i < count; i++) {
+        batch[i]->ticket = ticket;
+        batch[i]->position = i;
+        batch[i]->requested_ms = node->now_ms;
+    }
+    return ticket != 0;
+}
+
+static void send_single(struct node *node, struct fetch *fetch, struct member *member)
+{
+    if (member->fetches >= FETCHES_MAX || !prepare(node, fetch))
+        return;
+    fetch->ticket = pull_send(node, PULL_FETCH, member, span_of_buffer(&node->message));
+    fetch->requested_ms = node->now_ms;
+    member->fetches += fetch->ticket != 0;
 }
 
 void fetch_run(struct node *node)
 {
+    if (list_is_empty(&node->cluster.fetches))
+        return;
     count_fetches(node);
-    for (struct fetch *fetch = node->cluster.fetches; fetch;) {
-        struct fetch *next = fetch->next;
-        if (!fetch->inflight && node->now_ms >= fetch->not_before_ms) {
-            struct member *member = choose(node, fetch);
-            if (member)
-                request_in_turn(node, fetch, member); // may remove the fetch
-            else if (fetch->incarnation)
-                end(node, fetch, false);
-            else if (fetch->reason == FETCH_BEHIND)
-                end(node, fetch, false); // nobody to ask; the client tries again
-            else
-                fetch->not_before_ms = node->now_ms + PULL_RETRY_MS;
-        }
-        fetch = next;
+    for (struct fetch *fetch = fetch_of(node->cluster.fetches.first), *next; fetch; fetch = next) {
+        next = fetch_of(fetch->link.next);
+        if (!is_due(node, fetch))
+            continue;
+        struct member *member = choose(node, fetch);
+        if (member && !goes_in_batch(fetch, member))
+            send_single(node, fetch, member);
+        else if (!member && (fetch->incarnation || fetch->reason == FETCH_BEHIND))
+            end(node, fetch, false); // there is nobody to ask; a client tries again by itself
+        else if (!member)
+            fetch->not_before_ms = node->now_ms + PULL_RETRY_MS;
+    }
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        struct member *member = node->cluster.members[i];
+        while ((member->flags & PEER_EXTENDED) && may_send_batch(node, member) &&
+               send_batch(node, member))
+            member->fetches++;
     }
 }
 
-void fetch_failed(struct node *node, struct fetch *fetch)
+void fetch_failed(struct node *node, uint64_t ticket)
 {
-    if (!fetch)
-        return;
-    fetch->inflight = false;
-    fetch->failures++;
-    fetch->not_before_ms = node->now_ms + PULL_RETRY_MS;
-    if (fetch->reason == FETCH_DAMAGED)
-        fetch->not_before_ms = node->now_ms + PULL_RETRY_MS * (fetch->failures % 32);
-    else if (fetch->failures >= FETCH_FAILURES_MAX)
-        end(node, fetch, false);
+    for (struct fetch *fetch = fetch_of(node->cluster.fetches.first), *next; fetch; fetch = next) {
+        next = fetch_of(fetch->link.next);
+        if (fetch->ticket == ticket) {
+            fetch->refused = false;
+            fail(node, fetch);
+        }
+    }
 }
 
-// ----------------------------------------------------------------------------------------- replies
+// --------------------------------------------------------------------------------------- responses
 
 /// Handles a delta with missing dependencies. A peer sends everything that a version lacks, so
 /// nothing can be missing unless one agent id has two histories: an author's id was forked.
@@ -326,6 +470,7 @@ static bool take_pieces(struct node *node, struct fetch *fetch, struct room *roo
         return false;
     }
     bool stalled = false;
+    fetch->missed_epoch |= order > 0;
     *more_out = message->more;
     while (peer_next_bytes(&delta, &pieces)) {
         enum edit_admission admission =
@@ -344,62 +489,131 @@ static bool take_pieces(struct node *node, struct fetch *fetch, struct room *roo
     return !stalled || take_fork(node, fetch, room);
 }
 
-static void take_chains(struct node *node, struct fetch *fetch, const struct peer_message *message)
+static void receive_chains(struct node *node, struct fetch *fetch,
+                           const struct peer_message *message)
 {
     struct room *room;
     enum weft_status status = room_open(node, name_of(fetch), &room);
-    status = status ? status : chains_take(node, fetch, room, message);
+    if (status == WEFT_OK)
+        status = chains_take(node, fetch, room, message);
     if (status == WEFT_NOT_FOUND)
         end(node, fetch, true);
     else if (status)
-        fetch_failed(node, fetch);
-    else
-        pull_soon(node); // asks the next request
+        fail(node, fetch);
 }
 
-/// Handles a reply that could not be used. A document with collected text may stay unreadable until
-/// somebody renews it, so it must not keep a comparison of all documents from finishing.
-static void reject_reply(struct node *node, struct fetch *fetch, bool collected)
+static void receive_copies(struct node *node, struct fetch *fetch,
+                           const struct peer_message *message)
 {
-    if (collected && fetch->reason == FETCH_COMPARE)
+    if (!copies_receive(node, message->entries) ||
+        weft_buffer_reserve(&fetch->cursor, message->cursor.size)) {
+        fail(node, fetch);
+    } else if (message->cursor.size == 0) {
         end(node, fetch, true);
-    else
-        fetch_failed(node, fetch);
+    } else {
+        memcpy(fetch->cursor.data, message->cursor.data, message->cursor.size);
+        fetch->cursor.size = message->cursor.size;
+        fetch->failures = 0;
+    }
 }
 
-void fetch_reply(struct node *node, struct fetch *fetch, const struct peer_message *message)
+static void receive_document(struct node *node, struct fetch *fetch, const struct member *member,
+                             const struct peer_message *message)
 {
     struct room *room;
-    if (!fetch)
-        return;
-    fetch->inflight = false;
-    if (message->response != PEER_STATUS_OK ||
-        (message->type == PEER_CHAINS) != (fetch->reason == FETCH_CHAINS)) {
-        fetch_failed(node, fetch);
-        return;
-    }
-    if (message->type == PEER_CHAINS) {
-        take_chains(node, fetch, message);
-        return;
-    }
     enum weft_status status = room_open(node, name_of(fetch), &room);
+    bool was_empty = status == WEFT_OK && weft_doc_stats(room->doc).atoms == 0;
     bool more = message->more;
     bool good = status == WEFT_OK          ? take_pieces(node, fetch, room, message, &more)
                 : status == WEFT_MALFORMED ? rebuild_take(node, fetch, message, &more)
                                            : false;
-    if (!good) {
-        reject_reply(node, fetch, status == WEFT_MALFORMED && room->collected);
-        return;
-    }
-    if (more) {
+    if (good && more) {
         fetch->failures = 0;
-        pull_soon(node);
         return;
     }
-    if (status == WEFT_MALFORMED && !rebuild_install(node, fetch, room)) {
-        reject_reply(node, fetch, room->collected);
+    if (!good || (status == WEFT_MALFORMED && !rebuild_install(node, fetch, room))) {
+        // A document with collected text may stay unreadable until somebody renews it, so it must
+        // not keep a comparison of all documents from finishing.
+        if (status == WEFT_MALFORMED && room->collected && fetch->reason == FETCH_COMPARE)
+            end(node, fetch, true);
+        else
+            fail(node, fetch);
         return;
     }
+    // Otherwise pruning the journal would have to load each of the copied documents again.
+    if (was_empty && fetch->reason == FETCH_COMPARE && !node->storage.pending->failed)
+        checkpoint_room(node, room, true);
     room_settle(node, room);
+    // A node that is copying fetches all recovery copies at the end.
+    if (fetch->missed_epoch && !catch_up_is_copying(node) && member &&
+        (member->flags & PEER_EXTENDED))
+        (void)fetch_add(node, FETCH_COPIES, member->incarnation, name_of(fetch), NULL);
     end(node, fetch, true);
+}
+
+/// Handles the response to the request of one fetch, which may end it.
+static void receive(struct node *node, struct fetch *fetch, const struct member *member,
+                    const struct peer_message *message)
+{
+    enum peer_type expected = is_for_copies(fetch)            ? PEER_COPIES
+                              : fetch->reason == FETCH_CHAINS ? PEER_CHAINS
+                                                              : PEER_DOCUMENT;
+    fetch->ticket = 0;
+    fetch->refused = message->type == expected && message->response == PEER_STATUS_LATER;
+    if (message->type != expected || message->response != PEER_STATUS_OK)
+        fail(node, fetch);
+    else if (expected == PEER_COPIES)
+        receive_copies(node, fetch, message);
+    else if (expected == PEER_CHAINS)
+        receive_chains(node, fetch, message);
+    else
+        receive_document(node, fetch, member, message);
+}
+
+/// Handles the responses in a batch. They belong to its first requests; the others are repeated.
+static void receive_batch(struct node *node, uint64_t ticket, struct member *member,
+                          struct peer_list list)
+{
+    struct span responses[PULL_BATCH_MAX];
+    uint32_t count = 0;
+    bool was_cut = false;
+    while (count < PULL_BATCH_MAX && peer_next_bytes(&responses[count], &list))
+        count++;
+    for (struct fetch *fetch = fetch_of(node->cluster.fetches.first), *next; fetch; fetch = next) {
+        struct peer_message message;
+        next = fetch_of(fetch->link.next);
+        if (fetch->ticket != ticket)
+            continue;
+        if (fetch->position >= count && count > 0) {
+            fetch->ticket = 0;
+            was_cut = true;
+        } else if (count == 0 || peer_decode(&message, responses[fetch->position])) {
+            fail(node, fetch);
+        } else {
+            receive(node, fetch, member, &message);
+        }
+    }
+    // With large documents, most requests of a full batch would be sent in vain.
+    if (member && (was_cut || count == member->batch_size))
+        member->batch_size = 2 * count >= PULL_BATCH_MAX  ? 0
+                             : 2 * count < BATCH_SIZE_MIN ? BATCH_SIZE_MIN
+                                                          : 2 * count;
+}
+
+void fetch_response(struct node *node, uint64_t ticket, struct member *member,
+                    const struct peer_message *message)
+{
+    assert(ticket != 0);
+    if (message->type == PEER_BATCH) {
+        receive_batch(node, ticket, member, message->entries);
+        return;
+    }
+    for (struct fetch *fetch = fetch_of(node->cluster.fetches.first); fetch;
+         fetch = fetch_of(fetch->link.next)) {
+        if (fetch->ticket == ticket) {
+            receive(node, fetch, member, message);
+            break;
+        }
+    }
+    fetch_failed(node, ticket); // the rest of a batch that got a response of the wrong type
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Fetches single documents from peers: sends the document's version vector and receives exactly the
+// Fetches documents from peers: sends the document's version vector and receives exactly the
 // missing operations. Private to node/. May include: node/state.h.
 //
 //   COMPARE   a comparison found a difference
@@ -7,6 +7,9 @@
 //   BEHIND    a client knows a newer epoch
 //   DAMAGED   a record on this disk is damaged: the document is rebuilt from a peer's copy
 //   CHAINS    fetching did not remove the difference: compare the authors' histories (chains.h)
+//   COPIES, LOCAL_COPIES   recovery copies instead of the document (copies.h); no name: all copies
+//
+// Comparisons and copies fetch many documents with one pull, unless the member is too old for that.
 #ifndef WEFT_NODE_FETCH_H
 #define WEFT_NODE_FETCH_H
 
@@ -23,12 +26,15 @@ void fetch_behind(struct node *node, struct span name);
 void fetch_damaged(struct node *node, struct room *room);
 /// Starts the fetches that are due.
 void fetch_run(struct node *node);
-/// Handles a reply.
-/// @param fetch NULL if it was cancelled.
-void fetch_reply(struct node *node, struct fetch *fetch, const struct peer_message *message);
-void fetch_failed(struct node *node, struct fetch *fetch);
+/// Handles the response to a pull.
+/// @param member The one that was asked, or NULL if it is gone.
+void fetch_response(struct node *node, uint64_t ticket, struct member *member,
+                    const struct peer_message *message);
+/// Handles a pull that got no usable response.
+void fetch_failed(struct node *node, uint64_t ticket);
 /// Removes the fetches of a comparison with that member.
 void fetch_cancel(struct node *node, uint64_t incarnation);
+void fetch_init_all(struct node *node);
 void fetch_finish_all(struct node *node);
 
 #endif

@@ -7,8 +7,11 @@
 
 #include "base/spans.h"
 #include "node/basics/basics.h"
+#include "node/cluster/catch_up.h"
 #include "node/cluster/cluster_id.h"
 #include "node/cluster/compare.h"
+#include "node/cluster/compare_checkpoint.h"
+#include "node/cluster/copies.h"
 #include "node/cluster/digests.h"
 #include "node/cluster/members.h"
 #include "node/cluster/members_dial.h"
@@ -143,10 +146,14 @@ void gossip_beat(struct node *node, bool now)
         .gossip_address = span_of_text(node->gossip_address),
         .pull_address = span_of_text(node->pull_address),
         .client_address = span_of_text(node->client_address),
+        .cluster = node->cluster.identity.ids,
         .build = span_of_text(node->build),
+        .journal = node->cluster.unsure ? 0 : journal_synced(node),
+        .documents_fetched = node->metrics.documents_fetched,
+        .entries_received = node->metrics.entries_received,
     };
     message.flags =
-        (node->draining ? PEER_DRAINING : 0U) | (node->cluster.caught_up ? 0U : PEER_CATCHING_UP) |
+        (node->draining ? PEER_DRAINING : 0U) | catch_up_flags(node) | PEER_EXTENDED |
         (disk_is_well(node) ? 0U : PEER_READ_ONLY) | (node->leaving ? PEER_LEAVING : 0U) |
         (node->cluster.identity.seeking ? PEER_SEEKING : 0U) | (node->guard ? PEER_GUARDED : 0U);
     message.flags |= upgrade_flags(node);
@@ -154,9 +161,8 @@ void gossip_beat(struct node *node, bool now)
     put_members(node, &writer);
     feeds_put_list(node, &writer, true, FEEDS_NEEDED);
     digests_put(node, &writer);
-    cluster_ids_put(&writer, &node->cluster.identity.ids);
-    if (message.build.size > 0)
-        pack_str(&writer, message.build);
+    peer_put_heartbeat_end(&writer, &message);
+    copies_put_notices(node, &writer);
     if (send(node, &writer)) {
         node->cluster.beat_ms = node->now_ms;
         node->cluster.beat_soon = false;
@@ -209,15 +215,8 @@ static void receive_entries(struct node *node, const struct peer_message *messag
 /// Notes how much a member has on its disk, for all feeds in a list.
 static void take_list(struct node *node, struct member *member, struct peer_list list)
 {
-    uint64_t unknown = 0;
-    uint64_t lag = 0;
     feeds_declare(node, list);
-    feeds_read_list(node, list, &unknown);
-    for (uint32_t i = 0; i < node->storage.feed_count; i++) {
-        const struct feed *feed = node->storage.feeds[i];
-        lag += feed->peer_prefix > feed->prefix ? feed->peer_prefix - feed->prefix : 0;
-    }
-    member->lag = lag + unknown;
+    member->lag = feeds_count_lag(node, list);
     member->lag_ms = member->lag == 0 ? 0 : member->lag_ms > 0 ? member->lag_ms : node->now_ms;
     member->behind = member->lag > 0;
     member->own_synced = feeds_own(node)->peer_prefix;
@@ -242,6 +241,7 @@ static void take_heartbeat(struct node *node, const struct peer_message *message
         node->pending_flags |= NODE_EXPOSED;
     const struct member *before = members_find(node, message->self.incarnation);
     bool met = before && before->met;
+    bool joining = catch_up_is_joining(node, message);
     struct member *member = members_heartbeat(node, message);
     if (!member)
         return;
@@ -256,10 +256,12 @@ static void take_heartbeat(struct node *node, const struct peer_message *message
     }
     cluster_id_received(node, member, &message->cluster);
     take_list(node, member, message->feeds);
-    if (member->lag == 0 && !compare_any(node)) {
-        node->cluster.caught_up = true;
+    if (member->lag == 0 && !compare_any(node))
         digests_check(node, member, message->digests);
-    }
+    if (member->lag == 0)
+        compare_checkpoint_follow(node, member, message->journal);
+    catch_up_heartbeat(node, member, message, joining);
+    copies_receive_notices(node, member, message->notices);
 }
 
 bool gossip_message(struct node *node, struct pipe_id pipe, struct span bytes,

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "node/basics/basics.h"
+#include "node/cluster/catch_up.h"
+#include "node/cluster/compare_checkpoint.h"
 #include "node/cluster/members_dial.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
@@ -218,6 +220,8 @@ static void update(struct node *node, struct member *member, const struct peer_m
     copy_cut(member->client_address, message->client_address);
     copy_cut(member->build, message->build);
     member->flags = message->flags;
+    member->documents_fetched = message->documents_fetched;
+    member->entries_received = message->entries_received;
     member->last_seen_ms = node->now_ms;
     if (moved)
         members_note_dialing(node, member);
@@ -243,6 +247,21 @@ static void prune_links(struct node *node, struct member *member)
         members_hang_up(node, member);
 }
 
+/// Forgets the members that a reinstalled node has replaced: they have its name, and have not been
+/// heard since it appeared. They stay in the list as forgotten, because otherwise other nodes would
+/// report them again. If one is running after all, its next heartbeat makes it a member again.
+static void forget_replaced(struct node *node, const struct member *member)
+{
+    uint64_t patience_ms = HEARTBEATS_MISSED_MAX * (uint64_t)node->heartbeat_ms;
+    for (uint32_t i = 0; i < node->cluster.member_count && member->state == MEMBER_HERE; i++) {
+        struct member *other = node->cluster.members[i];
+        if (other->pipe_count == 0 && other->last_seen_ms < member->met_ms &&
+            node->now_ms - other->lone_ms > patience_ms && other != member &&
+            strcmp(other->name, member->name) == 0)
+            set_state(node, other, MEMBER_FORGOTTEN);
+    }
+}
+
 struct member *members_heartbeat(struct node *node, const struct peer_message *message)
 {
     struct peer_list list = message->members;
@@ -264,6 +283,7 @@ struct member *members_heartbeat(struct node *node, const struct peer_message *m
         members_assign_pipes(node, member);
     if (!member->met) {
         member->met = true;
+        member->met_ms = node->now_ms;
         node_log(node, NODE_LOG_NOTICE, "member_joined", "peer=%s address=%s incarnation=%016llx",
                  member->name, member->gossip_address, (unsigned long long)incarnation);
     }
@@ -276,6 +296,7 @@ struct member *members_heartbeat(struct node *node, const struct peer_message *m
     if (message->flags & PEER_LEAVING)
         set_state(node, member, MEMBER_LEFT);
     prune_links(node, member);
+    forget_replaced(node, member);
     while (peer_next_member(&known, &list))
         learn(node, &known);
     return member;
@@ -340,7 +361,8 @@ enum weft_status members_start(struct node *node, const struct node_config *conf
         if (members_add_seed(node, config->seeds[i]))
             return WEFT_NO_MEMORY;
     enum weft_status status = node->gossip_address[0] ? remember(node) : WEFT_OK;
-    node->cluster.caught_up = node->cluster.seed_count == 0;
+    catch_up_load(node);
+    compare_checkpoint_start(node);
     return status;
 }
 

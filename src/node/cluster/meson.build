@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: MIT
 node_sources += files(
+  'catch_up.c',
   'chains.c',
   'cluster_id.c',
   'compare.c',
+  'compare_checkpoint.c',
   'compare_collect.c',
+  'copies.c',
   'digests.c',
   'fetch.c',
   'gossip.c',

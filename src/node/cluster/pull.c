@@ -3,6 +3,7 @@
 #include "node/cluster/pull.h"
 
 #include "node/basics/basics.h"
+#include "node/cluster/catch_up.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/fetch.h"
 #include "node/cluster/members.h"
@@ -21,22 +22,22 @@ void pull_soon(struct node *node)
     node->cluster.pull_due = true;
 }
 
-bool pull_send(struct node *node, enum pull_kind kind, struct member *member, struct fetch *fetch,
-               struct span request)
+uint64_t pull_send(struct node *node, enum pull_kind kind, struct member *member,
+                   struct span request)
 {
     for (uint32_t i = 0; i < PULLS_MAX; i++) {
         struct pull *pull = &node->cluster.pulls[i];
         if (pull->ticket == 0) {
-            *pull = (struct pull){++node->cluster.next_ticket, kind, member->incarnation, fetch,
+            *pull = (struct pull){++node->cluster.next_ticket, kind, member->incarnation,
                                   node->access.edits};
             node->metrics.pulls_sent++;
             node->transport->pull(node->transport, pull->ticket, span_of_text(member->pull_address),
                                   request);
-            return true;
+            return pull->ticket;
         }
     }
     node->metrics.limit_hits++;
-    return false;
+    return 0;
 }
 
 static void request_range(struct node *node, struct member *member)
@@ -46,7 +47,7 @@ static void request_range(struct node *node, struct member *member)
     struct pack_writer writer = node_begin_message(node, &request);
     feeds_put_list(node, &writer, false, FEEDS_NEEDED);
     if (pack_writer_end(&writer) == WEFT_OK &&
-        pull_send(node, PULL_RANGE, member, NULL, span_of_buffer(&node->message))) {
+        pull_send(node, PULL_RANGE, member, span_of_buffer(&node->message))) {
         member->pulling = true;
         node->cluster.range_pulls++;
         node->cluster.range_ms = node->now_ms;
@@ -81,9 +82,7 @@ void pull_schedule(struct node *node)
 
 // ----------------------------------------------------------------------------------------- replies
 
-/// Returns whether documents use too much memory. A page may name thousands of documents, and each
-/// one is loaded. The rest of the page is requested again once some have left memory.
-static bool has_no_memory(const struct node *node)
+bool pull_has_no_memory(const struct node *node)
 {
     return node->metrics.documents_bytes > node->limits.documents_bytes_max;
 }
@@ -114,7 +113,8 @@ static uint32_t admit_entries(struct node *node, struct peer_list entries, struc
         enum edit_admission admission = edit_admit(node, &declared, value);
         admitted += admission == EDIT_ADMITTED;
         *stuck_out = admission != EDIT_ADMITTED && admission != EDIT_KNOWN;
-        if (admitted >= PULL_ENTRIES_MIN && has_no_memory(node))
+        // A page may name thousands of documents. The rest of it is requested again later.
+        if (admitted >= PULL_ENTRIES_MIN && pull_has_no_memory(node))
             break;
     }
     return admitted;
@@ -152,13 +152,13 @@ static void take_range(struct node *node, struct member *member, const struct pe
     }
     if (stuck && admitted == 0)
         member->pull_after_ms = node->now_ms + PULL_RETRY_MS;
-    if (behind && has_no_memory(node))
+    if (behind && pull_has_no_memory(node))
         member->pull_after_ms = node->now_ms + PULL_MEMORY_MS;
     member->behind = behind;
-    if (!member->behind) {
+    if (!behind)
         member->lag = 0;
-        node->cluster.caught_up = true;
-    }
+    if (admitted > 0)
+        catch_up_progress(node);
 }
 
 static void pull_failed(struct node *node, const struct pull *pull, struct member *member)
@@ -169,7 +169,7 @@ static void pull_failed(struct node *node, const struct pull *pull, struct membe
     if (pull->kind == PULL_CHANGED)
         compare_failed(node, pull->incarnation);
     else if (pull->kind == PULL_FETCH)
-        fetch_failed(node, pull->fetch);
+        fetch_failed(node, pull->ticket);
     else if (pull->kind == PULL_ACCESS)
         spread_failed(node, member);
 }
@@ -179,7 +179,8 @@ static bool fits(enum pull_kind kind, enum peer_type type)
     return (kind == PULL_RANGE && type == PEER_RANGE) ||
            (kind == PULL_CHANGED && type == PEER_CHANGED) ||
            (kind == PULL_ACCESS && type == PEER_DOCUMENT) ||
-           (kind == PULL_FETCH && (type == PEER_DOCUMENT || type == PEER_CHAINS));
+           (kind == PULL_FETCH &&
+            (type == PEER_DOCUMENT || type == PEER_CHAINS || type == PEER_BATCH));
 }
 
 void pull_reply(struct node *node, uint64_t ticket, enum weft_status status, struct span bytes)
@@ -206,7 +207,7 @@ void pull_reply(struct node *node, uint64_t ticket, enum weft_status status, str
     else if (pull.kind == PULL_CHANGED)
         compare_page(node, pull.incarnation, &message);
     else if (pull.kind == PULL_FETCH)
-        fetch_reply(node, pull.fetch, &message);
+        fetch_response(node, ticket, member, &message);
     else if (pull.kind == PULL_ACCESS)
         spread_reply(node, member, &message, pull.edits);
     else if (member)

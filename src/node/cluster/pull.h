@@ -12,9 +12,11 @@ void pull_soon(struct node *node);
 /// Starts the pulls and comparisons that are due.
 void pull_schedule(struct node *node);
 /// Sends a request to a member.
-/// @return Whether a pull is in progress now.
-bool pull_send(struct node *node, enum pull_kind kind, struct member *member, struct fetch *fetch,
-               struct span request);
+/// @return The ticket of the pull, or 0 if too many are in progress.
+uint64_t pull_send(struct node *node, enum pull_kind kind, struct member *member,
+                   struct span request);
+/// Returns whether loaded documents use more memory than they may, until the next tick evicts some.
+bool pull_has_no_memory(const struct node *node);
 /// Handles NODE_PULL_RESPONSE.
 void pull_reply(struct node *node, uint64_t ticket, enum weft_status status, struct span bytes);
 /// Ends this incarnation and starts a new one, because another process uses the same one.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Answers the requests of peers. Every request gets a response, even if it is only LATER.
+#include <assert.h>
 #include <string.h>
 
 #include <weft/fork.h>
@@ -9,15 +10,17 @@
 #include "node/basics/queue.h"
 #include "node/cluster/chains.h"
 #include "node/cluster/compare.h"
+#include "node/cluster/copies.h"
 #include "node/cluster/pull.h"
 #include "node/cluster/spread.h"
 #include "node/rooms/heal.h"
 #include "node/rooms/room.h"
 #include "node/storage/doc_store.h"
+#include "node/storage/documents.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
 
-static void response(struct node *node, struct pull_id id, struct pack_writer *writer)
+static void respond(struct node *node, struct pull_id id, struct pack_writer *writer)
 {
     node->metrics.pulls_served++;
     if (pack_writer_end(writer))
@@ -49,9 +52,7 @@ static bool range_visit(void *context, uint64_t number, const struct record_entr
         range->more = true;
         return false;
     }
-    uint32_t size = (uint32_t)value.size;
-    if (weft_buffer_append(range->entries, &size, sizeof(size)) ||
-        weft_buffer_append(range->entries, value.data, value.size)) {
+    if (span_push(range->entries, value)) {
         range->failed = true;
         return false;
     }
@@ -99,11 +100,9 @@ static void serve_range(struct node *node, struct pull_id id, const struct peer_
     }
     reply.more = range.more;
     struct pack_writer writer = node_begin_message(node, &reply);
-    pack_array(&writer, range.count);
-    for (size_t at = 0; range.count > 0 && at < node->scratch.size;)
-        pack_bin(&writer, span_next(&node->scratch, &at));
+    peer_put_entries(&writer, &node->scratch, range.count);
     feeds_put_list(node, &writer, true, FEEDS_REQUESTED);
-    response(node, id, &writer);
+    respond(node, id, &writer);
 }
 
 // ---------------------------------------------------------------------------------------- document
@@ -129,13 +128,13 @@ static enum weft_status read_pieces(struct node *node, struct room *room,
     bool theirs = weft_epoch_compare(&request->epoch, &room->head.epoch) == 0;
     node->scratch.size = 0;
     node->version.size = 0;
-    enum weft_status status = theirs
-                                  ? weft_doc_overlap(&node->version, room->doc, 0,
-                                                     request->version.data, request->version.size)
-                                  : WEFT_OK;
-    status = status ? status
-                    : weft_delta_reader_create(&reader, room->doc, node->version.data,
-                                               node->version.size);
+    enum weft_status status = WEFT_OK;
+    if (theirs)
+        status = weft_doc_overlap(&node->version, room->doc, 0, request->version.data,
+                                  request->version.size);
+    if (status)
+        return status;
+    status = weft_delta_reader_create(&reader, room->doc, node->version.data, node->version.size);
     if (status)
         return status;
     for (;;) {
@@ -146,8 +145,8 @@ static enum weft_status read_pieces(struct node *node, struct room *room,
             break;
         }
         status = weft_buffer_append(&node->scratch, &size, sizeof(size));
-        status =
-            status ? status : weft_delta_reader_next(&node->scratch, reader, ENTRY_DELTA_BYTES);
+        if (status == WEFT_OK)
+            status = weft_delta_reader_next(&node->scratch, reader, ENTRY_DELTA_BYTES);
         if (status || node->scratch.size == at + sizeof(size)) {
             node->scratch.size = at;
             break;
@@ -160,24 +159,32 @@ static enum weft_status read_pieces(struct node *node, struct room *room,
     return status;
 }
 
-static void serve_document(struct node *node, struct pull_id id, const struct peer_message *request,
-                           struct span bytes)
+/// Returns whether a document has edits that are not on disk yet, and so must not be sent.
+static bool is_dirty(struct node *node, struct span name)
+{
+    const struct document *document = documents_find(node, name);
+    return document && document->room && !room_clean(document->room);
+}
+
+/// Appends the response to a PULL_DOCUMENT for a document that is not dirty, as an encoded message.
+/// @param loaded_bytes Increased by the memory of the document, if it had to be loaded.
+static enum weft_status put_document(struct weft_buffer *out, struct node *node,
+                                     const struct peer_message *request, uint64_t *loaded_bytes)
 {
     struct peer_message reply = {.type = PEER_DOCUMENT, .response = PEER_STATUS_OK};
+    const struct document *document = documents_find(node, request->document);
+    bool was_open = document && document->room;
     struct room *room = NULL;
     struct weft_buffer times;
     uint32_t count = 0;
-    enum weft_status status = room_open(node, request->document, &room);
-    if (status == WEFT_OK && !room_clean(room)) {
-        defer(node, id, bytes);
-        return;
-    }
     weft_buffer_init(&times, &node->allocator);
+    enum weft_status status = room_open(node, request->document, &room);
     if (status == WEFT_OK) {
+        assert(room_clean(room));
         reply.epoch = room->head.epoch;
-        status = weft_epoch_compare(&request->epoch, &reply.epoch) > 0
-                     ? WEFT_OK // the other node's epoch is newer, so it needs nothing from here
-                     : read_pieces(node, room, request, &count, &reply.more);
+        // If the other node's epoch is newer, it needs nothing from here.
+        if (weft_epoch_compare(&request->epoch, &reply.epoch) <= 0)
+            status = read_pieces(node, room, request, &count, &reply.more);
         if (status == WEFT_OK && request->type == PEER_PULL_ACCESS) {
             reply.wall_ms = node->clock->wall_ms(node->clock);
             node->version.size = 0;
@@ -186,6 +193,9 @@ static void serve_document(struct node *node, struct pull_id id, const struct pe
             status = times_encode(&times, &room->times);
         }
         room_settle(node, room);
+        *loaded_bytes += was_open ? 0 : room->memory;
+        if (!was_open && !reply.more)
+            room_close(node, room);
     }
     if (status) {
         reply.response = PEER_STATUS_LATER;
@@ -193,19 +203,84 @@ static void serve_document(struct node *node, struct pull_id id, const struct pe
         times.size = 0;
     }
     reply.times = span_of_buffer(&times);
-    struct pack_writer writer = node_begin_message(node, &reply);
-    pack_array(&writer, count);
-    for (size_t at = 0; count > 0 && at < node->scratch.size;)
-        pack_bin(&writer, span_next(&node->scratch, &at));
+    struct pack_writer writer = pack_writer_begin(out);
+    peer_begin(&writer, &reply);
+    peer_put_entries(&writer, &node->scratch, count);
     if (times.size > 0)
-        pack_bin(&writer, span_of_buffer(&times)); // only in the last page
+        pack_bin(&writer, reply.times); // only in the last page
     if (reply.wall_ms > 0) {
         pack_bin(&writer, (struct span){0});
         pack_bin(&writer, span_of_buffer(&node->version));
         pack_u64(&writer, reply.wall_ms);
     }
-    response(node, id, &writer);
     weft_buffer_finish(&times);
+    return pack_writer_end(&writer);
+}
+
+static void serve_document(struct node *node, struct pull_id id, const struct peer_message *request,
+                           struct span bytes)
+{
+    struct weft_buffer response;
+    if (is_dirty(node, request->document)) {
+        defer(node, id, bytes);
+        return;
+    }
+    weft_buffer_init(&response, &node->allocator);
+    if (put_document(&response, node, request, &(uint64_t){0}))
+        response.size = 0; // an empty response is malformed, so the other node asks again
+    node->metrics.pulls_served++;
+    node->transport->respond_to_pull(node->transport, id, span_of_buffer(&response));
+    weft_buffer_finish(&response);
+}
+
+// ------------------------------------------------------------------------------------------- batch
+
+/// Decodes the next request of a batch.
+/// @return false at the end, or if the request does not belong in a batch.
+static bool next_in_batch(struct peer_message *request_out, struct peer_list *list)
+{
+    struct span bytes;
+    return peer_next_bytes(&bytes, list) && peer_decode(request_out, bytes) == WEFT_OK &&
+           (request_out->type == PEER_PULL_DOCUMENT || request_out->type == PEER_PULL_COPIES);
+}
+
+/// Responds to the first requests of a batch, until the response is large or much has been loaded.
+static void serve_batch(struct node *node, struct pull_id id, const struct peer_message *batch,
+                        struct span bytes)
+{
+    struct peer_message request;
+    struct peer_list list = batch->entries;
+    for (uint32_t i = 0; i < PULL_BATCH_MAX && next_in_batch(&request, &list); i++) {
+        if (request.type == PEER_PULL_DOCUMENT && is_dirty(node, request.document)) {
+            defer(node, id, bytes);
+            return;
+        }
+    }
+    uint32_t bytes_max = batch->bytes_max < 4 * PULL_BYTES ? batch->bytes_max : 4 * PULL_BYTES;
+    uint64_t loaded_bytes = 0;
+    uint32_t count = 0;
+    struct weft_buffer response;
+    struct weft_buffer responses;
+    weft_buffer_init(&response, &node->allocator);
+    weft_buffer_init(&responses, &node->allocator);
+    list = batch->entries;
+    while (count < PULL_BATCH_MAX && responses.size < bytes_max && loaded_bytes < PULL_LOAD_BYTES &&
+           next_in_batch(&request, &list)) {
+        request.bytes_max = bytes_max - (uint32_t)responses.size;
+        response.size = 0;
+        enum weft_status status = request.type == PEER_PULL_COPIES
+                                      ? copies_serve(&response, node, &request, &loaded_bytes)
+                                      : put_document(&response, node, &request, &loaded_bytes);
+        if (status || span_push(&responses, span_of_buffer(&response)))
+            break;
+        count++;
+    }
+    struct pack_writer writer =
+        node_begin_message(node, &(struct peer_message){.type = PEER_BATCH});
+    peer_put_entries(&writer, &responses, count);
+    respond(node, id, &writer);
+    weft_buffer_finish(&response);
+    weft_buffer_finish(&responses);
 }
 
 // ------------------------------------------------------------------------------------------ access
@@ -223,7 +298,7 @@ static void serve_access(struct node *node, struct pull_id id, struct peer_messa
     }
     struct pack_writer writer = node_begin_message(node, &reply);
     pack_array(&writer, 0);
-    response(node, id, &writer);
+    respond(node, id, &writer);
 }
 
 // ------------------------------------------------------------------------------------------ chains
@@ -253,7 +328,7 @@ static void serve_chains(struct node *node, struct pull_id id, const struct peer
     }
     struct pack_writer writer = node_begin_message(node, &reply);
     chains_put(same && status == WEFT_OK ? room : NULL, &writer, request->version);
-    response(node, id, &writer);
+    respond(node, id, &writer);
 }
 
 // ----------------------------------------------------------------------------------------- changed
@@ -288,7 +363,7 @@ static void serve_changed(struct node *node, struct pull_id id, const struct pee
         pack_array(&writer, 0);
     else
         feeds_put_list(node, &writer, true, request->cursor.size == 0 ? FEEDS_ALL : FEEDS_NEEDED);
-    response(node, id, &writer);
+    respond(node, id, &writer);
     weft_buffer_finish(&cursor);
 }
 
@@ -296,7 +371,7 @@ void pull_deferred(struct node *node, struct pull_id id, struct span bytes)
 {
     struct peer_message message;
     if (peer_decode(&message, bytes) || message.type < PEER_PULL_RANGE ||
-        message.type > PEER_PULL_ACCESS) {
+        message.type > PEER_PULL_BATCH) {
         node->metrics.gossip_malformed++;
         node->transport->respond_to_pull(node->transport, id, (struct span){0});
         return;
@@ -313,6 +388,9 @@ void pull_deferred(struct node *node, struct pull_id id, struct span bytes)
         break;
     case PEER_PULL_ACCESS:
         serve_access(node, id, &message, bytes);
+        break;
+    case PEER_PULL_BATCH:
+        serve_batch(node, id, &message, bytes);
         break;
     default:
         serve_document(node, id, &message, bytes);

@@ -69,7 +69,9 @@ static enum weft_status read_entry(struct node *node, uint64_t number,
     struct span value;
     enum weft_status status =
         node->store->get(node->store, &value, STORE_JOURNAL, record_key_span(&key));
-    return status ? status : record_entry_decode(entry_out, value);
+    if (status)
+        return status;
+    return record_entry_decode(entry_out, value);
 }
 
 /// Reads the i-th entry of a document.
@@ -222,9 +224,9 @@ static enum weft_status has_all(const struct fetch *fetch, const struct room *ro
         return WEFT_NOT_FOUND;
     enum weft_status status = weft_doc_check_delta(
         &at, fetch->doc, room->cuts.data, room->cuts.size, entry->delta.data, entry->delta.size);
-    status = status ? status
-                    : weft_doc_apply(&result, fetch->doc, WEFT_APPLY_STRICT, entry->delta.data,
-                                     entry->delta.size);
+    if (status == WEFT_OK)
+        status = weft_doc_apply(&result, fetch->doc, WEFT_APPLY_STRICT, entry->delta.data,
+                                entry->delta.size);
     return status                                               ? status
            : result.runs_missing > 0 || result.runs_invalid > 0 ? WEFT_NOT_FOUND
                                                                 : WEFT_OK;

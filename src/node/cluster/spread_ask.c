@@ -89,6 +89,6 @@ void spread_run(struct node *node)
             return; // only edits on disk are sent
         member->access_sent_ms = node->now_ms;
         member->access_inflight =
-            pull_send(node, PULL_ACCESS, member, NULL, span_of_buffer(&node->message));
+            pull_send(node, PULL_ACCESS, member, span_of_buffer(&node->message));
     }
 }

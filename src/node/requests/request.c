@@ -2,6 +2,7 @@
 // The life of a request: it is checked and passed to its handler, and may then wait for a commit
 // and for replicas, or stay open as a stream.
 #include "node/requests/request.h"
+#include "node/cluster/catch_up.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -445,11 +446,23 @@ static void run_write(struct node *node, struct request *request)
         request_edit(node, request, room);
 }
 
+/// Returns whether this node may give a wrong answer, because it has not caught up yet.
+static bool comes_too_early(struct node *node, const struct request_params *params)
+{
+    if (params->endpoint->flags & ENDPOINT_ALL_DOCUMENTS)
+        return !catch_up_is_done(node);
+    return names_document(params) && !catch_up_knows(node, params->document);
+}
+
 /// Runs a request that has passed all checks, now or as soon as possible.
 static void dispatch(struct node *node, struct request_id id, const struct request_params *params)
 {
     bool writes = is_write(params->endpoint);
     bool ready = node->opened || (params->endpoint->flags & ENDPOINT_OPERATION);
+    if (comes_too_early(node, params)) {
+        request_refuse(node, id, WIRE_BEHIND, NULL);
+        return;
+    }
     if (!writes && ready && run_read(node, id, params))
         return;
     struct request *request = request_create(node, id, params);

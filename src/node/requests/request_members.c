@@ -5,6 +5,7 @@
 
 #include "node/access/principal.h"
 #include "node/basics/json.h"
+#include "node/cluster/catch_up.h"
 #include "node/cluster/members.h"
 #include "node/cluster/spread.h"
 #include "node/requests/request.h"
@@ -30,6 +31,16 @@ static const char *state_of(const struct member *member)
     }
 }
 
+/// Writes what a node that is catching up has received since it started.
+static void put_progress(struct json *json, uint64_t documents, uint64_t entries)
+{
+    json_name(json, "catching_up");
+    json_raw(json, "{");
+    json_add_u64(json, "documents", documents);
+    json_add_u64(json, "entries", entries);
+    json_raw(json, "}");
+}
+
 static void put_self(struct json *json, const struct node *node, bool all)
 {
     json_raw(json, "{");
@@ -44,6 +55,8 @@ static void put_self(struct json *json, const struct node *node, bool all)
         return;
     json_add_string(json, "version", span_of_text(node->build));
     json_add_u64(json, "lag", 0);
+    if (!catch_up_is_done(node))
+        put_progress(json, node->metrics.documents_fetched, node->metrics.entries_received);
 }
 
 static void put_member(struct json *json, const struct node *node, const struct member *member,
@@ -63,6 +76,8 @@ static void put_member(struct json *json, const struct node *node, const struct 
     }
     json_add_string(json, "version", span_of_text(member->build));
     json_add_u64(json, "lag", member->lag);
+    if (member->pipe_count > 0 && (member->flags & PEER_CATCHING_UP))
+        put_progress(json, member->documents_fetched, member->entries_received);
     if (member->lag > 0 && member->lag_ms > 0)
         json_add_u64(json, "lag_ms", node->now_ms - member->lag_ms);
     if (member->last_seen_ms > 0)
@@ -70,19 +85,17 @@ static void put_member(struct json *json, const struct node *node, const struct 
     json_raw(json, "}");
 }
 
-/// Returns whether a member that left is back with a new incarnation, so that it is listed only
-/// once.
+/// Returns whether a member that is gone has a successor with its name, so that the name is listed
+/// only once.
 static bool is_back(const struct node *node, const struct member *gone)
 {
     if (gone->state == MEMBER_HERE)
         return false;
-    if (strcmp(gone->name, node->name) == 0 &&
-        strcmp(gone->gossip_address, node->gossip_address) == 0)
+    if (strcmp(gone->name, node->name) == 0)
         return true;
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         const struct member *member = node->cluster.members[i];
-        if (member->state == MEMBER_HERE && strcmp(member->name, gone->name) == 0 &&
-            strcmp(member->gossip_address, gone->gossip_address) == 0)
+        if (member->state == MEMBER_HERE && strcmp(member->name, gone->name) == 0)
             return true;
     }
     return false;
@@ -202,7 +215,7 @@ uint32_t node_unready(const struct node *node)
     why |= node->storage.hangs ? NODE_UNREADY_HANGING : 0U;
     why |= node->draining ? NODE_UNREADY_DRAINING : 0U;
     why |= node->exposed ? NODE_UNREADY_EXPOSED : 0U;
-    bool is_ready = node->cluster.caught_up && node->opened &&
+    bool is_ready = catch_up_is_done(node) && node->opened &&
                     node->cluster.identity.ids.count > 0 && spread_ready(node);
     why |= is_ready ? 0U : NODE_UNREADY_CATCHING_UP;
     return why;

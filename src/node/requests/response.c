@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Answers requests: with a body, with the state of a document, or with a problem.
+#include "node/cluster/catch_up.h"
 #include "node/cluster/upgrade.h"
 #include "node/requests/request.h"
 
@@ -70,6 +71,7 @@ static const struct {
     {WIRE_UPGRADING, 503, "Service Unavailable", UPGRADE_DETAIL},
     {WIRE_DRAINING, 503, "Service Unavailable",
      "this node is shutting down; retry on another node"},
+    {WIRE_BEHIND, 503, "Service Unavailable", CATCH_UP_DETAIL},
     {WIRE_QUARANTINED, 503, "Service Unavailable",
      "the document is damaged on this node; retry on another node"},
     {WIRE_TOO_MANY, 503, "Service Unavailable", "this node is busy; try again"},

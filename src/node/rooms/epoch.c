@@ -8,6 +8,7 @@
 #include "base/hex.h"
 #include "node/basics/basics.h"
 #include "node/basics/erasure.h"
+#include "node/rooms/recovery.h"
 #include "node/rooms/renewal.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
@@ -152,5 +153,6 @@ void epoch_save_part(struct node *node, struct room *room, const struct doc_stor
                                 node->clock->wall_ms(node->clock)))
         journal_fail(node);
     stage_room(node, room);
+    recovery_announce(node, room);
     node->metrics.recoveries++;
 }

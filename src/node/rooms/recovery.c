@@ -2,6 +2,9 @@
 // Limits the size of recovery copies, and deletes them.
 #include "node/rooms/recovery.h"
 
+#include <string.h>
+
+#include "base/spans.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/limits.h"
@@ -52,6 +55,31 @@ bool recovery_charge(struct node *node, const struct room *room, uint64_t bytes)
 uint64_t recovery_size(const struct room *room)
 {
     return weft_doc_length(room->doc, WEFT_UTF8) + weft_doc_stats(room->doc).atoms;
+}
+
+void recovery_announce(struct node *node, const struct room *room)
+{
+    struct recovery_notice *notices = node->rooms.recovery_notices;
+    struct span name = document_name(room->document);
+    uint32_t count = node->rooms.recovery_notice_count;
+    uint64_t serial = count > 0 ? notices[count - 1].serial + 1 : 1;
+    // The new notice replaces one for the same document, or else the oldest if there is no room.
+    uint32_t old = 0;
+    while (old < count &&
+           !span_equal((struct span){notices[old].name, notices[old].name_size}, name))
+        old++;
+    if (old == RECOVERY_NOTICES_MAX)
+        old = 0;
+    if (old < count) {
+        count--;
+        memmove(&notices[old], &notices[old + 1], (count - old) * sizeof(*notices));
+    }
+    notices[count] = (struct recovery_notice){.serial = serial,
+                                              .commits = node->metrics.commits,
+                                              .added_ms = node->now_ms,
+                                              .name_size = (uint32_t)name.size};
+    memcpy(notices[count].name, name.data, name.size);
+    node->rooms.recovery_notice_count = count + 1;
 }
 
 enum weft_status recovery_remove(bool *more_out, struct node *node, struct room *room,

@@ -334,6 +334,12 @@ static void room_destroy(struct node *node, struct room *room)
     documents_settle(node, document);
 }
 
+void room_close(struct node *node, struct room *room)
+{
+    if (is_idle(room) && room->doc && !room->catalog_due)
+        room_destroy(node, room);
+}
+
 void room_evict(struct node *node)
 {
     uint64_t most = node->limits.documents_bytes_max;

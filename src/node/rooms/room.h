@@ -33,6 +33,9 @@ void room_pin(struct node *node, struct room *room);
 void room_unpin(struct node *node, struct room *room);
 /// Adds a room that nobody uses to the list of those that may be evicted, or removes it from there.
 void room_settle(struct node *node, struct room *room);
+/// Frees a room at once unless it is in use. Call it for a room that was opened only to be read
+/// once, so that it does not push others out of memory.
+void room_close(struct node *node, struct room *room);
 /// Evicts rooms that nobody uses while documents take more memory than allowed.
 void room_evict(struct node *node);
 void room_init_all(struct node *node);

@@ -191,6 +191,15 @@ struct staged_rooms {
 /// The kinds of runs that weft 0.9 does not understand, as bits: 3, and 7 to 15.
 #define ROOMS_NEW_KINDS 0xff88U
 
+/// A document whose recovery copies grew in a way that other nodes may not have seen.
+struct recovery_notice {
+    uint64_t serial;  // counts the notices since the start, from 1
+    uint64_t commits; // how many batches had been closed before
+    uint64_t added_ms;
+    uint32_t name_size;
+    uint8_t name[RECORD_NAME_BYTES_MAX];
+};
+
 struct rooms {
     struct staged_rooms pending;
     struct staged_rooms inflight;
@@ -214,6 +223,8 @@ struct rooms {
 
     bool recovery_full_logged;                 // already logged that recovery copies are full
     uint64_t recovery_shares[RECOVERY_SHARES]; // bytes per share since the start
+    struct recovery_notice recovery_notices[RECOVERY_NOTICES_MAX]; // the latest, oldest first
+    uint32_t recovery_notice_count;
 };
 
 #endif

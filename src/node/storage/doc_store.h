@@ -198,6 +198,17 @@ WEFT_MUST_USE enum weft_status doc_store_remove_recovery(bool *more_out,
                                                          struct span name,
                                                          const struct weft_epoch *copy);
 
+/// Returns whether other nodes may lack a part although they saw the same epochs end: it has late
+/// edits, or belongs to a branch.
+bool doc_store_is_local_part(uint64_t part, struct span value);
+/// Stages a part of another node's copy, unless the copy here has its operations already.
+/// @param value The record, as the other node stores it.
+/// @return WEFT_OK, WEFT_MALFORMED (nothing was staged) or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status doc_store_import_recovery(const struct doc_store *doc_store,
+                                                         struct span name,
+                                                         const struct weft_epoch *copy,
+                                                         uint64_t part, struct span value);
+
 /// Returns the number of a late part. It is a hash of the bytes, so the same edits are stored once.
 uint64_t doc_store_late_part(struct span delta);
 

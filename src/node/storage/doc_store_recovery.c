@@ -510,3 +510,77 @@ enum weft_status doc_store_recovery_text(struct weft_buffer *text_out,
         text_out->size = before;
     return status;
 }
+
+// -------------------------------------------------------------------------------- from other nodes
+
+// Each node divides a document into parts 0, 1, ... by itself, so equal numbers may stand for
+// different operations. A part from another node is stored as (number + 1) << 40 | hash, which
+// preserves the order and replaces nothing.
+#define IMPORT_SHIFT 40
+#define IMPORT_NUMBER_MAX (UINT64_C(1) << 21)
+#define IMPORT_CHECK_BYTES (16U << 20) // a larger copy is not loaded to look for duplicates
+
+bool doc_store_is_local_part(uint64_t part, struct span value)
+{
+    struct record_recovery record;
+    return part >= LATE_PART ||
+           (part != TIMES_PART && record_recovery_decode(&record, value) == WEFT_OK &&
+            record.branch);
+}
+
+static bool find_part(struct record_recovery *record_out, const struct doc_store *doc_store,
+                      struct span name, const struct weft_epoch *copy, uint64_t part)
+{
+    struct record_key key = record_key_recovery(name, copy, part);
+    struct span value;
+    return doc_store->store->get(doc_store->store, &value, STORE_RECOVERY, record_key_span(&key)) ==
+               WEFT_OK &&
+           record_recovery_decode(record_out, value) == WEFT_OK;
+}
+
+/// Returns whether a copy that this node made itself has all operations of a delta.
+static bool own_copy_covers(const struct doc_store *doc_store, struct span name,
+                            const struct weft_epoch *copy, uint64_t number, struct span delta)
+{
+    struct record_recovery own;
+    struct weft_apply_result result = {0};
+    struct weft_doc *doc;
+    if (number < IMPORT_NUMBER_MAX && find_part(&own, doc_store, name, copy, number) &&
+        span_equal(own.delta, delta))
+        return true;
+    if (!find_part(&own, doc_store, name, copy, 0) ||
+        doc_store_recovery_document(&doc, NULL, doc_store, name, copy, IMPORT_CHECK_BYTES))
+        return false;
+    struct weft_id fork;
+    bool covers =
+        weft_doc_check_delta(&fork, doc, NULL, 0, delta.data, delta.size) == WEFT_OK &&
+        weft_doc_apply(&result, doc, WEFT_APPLY_STRICT, delta.data, delta.size) == WEFT_OK &&
+        result.atoms_applied == 0 && result.runs_missing == 0;
+    weft_doc_destroy(doc);
+    return covers;
+}
+
+enum weft_status doc_store_import_recovery(const struct doc_store *doc_store, struct span name,
+                                           const struct weft_epoch *copy, uint64_t part,
+                                           struct span value)
+{
+    struct record_recovery record;
+    struct record_recovery own;
+    uint64_t number = part < IMPORT_NUMBER_MAX ? part : (part >> IMPORT_SHIFT) - 1;
+    if (record_recovery_decode(&record, value))
+        return WEFT_MALFORMED;
+    if (part < IMPORT_NUMBER_MAX)
+        part = (part + 1) << IMPORT_SHIFT |
+               XXH3_64bits(record.delta.data, record.delta.size) >> (64 - IMPORT_SHIFT);
+    if (find_part(&own, doc_store, name, copy, part)) {
+        // Only the times can differ: the other node may know more of them, or of a renewal.
+        bool knows_more =
+            record.branch == own.branch ? record.delta.size > own.delta.size : record.branch;
+        if (part != TIMES_PART || !knows_more)
+            return WEFT_OK;
+    } else if (part < TIMES_PART && own_copy_covers(doc_store, name, copy, number, record.delta)) {
+        return WEFT_OK;
+    }
+    struct record_key key = record_key_recovery(name, copy, part);
+    return doc_store->store->put(doc_store->store, STORE_RECOVERY, record_key_span(&key), value);
+}

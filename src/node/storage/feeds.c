@@ -359,6 +359,33 @@ static bool is_put(const struct feed *feed, bool synced, enum feeds_named named)
            (named == FEEDS_REQUESTED && feed->listed);
 }
 
+uint64_t feeds_count_lag(struct node *node, struct peer_list list)
+{
+    uint64_t lag = 0;
+    feeds_read_list(node, list, &lag);
+    for (uint32_t i = 0; i < node->storage.feed_count; i++) {
+        const struct feed *feed = node->storage.feeds[i];
+        lag += feed->peer_prefix > feed->prefix ? feed->peer_prefix - feed->prefix : 0;
+    }
+    return lag;
+}
+
+bool feed_list_save(struct feed_list *saved, struct peer_list list)
+{
+    const uint8_t *from = list.reader.at;
+    struct peer_feed item;
+    saved->bytes.size = 0;
+    saved->count = list.count;
+    while (peer_next_feed(&item, &list)) {
+    }
+    return weft_buffer_append(&saved->bytes, from, (size_t)(list.reader.at - from)) == WEFT_OK;
+}
+
+struct peer_list feed_list_read(const struct feed_list *saved)
+{
+    return (struct peer_list){pack_reader_of(span_of_buffer(&saved->bytes)), saved->count};
+}
+
 void feeds_put_list(struct node *node, struct pack_writer *writer, bool synced,
                     enum feeds_named named)
 {

@@ -77,4 +77,13 @@ void feeds_put_list(struct node *node, struct pack_writer *writer, bool synced,
 /// @param unknown_out How many entries it names of feeds that are unknown here; may be NULL.
 void feeds_read_list(struct node *node, struct peer_list list, uint64_t *unknown_out);
 
+/// Returns how many entries of a list this node is missing. Calls feeds_read_list().
+uint64_t feeds_count_lag(struct node *node, struct peer_list list);
+
+/// Copies a list out of a message, replacing what `saved` had.
+/// @return false if memory runs out.
+bool feed_list_save(struct feed_list *saved, struct peer_list list);
+/// Returns a saved list for reading. It borrows from `saved`.
+struct peer_list feed_list_read(const struct feed_list *saved);
+
 #endif

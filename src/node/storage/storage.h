@@ -76,6 +76,12 @@ struct feed {
     bool listed;          // temporary: a list names it
 };
 
+/// Another node's list of feeds, still encoded.
+struct feed_list {
+    struct weft_buffer bytes;
+    uint32_t count;
+};
+
 /// With `continues` 0: this node does not know what the feed continues.
 #define FEED_ORIGIN_UNKNOWN UINT64_MAX
 

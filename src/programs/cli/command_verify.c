@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // weft verify: checks whether nodes have the same documents. It compares digests first. If they
 // differ, it finds the first operation that differs. If they are equal, it also compares the texts,
-// except when it checks all documents.
+// except when it checks all documents. With --all it compares the recovery copies, too.
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,6 +22,7 @@ struct verification {
     char *urls[NODES_MAX]; // owned
     size_t count;
     uint64_t wait_ms;
+    uint64_t copies_until_ms; // how long to wait for recovery copies, all together
     struct output output;
     bool different;
 };
@@ -197,23 +198,90 @@ static int verify_document(struct verification *verification, const char *name, 
     return code;
 }
 
-/// The lists of all nodes: names and digests, each a string, one after another.
+// --------------------------------------------------------------------------------- recovery copies
+
+/// Reads a copy from all nodes.
+/// @param difference_out Empty if they have the same text.
+static int compare_copy(struct verification *verification, const char *name, const char *epoch,
+                        char *difference_out, size_t room)
+{
+    struct remote_request request = {.path = {"/v1/recovery/", name, "?epoch=", epoch},
+                                     .subject = "recovery copy",
+                                     .accept = "text/plain"};
+    const struct remote *first = &verification->nodes[0].remote;
+    difference_out[0] = '\0';
+    for (size_t i = 0; i < verification->count && difference_out[0] == '\0'; i++) {
+        struct remote *remote = &verification->nodes[i].remote;
+        int code = remote_call(remote, &request);
+        if (code != EXIT_FINE)
+            return code;
+        // 413: the copy is too large for HTTP, so all that is known is that the node has it.
+        if (remote->status != 200 && remote->status != 404 && remote->status != 413)
+            return remote_refusal(remote, &request);
+        if ((remote->status == 404) != (first->status == 404))
+            snprintf(difference_out, room, "recovery copy %s: there is none at %s", epoch,
+                     verification->urls[remote->status == 404 ? i : 0]);
+        else if (remote->status == 200 && first->status == 200 &&
+                 !span_equal(span_of_buffer(&remote->body), span_of_buffer(&first->body)))
+            snprintf(difference_out, room, "recovery copy %s: %s and %s have different texts",
+                     epoch, verification->urls[0], verification->urls[i]);
+    }
+    return EXIT_FINE;
+}
+
+/// Verifies a recovery copy.
+/// @param key The hex digits of its epoch, then the name of its document.
+static int verify_copy(struct verification *verification, const char *key)
+{
+    char epoch[HEX_EPOCH_BYTES];
+    char difference[900];
+    const char *name = key + sizeof(epoch) - 1;
+    snprintf(epoch, sizeof(epoch), "%.*s", (int)sizeof(epoch) - 1, key);
+    int code = compare_copy(verification, name, epoch, difference, sizeof(difference));
+    while (code == EXIT_FINE && difference[0] != '\0' &&
+           clock_monotonic_ms() < verification->copies_until_ms) {
+        nanosleep(&(struct timespec){.tv_nsec = RETRY_MS * 1000000L}, NULL);
+        code = compare_copy(verification, name, epoch, difference, sizeof(difference));
+    }
+    if (code != EXIT_FINE || difference[0] == '\0')
+        return code;
+    verification->different = true;
+    output_row(&verification->output, json_pack("{s:s, s:b, s:s, s:s}", "document", name, "equal",
+                                                0, "digest", "", "difference", difference));
+    return EXIT_FINE;
+}
+
+// ------------------------------------------------------------------------------------- all of them
+
+/// The lists of all nodes: keys and fingerprints, each a string, one after another. A document has
+/// its name and digest, and a recovery copy has the key for verify_copy() and its size.
 struct listing {
     struct weft_buffer strings;
     size_t count;
     enum weft_status status;
 };
 
-static void note_entry(void *context, const struct source_document *document)
+static void add_entry(struct listing *listing, const char *key, const char *fingerprint)
 {
-    struct listing *listing = context;
     listing->count++;
-    if (listing->status == WEFT_OK)
-        listing->status =
-            weft_buffer_append(&listing->strings, document->name, strlen(document->name) + 1);
-    if (listing->status == WEFT_OK)
-        listing->status =
-            weft_buffer_append(&listing->strings, document->digest, strlen(document->digest) + 1);
+    if (weft_buffer_append(&listing->strings, key, strlen(key) + 1) ||
+        weft_buffer_append(&listing->strings, fingerprint, strlen(fingerprint) + 1))
+        listing->status = WEFT_NO_MEMORY;
+}
+
+static void add_document(void *context, const struct source_document *document)
+{
+    add_entry(context, document->name, document->digest);
+}
+
+static void add_copy(void *context, const struct source_recovery *copy)
+{
+    char key[sizeof(copy->epoch) + sizeof(copy->document)];
+    char size[48];
+    snprintf(key, sizeof(key), "%s%s", copy->epoch, copy->document);
+    snprintf(size, sizeof(size), "%" PRIu64 " %" PRIu64, copy->parts, copy->bytes);
+    if (strlen(copy->epoch) == HEX_EPOCH_BYTES - 1)
+        add_entry(context, key, size);
 }
 
 static int compare_names(const void *a, const void *b)
@@ -221,20 +289,28 @@ static int compare_names(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/// Verifies a document for which the nodes listed `count` digests. Sends no more requests when they
-/// are equal.
-static int verify_listed(struct verification *verification, const char *const *names, size_t count)
+/// Returns whether all nodes listed a key, with the same fingerprint.
+static bool is_listed_alike(const struct verification *verification, const char *const *keys,
+                            size_t count)
 {
-    const char *digest = strchr(names[0], '\0') + 1;
-    bool equal = count == verification->count && *digest != '\0';
+    const char *fingerprint = strchr(keys[0], '\0') + 1;
+    bool equal = count == verification->count && *fingerprint != '\0';
     for (size_t i = 1; i < count && equal; i++)
-        equal = strcmp(strchr(names[i], '\0') + 1, digest) == 0;
-    return equal ? EXIT_FINE : verify_document(verification, names[0], false);
+        equal = strcmp(strchr(keys[i], '\0') + 1, fingerprint) == 0;
+    return equal;
 }
 
-static int verify_sorted(struct verification *verification, const struct listing *listing)
+static int verify_name(struct verification *verification, const char *name)
 {
-    size_t documents = 0;
+    return verify_document(verification, name, false);
+}
+
+/// Calls `verify` for each key that the nodes did not list alike.
+/// @param count_out How many different keys there are.
+static int verify_listing(struct verification *verification, const struct listing *listing,
+                          int (*verify)(struct verification *verification, const char *key),
+                          size_t *count_out)
+{
     const char **names = calloc(listing->count + 1, sizeof(*names));
     if (!names || listing->status != WEFT_OK) {
         free(names);
@@ -250,32 +326,65 @@ static int verify_sorted(struct verification *verification, const struct listing
     for (size_t from = 0, to; code == EXIT_FINE && from < listing->count; from = to) {
         for (to = from + 1; to < listing->count && strcmp(names[to], names[from]) == 0;)
             to++;
-        documents++;
-        code = verify_listed(verification, names + from, to - from);
+        ++*count_out;
+        if (!is_listed_alike(verification, names + from, to - from))
+            code = verify(verification, names[from]);
     }
     free(names);
-    if (code == EXIT_FINE && !verification->different)
-        remark("%zu document%s equal on %zu nodes", documents, documents == 1 ? " is" : "s are",
-               verification->count);
     return code;
 }
 
-static int verify_all(struct verification *verification)
+static int verify_documents(struct verification *verification, size_t *count_out)
 {
     struct listing listing = {.status = WEFT_OK};
     int code = EXIT_FINE;
     weft_buffer_init(&listing.strings, NULL);
     for (size_t i = 0; code == EXIT_FINE && i < verification->count; i++)
-        code = source_list(&verification->nodes[i], "", note_entry, &listing);
+        code = source_list(&verification->nodes[i], "", add_document, &listing);
     // A list is also empty for someone who may read nothing. Asking for a document tells them so.
     for (size_t i = 0; code == EXIT_FINE && listing.count == 0 && i < verification->count; i++) {
         char digest[HEX_DIGEST_BYTES];
         code = fetch_digest(&verification->nodes[i], "*", digest);
     }
     if (code == EXIT_FINE)
-        code = verify_sorted(verification, &listing);
+        code = verify_listing(verification, &listing, verify_name, count_out);
     weft_buffer_finish(&listing.strings);
     return code;
+}
+
+static int verify_copies(struct verification *verification, size_t *count_out)
+{
+    struct remote *first = &verification->nodes[0].remote;
+    struct listing listing = {.status = WEFT_OK};
+    int code = remote_call(first, &(struct remote_request){.path = {"/v1/recovery?limit=1"}});
+    if (code == EXIT_FINE && (first->status == 401 || first->status == 403)) {
+        remark("recovery copies were not compared: that needs the right to manage all documents");
+        return EXIT_FINE;
+    }
+    weft_buffer_init(&listing.strings, NULL);
+    for (size_t i = 0; code == EXIT_FINE && i < verification->count; i++)
+        code = source_recoveries(&verification->nodes[i], NULL, add_copy, &listing);
+    verification->copies_until_ms = clock_monotonic_ms() + verification->wait_ms;
+    if (code == EXIT_FINE)
+        code = verify_listing(verification, &listing, verify_copy, count_out);
+    weft_buffer_finish(&listing.strings);
+    return code;
+}
+
+static int verify_all(struct verification *verification)
+{
+    size_t documents = 0;
+    size_t copies = 0;
+    int code = verify_documents(verification, &documents);
+    if (code == EXIT_FINE)
+        code = verify_copies(verification, &copies);
+    if (code != EXIT_FINE || verification->different)
+        return code;
+    remark("%zu document%s equal on %zu nodes", documents, documents == 1 ? " is" : "s are",
+           verification->count);
+    if (copies > 0)
+        remark("%zu recovery cop%s equal, too", copies, copies == 1 ? "y is" : "ies are");
+    return EXIT_FINE;
 }
 
 // ----------------------------------------------------------------------------------------- command
@@ -337,7 +446,7 @@ static int run_verify(const struct arguments *arguments)
 
 static const struct command_option verify_options[] = {
     {"nodes", 'n', "URL,URL,...", "the nodes to compare"},
-    {"all", 'a', NULL, "compare all documents"},
+    {"all", 'a', NULL, "compare all documents and recovery copies"},
     {"wait", 'w', "TIME", "how long to wait for edits that are still under way; default 2s"},
     {.name = NULL},
 };

@@ -130,6 +130,7 @@ Test(cluster, a_node_can_restart_any_number_of_times)
             rig_mesh(100);
         }
         rig_restart(a);
+        rig_wait(a, CATCHING_UP_MS); // until then it waits for b, and creates no documents
         cr_assert_leq(node_metrics(a->node)->feeds, FEEDS_RETAINED + 1);
     }
     struct rig *c = rig_start("c", NULL, "a");
@@ -161,6 +162,8 @@ Test(cluster, feeds_of_a_node_that_restarts_often_are_retired)
     for (int i = 0; i < STARTS; i++) {
         char name[16];
         snprintf(name, sizeof(name), "doc-%d", i % 100);
+        while (node_unready(a->node))
+            rig_mesh(50);
         rig_put(a, name, i % 200 < 100 ? "text" : "another text");
         rig_mesh(300);
         rig_restart(a);

@@ -69,6 +69,7 @@ Test(cluster_id, a_node_that_joins_with_an_empty_disk_waits_for_the_id_from_a_me
         const struct wire_message *hello = rig_find(b, 0, WIRE_NODE_HELLO);
         cr_assert_not_null(hello, "it knows, and who waited is answered");
         cr_assert(cluster_ids_equal(&hello->cluster, &ids));
+        rig_mesh(2000); // it copies the document
         rig_join(b, 0, document);
     }
     expect(a, &ids);

@@ -75,12 +75,14 @@ Test(compare, a_healed_document_keeps_later_edits_after_a_restart)
 
 Test(compare, a_page_of_a_comparison_loads_few_documents)
 {
-    enum { DOCUMENTS = 100 };
-    struct rig *rig = rig_start("a", &(struct node_limits){.documents_bytes_max = 1}, NULL);
+    enum { DOCUMENTS = 200, BYTES = 60000 }; // too small to be checkpointed when they are written
+    static char text[BYTES + 1];
+    struct rig *rig = rig_start("a", NULL, NULL);
+    memset(text, 'x', BYTES);
     for (int i = 0; i < DOCUMENTS; i++) {
         char name[16];
         snprintf(name, sizeof(name), "doc-%03d", i);
-        rig_put(rig, name, "text");
+        rig_put(rig, name, text);
     }
     rig_restart(rig);
     uint8_t cursor[64] = "N";
@@ -92,7 +94,9 @@ Test(compare, a_page_of_a_comparison_loads_few_documents)
         struct peer_message page = rig_page(
             rig, (struct peer_message){.cursor = {cursor, size}, .count_max = PULL_PAGE_DOCUMENTS});
         cr_assert_eq(page.response, PEER_STATUS_OK);
-        cr_assert_leq(node_metrics(rig->node)->documents_loads, loads + PULL_PAGE_LOADS);
+        cr_assert_leq(node_metrics(rig->node)->documents_loads,
+                      loads + PULL_LOAD_BYTES / BYTES + 1);
+        cr_assert_eq(node_metrics(rig->node)->documents_loaded, 0);
         seen += page.digests.count;
         size = page.cursor.size;
         cr_assert_leq(size, sizeof(cursor));
@@ -411,6 +415,7 @@ Test(compare, a_document_over_its_limits_does_not_block_others)
     b->node->storage.doc_store.limits.elements_max = 16;
     cr_assert(rig_shows(b, document, "text"));
     cr_assert_eq(node_metrics(b->node)->documents_quarantined, 0);
+    rig_wait(b, CATCHING_UP_MS);
     rig_submit(b, &(struct request_params){.endpoint = &endpoint_list_copies,
                                            .document = rig_text(document),
                                            .limit = 10});

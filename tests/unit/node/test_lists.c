@@ -265,6 +265,7 @@ Test(lists, lists_omit_deleted_documents_even_after_a_restart)
     for (int i = 0; i < 2; i++) {
         cr_assert(!is_listed(both[i], "gone") && is_listed(both[i], "again"));
         rig_restart(both[i]);
+        rig_wait(both[i], CATCHING_UP_MS);
         cr_assert(!is_listed(both[i], "gone") && is_listed(both[i], "again"));
         rig_put(both[i], "gone", "x");
         cr_assert(is_listed(both[i], "gone"));

@@ -186,7 +186,8 @@ static void say_ahead(struct weft_buffer *bytes_out, const struct rig *rig)
         pack_array(&writer, 0);
         pack_array(&writer, 0);
         pack_array(&writer, 0);
-        cluster_ids_put(&writer, &message.cluster);
+        peer_put_heartbeat_end(&writer, &message);
+        pack_array(&writer, 0);
         cr_assert_eq(pack_writer_end(&writer), WEFT_OK);
     }
     cr_assert_gt(bytes_out->size, 0);

@@ -112,6 +112,7 @@ Test(streams, a_program_can_follow_changes_and_switch_nodes)
     expect_changes(b, "\"one\",\"two\",\"zero\"", place);
     rig_put(b, "three", "3");
     rig_restart(b);
+    rig_wait(b, CATCHING_UP_MS);
     follow(b, place);
     expect_changes(b, "\"three\"", place);
     follow(b, "now");

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: MIT
+// Implements sim_join.h.
+#include "sim_join.h"
+
+#include <weft/version.h>
+
+#include "cluster.h"
+#include "node/endpoints.h"
+#include "node/limits.h"
+#include "node/metrics.h"
+#include "node/storage/doc_store.h"
+#include "sim_disk.h"
+#include "sim_node.h"
+
+/// Reads a document from a node's disk.
+/// @return Whether it has any operations.
+static bool read_replica(struct join_replica *replica, struct sim_node *node, uint32_t document)
+{
+    struct doc_store doc_store = {.store = sim_disk_port(node->disk)};
+    struct doc_store_head head;
+    struct weft_doc *doc;
+    bool exists = false;
+    *replica = (struct join_replica){0};
+    weft_buffer_init(&replica->version, NULL);
+    doc_store.allocator = replica->version.allocator;
+    if (doc_store_load(&doc, &head, &doc_store, cluster_document_name(document), NULL, 0, NULL) ==
+        WEFT_OK) {
+        replica->epoch = head.epoch;
+        exists =
+            weft_doc_version(&replica->version, doc) == WEFT_OK && weft_doc_stats(doc).atoms > 0;
+        weft_doc_destroy(doc);
+    }
+    doc_store.store->release(doc_store.store);
+    return exists;
+}
+
+void sim_join_finish(struct sim_join *join)
+{
+    for (uint32_t i = 0; i < join->replica_count; i++)
+        for (uint32_t document = 0; document < SIM_DOCUMENTS_MAX; document++)
+            weft_buffer_finish(&join->replicas[i][document].version);
+    *join = (struct sim_join){0};
+}
+
+void sim_join_begin(struct sim_node *node)
+{
+    struct cluster *cluster = node->cluster;
+    struct sim_join *join = &node->join;
+    sim_join_finish(join);
+    join->promised = cluster->node_count > 1 && !cluster->plan.forks;
+    join->began_us = cluster->world.now_us;
+    join->loss_count = cluster->ledger.loss_count;
+    join->node_count = cluster->node_count;
+    for (uint32_t document = 0; document < SIM_DOCUMENTS_MAX; document++)
+        join->everywhere[document] = true;
+    for (uint32_t i = 0; i < cluster->node_count; i++) {
+        if (cluster->nodes[i] == node)
+            continue;
+        struct join_replica *replicas = join->replicas[join->replica_count++];
+        for (uint32_t document = 0; document < SIM_DOCUMENTS_MAX; document++)
+            join->everywhere[document] &=
+                read_replica(&replicas[document], cluster->nodes[i], document);
+    }
+}
+
+void sim_join_starts(struct sim_node *node)
+{
+    struct store *store = sim_disk_port(node->disk);
+    struct span key;
+    if (!node->join.promised)
+        return;
+    node->join.started_us = node->cluster->world.now_us;
+    node->join.heard = store->last(store, &key, STORE_DOCUMENTS) == WEFT_OK;
+    store->release(store);
+}
+
+void sim_join_steps(struct sim_node *node)
+{
+    struct sim_join *join = &node->join;
+    uint64_t patience_us = (CATCHING_UP_MS - 100) * UINT64_C(1000); // its clock counts whole ms
+    join->heard |= node_metrics(node->node)->gossip_heartbeats_received > 0;
+    if (!join->heard && node->cluster->world.now_us - join->started_us >= patience_us)
+        join->promised = false;
+}
+
+static bool is_promised(const struct sim_node *node, uint32_t document)
+{
+    const struct sim_join *join = &node->join;
+    return join->promised && document < SIM_DOCUMENTS_MAX && join->everywhere[document] &&
+           join->loss_count == node->cluster->ledger.loss_count &&
+           join->node_count == node->cluster->node_count;
+}
+
+void sim_join_check_response(struct sim_node *node, const struct request_params *params,
+                             uint16_t status)
+{
+    struct cluster *cluster = node->cluster;
+    uint32_t document = cluster_find_document(cluster, params->document);
+    bool denies = (params->endpoint->kind == ENDPOINT_READ && status == 404) ||
+                  (params->endpoint == &endpoint_create_document && status == 201);
+    if (denies && !cluster->plan.deletes && !cluster->plan.renews && is_promised(node, document))
+        world_fail(&cluster->world,
+                   "n%u denies document %u (%s: %u), which all had before it joined", node->slot,
+                   document, params->endpoint->name, status);
+}
+
+static bool covers(const struct weft_epoch *epoch, const struct weft_buffer *version,
+                   const struct join_replica *replica)
+{
+    int age = weft_epoch_compare(epoch, &replica->epoch);
+    enum weft_order order;
+    if (age != 0)
+        return age > 0;
+    return weft_version_compare(&order, version->data, version->size, replica->version.data,
+                                replica->version.size) == WEFT_OK &&
+           (order == WEFT_ORDER_EQUAL || order == WEFT_ORDER_AFTER);
+}
+
+void sim_join_check_synced(struct sim_node *node, uint32_t document, const struct weft_doc *doc,
+                           uint64_t sent_us)
+{
+    struct weft_epoch epoch = weft_doc_epoch(doc);
+    struct weft_buffer version;
+    bool enough = false;
+    if (!is_promised(node, document) || sent_us <= node->join.began_us)
+        return;
+    weft_buffer_init(&version, NULL);
+    if (weft_doc_version(&version, doc))
+        world_fail(&node->cluster->world, "no memory for a version");
+    for (uint32_t i = 0; i < node->join.replica_count; i++)
+        enough |= covers(&epoch, &version, &node->join.replicas[i][document]);
+    weft_buffer_finish(&version);
+    if (!enough)
+        world_fail(&node->cluster->world,
+                   "n%u calls document %u synced with less than any node had before it joined",
+                   node->slot, document);
+}

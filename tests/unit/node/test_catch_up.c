@@ -1,0 +1,392 @@
+// SPDX-License-Identifier: MIT
+// A node that joins or returns: what it says meanwhile, and what it fetches.
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/endpoints.h"
+#include "node/limits.h"
+#include "node/state.h"
+#include "rig.h"
+
+TestSuite(catch_up, .fini = rig_finish_all);
+
+static const struct node_limits no_journal = {.journal_bytes_max = 1};
+
+/// Lets a node drop its journal, so that others have to compare documents.
+static void prune(struct rig *rig)
+{
+    for (int i = 0; i < 1000 && node_metrics(rig->node)->journal_entries > 0; i++)
+        rig_wait(rig, 0);
+}
+
+static void put_notes(struct rig *rig, int count, const char *text)
+{
+    for (int i = 0; i < count; i++) {
+        char name[24];
+        snprintf(name, sizeof(name), "note-%04d", i);
+        rig_put(rig, name, text);
+    }
+}
+
+static void mesh_until_copying(struct rig *rig)
+{
+    for (int i = 0; i < 100 && rig->node->cluster.catch_up.stage != CATCH_UP_COPYING; i++)
+        rig_mesh(50);
+    cr_assert_eq(rig->node->cluster.catch_up.stage, CATCH_UP_COPYING);
+}
+
+static void partition(struct rig *a, struct rig *b, bool parted)
+{
+    a->parted[b->index] = b->parted[a->index] = parted;
+    a->linked[b->index] = b->linked[a->index] = !parted;
+}
+
+static void assert_says_not_yet(struct rig *rig, const char *name)
+{
+    cr_assert_eq(node_unready(rig->node), NODE_UNREADY_CATCHING_UP);
+    cr_assert_eq(rig_request(rig, &endpoint_get_text, name, ""), 503);
+    cr_assert_not_null(strstr(rig->response.body, "\"behind\""), "%s", rig->response.body);
+    cr_assert_eq(rig_request(rig, &endpoint_create_document, name, "again"), 503);
+    cr_assert_eq(rig_request(rig, &endpoint_watch_document, name, ""), 503);
+    cr_assert_eq(rig_request(rig, &endpoint_list_documents, "", ""), 503);
+    cr_assert_eq(rig_request(rig, &endpoint_watch_changes, "", ""), 503);
+    cr_assert_eq(rig_request(rig, &endpoint_list_copies, "", ""), 503);
+}
+
+// ----------------------------------------------------------------------------------------- joining
+
+Test(catch_up, a_new_node_says_not_yet_until_it_has_everything)
+{
+    struct rig *a = rig_start("a", &no_journal, NULL);
+    rig_put(a, document, "text");
+    prune(a);
+    struct rig *b = rig_start("b", NULL, "a");
+    assert_says_not_yet(b, document); // it has not heard anybody
+    mesh_until_copying(b);
+    assert_says_not_yet(b, document);
+    rig_greet(b, 0, 0);
+    rig_send(b, 0, &(struct wire_message){.type = WIRE_JOIN, .ref = 1, .name = rig_text(document)});
+    cr_assert_eq(rig_find(b, 0, WIRE_ERROR)->code, WIRE_BEHIND);
+    rig_request(b, &endpoint_list_members, "", "");
+    cr_assert_not_null(strstr(b->response.body, "\"catching_up\":{\"documents\":0"), "%s",
+                       b->response.body);
+    rig_mesh(2000);
+    cr_assert_eq(node_unready(b->node), 0);
+    cr_assert(rig_shows(b, document, "text"));
+    cr_assert_eq(rig_request(b, &endpoint_get_text, "unknown", ""), 404);
+}
+
+Test(catch_up, neither_a_partition_nor_a_restart_ends_the_copying)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    char *text = calloc(1, 3 * PULL_BYTES + 1);
+    rig_put(a, "first", "text");
+    rig_put(a, "long", memset(text, 'x', 3 * PULL_BYTES));
+    rig_put(a, document, "text");
+    struct rig *b = rig_start("b", NULL, "a");
+    while (node_metrics(b->node)->entries_received == 0)
+        rig_mesh(50);
+    partition(a, b, true);
+    rig_mesh(2 * CATCHING_UP_MS);
+    assert_says_not_yet(b, document);
+    rig_restart(b);
+    rig_mesh(2 * CATCHING_UP_MS);
+    assert_says_not_yet(b, document);
+    assert_says_not_yet(b, "long"); // only its beginning has arrived
+    partition(a, b, false);
+    rig_mesh(3000);
+    cr_assert_eq(node_unready(b->node), 0);
+    cr_assert(rig_agree(a, b, "long"));
+
+    partition(a, b, true);
+    rig_restart(b);
+    rig_mesh(CATCHING_UP_MS + 100);
+    cr_assert_eq(node_unready(b->node), 0,
+                 "a node that has caught up once serves without the others");
+    free(text);
+}
+
+Test(catch_up, a_node_does_not_catch_up_from_one_that_is_copying)
+{
+    struct rig *a = rig_start("a", &no_journal, NULL);
+    rig_put(a, document, "text");
+    prune(a);
+    struct rig *b = rig_start("b", NULL, "a");
+    mesh_until_copying(b);
+    partition(a, b, true);
+    rig_mesh(MEMBERS_LOST_MS + 1000); // b no longer mentions a
+    struct rig *c = rig_start("c", NULL, "b");
+    rig_mesh(2 * CATCHING_UP_MS);
+    assert_says_not_yet(c, document);
+
+    // The operator declares the only complete node lost.
+    rig_submit(
+        b, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("a")});
+    rig_mesh(5000);
+    cr_assert_eq(node_unready(b->node), 0);
+    cr_assert_eq(node_unready(c->node), 0);
+}
+
+Test(catch_up, a_node_that_began_alone_copies_when_it_meets_its_cluster)
+{
+    struct rig *a = rig_start("a", &no_journal, NULL);
+    rig_put(a, document, "text");
+    prune(a);
+    struct rig *b = rig_start("b", NULL, "a");
+    partition(a, b, true);
+    rig_mesh(CATCHING_UP_MS + 500);
+    rig_put(b, "own", "text");
+    rig_greet(b, 0, 0);
+    rig_join(b, 0, document);
+    partition(a, b, false);
+    mesh_until_copying(b);
+    cr_assert_eq(b->closed[0], WIRE_BEHIND, "its empty document must not stay synced");
+    cr_assert_eq(node_unready(a->node), 0, "the older cluster keeps serving");
+    assert_says_not_yet(b, document);
+    rig_mesh(3000);
+    cr_assert(rig_shows(b, document, "text"));
+    cr_assert(rig_shows(a, "own", "text"));
+}
+
+Test(catch_up, a_document_that_the_source_cannot_read_is_not_denied)
+{
+    struct rig *a = rig_start("a", &no_journal, NULL);
+    rig_put(a, document, "damaged");
+    put_notes(a, 3, "whole");
+    prune(a);
+    rig_restart(a);
+    cr_assert(sim_store_damage(a->store, STORE_SNAPSHOTS, rig_text(document)));
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_mesh(6000);
+    cr_assert_eq(node_unready(b->node), 0);
+    cr_assert(rig_shows(b, "note-0002", "whole"));
+    cr_assert_eq(rig_request(b, &endpoint_get_text, document, ""), 503);
+}
+
+Test(catch_up, a_failed_commit_while_copying_loses_no_document)
+{
+    for (int step = 0; step < 12; step++) {
+        struct rig *a = rig_start("a", &no_journal, NULL);
+        put_notes(a, 3, "text");
+        rig_request(a, &endpoint_delete_document, "note-0000", "");
+        prune(a);
+        struct rig *b = rig_start("b", NULL, "a");
+        rig_mesh(50 * (uint64_t)step);
+        sim_store_fail_next(b->store, WEFT_NO_MEMORY);
+        rig_mesh(6000);
+        cr_assert(rig_shows(b, "note-0002", "text"), "step %d", step);
+        rig_request(b, &endpoint_list_copies, "", "");
+        cr_assert_not_null(strstr(b->response.body, "note-0000"), "step %d", step);
+        rig_finish_all();
+    }
+}
+
+Test(catch_up, documents_come_in_batches_and_do_not_stay_in_the_memory_of_the_source)
+{
+    enum { NOTES = 600 };
+    struct rig *a = rig_start("a", &no_journal, NULL);
+    put_notes(a, NOTES, "text");
+    prune(a);
+    rig_restart(a);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_mesh(2000);
+    cr_assert_eq(node_unready(b->node), 0);
+    cr_assert_eq(node_metrics(b->node)->documents_fetched, NOTES);
+    cr_assert_lt(node_metrics(b->node)->pulls_sent, 12);
+    cr_assert_eq(node_metrics(a->node)->documents_loaded, 0);
+}
+
+// --------------------------------------------------------------------------------------- returning
+
+Test(catch_up, a_returning_node_serves_what_it_has_and_denies_nothing)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_put(a, "old", "text");
+    rig_mesh(2000);
+    partition(a, b, true);
+    rig_put(a, document, "new");
+    rig_mesh(100);
+    rig_restart(b);
+    cr_assert(rig_shows(b, "old", "text"));
+    assert_says_not_yet(b, document);
+    partition(a, b, false);
+    rig_mesh(1000);
+    cr_assert(rig_shows(b, document, "new"));
+}
+
+/// Returns how many documents the first page lists when a node next compares with another.
+static uint32_t count_compared(struct rig *rig, struct rig *other)
+{
+    struct peer_message request;
+    for (int i = 0; i < 100; i++) {
+        rig_mesh(50);
+        for (uint32_t k = 0; k < rig->pulls.count; k++) {
+            struct span bytes = {rig->pulls.items[k].data, rig->pulls.items[k].size};
+            if (peer_decode(&request, bytes) || request.type != PEER_PULL_CHANGED)
+                continue;
+            struct peer_message page = rig_page(other, request);
+            uint32_t count = page.digests.count;
+            if (page.cursor.size > 0) { // the changes that are still in the journal
+                request.cursor = page.cursor;
+                count += rig_page(other, request).digests.count;
+            }
+            return count;
+        }
+    }
+    cr_assert_fail("no comparison began");
+    return 0;
+}
+
+Test(catch_up, a_returning_node_compares_only_what_changed)
+{
+    struct rig *a = rig_start("a", &no_journal, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_mesh(1000);
+    for (int i = 0; i < 20; i++) { // they arrive on the bus, so b never compares
+        put_notes(a, i + 1, "text");
+        rig_mesh(50);
+    }
+    rig_mesh(4000);
+    cr_assert_eq(node_metrics(b->node)->comparisons, 0);
+    partition(a, b, true);
+    rig_put(a, document, "new");
+    rig_mesh(100);
+    prune(a);
+    rig_restart(a);
+    rig_restart(b);
+    partition(a, b, false);
+    cr_assert_eq(count_compared(b, a), 1);
+    rig_mesh(2000);
+    cr_assert(rig_shows(b, document, "new"));
+}
+
+Test(catch_up, a_checkpoint_from_a_heartbeat_ends_when_the_member_adopts_feeds)
+{
+    struct rig *a = rig_start("a", &no_journal, NULL);
+    put_notes(a, 3, "text");
+    prune(a);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_mesh(2000);
+    rig_restart(b);
+    struct peer_message all = rig_page(b, (struct peer_message){0});
+    struct peer_message request = {.followed_incarnation = all.checkpoint_incarnation,
+                                   .followed = all.checkpoint};
+    cr_assert_eq(rig_page(b, request).digests.count, 3, "no feed named them when they arrived");
+    rig_put(b, "note-0000", "more text");
+    request.followed = rig_page(b, (struct peer_message){0}).checkpoint;
+    cr_assert_eq(rig_page(b, request).digests.count, 0);
+}
+
+// --------------------------------------------------------------------------------- recovery copies
+
+static void hand_in_late_edit(struct rig *rig, const char *text)
+{
+    struct author author;
+    author_init(&author, document, 77);
+    cr_assert_eq(weft_doc_insert(author.doc, WEFT_SCALARS, 0, (const uint8_t *)text, strlen(text)),
+                 WEFT_OK);
+    cr_assert_eq(weft_doc_delta_own(&author.delta, author.doc, 77, 0), WEFT_OK);
+    rig_greet(rig, 0, 0);
+    rig_send(rig, 0,
+             &(struct wire_message){.type = WIRE_ORPHANS,
+                                    .ref = 1,
+                                    .name = rig_text(document),
+                                    .deltas[0] = span_of_buffer(&author.delta),
+                                    .delta_count = 1});
+    rig_settle(rig);
+    author_finish(&author);
+}
+
+Test(catch_up, a_new_node_has_the_recovery_copies_when_it_is_ready)
+{
+    struct rig *a = rig_start("a", &no_journal, NULL);
+    rig_put(a, document, "deleted by mistake");
+    rig_request(a, &endpoint_delete_document, document, "");
+    hand_in_late_edit(a, "written offline");
+    prune(a);
+    struct rig *b = rig_start("b", NULL, "a");
+    for (int i = 0; i < 100 && node_unready(b->node); i++)
+        rig_mesh(50);
+    cr_assert(rig_keeps(b, "deleted by mistake"));
+    cr_assert(rig_keeps(b, "written offline"));
+}
+
+Test(catch_up, a_copy_that_a_new_node_made_itself_is_not_stored_twice)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    rig_put(a, document, "deleted");
+    rig_request(a, &endpoint_delete_document, document, "");
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_mesh(2000);
+    rig_request(b, &endpoint_list_copies, "", "");
+    cr_assert_not_null(strstr(b->response.body, "\"parts\":1,"), "%s", b->response.body);
+}
+
+Test(catch_up, a_returning_node_gets_the_copy_of_what_was_deleted_meanwhile)
+{
+    struct rig *a = rig_start("a", &no_journal, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_put(a, document, "old");
+    rig_mesh(2000);
+    partition(a, b, true);
+    rig_put(a, document, "old and new");
+    rig_request(a, &endpoint_delete_document, document, "");
+    rig_mesh(100);
+    prune(a);
+    partition(a, b, false);
+    rig_mesh(3000);
+    cr_assert(rig_keeps(b, "old and new"));
+}
+
+Test(catch_up, late_edits_reach_the_copies_of_other_nodes_unless_they_were_erased)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    struct rig *c = rig_start("c", NULL, "a");
+    rig_put(a, document, "text");
+    rig_request(a, &endpoint_delete_document, document, "");
+    rig_mesh(3000);
+    partition(a, c, true);
+    partition(b, c, true);
+    hand_in_late_edit(a, "secret");
+    rig_mesh(2000);
+    cr_assert(rig_keeps(b, "secret"));
+
+    // c erases the document, and cannot tell a, which offers its copy.
+    rig_put(c, document, "again");
+    cr_assert_lt(rig_request(c, &endpoint_erase_document, document, ""), 300);
+    rig_mesh(100);
+    partition(a, c, false);
+    for (int i = 0; i < 60; i++) {
+        rig_mesh(50);
+        cr_assert_not(rig_keeps(c, "secret"));
+    }
+}
+
+// ----------------------------------------------------------------------------------------- members
+
+Test(catch_up, a_member_that_was_reinstalled_elsewhere_is_forgotten)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *old = rig_start("b", NULL, "a");
+    struct rig *c = rig_start("c", NULL, "a");
+    rig_mesh(2000);
+    struct rig *new = rig_start("d", NULL, "a");
+    strcpy(new->name, "b");
+    new->seed = "a";
+    rig_restart_on(new, NULL);
+    partition(old, a, true);
+    partition(old, c, true);
+    partition(old, new, true);
+    rig_mesh(8000);
+    struct rig *running[] = {a, c, new};
+    for (size_t i = 0; i < 3; i++) {
+        cr_assert_eq(node_metrics(running[i]->node)->members, 2);
+        rig_request(running[i], &endpoint_list_members, "", "");
+        cr_assert_null(strstr(running[i]->response.body, "tcp://b:"), "%s",
+                       running[i]->response.body);
+    }
+}
