@@ -41,10 +41,10 @@ if get_option('b_sanitize') == 'none' and cc.has_argument('-fsanitize-coverage=t
       base_sources, crdt_sources, codec_sources, message_sources, doc_sources, node_sources,
       include_directories: root_inc,
       c_args: '-fsanitize-coverage=trace-pc',
-      dependencies: [sodium, xxhash, msgpack, zlib],
+      dependencies: [sodium, xxhash, msgpack, zlib, cmark],
       override_options: ['optimization=1']),
     include_directories: root_inc,
-    dependencies: [sodium, xxhash, msgpack, zlib])
+    dependencies: [sodium, xxhash, msgpack, zlib, cmark])
 endif
 sim = executable('sim', 'sim_main.c', sim_sources,
   include_directories: root_inc,
