@@ -56,6 +56,9 @@ def offline_edits_of_a_lost_epoch():
         for other in cluster:
             if other.text("d") != "a new life\n":
                 raise Failed(f"{other.name} merged two epochs: {other.text('d')!r}")
+        wait_until(lambda: all(b"<written offline>" in recovered(other, "d") for other in cluster), 10,
+                   "all nodes have the late edit in their copies")
+        cluster.verify()
         weft("recovery", "rm", node.url, "d")
         if recovered(node, "d") != b"" or b"<kept before>" not in recovered(cluster[1], "d"):
             raise Failed("copies are removed at the node that is asked, and there only")
@@ -68,7 +71,7 @@ def offline_edits_of_a_lost_epoch():
         fresh.note("<goes on>")
         fresh.wait_acked()
         cluster.wait_equal("d", holds=lambda text: "<goes on>" in text)
-        cluster.verify()
+        cluster.verify("d")
 
 
 def recovered(node, name):
