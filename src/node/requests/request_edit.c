@@ -10,6 +10,7 @@
 #include <weft/rich.h>
 
 #include "node/cluster/members.h"
+#include "node/cluster/upgrade.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
 #include "node/rooms/edit.h"
@@ -313,6 +314,11 @@ static bool refuse_unfit(struct node *node, struct request *request, struct room
     if (grows && !request_edits_list(&request->params) &&
         !edit_fits(node, room, request->params.json ? request->params.body.size : 0, &code)) {
         request_fail(node, request, code, NULL);
+        return true;
+    }
+    if (!upgrade_is_complete(node) && ((request->params.endpoint->flags & ENDPOINT_WRITES_NOTES) ||
+                                       request_has_rich_body(&request->params, room))) {
+        request_fail(node, request, WIRE_UPGRADING, NULL);
         return true;
     }
     if (!matches(room, request->params.if_match)) {
