@@ -240,9 +240,9 @@ struct weft_rich_change {
     uint64_t length;
 };
 
-/// Visits what notes have changed since the last call, whether they are local or remote, new, undone
-/// or redone. The first call visits everything. A subject may be visited more than once. Changes of
-/// the text are reported by weft_doc_observe(), not here.
+/// Visits what notes have changed since the last call, whether they are local or remote, new,
+/// undone or redone. The first call visits everything. A subject may be visited more than once.
+/// Changes of the text are reported by weft_doc_observe(), not here.
 /// @param visit NULL only forgets the changes.
 /// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(1) without changes, and O(log n) for each one.
 WEFT_API WEFT_MUST_USE enum weft_status
@@ -287,8 +287,8 @@ struct weft_rich_visitor {
 };
 
 /// Visits the document as a tree: the root, and the top-level blocks with a line that touches
-/// [index, index + length]. Every document has a tree, the same on all replicas, and all of its text
-/// is in it. A table that consists almost only of holes is shown as the content of its cells.
+/// [index, index + length]. Every document has a tree, the same on all replicas, and all of its
+/// text is in it. A table that consists almost only of holes is shown as the content of its cells.
 /// @param length UINT64_MAX means up to the end.
 /// @return WEFT_OK, WEFT_RANGE, WEFT_NO_MEMORY, what the visitor returned, or WEFT_LIMIT if the
 /// tree repeats values so often that it exceeds 32 MiB plus 32 times the size of the text and the

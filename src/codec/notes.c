@@ -12,6 +12,11 @@ enum {
     COUNT_BYTES_MAX = 2, // of the number of names
     // How far back the writer looks for a name or a string that it can use again.
     REUSE_MAX = 64,
+    SIDES_SHIFT = 2,
+    // The high bits of a form stand for one of the table's types, which follow this entry.
+    TYPE_SHIFT = 4,
+    TYPE_BASE = NOTES_PARAGRAPH - 1,
+    TYPE_MAX = 15,
 };
 
 #define WORD(text)                                                                                 \
@@ -114,18 +119,24 @@ static bool read_string(struct notes_string *string_out, struct notes_reader *re
 
 bool notes_read_head(struct notes_head *head_out, struct notes_reader *reader)
 {
-    uint64_t bits;
     reader->notes++;
-    if (!varint_take(&bits, &reader->rest))
+    if (reader->rest.size == 0)
         return false;
-    struct notes_head head = {.form = bits & 3, .sides = (bits >> NOTES_SIDES_SHIFT) & 3};
-    if (bits >> NOTES_SIDES_SHIFT > (head.form == WEFT_NOTE_MARK ? 3u : 0u))
+    uint8_t bits = *reader->rest.data++;
+    struct notes_head head = {.form = bits & 3, .sides = (bits >> SIDES_SHIFT) & 3};
+    reader->rest.size--;
+    reader->type = bits >> TYPE_SHIFT;
+    if ((head.sides != 0 && head.form != WEFT_NOTE_MARK) ||
+        (reader->type != 0 && head.form > WEFT_NOTE_SET))
         return false;
     for (uint32_t i = 0; i < notes_ref_count(head.form); i++)
         if (!read_ref(&head.refs[i], reader))
             return false;
     if (head.form != WEFT_NOTE_CANCEL && !varint_take(&head.pair_count, &reader->rest))
         return false;
+    if (head.pair_count > reader->rest.size)
+        return false;
+    head.pair_count += reader->type != 0;
     *head_out = head;
     return true;
 }
@@ -134,6 +145,13 @@ bool notes_read_pair(struct notes_pair *pair_out, struct notes_reader *reader)
 {
     uint64_t type;
     *pair_out = (struct notes_pair){0};
+    if (reader->type != 0) {
+        pair_out->key.index = NOTES_TYPE;
+        pair_out->type = WEFT_RICH_JSON;
+        pair_out->json.index = TYPE_BASE + reader->type;
+        reader->type = 0;
+        return true;
+    }
     if (!read_string(&pair_out->key, reader) || !varint_take(&type, &reader->rest) ||
         type > WEFT_RICH_JSON)
         return false;
@@ -228,19 +246,33 @@ static bool put_pair(struct notes_writer *writer, const struct weft_rich_value *
            put_string(writer, (struct span){value->json, value->json_size});
 }
 
+// Returns the number by which a note's form can stand for one of its values, or 0.
+static uint32_t short_type(const struct notes_note *note, const struct weft_rich_value *value)
+{
+    if (note->form == WEFT_NOTE_MARK || value->type != WEFT_RICH_JSON ||
+        !span_equal((struct span){value->key, value->key_size}, notes_word(NOTES_TYPE)))
+        return 0;
+    uint32_t number = notes_find_word((struct span){value->json, value->json_size}) - TYPE_BASE;
+    return number <= TYPE_MAX ? number : 0;
+}
+
 static bool put_note(struct notes_writer *writer, const struct notes_note *note)
 {
     uint32_t sides = note->refs[0].side | note->refs[1].side << 1;
+    uint32_t type = 0;
     assert(note->form < WEFT_NOTE_CANCEL && (note->form == WEFT_NOTE_MARK || sides == 0));
-    if (!put_number(writer, note->form | sides << NOTES_SIDES_SHIFT))
+    for (size_t i = 0; i < note->values.count; i++)
+        type |= short_type(note, &note->values.all[i]);
+    uint8_t form = (uint8_t)(note->form | sides << SIDES_SHIFT | type << TYPE_SHIFT);
+    if (weft_buffer_append(&writer->body, &form, 1) != WEFT_OK)
         return false;
     for (uint32_t i = 0; i < notes_ref_count(note->form); i++)
         if (!put_ref(writer, note->refs[i].id))
             return false;
-    if (!put_number(writer, note->values.count))
+    if (!put_number(writer, note->values.count - (type != 0)))
         return false;
     for (size_t i = 0; i < note->values.count; i++)
-        if (!put_pair(writer, &note->values.all[i]))
+        if (short_type(note, &note->values.all[i]) == 0 && !put_pair(writer, &note->values.all[i]))
             return false;
     return true;
 }

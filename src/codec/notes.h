@@ -2,7 +2,8 @@
 // The payload of runs of notes (kind 3) and comments (kind 8). A run of n atoms holds n notes after
 // its header of names (crdt/names.h).
 //
-//   note    u8 form (bits 0-1; bits 2 and 3: the sides of a MARK) | refs | pairs, except in CANCEL
+//   note    u8 form | refs | pairs, except in CANCEL
+//   form    bits 0-1: enum weft_rich_form; 2-3: the sides of a MARK; 4-7: a $type from the table
 //   ref     varint: index of a name << 1, or notes back in this run << 1 | 1
 //   pairs   varint count | count x (string key | value)
 //   value   0: none | 1, ref | 2, string with JSON
@@ -20,7 +21,6 @@ enum {
     NOTES_RUN_BYTES_MAX = 16384, // the most that weft writes
     NOTES_JSON_DEPTH_MAX = 100,
     NOTES_TABLE_COUNT = 64,
-    NOTES_SIDES_SHIFT = 2,
 };
 
 /// The entries of the table that the code refers to.
@@ -94,6 +94,7 @@ struct notes_reader {
     uint32_t names;   // in the header
     uint32_t notes;   // begun so far
     uint32_t strings; // of the table and the run, so far
+    uint32_t type;    // the $type in the form of this note, until it has been read as a pair; or 0
 };
 
 /// Starts to read the notes after a header.

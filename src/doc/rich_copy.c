@@ -232,7 +232,8 @@ static enum weft_status write_notes(struct copy *copy)
     const uint64_t *subjects = (const void *)copy->subjects.data;
     struct needed *needed = (void *)copy->needed.data;
     size_t count = copy->needed.size / sizeof(*needed);
-    // Oldest first: that is the same on every replica, and a parent is usually older than its child.
+    // Oldest first: that is the same on every replica, and a parent is usually older than its
+    // child.
     if (count > 1)
         qsort(needed, count, sizeof(*needed), compare_needed);
     for (size_t i = 0; i < count && status == WEFT_OK; i++)

@@ -6,7 +6,7 @@
 #include "base/json_scan.h"
 #include "doc/rich_values.h"
 
-// ---------------------------------------------------------------------------------- atoms and notes
+// --------------------------------------------------------------------------------- atoms and notes
 
 static uint32_t agent_of(uint64_t atom)
 {
@@ -225,7 +225,7 @@ static bool link_child(struct rich_index *index, uint32_t child, const struct ri
     return true;
 }
 
-// ------------------------------------------------------------------------------------- CANCEL notes
+// ------------------------------------------------------------------------------------ CANCEL notes
 
 // Returns whether a note makes the document rich while it is in force.
 static bool is_formatting(const struct rich_index *index, const struct rich_note *note)
@@ -302,7 +302,7 @@ static void sweep(struct rich_index *index)
     index->sweep_floor = RICH_NONE;
 }
 
-// ------------------------------------------------------------------------------------ reading a run
+// ----------------------------------------------------------------------------------- reading a run
 
 // A name of the run that is being read.
 struct run_name {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Finds the lines of a range of text, the boxes around them, and the rows and columns of a table.
-// None of this reads more of the document than it returns, so an editor can follow a change cheaply.
+// None of this reads more of the document than it returns, so an editor can follow a change
+// cheaply.
 #include <stdlib.h>
 
 #include "base/json_scan.h"
@@ -57,7 +58,8 @@ static bool seek_forwards(const struct rga *rga, struct tree_at *at)
     return false;
 }
 
-// Moves a place backwards until it has passed a visible "\n". Returns false at the start of the text.
+// Moves a place backwards until it has passed a visible "\n". Returns false at the start of the
+// text.
 static bool seek_backwards(const struct rga *rga, struct tree_at *at)
 {
     for (;;) {

@@ -185,7 +185,8 @@ static enum weft_status overlay(struct weft_buffer *out, struct merge *merge,
     return weft_buffer_append(out, changes.all, merge->changes.size);
 }
 
-// Returns the node that decides the kind and the shape: the current one, unless the shape was edited.
+// Returns the node that decides the kind and the shape: the current one, unless the shape was
+// edited.
 static const struct rich_tree_node *model_of(const struct merge *merge, struct versions versions)
 {
     if (versions.of[CURRENT] == NONE ||

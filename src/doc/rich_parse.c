@@ -299,8 +299,8 @@ static enum role usual_role(const struct parse *parse, uint32_t at)
     return role == ROLE_NONE && fact ? fact->role : role;
 }
 
-// Returns whether a table has only rows, and these only nodes with blocks in them. Other schemas use
-// the same names for other things.
+// Returns whether a table has only rows, and these only nodes with blocks in them. Other schemas
+// use the same names for other things.
 static bool is_grid(const struct parse *parse, uint32_t table)
 {
     for (uint32_t row = table + 1; row < item_at(parse, table)->end;

@@ -124,8 +124,8 @@ static enum weft_status store_value(struct weft_rich_tree *tree, struct weft_ric
     return rich_values_fit((struct weft_rich_values){value, 1}) ? WEFT_OK : WEFT_LIMIT;
 }
 
-// Replaces the values of a node with a checked, sorted and canonical copy. Marks are passed with the
-// kind WEFT_NODE_TEXT.
+// Replaces the values of a node with a checked, sorted and canonical copy. Marks are passed with
+// the kind WEFT_NODE_TEXT.
 static enum weft_status store_values(struct weft_rich_tree *tree, struct weft_rich_values *values,
                                      enum weft_rich_node_kind kind)
 {

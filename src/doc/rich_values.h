@@ -29,14 +29,16 @@ static inline bool rich_values_is_reserved(const struct weft_rich_value *value)
     return value->key_size > 0 && value->key[0] == '$';
 }
 
-/// Returns a value with JSON for a key of the fixed table. If `json.data` is NULL, it removes the key.
+/// Returns a value with JSON for a key of the fixed table. If `json.data` is NULL, it removes the
+/// key.
 struct weft_rich_value rich_values_make(enum notes_word key, struct span json);
 /// Returns a value with a reference for a key of the fixed table.
 struct weft_rich_value rich_values_make_ref(enum notes_word key, struct weft_id ref);
 
 /// Returns the value with this key in a sorted array, or NULL. Cost: O(log count).
 const struct weft_rich_value *rich_values_search(struct weft_rich_values values, struct span key);
-/// Returns the JSON for a key of the fixed table in a sorted array; `data` is NULL if there is none.
+/// Returns the JSON for a key of the fixed table in a sorted array; `data` is NULL if there is
+/// none.
 struct span rich_values_get(struct weft_rich_values values, enum notes_word key);
 
 /// Sorts the values of a buffer by key, from the one at byte `start` on.

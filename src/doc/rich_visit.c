@@ -268,7 +268,8 @@ static enum weft_status number_lanes(uint32_t *count_out, struct weft_buffer *la
     return status;
 }
 
-// Puts the cells with content, or those without, into their slots. Two cells in one slot become one.
+// Puts the cells with content, or those without, into their slots. Two cells in one slot become
+// one.
 static void fill_slots(struct visit *visit, struct grid *grid, bool full)
 {
     uint32_t at = block_at(visit, grid->table)->first_child;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Turns arbitrary bytes into runs of notes and comments on a short text. Each run is its kind, agent,
-// length and size, one byte each, and then its payload.
+// Turns arbitrary bytes into runs of notes and comments on a short text. Each run is its kind,
+// agent, length and size, one byte each, and then its payload.
 #include "rich_target.h"
 
 #include "tests/support/deltas.h"

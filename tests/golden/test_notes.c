@@ -159,5 +159,5 @@ Test(golden, notes)
             check_run(&golden);
         golden_check_said(&golden);
     }
-    golden_close(&golden, 12);
+    golden_close(&golden, 13);
 }

@@ -111,8 +111,9 @@ static bool find_epoch(struct node *node, const struct document *document,
 }
 
 /// Starts a new epoch because nobody has anything of the `lost` one any more. It begins with the
-/// last content that exists, like a renewed document. Pages and nodes that are still in the lost epoch
-/// are then told that it ended. Otherwise they would wait forever for everybody else to catch up.
+/// last content that exists, like a renewed document. Pages and nodes that are still in the lost
+/// epoch are then told that it ended. Otherwise they would wait forever for everybody else to catch
+/// up.
 static bool begin_behind(struct node *node, struct fetch *fetch, const struct weft_epoch *lost)
 {
     struct weft_epoch next = {.counter = lost->counter + 1};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Decides when the kinds of operations that weft 0.9 does not understand may be written: notes,
-// comments and everything else with a header of names. A cluster is upgraded one node at a time, and
-// an old node would reject initial notes and lose formatting when it heals a fork.
+// comments and everything else with a header of names. A cluster is upgraded one node at a time,
+// and an old node would reject initial notes and lose formatting when it heals a fork.
 //
 // Each heartbeat says whether its sender understands these kinds, and whether they are in use. Once
 // they are, every node raises the format number in its store, so that 0.9 refuses the directory

@@ -198,8 +198,8 @@ static void share(const char *text)
 }
 
 // ------------------------------------------------------------------------------------------- marks
-// These are the situations of G. Litt et al., "Peritext: A CRDT for Collaborative Rich Text Editing"
-// (2022), section 3.
+// These are the situations of G. Litt et al., "Peritext: A CRDT for Collaborative Rich Text
+// Editing" (2022), section 3.
 
 Test(rich, text_typed_into_a_concurrent_mark_gets_it)
 {
