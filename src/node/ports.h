@@ -246,8 +246,9 @@ struct claims {
     size_t group_count;
     const struct grant *grants;
     size_t grant_count;
-    bool operate; // may operate nodes
-    bool link;    // from a link, or from a pass made from one
+    bool operate;    // may operate nodes
+    bool link;       // from a link, or from a pass made from one
+    bool only_views; // a cookie: every right counts as RIGHT_VIEW, and it may not operate nodes
     // Its own grants end at expires_ms, and so must any link or grant that is made with them.
     bool temporary;
     // Other names whose revocation ends it, one per line. For a link: its creator, and the links and

@@ -108,6 +108,11 @@ def a_team_with_links():
         if page.status == 200 and page.headers["Referrer-Policy"] != "no-referrer":
             raise Failed(f"other sites learn the page's address: {page.headers}")
         expect(node.request("PUT", node.document("plan"), body="x", headers=cookie), 401)
+        for stolen in (cookie, bearer(cookie["Cookie"].split("=")[1])):  # it can only view
+            expect(node.get(node.document("plan", "/digest"), headers=stolen), 403)
+            expect(node.get("/v1/cluster/status", headers=stolen), 403)
+        if "Strict-Transport-Security" in plan.headers:
+            raise Failed("browsers are told to use TLS, which this node lacks")
 
         berta = key_of(weft("link", node.data, "*", "write", "--name", "Berta").stdout.decode())
         reader = weft("link", node.data, "plan", "read", "--for", "1d").stdout.decode()
@@ -176,6 +181,14 @@ def a_team_with_links():
         may(node, berta, "plan", reads=False, writes=False)
         may(node, key_of(made), "plan", reads=False, writes=False)
         may(node, key_of(reader), "plan", reads=True, writes=False)
+
+        # One link can be ended by itself. A stranger's body is refused before it is sent.
+        other = key_of(weft("link", node.data, "plan", "read", "--for", "1d").stdout.decode())
+        weft("access", "revoke", node.data, "--link", reader.strip())
+        may(node, key_of(reader), "plan", reads=False, writes=False)
+        may(node, other, "plan", reads=True, writes=False)
+        for path in (node.document("plan", "/restore"), "/v1/access/grant", "/v1/links", "/v1/recoveries/remove"):
+            expect(node.request("POST", path, headers={**bearer("forged"), "Content-Length": "100000"}), 401)
 
         # In a journal there is a command in place of the link.
         node.stop()
@@ -380,17 +393,24 @@ def a_company_with_a_login():
         wait_until(served, 10, "the node has the issuer's keys")
         expect(node.request("PUT", node.document("pay"), body="x", headers=bearer(anna)), 201)
         may(node, ben, "handbook/1", reads=True, writes=True)
+        if "max-age" not in node.get("/v1/login").headers["Strict-Transport-Security"]:
+            raise Failed("browsers may fall back to plain HTTP")
         may(node, ben, "pay", reads=False, writes=False)
         may(node, issuer.token(sub="b2", email="anna@example.org"), "pay", reads=False, writes=False)
         for token in (issuer.token(sub="a1", aud="shop"), issuer.token(sub="a1", iss="https://other.example"),
                       issuer.token(sub="a1", exp=int(time.time()) - 60)):
             expect(node.get(page, headers=bearer(token)), 401)
 
-        # However many tokens name an unknown key, the issuer is asked once in 30 s.
-        before = issuer.fetched
+        # A new key works as soon as it has been fetched.
+        issuer.add_key("two")
+        rotated = issuer.token("two", sub="b2", groups="docs")
+        wait_until(lambda: expect(node.get(page, headers=bearer(rotated)), 200, 503).status == 200, 20, "the new key")
+
+        # However many tokens name an unknown key, the issuer is asked once in 5 s.
+        before, began, unknown = issuer.fetched, time.monotonic(), issuer.token("unpublished", sub="a1")
         for _ in range(20):
-            expect(node.get(page, headers=bearer(issuer.token("unpublished", sub="a1"))), 401)
-        if issuer.fetched > before:
+            wait_until(lambda: expect(node.get(page, headers=bearer(unknown)), 401, 503).status == 401, 20, "a refusal")
+        if issuer.fetched > before + 1 + (time.monotonic() - began) // 5:
             raise Failed(f"{issuer.fetched - before} fetches for an unknown key")
 
         # A token can't say where its key is.
@@ -480,6 +500,15 @@ def a_product_with_its_own_users():
             may(node, credential, "notes/7", reads=False, writes=False)
         renewed = node.request("POST", "/v1/pass", body=short)
         may(node, json.loads(expect(renewed, 200).body)["pass"], "notes/7", reads=False, writes=False)
+
+        # A link ends with the token that made it, unless the backend allows more.
+        for shares in (False, True):
+            end = int(time.time()) + 100
+            user = token(sub="19", exp=end, weft={"notes/*": "write"}, weft_share=shares)
+            body = json.dumps({"document": "notes/7", "right": "read"})
+            made = node.request("POST", "/v1/links", body=body, headers=bearer(user))
+            if (json.loads(expect(made, 200).body)["expires"] == end) == shares:
+                raise Failed(f"a token that ends at {end} makes {made.body}")
 
         # The benchmark's clients sign in, too.
         weft("bench", "serve", "-c", "10", "-d", "1", "-s", "1", "--token", "-", node.url, stdin=admin.encode())

@@ -449,6 +449,40 @@ static void change_right(struct cluster *cluster, uint32_t slot, const char *who
         world_fail(&cluster->world, "n%u changes no rights", slot);
 }
 
+/// Makes a link to the document of may(), as a node does for its creator.
+static void make_link(char link_out[96], struct cluster *cluster, uint32_t slot, const char *who)
+{
+    struct sim_node *node = cluster->nodes[slot];
+    struct grant right = {span_of_text("side"), RIGHT_WRITE};
+    struct claims link = {.link = true,
+                          .creator = {(const uint8_t *)who, strlen(who) - 1},
+                          .grants = &right,
+                          .grant_count = 1};
+    snprintf(link_out, 96, "- write:side stamp:%llu issued:%llu by:%s",
+             (unsigned long long)node_link_stamp(node->node, &link),
+             (unsigned long long)node->clock.port.wall_ms(&node->clock.port), who);
+}
+
+/// Ends a link by its creator or by its document, at nodes whose clocks are years apart.
+static void link_ends(struct cluster *cluster, const uint32_t here[2], const char *who,
+                      bool by_creator)
+{
+    char before[96];
+    char after[96];
+    const struct request_params revoke = {.endpoint = &endpoint_revoke,
+                                          .prefix = span_of_text(by_creator ? "" : "si*")};
+    for (uint32_t i = 0; i < 2; i++)
+        sim_clock_jump(&cluster->nodes[here[i]]->clock);
+    make_link(before, cluster, here[0], who);
+    expect_right(cluster, here[0], before, true);
+    change_right(cluster, here[1], by_creator ? who : " ", &revoke);
+    make_link(after, cluster, here[0], who);
+    for (uint32_t i = 0; i < 2; i++) {
+        expect_right(cluster, here[i], before, false);
+        expect_right(cluster, here[i], after, true);
+    }
+}
+
 /// Each round somebody else gets a right and loses it, while one node is cut off or down.
 static void rights_change(struct cluster *cluster)
 {
@@ -482,6 +516,7 @@ static void rights_change(struct cluster *cluster)
         change_right(cluster, here[1], who, round % 2 ? &revoke : &grant_nothing);
         expect_right(cluster, here[0], who, false);
         expect_right(cluster, here[1], who, false);
+        link_ends(cluster, here, "sharer ", round % 2);
         sim_network_heal(&cluster->network);
         cluster->network.weather.loss_per_mille = 500;
         if (crash)

@@ -40,6 +40,7 @@ struct access {
     struct jwks *jwks;     // keeps `login` up to date
     char cache_path[PATH_BYTES];
     const char *why;
+    char token_endpoint[JWKS_URL_BYTES];
     // What the claims of the last check borrow from:
     struct claims_lists lists;
     struct weft_buffer bytes;
@@ -86,7 +87,7 @@ static enum verdict check_signature(struct access *access, struct span token)
         return VERDICT_VALID;
     }
     access->why = "the token is not signed with a key that this node trusts";
-    if (verdict == JWT_KEY_UNKNOWN && access->jwks && jwks_miss(access->jwks)) {
+    if (verdict == JWT_KEY_UNKNOWN && access->jwks && jwks_miss(access->jwks, true)) {
         access->why = "the keys of the login are not available yet; try again";
         return VERDICT_LATER;
     }
@@ -105,6 +106,7 @@ static enum verdict check_token(struct access *access, struct claims *claims_out
 {
     struct claims_rules rules = {.issuer = access->config.issuer,
                                  .client = access->config.client,
+                                 .names = access->config.names,
                                  .now_ms = access->config.clock->wall_ms(access->config.clock)};
     if (access->secret.count == 0 && !access->jwks) {
         access->why = "this node accepts only links; see --auth-secret and --auth-issuer";
@@ -117,8 +119,10 @@ static enum verdict check_token(struct access *access, struct claims *claims_out
     enum verdict verdict = check_signature(access, token);
     if (verdict != VERDICT_VALID)
         return verdict;
-    if (has_key(&access->secret, access->ticket.signer))
-        rules.issuer = NULL; // a backend's token, beside a login
+    if (has_key(&access->secret, access->ticket.signer)) { // a backend's token, beside a login
+        rules.issuer = NULL;
+        rules.names = (struct claims_names){0};
+    }
     return claims_read(claims_out, &access->lists, access->jwt.claims, &rules, &access->why);
 }
 
@@ -136,7 +140,7 @@ static enum verdict check_signer(struct access *access, const struct ticket *tic
     renew_keys(access);
     if (has_key(&access->secret, ticket->signer) || has_key(&access->login, ticket->signer))
         return VERDICT_VALID;
-    return access->jwks && jwks_miss(access->jwks) ? VERDICT_LATER : VERDICT_INVALID;
+    return access->jwks && jwks_miss(access->jwks, false) ? VERDICT_LATER : VERDICT_INVALID;
 }
 
 static enum verdict check_ticket(struct access *access, struct claims *claims_out, struct span text)
@@ -213,6 +217,13 @@ enum verdict access_pass(struct access *access, char *text_out, struct claims *c
         return VERDICT_INVALID;
     }
     return check_ticket(access, claims_out, span_of_text(text_out));
+}
+
+bool access_cookie(struct access *access, char *text_out)
+{
+    struct ticket cookie = access->ticket;
+    cookie.claims.only_views = true;
+    return ticket_write(text_out, &cookie, access->ticket_keys);
 }
 
 /// Appends all names whose revocation ends the links of a creator, one per line.
@@ -383,6 +394,7 @@ static enum weft_status open_login(struct access *access, char *error)
              ACCESS_LOGIN_FILE);
     struct jwks_config jwks = {.source = config->jwks,
                                .issuer = config->issuer,
+                               .for_pages = config->issuer && config->client,
                                .cache_path = access->cache_path,
                                .retry_ms = config->retry_ms,
                                .log = config->log};
@@ -431,6 +443,13 @@ void access_close(struct access *access)
 struct guard *access_guard(struct access *access)
 {
     return &access->guard;
+}
+
+const char *access_token_endpoint(struct access *access)
+{
+    if (access->jwks)
+        jwks_token_endpoint(access->jwks, access->token_endpoint);
+    return access->token_endpoint;
 }
 
 const char *access_why(const struct access *access)

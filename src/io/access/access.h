@@ -40,6 +40,7 @@ struct access_config {
     const char *jwks;                    // --auth-jwks
     const char *issuer;                  // --auth-issuer
     const char *client;                  // --auth-client
+    struct claims_names names;           // of the login's tokens
     struct clock *clock;
     /// Like node_link_stamp(). NULL: there are no revocations.
     uint64_t (*link_stamp)(void *context, const struct claims *link);
@@ -69,6 +70,9 @@ WEFT_MUST_USE enum weft_status access_read_secret(struct jwk_set *set_out, const
 void access_rekey(struct access *access, const struct seal_keys *keys);
 /// Returns the guard, for node_config.guard.
 struct guard *access_guard(struct access *access);
+/// Returns the address at which pages get tokens from the login; empty if it is not known.
+/// Valid until the next call.
+const char *access_token_endpoint(struct access *access);
 /// Returns why the last credential was refused: one English phrase, static.
 const char *access_why(const struct access *access);
 
@@ -79,6 +83,11 @@ const char *access_why(const struct access *access);
 /// @return as guard.check(); VERDICT_INVALID also if the credential has too many groups for a pass.
 enum verdict access_pass(struct access *access, char *text_out, struct claims *claims_out,
                          struct span credential);
+
+/// Writes a copy of the pass that access_pass() has just made, which can only view.
+/// @param text_out TICKET_TEXT_BYTES.
+/// @return false if it is too long or memory runs out.
+bool access_cookie(struct access *access, char *text_out);
 
 /// A link: which right it gives, and to whom.
 struct access_link {

@@ -2,12 +2,14 @@
 // Implements io/access/claims.h.
 #include "io/access/claims.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/hash.h"
 #include "base/spans.h"
 
+#define LOGOUT_EVENT "http://schemas.openid.net/event/backchannel-logout"
 #define TIME_MAX_S 253402300799.0 // the end of the year 9999
 
 static const char *const right_names[] = {"none", "view", "read", "write", "manage", "operate"};
@@ -40,10 +42,27 @@ void claims_identify(struct claims *claims)
     hash_finish(&hash, claims->person, sizeof(claims->person));
 }
 
+static struct span span_of_json(const json_t *text)
+{
+    return (struct span){(const uint8_t *)json_string_value(text), json_string_length(text)};
+}
+
+/// Finds a claim by its whole name, or else by a path whose steps are separated by dots.
+static const json_t *find_claim(const json_t *json, const char *name)
+{
+    const json_t *value = json_object_get(json, name);
+    if (value)
+        return value;
+    for (struct span path = span_of_text(name); path.size > 0;) {
+        struct span step = span_split(&path, '.');
+        json = json_object_getn(json, (const char *)step.data, step.size);
+    }
+    return json;
+}
+
 static struct span text_of(const json_t *json, const char *name)
 {
-    const json_t *text = json_object_get(json, name);
-    return (struct span){(const uint8_t *)json_string_value(text), json_string_length(text)};
+    return span_of_json(find_claim(json, name));
 }
 
 /// Converts Unix time in seconds to milliseconds.
@@ -78,6 +97,7 @@ static enum verdict check_conditions(struct claims *claims, const json_t *json,
 {
     uint64_t latest_ms = rules->now_ms + CLAIMS_SKEW_S * 1000;
     uint64_t valid_from_ms = 0;
+    const char *party = json_string_value(json_object_get(json, "azp"));
     const char *issuer = json_string_value(json_object_get(json, "iss"));
     if (!read_time(&claims->expires_ms, json, "exp")) {
         *why_out = "the token has no valid \"exp\" (when it expires, in seconds since 1970)";
@@ -90,6 +110,10 @@ static enum verdict check_conditions(struct claims *claims, const json_t *json,
                    "of --auth-client";
     } else if (rules->issuer && (!issuer || strcmp(issuer, rules->issuer) != 0)) {
         *why_out = "the token's \"iss\" is not the issuer of --auth-issuer";
+    } else if (party && rules->client && strcmp(party, rules->client) != 0) {
+        *why_out = "the token was issued to another client: its \"azp\" is not --auth-client";
+    } else if (json_object_get(json_object_get(json, "events"), LOGOUT_EVENT)) {
+        *why_out = "this is a logout token, which signs nobody in";
     } else if (claims->subject.size == 0) {
         *why_out = "the token has no \"sub\", the text that names a person";
     } else if (claims->issued_ms > latest_ms || valid_from_ms > latest_ms) {
@@ -122,21 +146,43 @@ bool claims_lists_reserve(struct claims_lists *lists, size_t groups, size_t gran
     return (groups == 0 || lists->groups) && (grants == 0 || lists->grants);
 }
 
-static bool read_groups(struct claims *claims, struct claims_lists *lists, const json_t *json)
+/// @param groups A list of names, or one name.
+static bool read_groups(struct claims *claims, struct claims_lists *lists, const json_t *groups)
 {
-    const json_t *groups = json_object_get(json, "groups");
-    size_t size = json_array_size(groups);
+    bool single = json_is_string(groups);
+    size_t size = single ? 1 : json_array_size(groups);
     if (!claims_lists_reserve(lists, size, 0))
         return false;
     for (size_t i = 0; i < size; i++) {
-        const json_t *group = json_array_get(groups, i);
-        if (json_is_string(group)) {
-            lists->groups[claims->group_count++] =
-                (struct span){(const uint8_t *)json_string_value(group), json_string_length(group)};
-        }
+        const json_t *group = single ? groups : json_array_get(groups, i);
+        if (json_is_string(group))
+            lists->groups[claims->group_count++] = span_of_json(group);
     }
     claims->groups = lists->groups;
     return true;
+}
+
+static struct span read_subject(struct claims_lists *lists, const json_t *json)
+{
+    const json_t *subject = json_object_get(json, "sub");
+    if (!json_is_integer(subject))
+        return span_of_json(subject);
+    snprintf(lists->subject, sizeof(lists->subject), "%" JSON_INTEGER_FORMAT,
+             json_integer_value(subject));
+    return span_of_text(lists->subject);
+}
+
+static void read_email(struct claims *claims, const json_t *json, const struct claims_names *names)
+{
+    const json_t *verified = json_object_get(json, "email_verified");
+    struct span email = text_of(json, names->email ? names->email : "email");
+    // Cognito writes "true". What the login says about "email" does not hold for another claim.
+    bool confirmed = (json_is_true(verified) || span_is(span_of_json(verified), "true")) &&
+                     span_equal(email, text_of(json, "email"));
+    if (confirmed || names->trust_email)
+        claims->email = email;
+    else
+        claims->creator = email; // gets no grants, but can be revoked
 }
 
 static enum verdict read_grants(struct claims *claims, struct claims_lists *lists,
@@ -179,18 +225,17 @@ static bool may_share(const struct claims *claims, const json_t *json)
 enum verdict claims_read(struct claims *claims_out, struct claims_lists *lists, const json_t *json,
                          const struct claims_rules *rules, const char **why_out)
 {
-    struct claims claims = {.subject = text_of(json, "sub"),
+    const struct claims_names *names = &rules->names;
+    struct claims claims = {.subject = read_subject(lists, json),
                             .issuer = text_of(json, "iss"),
-                            .name = text_of(json, "name")};
+                            .name = text_of(json, names->name ? names->name : "name")};
     enum verdict verdict = check_conditions(&claims, json, rules, why_out);
     if (verdict != VERDICT_VALID)
         return verdict;
-    if (json_is_true(json_object_get(json, "email_verified")))
-        claims.email = text_of(json, "email");
-    else
-        claims.creator = text_of(json, "email"); // gets no grants, but can be revoked
+    read_email(&claims, json, names);
     verdict = read_grants(&claims, lists, json, why_out);
-    if (verdict == VERDICT_VALID && !read_groups(&claims, lists, json)) {
+    if (verdict == VERDICT_VALID &&
+        !read_groups(&claims, lists, find_claim(json, names->groups ? names->groups : "groups"))) {
         *why_out = "this node is out of memory";
         verdict = VERDICT_LATER;
     }
@@ -206,5 +251,5 @@ void claims_lists_finish(struct claims_lists *lists)
 {
     free(lists->groups);
     free(lists->grants);
-    *lists = (struct claims_lists){NULL, NULL};
+    *lists = (struct claims_lists){0};
 }

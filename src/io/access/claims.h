@@ -22,12 +22,23 @@
 struct claims_lists {
     struct span *groups;
     struct grant *grants;
+    char subject[24]; // of a token whose "sub" is a number
+};
+
+/// Where a login puts what. NULL: the usual claim. A name with dots may also be a path into
+/// objects, such as realm_access.roles.
+struct claims_names {
+    const char *name;
+    const char *email;
+    const char *groups;
+    bool trust_email; // addresses count as verified without "email_verified"
 };
 
 struct claims_rules {
     const char *issuer; // required "iss"; NULL: anything
-    const char *client; // allowed as "aud" besides "weft"; NULL: nothing else
-    uint64_t now_ms;    // Unix time
+    const char *client; // allowed as "aud" besides "weft", and required as "azp"; NULL: none
+    struct claims_names names;
+    uint64_t now_ms; // Unix time
 };
 
 /// Reads claims.

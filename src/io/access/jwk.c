@@ -18,13 +18,27 @@
 #define RSA_BITS_MIN 2048
 #define RSA_BITS_MAX 8192 // checking a signature takes longer with longer keys
 #define NUMBER_BYTES_MAX (RSA_BITS_MAX / 8)
-#define COORDINATE_BYTES 32U
 #define ED25519_BYTES 32U
 
-const char *jwk_algorithm_name(enum jwk_algorithm algorithm)
+const struct jwk_algorithm *jwk_algorithm_find(const char *name)
 {
-    static const char *const names[JWK_ALGORITHM_COUNT] = {"HS256", "RS256", "ES256", "EdDSA"};
-    return names[algorithm];
+    static const struct jwk_algorithm algorithms[] = {
+        {"HS256", JWK_SECRET, "SHA256", false}, {"EdDSA", JWK_ED25519, NULL, false},
+        {"RS256", JWK_RSA, "SHA256", false},    {"RS384", JWK_RSA, "SHA384", false},
+        {"RS512", JWK_RSA, "SHA512", false},    {"PS256", JWK_RSA, "SHA256", true},
+        {"PS384", JWK_RSA, "SHA384", true},     {"PS512", JWK_RSA, "SHA512", true},
+        {"ES256", JWK_P256, "SHA256", false},   {"ES384", JWK_P384, "SHA384", false},
+        {"ES512", JWK_P521, "SHA512", false},
+    };
+    for (size_t i = 0; name && i < sizeof(algorithms) / sizeof(algorithms[0]); i++)
+        if (strcmp(name, algorithms[i].name) == 0)
+            return &algorithms[i];
+    return NULL;
+}
+
+size_t jwk_coordinate_size(enum jwk_kind kind)
+{
+    return kind == JWK_P256 ? 32 : kind == JWK_P384 ? 48 : kind == JWK_P521 ? 66 : 0;
 }
 
 static const char *text_of(const json_t *jwk, const char *name)
@@ -78,17 +92,18 @@ static EVP_PKEY *read_rsa(const json_t *jwk)
     return key;
 }
 
-static EVP_PKEY *read_p256(const json_t *jwk)
+static EVP_PKEY *read_curve(const json_t *jwk, size_t size)
 {
-    uint8_t point[1 + 2 * COORDINATE_BYTES] = {POINT_CONVERSION_UNCOMPRESSED};
-    if (strcmp(text_of(jwk, "crv"), "P-256") != 0 ||
-        decode(point + 1, COORDINATE_BYTES, jwk, "x") != COORDINATE_BYTES ||
-        decode(point + 1 + COORDINATE_BYTES, COORDINATE_BYTES, jwk, "y") != COORDINATE_BYTES)
+    uint8_t point[1 + 2 * JWK_COORDINATE_BYTES_MAX] = {POINT_CONVERSION_UNCOMPRESSED};
+    if (decode(point + 1, size, jwk, "x") != size ||
+        decode(point + 1 + size, size, jwk, "y") != size)
         return NULL;
     EVP_PKEY *key = NULL;
     OSSL_PARAM_BLD *build = OSSL_PARAM_BLD_new();
-    if (build && OSSL_PARAM_BLD_push_utf8_string(build, OSSL_PKEY_PARAM_GROUP_NAME, "P-256", 0) &&
-        OSSL_PARAM_BLD_push_octet_string(build, OSSL_PKEY_PARAM_PUB_KEY, point, sizeof(point)))
+    if (build &&
+        OSSL_PARAM_BLD_push_utf8_string(build, OSSL_PKEY_PARAM_GROUP_NAME, text_of(jwk, "crv"),
+                                        0) &&
+        OSSL_PARAM_BLD_push_octet_string(build, OSSL_PKEY_PARAM_PUB_KEY, point, 1 + 2 * size))
         key = make_key("EC", build); // fails if the point is not on the curve
     OSSL_PARAM_BLD_free(build);
     return key;
@@ -97,8 +112,7 @@ static EVP_PKEY *read_p256(const json_t *jwk)
 static EVP_PKEY *read_ed25519(const json_t *jwk)
 {
     uint8_t bytes[ED25519_BYTES];
-    if (strcmp(text_of(jwk, "crv"), "Ed25519") != 0 ||
-        decode(bytes, sizeof(bytes), jwk, "x") != sizeof(bytes))
+    if (decode(bytes, sizeof(bytes), jwk, "x") != sizeof(bytes))
         return NULL;
     return EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL, bytes, sizeof(bytes));
 }
@@ -121,32 +135,36 @@ static bool read_key(struct jwk *key, const json_t *jwk)
 {
     static const struct {
         const char *type;
-        enum jwk_algorithm algorithm;
-        EVP_PKEY *(*read)(const json_t *jwk);
-    } kinds[] = {
-        {"RSA", JWK_RS256, read_rsa},
-        {"EC", JWK_ES256, read_p256},
-        {"OKP", JWK_EDDSA, read_ed25519},
-    };
+        const char *curve;
+        enum jwk_kind kind;
+    } kinds[] = {{"RSA", "", JWK_RSA},
+                 {"EC", "P-256", JWK_P256},
+                 {"EC", "P-384", JWK_P384},
+                 {"EC", "P-521", JWK_P521},
+                 {"OKP", "Ed25519", JWK_ED25519}};
+    const size_t count = sizeof(kinds) / sizeof(kinds[0]);
     const char *use = text_of(jwk, "use");
-    const char *algorithm = text_of(jwk, "alg");
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-        if (strcmp(text_of(jwk, "kty"), kinds[i].type) != 0 ||
-            (use[0] != '\0' && strcmp(use, "sig") != 0) ||
-            (algorithm[0] != '\0' &&
-             strcmp(algorithm, jwk_algorithm_name(kinds[i].algorithm)) != 0))
-            continue;
-        const char *id = text_of(jwk, "kid");
-        *key = (struct jwk){.algorithm = kinds[i].algorithm, .public = kinds[i].read(jwk)};
-        if (!key->public)
-            return false;
-        const struct span numbers[] = {span_of_text(text_of(jwk, "n")),
-                                       span_of_text(text_of(jwk, "x"))};
-        key->fingerprint = fingerprint_of(numbers, 2);
-        key->id = id[0] == '\0' ? NULL : strdup(id);
-        return true;
-    }
-    return false;
+    const char *name = text_of(jwk, "alg");
+    const char *id = text_of(jwk, "kid");
+    size_t i = 0;
+    while (i < count && (strcmp(text_of(jwk, "kty"), kinds[i].type) != 0 ||
+                         strcmp(text_of(jwk, "crv"), kinds[i].curve) != 0))
+        i++;
+    if (i == count || (use[0] != '\0' && strcmp(use, "sig") != 0))
+        return false;
+    *key = (struct jwk){.kind = kinds[i].kind, .algorithm = jwk_algorithm_find(name)};
+    if (name[0] != '\0' && (!key->algorithm || key->algorithm->kind != key->kind))
+        return false;
+    key->public = key->kind == JWK_RSA       ? read_rsa(jwk)
+                  : key->kind == JWK_ED25519 ? read_ed25519(jwk)
+                                             : read_curve(jwk, jwk_coordinate_size(key->kind));
+    if (!key->public)
+        return false;
+    const struct span numbers[] = {span_of_text(text_of(jwk, "n")),
+                                   span_of_text(text_of(jwk, "x"))};
+    key->fingerprint = fingerprint_of(numbers, 2);
+    key->id = id[0] == '\0' ? NULL : strdup(id);
+    return true;
 }
 
 bool jwk_set_read(struct jwk_set *set_out, struct span json, const char **why_out)
@@ -160,7 +178,7 @@ bool jwk_set_read(struct jwk_set *set_out, struct span json, const char **why_ou
         if (set.count < JWK_COUNT_MAX && read_key(&set.keys[set.count], json_array_get(keys, i)))
             set.count++;
     *why_out = !json_is_array(keys) ? "not a JSON Web Key set"
-                                    : "no key in the set is for RS256, ES256 or EdDSA";
+                                    : "no key in the set is for RS*, PS*, ES* or EdDSA";
     json_decref(root);
     ERR_clear_error(); // left by unusable keys
     if (set.count == 0) {
@@ -177,7 +195,7 @@ bool jwk_set_of_secret(struct jwk_set *set_out, struct span secret)
     struct jwk *key = calloc(1, sizeof(*key));
     if (!key)
         return false;
-    key->algorithm = JWK_HS256;
+    key->kind = JWK_SECRET;
     memcpy(key->secret, secret.data, secret.size);
     key->secret_size = secret.size;
     key->fingerprint = fingerprint_of(&secret, 1);

@@ -3,7 +3,8 @@
 //
 //   {"keys": [{"kty": "RSA", "kid": "a1", "n": "...", "e": "AQAB"}, ...]}  ->  struct jwk_set
 //
-// Each key works with only one algorithm, whatever a token says. So nobody can use a public RSA key
+// Each key works only with the algorithms of its kind, whatever a token says.
+// So nobody can use a public RSA key
 // to forge an HMAC. Keys of other kinds are ignored. May include: base/, OpenSSL.
 #ifndef WEFT_IO_ACCESS_JWK_H
 #define WEFT_IO_ACCESS_JWK_H
@@ -18,16 +19,26 @@
 
 #define JWK_SET_BYTES_MAX (256U << 10) // of a set in JSON
 #define JWK_COUNT_MAX 16U              // a token without a key id is checked with each of them
+#define JWK_COORDINATE_BYTES_MAX 66U
 #define JWK_SECRET_BYTES_MIN 32U
 #define JWK_SECRET_BYTES_MAX 1024U
 
-enum jwk_algorithm { JWK_HS256, JWK_RS256, JWK_ES256, JWK_EDDSA, JWK_ALGORITHM_COUNT };
+enum jwk_kind { JWK_SECRET, JWK_RSA, JWK_P256, JWK_P384, JWK_P521, JWK_ED25519 };
+
+/// A way to sign tokens (RFC 7518, 3.1).
+struct jwk_algorithm {
+    const char *name;
+    enum jwk_kind kind; // of its keys
+    const char *digest; // as OpenSSL calls it; NULL: none
+    bool pss;           // RSA with PSS padding
+};
 
 struct jwk {
-    enum jwk_algorithm algorithm;
-    char *id;             // "kid"; NULL: none
-    uint64_t fingerprint; // a hash of the key itself, which passes name; never 0
-    EVP_PKEY *public;     // NULL for JWK_HS256
+    enum jwk_kind kind;
+    const struct jwk_algorithm *algorithm; // the only one that it may be used with; NULL: any
+    char *id;                              // "kid"; NULL: none
+    uint64_t fingerprint;                  // a hash of the key itself, which passes name; never 0
+    EVP_PKEY *public;                      // NULL for JWK_SECRET
     uint8_t secret[JWK_SECRET_BYTES_MAX];
     size_t secret_size;
 };
@@ -37,8 +48,11 @@ struct jwk_set {
     size_t count;
 };
 
-/// Returns the name of an algorithm in tokens. Static.
-const char *jwk_algorithm_name(enum jwk_algorithm algorithm);
+/// Finds an algorithm by its name in tokens.
+/// @return NULL if weft does not support it, or if `name` is NULL.
+const struct jwk_algorithm *jwk_algorithm_find(const char *name);
+/// Returns the size in bytes of a coordinate of a curve; 0 for other kinds of keys.
+size_t jwk_coordinate_size(enum jwk_kind kind);
 
 /// Reads a set.
 /// @param why_out Static text, on failure.

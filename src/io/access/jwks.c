@@ -20,7 +20,6 @@
 #include "io/system/clock.h"
 #include "node/node.h"
 
-#define URL_BYTES 1024
 #define PATH_BYTES 4096
 #define DETAILS_BYTES 1024
 
@@ -34,7 +33,9 @@ struct jwks {
     bool fetching;       // a fetch is in progress
     bool current;        // the last fetch succeeded
     uint64_t fetched_ms; // when the last fetch ended; 0: never
-    bool fresh;          // `set` has not been taken yet
+    uint64_t missed_ms;  // when a missing key last caused a fetch; 0: never
+    char token_endpoint[JWKS_URL_BYTES];
+    bool fresh; // `set` has not been taken yet
     struct jwk_set set;
 };
 
@@ -111,12 +112,12 @@ static bool fetch(struct jwks *jwks, struct weft_buffer *body, const char *url, 
 }
 
 /// Asks an OpenID issuer where its keys are (OpenID Connect Discovery 1.0, 4).
-static bool discover(struct jwks *jwks, struct weft_buffer *body, char url_out[URL_BYTES],
+static bool discover(struct jwks *jwks, struct weft_buffer *body, char url_out[JWKS_URL_BYTES],
                      char *why)
 {
     const char *issuer = jwks->config.issuer;
     size_t size = strlen(issuer);
-    char url[URL_BYTES];
+    char url[JWKS_URL_BYTES];
     size -= size > 0 && issuer[size - 1] == '/';
     snprintf(url, sizeof(url), "%.*s/.well-known/openid-configuration", (int)size, issuer);
     if (!fetch(jwks, body, url, why))
@@ -125,13 +126,17 @@ static bool discover(struct jwks *jwks, struct weft_buffer *body, char url_out[U
     const char *name = json_string_value(json_object_get(response, "issuer"));
     const char *keys = json_string_value(json_object_get(response, "jwks_uri"));
     bool found = false;
-    if (!name || !keys || strlen(keys) >= URL_BYTES) {
+    if (!name || !keys || strlen(keys) >= JWKS_URL_BYTES) {
         snprintf(why, DETAILS_BYTES, "%.300s: not the configuration of an OpenID issuer", url);
     } else if (strcmp(name, issuer) != 0) {
         snprintf(why, DETAILS_BYTES, "the issuer calls itself %.300s: use that for --auth-issuer",
                  name);
     } else {
-        snprintf(url_out, URL_BYTES, "%s", keys);
+        const char *tokens = json_string_value(json_object_get(response, "token_endpoint"));
+        pthread_mutex_lock(&jwks->lock);
+        snprintf(jwks->token_endpoint, JWKS_URL_BYTES, "%s", tokens ? tokens : "");
+        pthread_mutex_unlock(&jwks->lock);
+        snprintf(url_out, JWKS_URL_BYTES, "%s", keys);
         found = strstr(keys, "://") != NULL;
         snprintf(why, DETAILS_BYTES, "%.300s: its jwks_uri is not a URL", url);
     }
@@ -160,10 +165,21 @@ static void write_cache(const struct jwks *jwks, const struct weft_buffer *body)
         log_event(jwks, NODE_LOG_WARNING, "login_keys_not_saved", strerror(errno));
 }
 
+/// Asks the issuer for its endpoints, although the keys come from somewhere else.
+static void find_token_endpoint(struct jwks *jwks)
+{
+    struct weft_buffer body;
+    char url[JWKS_URL_BYTES];
+    char why[DETAILS_BYTES];
+    weft_buffer_init(&body, NULL);
+    (void)discover(jwks, &body, url, why); // pages can still reach the issuer's own origin
+    weft_buffer_finish(&body);
+}
+
 static bool refresh(struct jwks *jwks, struct jwk_set *set_out)
 {
     struct weft_buffer body;
-    char url[URL_BYTES];
+    char url[JWKS_URL_BYTES];
     char why[DETAILS_BYTES];
     const char *reason = why;
     const char *source = jwks->config.source;
@@ -197,8 +213,8 @@ static uint32_t retry_ms(const struct jwks *jwks)
 /// Sleeps until the next fetch is due, or until somebody wakes the thread. Requires the lock.
 static bool is_due(struct jwks *jwks)
 {
-    uint64_t wait_ms = jwks->current && !jwks->wanted ? JWKS_REFRESH_MS : retry_ms(jwks);
-    uint64_t due_ms = jwks->fetched_ms == 0 ? 0 : jwks->fetched_ms + wait_ms;
+    uint64_t wait_ms = jwks->current ? JWKS_REFRESH_MS : retry_ms(jwks);
+    uint64_t due_ms = jwks->fetched_ms == 0 || jwks->wanted ? 0 : jwks->fetched_ms + wait_ms;
     uint64_t now = clock_monotonic_ms();
     if (now >= due_ms)
         return true;
@@ -225,6 +241,11 @@ static void *run(void *context)
         jwks->fetched_ms = clock_monotonic_ms();
         if (done)
             replace(jwks, set);
+        if (jwks->config.source && jwks->config.for_pages) {
+            pthread_mutex_unlock(&jwks->lock);
+            find_token_endpoint(jwks);
+            pthread_mutex_lock(&jwks->lock);
+        }
     }
     pthread_mutex_unlock(&jwks->lock);
     return NULL;
@@ -296,16 +317,27 @@ bool jwks_take(struct jwks *jwks, struct jwk_set *set_out)
     return fresh;
 }
 
-bool jwks_miss(struct jwks *jwks)
+bool jwks_miss(struct jwks *jwks, bool urgent)
 {
+    uint64_t now_ms = clock_monotonic_ms();
+    uint32_t pause_ms = jwks->config.retry_ms != 0 ? jwks->config.retry_ms : JWKS_MISS_MS;
     pthread_mutex_lock(&jwks->lock);
-    bool due = clock_monotonic_ms() >= jwks->fetched_ms + retry_ms(jwks);
-    // A set that arrived after the caller last took one may have the key.
-    bool soon = jwks->fresh || jwks->fetching || !jwks->current || due;
-    if (due && !jwks->wanted) {
+    bool allowed = jwks->missed_ms == 0 || now_ms >= jwks->missed_ms + pause_ms;
+    bool old = now_ms >= jwks->fetched_ms + retry_ms(jwks);
+    if (allowed && (urgent || old) && !jwks->fetching && !jwks->fresh) {
         jwks->wanted = true;
+        jwks->missed_ms = now_ms;
         pthread_cond_signal(&jwks->wake);
     }
+    // A set that arrived after the caller last took one may have the key.
+    bool soon = jwks->fresh || jwks->fetching || jwks->wanted || !jwks->current;
     pthread_mutex_unlock(&jwks->lock);
     return soon;
+}
+
+void jwks_token_endpoint(struct jwks *jwks, char url_out[JWKS_URL_BYTES])
+{
+    pthread_mutex_lock(&jwks->lock);
+    memcpy(url_out, jwks->token_endpoint, JWKS_URL_BYTES);
+    pthread_mutex_unlock(&jwks->lock);
 }

@@ -17,18 +17,21 @@
 #include "io/access/jwk.h"
 
 #define JWKS_REFRESH_MS 3600000U
-#define JWKS_RETRY_MS 30000U // between two fetches, even if tokens have unknown keys
-#define JWKS_FETCH_S 10L     // for one answer
+#define JWKS_RETRY_MS 30000U // after a fetch that failed
+#define JWKS_MISS_MS 5000U   // between two fetches for tokens with unknown keys
+#define JWKS_URL_BYTES 1024
+#define JWKS_FETCH_S 10L // for one answer
 
 struct jwks;
 struct log;
 
 /// Texts are borrowed until jwks_close().
 struct jwks_config {
-    const char *source;     // file or URL of a key set; NULL: the one that the issuer names
-    const char *issuer;     // URL of an OpenID issuer; used without a source
+    const char *source; // file or URL of a key set; NULL: the one that the issuer names
+    const char *issuer; // URL of an OpenID issuer, or NULL
+    bool for_pages; // people sign in at the issuer, so its endpoints are needed even with a source
     const char *cache_path; // where the last set is stored; NULL: nowhere
-    uint32_t retry_ms;      // 0: JWKS_RETRY_MS
+    uint32_t retry_ms;      // 0: JWKS_RETRY_MS and JWKS_MISS_MS
     struct log *log;        // may be NULL
 };
 
@@ -42,8 +45,12 @@ void jwks_close(struct jwks *jwks);
 /// jwk_set_finish().
 bool jwks_take(struct jwks *jwks, struct jwk_set *set_out);
 
-/// Reports that a token names an unknown key. Fetches the set again, unless that was just done.
-/// @return whether to check the token again soon; if not, there is no such key.
-bool jwks_miss(struct jwks *jwks);
+/// Reports that a credential names an unknown key, and fetches the set again within a rate limit.
+/// @param urgent The key may be brand new, so it is fetched even if the set was just refreshed.
+/// @return Whether to check the credential again soon; if not, there is no such key.
+bool jwks_miss(struct jwks *jwks, bool urgent);
+
+/// Writes the address at which pages get tokens from the issuer; empty if it is not known yet.
+void jwks_token_endpoint(struct jwks *jwks, char url_out[JWKS_URL_BYTES]);
 
 #endif

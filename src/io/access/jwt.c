@@ -8,13 +8,13 @@
 
 #include <openssl/ecdsa.h>
 #include <openssl/err.h>
+#include <openssl/rsa.h>
 #include <sodium.h>
 
 #include "base/spans.h"
 
 #define BASE64 sodium_base64_VARIANT_URLSAFE_NO_PADDING
-#define ES256_NUMBER_BYTES 32
-#define ES256_DER_BYTES_MAX 72
+#define ECDSA_DER_BYTES_MAX (2 * JWK_COORDINATE_BYTES_MAX + 12)
 
 // ----------------------------------------------------------------------------------------- reading
 
@@ -61,6 +61,11 @@ bool jwt_read(struct jwt *jwt_out, struct span token, const char **why_out)
         *why_out = "the token has a \"crit\" header, which weft does not support";
         valid = false;
     }
+    jwt.algorithm = jwk_algorithm_find(json_string_value(json_object_get(jwt.header, "alg")));
+    if (valid && !jwt.algorithm) {
+        *why_out = "the token's \"alg\" must be HS256, EdDSA, or RS, PS or ES with 256, 384 or 512";
+        valid = false;
+    }
     if (!valid) {
         jwt_finish(&jwt);
         return false;
@@ -91,13 +96,13 @@ static bool check_hmac(const struct jwk *key, const struct jwt *jwt)
 
 /// Converts an ECDSA signature. Tokens have both numbers one after the other, OpenSSL expects them
 /// in DER.
-static size_t encode_es256(uint8_t der_out[ES256_DER_BYTES_MAX], const struct jwt *jwt)
+static size_t encode_ecdsa(uint8_t der_out[ECDSA_DER_BYTES_MAX], const struct jwt *jwt, size_t half)
 {
-    if (jwt->signature_size != (size_t)2 * ES256_NUMBER_BYTES)
+    if (jwt->signature_size != 2 * half)
         return 0;
     ECDSA_SIG *pair = ECDSA_SIG_new();
-    BIGNUM *r = BN_bin2bn(jwt->signature, ES256_NUMBER_BYTES, NULL);
-    BIGNUM *s = BN_bin2bn(jwt->signature + ES256_NUMBER_BYTES, ES256_NUMBER_BYTES, NULL);
+    BIGNUM *r = BN_bin2bn(jwt->signature, (int)half, NULL);
+    BIGNUM *s = BN_bin2bn(jwt->signature + half, (int)half, NULL);
     int size = 0;
     if (pair && r && s && ECDSA_SIG_set0(pair, r, s) == 1) {
         size = i2d_ECDSA_SIG(pair, &der_out);
@@ -109,22 +114,27 @@ static size_t encode_es256(uint8_t der_out[ES256_DER_BYTES_MAX], const struct jw
     return size > 0 ? (size_t)size : 0;
 }
 
-static bool check_public(const struct jwk *key, const struct jwt *jwt)
+static bool check_public(const struct jwk *key, const struct jwk_algorithm *algorithm,
+                         const struct jwt *jwt)
 {
-    uint8_t der[ES256_DER_BYTES_MAX];
+    uint8_t der[ECDSA_DER_BYTES_MAX];
     const uint8_t *signature = jwt->signature;
     size_t size = jwt->signature_size;
-    if (key->algorithm == JWK_ES256) {
-        size = encode_es256(der, jwt);
+    if (jwk_coordinate_size(key->kind) > 0) {
+        size = encode_ecdsa(der, jwt, jwk_coordinate_size(key->kind));
         signature = der;
     }
     EVP_MD_CTX *context = EVP_MD_CTX_new();
-    const char *digest = key->algorithm == JWK_EDDSA ? NULL : "SHA256";
-    bool valid =
-        context && size > 0 &&
-        EVP_DigestVerifyInit_ex(context, NULL, digest, NULL, NULL, key->public, NULL) == 1 &&
-        EVP_DigestVerify(context, signature, size, jwt->signed_part.data, jwt->signed_part.size) ==
-            1;
+    EVP_PKEY_CTX *options;
+    bool valid = context && size > 0 &&
+                 EVP_DigestVerifyInit_ex(context, &options, algorithm->digest, NULL, NULL,
+                                         key->public, NULL) == 1;
+    if (valid && algorithm->pss) {
+        valid = EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) == 1 &&
+                EVP_PKEY_CTX_set_rsa_pss_saltlen(options, RSA_PSS_SALTLEN_DIGEST) == 1;
+    }
+    valid = valid && EVP_DigestVerify(context, signature, size, jwt->signed_part.data,
+                                      jwt->signed_part.size) == 1;
     EVP_MD_CTX_free(context);
     ERR_clear_error(); // otherwise TLS on this thread would take it for an error of its own
     return valid;
@@ -132,7 +142,7 @@ static bool check_public(const struct jwk *key, const struct jwt *jwt)
 
 enum jwt_verdict jwt_check(struct jwt *jwt, const struct jwk_set *keys)
 {
-    const char *algorithm = json_string_value(json_object_get(jwt->header, "alg"));
+    const struct jwk_algorithm *algorithm = jwt->algorithm;
     const char *id = json_string_value(json_object_get(jwt->header, "kid"));
     bool known = false;
     for (size_t i = 0; i < keys->count; i++) {
@@ -140,13 +150,14 @@ enum jwt_verdict jwt_check(struct jwt *jwt, const struct jwk_set *keys)
         if (id && key->id && strcmp(id, key->id) != 0)
             continue;
         known = true;
-        if (algorithm && strcmp(algorithm, jwk_algorithm_name(key->algorithm)) == 0 &&
-            (key->algorithm == JWK_HS256 ? check_hmac(key, jwt) : check_public(key, jwt))) {
+        if (algorithm->kind != key->kind || (key->algorithm && key->algorithm != algorithm))
+            continue;
+        if (key->kind == JWK_SECRET ? check_hmac(key, jwt) : check_public(key, algorithm, jwt)) {
             jwt->signer = key->fingerprint;
             return JWT_SIGNED;
         }
     }
-    return known ? JWT_FORGED : JWT_KEY_UNKNOWN;
+    return known || algorithm->kind == JWK_SECRET ? JWT_FORGED : JWT_KEY_UNKNOWN;
 }
 
 // ----------------------------------------------------------------------------------------- signing

@@ -22,6 +22,7 @@
 struct jwt {
     json_t *header;
     json_t *claims;
+    const struct jwk_algorithm *algorithm;
     struct span signed_part; // borrowed from the token
     uint8_t signature[1024];
     size_t signature_size;

@@ -18,7 +18,14 @@
 #define COMPRESSED 0xc1 // a byte with which msgpack never begins
 #define BASE64 sodium_base64_VARIANT_URLSAFE_NO_PADDING
 
-enum { FLAG_LINK = 1, FLAG_OPERATE = 2, FLAG_LASTING = 4, FLAG_SHARES = 8, SERIAL_SHIFT = 8 };
+enum {
+    FLAG_LINK = 1,
+    FLAG_OPERATE = 2,
+    FLAG_LASTING = 4,
+    FLAG_SHARES = 8,
+    FLAG_ONLY_VIEWS = 16,
+    SERIAL_SHIFT = 8
+};
 
 void ticket_key_derive(struct ticket_key *key_out, const uint8_t shared[32])
 {
@@ -94,6 +101,7 @@ static bool write_body(struct weft_buffer *body, const struct ticket *ticket)
     pack_u64(&writer, (claims->link ? FLAG_LINK : 0U) | (claims->operate ? FLAG_OPERATE : 0U) |
                           (ticket->lasting ? FLAG_LASTING : 0U) |
                           (claims->link || claims->temporary ? 0U : FLAG_SHARES) |
+                          (claims->only_views ? FLAG_ONLY_VIEWS : 0U) |
                           ticket->serial << SERIAL_SHIFT);
     pack_u64(&writer, claims->issued_ms / 1000);
     pack_u64(&writer, claims->expires_ms / 1000);
@@ -236,6 +244,7 @@ bool ticket_read(struct ticket *ticket_out, struct weft_buffer *bytes, struct cl
     ticket.lasting = (flags & FLAG_LASTING) != 0;
     claims->issued_ms = pack_read_u64(&reader) * 1000;
     claims->expires_ms = pack_read_u64(&reader) * 1000;
+    claims->only_views = (flags & FLAG_ONLY_VIEWS) != 0;
     ticket.serial = (uint32_t)(flags >> SERIAL_SHIFT) & TICKET_SERIAL_MAX;
     claims->stamped = claims->link && ticket.serial != 0;
     claims->temporary = claims->expires_ms != 0 && !(flags & (FLAG_LASTING | FLAG_SHARES));

@@ -496,6 +496,7 @@ enum weft_status http_api_create(struct http_api **api_out, const struct http_ap
                                .connections_max = config->connections_max,
                                .body_bytes_max = config->body_bytes_max,
                                .held_bytes_max = config->held_bytes_max,
+                               .https = config->https,
                                .began = api_began,
                                .received = api_received,
                                .left = api_left,

@@ -66,7 +66,8 @@ static json_t *text_or_null(struct span text)
 
 /// Returns what the node says about a pass, as JSON.
 /// @param pass NULL: nobody needs one here.
-static char *describe(const char *pass, const struct claims *claims)
+/// @param groups Taken. NULL: there are none.
+static char *describe(const char *pass, const struct claims *claims, json_t *groups)
 {
     char person[2 * sizeof(claims->person) + 1] = "";
     json_t *can = json_object();
@@ -76,13 +77,27 @@ static char *describe(const char *pass, const struct claims *claims)
                              json_string(claims_right_name(grant->right)));
     }
     hex_encode(person, claims->person, sizeof(claims->person));
-    json_t *json =
-        json_pack("{s:s?, s:o, s:o, s:s?, s:o}", "pass", pass, "expires",
-                  !pass ? json_null() : json_integer((json_int_t)(claims->expires_ms / 1000)),
-                  "name", text_or_null(claims->name), "person", !pass ? NULL : person, "can", can);
+    json_t *json = json_pack(
+        "{s:s?, s:o, s:o, s:s?, s:o, s:o*}", "pass", pass, "expires",
+        !pass ? json_null() : json_integer((json_int_t)(claims->expires_ms / 1000)), "name",
+        text_or_null(claims->name), "person", !pass ? NULL : person, "can", can, "groups", groups);
     char *text = json_dumps(json, JSON_COMPACT);
     json_decref(json);
     return text;
+}
+
+/// Returns the groups of a credential, including those that do not fit into a pass.
+/// @return NULL if there are none.
+static json_t *list_groups(struct access *access, struct span credential)
+{
+    struct guard *guard = access_guard(access);
+    struct claims claims;
+    if (guard->check(guard, &claims, credential) != VERDICT_VALID || claims.group_count == 0)
+        return NULL;
+    json_t *groups = json_array();
+    for (size_t i = 0; i < claims.group_count; i++)
+        json_array_append_new(groups, text_or_null(claims.groups[i]));
+    return groups;
 }
 
 /// Returns whether the browser uses https. It names the origin of the page, which has the node's
@@ -100,13 +115,17 @@ void http_credential_exchange(struct http_connection *connection, const struct h
     struct access *access = guarded->access;
     static const struct grant everything = {{(const uint8_t *)"*", 1}, RIGHT_MANAGE};
     char pass[TICKET_TEXT_BYTES] = "";
+    char cookie[TICKET_TEXT_BYTES];
+    json_t *groups = NULL;
     char fields[HTTP_FIELDS_BYTES_MAX] = "Cache-Control: no-store\r\n";
     struct claims claims = {.grants = &everything, .grant_count = 1};
     while (body.size > 0 && (body.data[body.size - 1] == '\n' || body.data[body.size - 1] == '\r'))
         body.size--; // curl sends files like this
     if (access) {
+        groups = list_groups(access, body);
         enum verdict verdict = access_pass(access, pass, &claims, body);
         if (verdict != VERDICT_VALID) {
+            json_decref(groups);
             http_credential_refuse(connection, verdict, access_why(access));
             return;
         }
@@ -116,9 +135,10 @@ void http_credential_exchange(struct http_connection *connection, const struct h
         snprintf(fields, sizeof(fields),
                  "Cache-Control: no-store\r\n"
                  "Set-Cookie: " COOKIE "=%s; Path=/; HttpOnly; SameSite=Lax; Max-Age=%u%s\r\n",
-                 pass, ACCESS_PASS_S, is_secure(http_request_head(connection)) ? "; Secure" : "");
+                 access_cookie(access, cookie) ? cookie : "", ACCESS_PASS_S,
+                 is_secure(http_request_head(connection)) ? "; Secure" : "");
     }
-    char *text = describe(!access ? NULL : pass, &claims);
+    char *text = describe(!access ? NULL : pass, &claims, groups);
     if (!text) {
         http_problem(connection, 503, WIRE_INTERNAL, "this node is out of memory", NULL);
         return;

@@ -2,7 +2,7 @@
 // The credentials of a request, and the two requests that are only about credentials.
 //
 //   Authorization: Bearer CREDENTIAL     any method
-//   Cookie: weft_pass=PASS               only for reading, so that other sites cannot misuse it
+//   Cookie: weft_pass=PASS               only for viewing, so that other sites cannot misuse it
 //   /changes?pass=PASS                   event streams in browsers, which cannot send header fields
 //
 // May include: io/access/access.h, io/http/http.h, io/http/link.h, node/endpoints.h.
@@ -22,8 +22,8 @@ void http_credential_read(struct request_params *params, const struct http_head 
 void http_credential_refuse(struct http_connection *connection, enum verdict verdict,
                             const char *why);
 
-/// Answers POST /v1/pass: exchanges the credential in the body for a pass, which is also set as a
-/// cookie.
+/// Answers POST /v1/pass: exchanges the credential in the body for a pass, and sets a cookie
+/// with a copy that can only view.
 void http_credential_exchange(struct http_connection *connection, const struct http_access *access,
                               struct span body);
 /// Answers DELETE /v1/pass: removes the cookie.

@@ -49,6 +49,7 @@ struct http_config {
     uint32_t connections_max;
     uint64_t body_bytes_max; // for one request
     uint64_t held_bytes_max; // bodies and unread responses of all connections together
+    bool https;              // people reach it over TLS, so browsers are told to use nothing else
     /// Called when a head is complete. To refuse it, respond: the body is then not read, and the
     /// connection ends. Spans point into the connection and are valid until the response.
     void (*began)(void *context, struct http_connection *connection, const struct http_head *head);

@@ -94,11 +94,11 @@ void http_link_respond_right(struct http_connection *connection, const struct ht
 void http_link_respond_login(struct http_connection *connection, const struct http_access *access)
 {
     if (!access->issuer || !access->client) {
-        http_problem(connection, 404, WIRE_BAD_REQUEST, "this node has no login", NULL);
-    } else {
-        respond(connection,
-                json_pack("{s:s, s:s}", "issuer", access->issuer, "client", access->client));
+        respond(connection, json_pack("{s:n, s:n}", "issuer", "client"));
+        return;
     }
+    respond(connection, json_pack("{s:s, s:s, s:s}", "issuer", access->issuer, "client",
+                                  access->client, "scopes", access->scopes));
 }
 
 static void make(struct http_connection *connection, const struct http_access *access,

@@ -23,7 +23,8 @@ struct http_access {
     const char *url;       // the address at which people reach this node
     const char *issuer;    // where the page lets people sign in; NULL: nowhere
     const char *client;    // the name by which the issuer knows weft
-    /// Like node_right().
+    const char *scopes;    // that the page asks the issuer for
+                           /// Like node_right().
     enum right (*right)(void *context, struct span credential, struct span document);
     /// Like node_right_until().
     uint64_t (*right_until)(void *context, struct span credential, struct grant needed);

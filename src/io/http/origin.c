@@ -199,6 +199,11 @@ void http_origin_sources(char *out, size_t size, const struct http_origins *orig
     out[0] = '\0';
     if (origins->login)
         used = add_source(out, size, used, origin_of_url(origins->login));
+    if (origins->login && origins->token_endpoint) {
+        struct span tokens = origin_of_url(origins->token_endpoint(origins->context));
+        if (!span_equal(tokens, origin_of_url(origins->login)))
+            used = add_source(out, size, used, tokens);
+    }
     for (uint32_t i = 0; (page = page_at(origins, i)); i++)
         used = add_source(out, size, used, span_of_text(page));
 }

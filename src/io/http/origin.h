@@ -21,6 +21,9 @@ struct http_origins {
     // Everybody on this machine may do everything, so nobody may come through a proxy.
     bool no_proxy;
     const char *login; // where pages let people sign in, SCHEME://HOST[:PORT]/...; NULL: nowhere
+    /// Returns where pages get their tokens, which may be another origin; empty: not known.
+    /// May be NULL.
+    const char *(*token_endpoint)(void *context);
     /// Returns the addresses of the cluster's nodes for browsers, like node_page_url(): first this
     /// node, and NULL after the last one. Invalid ones are ignored. NULL: none are known.
     const char *(*page)(void *context, uint32_t index);

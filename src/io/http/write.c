@@ -260,13 +260,16 @@ static size_t write_head(char *text, struct http_connection *connection,
         snprintf(length, sizeof(length), "Content-Length: %zu\r\n", response->body.size);
     int size =
         snprintf(text, HEAD_BYTES_MAX,
-                 "HTTP/1.1 %u %s\r\nDate: %s\r\n%s%s%s%s%s%s%s"
+                 "HTTP/1.1 %u %s\r\nDate: %s\r\n%s%s%s%s%s%s%s%s"
                  "X-Content-Type-Options: nosniff\r\n\r\n",
                  response->status, http_status_text(response->status), date(connection->http),
                  !response->content_type ? "" : "Content-Type: ",
                  !response->content_type ? "" : response->content_type,
                  !response->content_type ? "" : "\r\n", length,
                  !response->fields ? "" : response->fields, sharing,
+                 connection->http->config.https && !http_is_trusted(connection)
+                     ? "Strict-Transport-Security: max-age=31536000\r\n"
+                     : "",
                  connection->keep_alive ? (connection->head.old ? "Connection: keep-alive\r\n" : "")
                                         : "Connection: close\r\n");
     assert(size > 0 && (size_t)size < HEAD_BYTES_MAX);

@@ -159,6 +159,7 @@ static struct principal *create(struct node *node, const struct claims *claims)
     principal->operate = claims->operate;
     principal->link = claims->link;
     principal->temporary = claims->temporary;
+    principal->only_views = claims->only_views;
     write(principal->text, claims);
     return principal;
 }
@@ -347,7 +348,15 @@ struct walk {
     void (*visit)(void *context, struct grant grant, uint64_t until_ms);
     void *context;
     uint64_t wall_ms; // 0: the clock has not been read yet
+    bool only_views;  // of the current credential
 };
+
+static void visit_grant(const struct walk *walk, struct grant grant, uint64_t until_ms)
+{
+    if (walk->only_views && grant.right != RIGHT_NONE)
+        grant.right = RIGHT_VIEW;
+    walk->visit(walk->context, grant, until_ms);
+}
 
 static uint64_t wall_ms_of(struct walk *walk)
 {
@@ -361,7 +370,7 @@ static bool visit_rule(struct walk *walk, const struct rule *rule, uint64_t unti
 {
     if (rule->time_ms != RULE_FOREVER && rule->time_ms <= wall_ms_of(walk))
         return false;
-    walk->visit(walk->context, (struct grant){rule->pattern, rule->right},
+    visit_grant(walk, (struct grant){rule->pattern, rule->right},
                 rule->time_ms < until_ms ? rule->time_ms : until_ms);
     return true;
 }
@@ -404,6 +413,9 @@ static uint64_t own_until_ms(struct walk *walk, const struct principal *principa
 /// Visits everything that one credential grants.
 static void walk_credential(struct walk *walk, const struct principal *principal)
 {
+    walk->only_views = principal->only_views;
+    if (walk->only_views && walk->kind == RULE_OPERATE)
+        return;
     const uint8_t *at;
     struct claims claims = read_claims(&at, principal);
     uint64_t until_ms = own_until_ms(walk, principal);
@@ -424,7 +436,7 @@ static void walk_credential(struct walk *walk, const struct principal *principal
     }
     for (uint16_t i = 0; i < principal->grant_count && walk->kind == RULE_GRANT; i++) {
         enum right right = (enum right) * at++;
-        walk->visit(walk->context, (struct grant){take(&at), right}, until_ms);
+        visit_grant(walk, (struct grant){take(&at), right}, until_ms);
     }
     if (principal->operate && walk->kind == RULE_OPERATE)
         walk->visit(walk->context, (struct grant){{0}, RIGHT_OPERATE}, until_ms);

@@ -22,8 +22,9 @@ struct principal {
     uint16_t grant_count;
     bool operate;
     bool link;
-    bool temporary; // see struct claims
-    bool all;       // from the control socket
+    bool temporary;  // see struct claims
+    bool only_views; // the same
+    bool all;        // from the control socket
         // Subject, issuer, name, email, creator, a link's name and stamp, groups, patterns. Each has its
     // size first, and each pattern has its right before that.
     uint8_t text[];

@@ -110,12 +110,13 @@ bool spread_ready(const struct node *node)
            node->now_ms - node->started_ms >= ACCESS_WAIT_MS;
 }
 
-uint32_t spread_count(const struct node *node, uint64_t edits)
+uint32_t spread_count(const struct node *node, uint64_t edits, bool skip_old)
 {
     uint32_t count = 1;
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         const struct member *member = node->cluster.members[i];
-        count += member->state == MEMBER_HERE && member->access_edits >= edits;
+        count += member->state == MEMBER_HERE && member->access_edits >= edits &&
+                 !(skip_old && member->access_old);
     }
     return count;
 }

@@ -104,8 +104,10 @@ bool request_authenticate(struct node *node, struct request_id id, struct reques
         principal_release(node, params->who);
         params->who = NULL; // a browser cannot leave its cookie out to see what is public
     }
-    if (params->who)
+    if (params->who) {
+        params->who->only_views |= params->cookie; // weft 0.9 put the whole pass into its cookie
         return true;
+    }
     if (verdict == VERDICT_LATER) {
         refuse(node, id, params, WIRE_AUTH_UNAVAILABLE, NULL);
         return false;
@@ -327,7 +329,8 @@ bool request_respond_spread(struct node *node, struct request *request)
     weft_buffer_init(&body, &node->allocator);
     struct json json = {&body, false};
     json_raw(&json, "{");
-    json_add_u64(&json, "in_force", spread_count(node, request->list_edits));
+    json_add_u64(&json, "in_force",
+                 spread_count(node, request->list_edits, request->params.link_key.size > 0));
     json_add_u64(&json, "of", members_count(node) + 1);
     if (request->params.endpoint == &endpoint_grant && request->params.right != RIGHT_NONE) {
         uint64_t until_ms = principal_right_until(NULL, node, request->params.who,

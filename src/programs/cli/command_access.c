@@ -326,39 +326,90 @@ static int print_claims(struct span token)
     return EXIT_FINE;
 }
 
+static int read_jwks(struct jwk_set *set_out, const char *path)
+{
+    static uint8_t bytes[JWK_SET_BYTES_MAX];
+    const char *why;
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return print_error(EXIT_USAGE, "--jwks: %.200s: %s", path, strerror(errno));
+    size_t size = fread(bytes, 1, sizeof(bytes), file);
+    fclose(file);
+    if (!jwk_set_read(set_out, (struct span){bytes, size}, &why))
+        return print_error(EXIT_USAGE, "--jwks: %.200s: %s", path, why);
+    return EXIT_FINE;
+}
+
+/// Checks the signature with the file of --secret or --jwks.
+static int check_signature(struct jwt *jwt, const char *secret, const char *jwks)
+{
+    struct jwk_set set = {NULL, 0};
+    int code = secret ? read_secret(&set, secret) : read_jwks(&set, jwks);
+    if (code != EXIT_FINE)
+        return code;
+    enum jwt_verdict verdict = jwt_check(jwt, &set);
+    jwk_set_finish(&set);
+    if (verdict == JWT_KEY_UNKNOWN)
+        return print_error(EXIT_DIFFERENT, "nodes refuse it: %.200s has no key with its \"kid\"",
+                           jwks);
+    if (verdict != JWT_SIGNED)
+        return print_error(EXIT_DIFFERENT, "nodes refuse it: it is not signed with %.200s",
+                           secret ? secret : jwks);
+    return EXIT_FINE;
+}
+
+/// Explains why grants in the access list may not apply to a valid token.
+static void explain_claims(const struct claims *claims, const struct claims_rules *rules)
+{
+    if (claims->creator.size > 0)
+        remark("Its email address is not verified, so grants to that address don't apply; see "
+               "--auth-trust-email.");
+    if (rules->issuer && claims->group_count == 0)
+        remark("It has no groups in the claim \"%.200s\"; see --auth-groups-claim.",
+               rules->names.groups ? rules->names.groups : "groups");
+}
+
 static int run_read(const struct arguments *arguments)
 {
     const char *secret = arguments_value(arguments, "secret");
+    const char *jwks = arguments_value(arguments, "jwks");
     const char *why = "";
-    struct jwk_set set = {NULL, 0};
     struct claims claims;
-    struct claims_lists lists = {NULL, NULL};
+    struct claims_lists lists = {0};
     struct jwt jwt;
     struct clock *clock = clock_system();
-    struct claims_rules rules = {.issuer = arguments_value(arguments, "issuer"),
+    struct claims_rules rules = {.issuer = secret ? NULL : arguments_value(arguments, "issuer"),
                                  .client = arguments_value(arguments, "client"),
+                                 .names.groups = arguments_value(arguments, "groups-claim"),
                                  .now_ms = clock->wall_ms(clock)};
+    if (secret && jwks)
+        return print_error(EXIT_USAGE, "give either --secret or --jwks");
     int code = credential_read(arguments_word(arguments, 0));
-    code = code == EXIT_FINE ? print_claims(credential()) : code;
-    if (code == EXIT_FINE && secret)
-        code = read_secret(&set, secret);
+    if (code != EXIT_FINE)
+        return code;
+    code = print_claims(credential());
     if (code != EXIT_FINE || !jwt_read(&jwt, credential(), &why))
         return code;
-    if (secret && jwt_check(&jwt, &set) != JWT_SIGNED)
-        code = print_error(EXIT_DIFFERENT, "nodes refuse it: it is not signed with %.200s", secret);
-    else if (claims_read(&claims, &lists, jwt.claims, &rules, &why) != VERDICT_VALID)
+    if (secret || jwks)
+        code = check_signature(&jwt, secret, jwks);
+    if (code == EXIT_FINE &&
+        claims_read(&claims, &lists, jwt.claims, &rules, &why) != VERDICT_VALID) {
         code = print_error(EXIT_DIFFERENT, "nodes refuse it: %s", why);
-    else
+    } else if (code == EXIT_FINE) {
         remark(secret ? "Nodes with this secret accept it."
+               : jwks ? "Nodes with these keys accept it."
                       : "Its claims are fine. Its signature was not checked.");
+        explain_claims(&claims, &rules);
+    }
     claims_lists_finish(&lists);
-    jwk_set_finish(&set);
     jwt_finish(&jwt);
     return code;
 }
 
 static const struct command_option read_options[] = {
     {"secret", '\0', "FILE", "check the signature with this file, the node's --auth-secret"},
+    {"jwks", '\0', "FILE", "check the signature with this file, the login's JSON Web Key set"},
+    {"groups-claim", '\0', "CLAIM", "the node's --auth-groups-claim"},
     {"issuer", '\0', "URL", "the node's --auth-issuer"},
     {"client", '\0', "ID", "the node's --auth-client"},
     {.name = NULL},

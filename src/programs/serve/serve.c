@@ -133,6 +133,7 @@ static int open_clients(struct serve *serve)
     char error[SERVE_ERROR_BYTES];
     struct http_origins origins = serve_origins(serve);
     struct http_api_config http = {.loop = &serve->loop,
+                                   .https = serve_uses_https(serve->options),
                                    .origins = origins,
                                    .assets = web_assets(),
                                    .operable = serve_is_local(options) || serve_is_guarded(options),

@@ -65,7 +65,12 @@ struct serve_options {
     const char *auth_jwks;        // file or URL of the keys that sign tokens
     const char *auth_issuer;      // URL of an OpenID issuer
     const char *auth_client;      // the name by which the issuer knows weft
-    bool insecure;                // everybody who reaches this node may do everything
+    const char *auth_scopes;      // that the page asks the issuer for
+    const char *auth_name_claim;
+    const char *auth_email_claim;
+    const char *auth_groups_claim;
+    bool auth_trust_email;
+    bool insecure; // everybody who reaches this node may do everything
     struct node_limits limits;
     uint64_t map_bytes_max; // greatest size of the data file
     uint32_t heartbeat_ms;  // between members

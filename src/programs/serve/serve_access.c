@@ -36,12 +36,25 @@ bool serve_is_guarded(const struct serve_options *options)
     return !options->insecure && (serve_is_exposed(options) || has_login(options));
 }
 
+bool serve_uses_https(const struct serve_options *options)
+{
+    return options->tls.certificate ||
+           (options->public_url && strncmp(options->public_url, "https://", 8) == 0);
+}
+
+static const char *token_endpoint(void *context)
+{
+    struct serve *serve = context;
+    return serve->access ? access_token_endpoint(serve->access) : "";
+}
+
 struct http_origins serve_origins(struct serve *serve)
 {
     const struct serve_options *options = serve->options;
     return (struct http_origins){.allowed = options->allow_origins,
                                  .count = options->allow_origin_count,
                                  .login = options->auth_issuer,
+                                 .token_endpoint = token_endpoint,
                                  .no_proxy = !options->insecure && !serve_is_guarded(options),
                                  .page = serve_page_url,
                                  .context = serve};
@@ -53,6 +66,8 @@ const char *serve_check_access(const struct serve_options *options)
         return "--insecure lets everybody in without a login; remove either it or --auth-...";
     if (options->auth_issuer && !options->auth_client && !options->auth_jwks)
         return "--auth-issuer needs --auth-client, the client id that weft has at this login";
+    if (options->auth_scopes && !strstr(options->auth_scopes, "openid"))
+        return "--auth-scopes must include openid, or the login sends no ID token";
     if (serve_is_guarded(options) && options->join_count > 0 && !options->cluster_key_path)
         return "--join needs --cluster-key here, so that links and logins work on all nodes";
     return NULL;
@@ -113,6 +128,10 @@ enum weft_status serve_open_access(struct serve *serve, char *error)
                                    .jwks = options->auth_jwks,
                                    .issuer = options->auth_issuer,
                                    .client = options->auth_client,
+                                   .names = {.name = options->auth_name_claim,
+                                             .email = options->auth_email_claim,
+                                             .groups = options->auth_groups_claim,
+                                             .trust_email = options->auth_trust_email},
                                    .clock = clock_system(),
                                    .link_stamp = link_stamp,
                                    .knows_group = knows_group,
@@ -126,6 +145,9 @@ enum weft_status serve_open_access(struct serve *serve, char *error)
                                                           .url = serve->url,
                                                           .issuer = options->auth_issuer,
                                                           .client = options->auth_client,
+                                                          .scopes = options->auth_scopes
+                                                                        ? options->auth_scopes
+                                                                        : "openid profile email",
                                                           .right = right_of,
                                                           .right_until = right_until,
                                                           .audit = serve_audit_http,

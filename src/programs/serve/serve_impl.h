@@ -109,6 +109,8 @@ bool serve_is_exposed(const struct serve_options *options);
 bool serve_is_guarded(const struct serve_options *options);
 /// Returns which web pages may use this node.
 struct http_origins serve_origins(struct serve *serve);
+/// Returns whether people reach this node over TLS, its own or that of a proxy.
+bool serve_uses_https(const struct serve_options *options);
 /// Checks the options for access control.
 /// @return the problem; NULL: none.
 const char *serve_check_access(const struct serve_options *options);

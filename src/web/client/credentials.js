@@ -20,6 +20,9 @@ export function renewalMs(token, now = Date.now()) {
   }
 }
 
+/** Whether a credential leaves enough room for other header fields. Nodes and proxies accept 8 KiB in all. */
+export const fitsHeader = (text) => text.length <= 4096;
+
 export class Credentials {
   // wanted() returns the `token` of each document.
   constructor(wanted) {
@@ -71,11 +74,12 @@ export class Credentials {
     return failure;
   }
 
-  /** Returns the headers for a request about a document. In a list, the last token is the document's own. */
+  /** Returns one or two sets of headers to try. In a list, the last token is the document's, the first the user's. */
   async headers(token) {
     if (!this.has(token) || this.isDue(token)) await this.renew();
-    const text = [this.known.get(token)?.text].flat().at(-1);
-    return text ? { Authorization: `Bearer ${text}` } : {};
+    const given = [this.known.get(token)?.text ?? []].flat(), short = given.filter(fitsHeader);
+    const all = short.length > 0 ? short : given;
+    return [...new Set([all.at(-1), all[0]])].map((text) => text ? { Authorization: `Bearer ${text}` } : {});
   }
 
   /** Discards the tokens, after a node has rejected them. */

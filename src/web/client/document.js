@@ -166,8 +166,10 @@ export class WeftDocument extends Emitter {
   async http(what = "", options = {}) {
     const path = what.startsWith("/") ? what : `/v1/docs/${encodeURIComponent(this.name)}${what && `/${what}`}`;
     const url = new URL(`.${path}`, this.#session.urls[this.#session.url].replace("ws", "http")); // wss: https
-    const headers = { ...options.headers, ...await this.#session.credentials.headers(this.token) };
-    return fetch(url, { ...options, headers });
+    const [link, account] = await this.#session.credentials.headers(this.token);
+    const send = (credential) => fetch(url, { ...options, headers: { ...options.headers, ...credential } });
+    const response = await send(link);
+    return account && [401, 403].includes(response.status) ? send(account) : response; // it may have a greater right
   }
 
   // ----------------------------------------------------------------------------------------------------- rich text

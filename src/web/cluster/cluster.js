@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: MIT
 // The cluster page. While it is visible, it polls all nodes every two seconds, and compares documents now and then.
+import { authorization } from "../editor/passes.js";
 import { $, element } from "../editor/dom.js";
 import { moment, plural } from "../editor/words.js";
 import { Documents } from "./documents.js";
 import { bars, drawBars, drawLinks } from "./draw.js";
-import { lagOf, Nodes } from "./nodes.js";
+import { authorizeWith, lagOf, Nodes } from "./nodes.js";
+
+authorizeWith(() => authorization(true).catch(() => ({}))); // the cookie can only view
 
 const LOOK_MS = 2000;
 const COMPARE_MS = 8000;

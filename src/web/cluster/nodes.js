@@ -6,11 +6,17 @@ const PATIENCE_MS = 15000; // for a node that others can reach: it may be busy, 
 const SAMPLES_MAX = 60; // samples of each node
 const GAP = { edits: null, commit: null }; // it did not answer
 
+let credential = async () => ({});
+
+/** From now on, requests carry the header fields that `get` resolves to. */
+export const authorizeWith = (get) => (credential = get);
+
 /** GETs JSON from a node. Throws if there is no answer in time. */
 export async function request(url, path) {
+  const headers = await credential();
   const late = new AbortController(), timer = setTimeout(() => late.abort(), RESPONSE_MS);
   try {
-    const response = await fetch(url + path, { signal: late.signal, cache: "no-store" });
+    const response = await fetch(url + path, { headers, signal: late.signal, cache: "no-store" });
     if (!response.ok) throw new Error(`${path}: ${response.status}`);
     return await response.json();
   } finally {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Adapts the page to the user's rights when they are restricted.
+import { showAccount } from "./account.js";
 import { $, speak } from "./dom.js";
 
 export const mayWrite = (access) => access === "write" || access === "manage";
@@ -17,5 +18,5 @@ export function showAccess(access, shut) {
   for (const id of ["mode", "menu_read", "search"]) $(id).hidden = access === "view";
   $("delete").hidden = access !== "manage";
   $("past_bar").classList.toggle("reading", !writes);
-  if (shut && !wasShut) speak($("shut_title").textContent);
+  if (shut && !wasShut) showAccount().then(() => speak($("shut_title").textContent));
 }

@@ -3,7 +3,7 @@
 import { IndexedDBStore } from "../client/index.js";
 import { inTime } from "../client/persistence.js";
 import { remember, remembered } from "./dom.js";
-import { requestAny } from "./nodes.js";
+import { isRefusal, requestAny } from "./nodes.js";
 import { credentialsFor, database, entered } from "./passes.js";
 
 const PAGES_MAX = 50; // the most pages to search
@@ -59,7 +59,7 @@ async function lookHere(search) {
  */
 export async function findDocuments(search, count) {
   let rows = null;
-  if (!remembered("offline", false)) rows = await request(search, count).catch(() => null);
+  if (!remembered("offline", false)) rows = await request(search, count).catch((error) => isRefusal(error) ? [] : null);
   const offline = rows === null;
   if (offline) rows = await lookHere(search);
   else if (search === "") remember("listed", rows.slice(0, REMEMBERED).map(({ here, ...row }) => row));
@@ -76,8 +76,8 @@ export async function isThere(name) {
 
 /** Whether the user needs a link to open anything here. */
 export async function isStranger() {
-  const { right } = await requestAny("/v1/access/*").catch(() => ({}));
-  return right === "none" && remembered("passes", []).length === 0;
+  const { right, refused } = await requestAny("/v1/access/*").catch((error) => ({ refused: isRefusal(error) }));
+  return refused || (right === "none" && remembered("passes", []).length === 0);
 }
 
 /** Calls changed() whenever documents change. Returns a function that stops this. */

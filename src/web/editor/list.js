@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The list of documents, most recently changed first. Search matches any part of a name or first line.
+import { explainAccount, showAccount } from "./account.js";
 import { addressOf, go } from "./address.js";
 import { askForName, offerCreation } from "./creation.js";
 import { findDocuments, followDocuments, isStranger } from "./documents.js";
@@ -103,7 +104,7 @@ function showNone(search, offline) {
   $("none_do").hidden = found.stranger;
   if (!found.stranger) return;
   $("none_title").textContent = "Nothing has been shared with you yet";
-  $("none_text").textContent = "You need a link to open a document. Ask someone to send you one.";
+  $("none_text").textContent = explainAccount() ?? "You need a link to open a document. Ask someone to send you one.";
 }
 
 // Documents with unsent edits were edited here most recently, so they come first.
@@ -185,6 +186,7 @@ function create(name) {
 
 /** `wrong`: why the requested document cannot be opened, or "". */
 export function showList(wrong) {
+  showAccount();
   found = null;
   limit = SHOWN;
   document.title = "Documents";

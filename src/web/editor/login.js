@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Signs in with a company account, if the node has a login provider: OpenID Connect, code flow with PKCE (RFC 7636).
 //
-//   the node answers 401 -> signIn() -> pages of the login -> /?code=... -> `returned` -> idToken(), renewed while used
+//   401 or a click -> signIn() -> pages of the login -> /?code=... -> `returned` -> idToken(), renewed while used
 //
 // Nodes verify the ID token directly, so they need no secret and keep no session.
 import { remember, remembered } from "./dom.js";
@@ -9,6 +9,7 @@ import { notice } from "./notices.js";
 
 const REQUEST_MS = 10000;
 const LEFT_MS = 30000; // renew a token when it has this much time left
+const RETRIES = 10, RETRY_MS = 500;
 
 const encode = (bytes) => btoa(String.fromCharCode(...new Uint8Array(bytes)))
   .replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
@@ -16,14 +17,35 @@ const draw = () => encode(crypto.getRandomValues(new Uint8Array(32)));
 const home = `${location.origin}/`;
 
 let refused = false; // by the provider, or its token by the node: signing in again would loop
+let settings = null; // a promise of the node's { issuer, client, scopes }
 
 async function fetchJson(url, body) {
   const response = await fetch(url, { method: body ? "POST" : "GET", body, signal: AbortSignal.timeout?.(REQUEST_MS) });
-  if (!response.ok) throw Object.assign(new Error(`${url}: ${response.status}`), { status: response.status });
-  return response.json();
+  if (response.ok) return response.json();
+  const { detail } = await response.json().catch(() => ({}));
+  throw Object.assign(new Error(`${url}: ${response.status}`), { status: response.status, detail });
 }
 
-// { id: the token, refresh, until, endpoint, client, end, person, name }
+// A node responds with 503 while it fetches a new key of the login.
+async function fetchPass(id, retries = RETRIES) {
+  try {
+    return await fetchJson("/v1/pass", id);
+  } catch (error) {
+    if (error.status !== 503 || retries === 0) throw error;
+    await new Promise((done) => setTimeout(done, RETRY_MS));
+    return fetchPass(id, retries - 1);
+  }
+}
+
+const loadSettings = () => (settings ??= fetchJson("/v1/login").catch(() => {
+  settings = null; // the node may be down
+  return {};
+}));
+
+/** Whether the node has a login provider. */
+export const hasLogin = async () => Boolean((await loadSettings()).issuer);
+
+// { id: the token, pass: a shorter one, refresh, until, endpoint, client, end, person, name, groups }
 const session = () => remembered("login", null);
 const fresh = () => (session()?.until > Date.now() + LEFT_MS ? session().id : null);
 
@@ -32,8 +54,8 @@ async function take({ endpoint, client, end }, fields) {
   const { id_token: id, refresh_token: refresh = fields.refresh_token } =
     await fetchJson(endpoint, new URLSearchParams({ client_id: client, ...fields }));
   const { iat, exp } = JSON.parse(atob(id.split(".")[1].replaceAll("-", "+").replaceAll("_", "/")));
-  const { person, name } = await fetchJson("/v1/pass", id);
-  remember("login", { id, refresh, endpoint, client, end, person, name, until: Date.now() + 1000 * (exp - iat) });
+  const { pass, person, name, groups = [] } = await fetchPass(id), until = Date.now() + 1000 * (exp - iat);
+  remember("login", { id, pass, refresh, endpoint, client, end, person, name, groups, until });
   return id;
 }
 
@@ -54,18 +76,19 @@ export async function idToken() {
   return fresh() ?? navigator.locks.request("weft login", () => fresh() ?? (session() && renew()));
 }
 
-/** The user who is signed in through the provider: { person, name }, or null. */
+/** The user who is signed in through the provider: { person, name, groups }, or null. */
 export const whoIsIn = session;
 
-/** Redirects to the login provider, if the node has one. */
-export async function signIn() {
-  if (refused || fresh()) return;
-  const { issuer, client } = await fetchJson("/v1/login");
+/** Redirects to the login provider, if the node has one. `clicked`: even if signing in has just failed. */
+export async function signIn(clicked = false) {
+  if (!clicked && (refused || fresh())) return;
+  const { issuer, client, scopes = "openid profile email" } = await loadSettings();
+  if (!issuer) return;
   const { authorization_endpoint: authorizationEndpoint, token_endpoint: tokenEndpoint, end_session_endpoint: end } =
     await fetchJson(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
   const state = draw(), verifier = draw(), url = new URL(authorizationEndpoint);
   const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier));
-  const fields = { response_type: "code", client_id: client, redirect_uri: home, scope: "openid profile email", state,
+  const fields = { response_type: "code", client_id: client, redirect_uri: home, scope: scopes, state,
     code_challenge: encode(hash), code_challenge_method: "S256" };
   for (const [name, value] of Object.entries(fields)) url.searchParams.set(name, value);
   const back = location.pathname + location.search;
@@ -77,7 +100,9 @@ export async function signIn() {
 export function signOut() {
   const { id, client, end } = session() ?? {};
   remember("login", null);
-  location.assign(end ? `${end}?${new URLSearchParams({ client_id: client, id_token_hint: id })}` : "/");
+  const url = new URL(end ?? home); // the provider's address may have a query already
+  if (end) for (const entry of Object.entries({ client_id: client, id_token_hint: id })) url.searchParams.set(...entry);
+  location.assign(url);
 }
 
 async function comeBack() {
@@ -89,10 +114,11 @@ async function comeBack() {
       code_verifier: begun.verifier });
     location.replace(begun.back);
     await new Promise(() => {}); // this page ends here
-  } catch {
+  } catch ({ detail }) {
+    const why = query.get("error_description") ?? (detail && `The server says: ${detail}.`);
     refused = true;
     history.replaceState(history.state, "", begun.back);
-    notice("login", `Couldn't sign you in. ${query.get("error_description") ?? "Reload the page to try again."}`,
+    notice("login", `Couldn't sign you in. ${why ?? "Reload the page to try again."}`,
       { actions: { Reload: () => location.reload() } });
   }
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The page: `/` lists documents, `/?doc=NAME` is one of them, whatever its name.
+import { offerAccount } from "./account.js";
 import { followLinks, nameOf } from "./address.js";
 import { beginBar } from "./bar.js";
 import { offerDeletion } from "./deletion.js";
@@ -16,7 +17,6 @@ import { notice } from "./notices.js";
 import { entered } from "./passes.js";
 import { keepInSight } from "./screen_keyboard.js";
 import { offerShare } from "./share.js";
-import { offerSignOut } from "./sign_out.js";
 import { PAST, Sheet } from "./sheet.js";
 import { isLeftUnsafe, noteOffline, sendUnsent, switchLeft, shareNodes } from "./unsent.js";
 import { wrongWithName } from "./words.js";
@@ -101,7 +101,7 @@ $("offline").checked = offline;
 offerMe(() => sheet?.doc.presence.others ?? [], () => sheet?.publishMe());
 offerDeletion(() => sheet?.doc);
 offerShare(() => sheet?.doc);
-offerSignOut();
+offerAccount();
 beginList();
 followLinks();
 beginTools();

@@ -3,7 +3,7 @@
 // where to connect when its own node is down.
 import { remember, remembered } from "./dom.js";
 import { signIn } from "./login.js";
-import { credentialsFor, entered } from "./passes.js";
+import { authorization, entered } from "./passes.js";
 
 const REQUEST_MS = 5000;
 const PATIENCE_MS = 300; // if nodes are remembered
@@ -26,16 +26,21 @@ async function request() {
 
 const requested = request().catch(() => {}); // on page load; the node may be down
 
+/** Whether an error of requestAny() means that the user has no access. */
+export const isRefusal = ({ status }) => status === 401 || status === 403;
+
 /** GETs a path from this page's node or, if that fails, from whichever other node answers first. Fails if none does. */
 export async function requestAny(path) {
-  await entered;
-  const [pass] = await credentialsFor("").token(), headers = pass ? { Authorization: `Bearer ${pass}` } : {};
+  const headers = await authorization();
   const get = async (url) => {
     const response = await fetch(url + path, { headers, signal: AbortSignal.timeout?.(REQUEST_MS) });
-    if (!response.ok) throw new Error(`${url}: ${response.status}`);
+    if (!response.ok) throw Object.assign(new Error(`${url}: ${response.status}`), { status: response.status });
     return response.json();
   };
-  return get(location.origin).catch(async () => Promise.any((await nodes()).urls.slice(1).map(get)));
+  return get(location.origin).catch(async (error) => {
+    if (isRefusal(error)) throw error; // other nodes would refuse it, too
+    return Promise.any((await nodes()).urls.slice(1).map(get));
+  });
 }
 
 /** Returns { urls, count } of the nodes. If some are remembered, it waits only briefly for an answer. */

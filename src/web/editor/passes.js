@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What this browser may open. Each link's key is exchanged for a pass, which is renewed as long as it is in use. The
 // first pass identifies the user.
+import { fitsHeader } from "../client/credentials.js";
 import { remember, remembered } from "./dom.js";
 import { idToken, returned, whoIsIn } from "./login.js";
 
@@ -47,9 +48,17 @@ export function credentialsFor(name) {
     token: async () => {
       const id = await idToken(), all = known();
       const sorted = [...all.slice(0, 1), ...all.slice(1).sort(best).slice(-SENT), ...all.sort(best).slice(-1)];
-      return [id, ...sorted.map(({ pass }) => pass)].filter(Boolean);
+      const short = id && !fitsHeader(id) && whoIsIn()?.pass; // with many groups
+      return [id, short, ...sorted.map(({ pass }) => pass)].filter(Boolean);
     },
   };
+}
+
+/** The header that identifies the user: their account, or else their first link, or with `best` the most powerful. */
+export async function authorization(best = false) {
+  await entered;
+  const all = (await credentialsFor("*").token()).filter(fitsHeader), pass = best && !whoIsIn() ? all.at(-1) : all[0];
+  return pass ? { Authorization: `Bearer ${pass}` } : {};
 }
 
 /** Whether the user is a guest who has only links for viewing. */
@@ -57,6 +66,9 @@ export function onlyViews() {
   const rights = known().flatMap(({ can = {} }) => Object.values(can));
   return !whoIsIn() && myName() === null && rights.length > 0 && rights.every((right) => right === "view");
 }
+
+/** Whether this browser has opened any links. */
+export const hasPasses = () => known().length > 0;
 
 /** The signed-in user's name; null for guests. */
 export const myName = () => [whoIsIn(), ...known()].find((each) => each?.name)?.name ?? null;

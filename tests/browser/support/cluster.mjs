@@ -10,7 +10,7 @@ import { join } from "node:path";
 
 const binary = process.env.WEFT_BINARY;
 // A node refuses settings that it does not know, as ours are.
-const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("WEFT_")));
+export const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("WEFT_")));
 export const slow = Number(process.env.WEFT_SLOW ?? 1);
 
 export const HOST = `127.${128 + ((process.pid >> 16) & 127)}.${(process.pid >> 8) & 255}.${process.pid & 255}`;

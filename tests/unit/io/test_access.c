@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // io/access: which tokens, links and passes are valid, and what they grant. Most cases are hostile.
 #include "io/access/access.h"
+#include "io/access/jwt.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -44,13 +45,13 @@ static void put_base64(char *out, const void *bytes, size_t size)
 }
 
 /// The numbers of an ECDSA signature, out of OpenSSL's DER.
-static size_t flatten(uint8_t signature[64], const uint8_t *der, size_t size)
+static size_t flatten(uint8_t *signature, const uint8_t *der, size_t size, int half)
 {
     ECDSA_SIG *pair = d2i_ECDSA_SIG(NULL, &der, (long)size);
-    BN_bn2binpad(ECDSA_SIG_get0_r(pair), signature, 32);
-    BN_bn2binpad(ECDSA_SIG_get0_s(pair), signature + 32, 32);
+    BN_bn2binpad(ECDSA_SIG_get0_r(pair), signature, half);
+    BN_bn2binpad(ECDSA_SIG_get0_s(pair), signature + half, half);
     ECDSA_SIG_free(pair);
-    return 64;
+    return 2 * (size_t)half;
 }
 
 /// With `key`, or else as an HMAC with `secret`.
@@ -66,13 +67,21 @@ static const char *sign(const char *header, const char *claims, EVP_PKEY *key, c
     put_base64(token, claims, strlen(claims));
     if (secret == NULL) {
         EVP_MD_CTX *context = EVP_MD_CTX_new();
-        const char *digest = EVP_PKEY_is_a(key, "ED25519") ? NULL : "SHA256";
-        EVP_DigestSignInit_ex(context, NULL, digest, NULL, NULL, key, NULL);
+        EVP_PKEY_CTX *options;
+        const char *digest = strstr(header, "S384")   ? "SHA384"
+                             : strstr(header, "S512") ? "SHA512"
+                                                      : "SHA256";
+        EVP_DigestSignInit_ex(context, &options, EVP_PKEY_is_a(key, "ED25519") ? NULL : digest,
+                              NULL, NULL, key, NULL);
+        if (strstr(header, "\"PS")) {
+            EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING);
+            EVP_PKEY_CTX_set_rsa_pss_saltlen(options, RSA_PSS_SALTLEN_DIGEST);
+        }
         cr_assert_eq(EVP_DigestSign(context, der, &size, (const uint8_t *)token, strlen(token)), 1);
         EVP_MD_CTX_free(context);
         memcpy(signature, der, size);
         if (EVP_PKEY_is_a(key, "EC"))
-            size = flatten(signature, der, size);
+            size = flatten(signature, der, size, (EVP_PKEY_get_bits(key) + 7) / 8);
     } else {
         crypto_auth_hmacsha256_state state;
         size = crypto_auth_hmacsha256_BYTES;
@@ -92,7 +101,7 @@ static void number_of(char *out, EVP_PKEY *key, const char *name)
     BIGNUM *number = NULL;
     cr_assert_eq(EVP_PKEY_get_bn_param(key, name, &number), 1);
     out[0] = '\0';
-    put_base64(out, bytes, (size_t)BN_bn2binpad(number, bytes, EVP_PKEY_get_bits(key) / 8));
+    put_base64(out, bytes, (size_t)BN_bn2binpad(number, bytes, (EVP_PKEY_get_bits(key) + 7) / 8));
     BN_free(number);
 }
 
@@ -297,7 +306,7 @@ Test(access, a_token_without_a_needed_claim_is_refused, .init = begin_login, .fi
     static const char *const fields[] = {"\"iss\":\"" ISSUER "\"", "\"sub\":\"17\"",
                                          "\"aud\":\"weft\"", "\"iat\":1779999990",
                                          "\"exp\":1780000600"};
-    static const char *const wrong[] = {"\"iss\":\"https://other.example\"", "\"sub\":17",
+    static const char *const wrong[] = {"\"iss\":\"https://other.example\"", "\"sub\":true",
                                         "\"aud\":\"shop\"", "\"iat\":1780009999", "\"exp\":\"x\""};
     struct access *access = open_access(true);
     struct claims claims;
@@ -492,6 +501,153 @@ Test(access, the_manager_link_expires_in_minutes_but_its_pass_stays_valid, .init
     cr_assert_eq(check(access, &claims, pass), VERDICT_VALID);
     cr_assert(claims.operate && claims.grants[0].right == RIGHT_MANAGE);
     access_close(access);
+}
+
+static const char *backend_token(const char *rest)
+{
+    char text[300];
+    snprintf(text, sizeof(text), "{\"sub\":17,\"aud\":\"weft\",\"iat\":%d,\"exp\":%d%s}", NOW_S,
+             NOW_S + 600, rest);
+    return sign("{\"alg\":\"HS256\"}", text, NULL, SECRET);
+}
+
+Test(access, only_the_backend_and_those_it_chooses_share_beyond_their_token, .init = begin,
+     .fini = end)
+{
+    static const char *const rests[] = {",\"weft\":{\"a*\":\"manage\",\"*\":\"write\"}",
+                                        ",\"weft\":{\"*\":\"manage\"}", ",\"weft_share\":true"};
+    struct access *access = open_access(false);
+    struct claims claims;
+    char pass[TICKET_TEXT_BYTES];
+    for (size_t i = 0; i < 3; i++) {
+        cr_assert_eq(check(access, &claims, backend_token(rests[i])), VERDICT_VALID, "%s",
+                     access_why(access));
+        cr_expect(claims.temporary == (i == 0) && is(claims.subject, "17"));
+        cr_assert_eq(access_pass(access, pass, &claims, span_of_text(backend_token(rests[i]))),
+                     VERDICT_VALID);
+        cr_expect(claims.temporary == (i == 0) && !claims.only_views);
+    }
+    cr_assert(access_cookie(access, pass));
+    cr_assert_eq(access_pass(access, pass, &claims, span_of_text(pass)), VERDICT_VALID);
+    cr_expect(claims.only_views, "a stolen cookie cannot be exchanged for more");
+    access_close(access);
+}
+
+Test(access, a_pass_and_a_temporary_link_end_with_the_key_of_their_token, .init = begin,
+     .fini = end)
+{
+    struct access *access = open_access(false);
+    struct claims claims;
+    char pass[TICKET_TEXT_BYTES], link[TICKET_TEXT_BYTES];
+    cr_assert_eq(access_pass(access, pass, &claims, span_of_text(backend_token(""))),
+                 VERDICT_VALID);
+    struct access_link config = {.pattern = span_of_text("notes"),
+                                 .right = RIGHT_READ,
+                                 .creator = &claims,
+                                 .until_ms = claims.expires_ms};
+    cr_assert(access_link(access, link, &config));
+    for (int replaced = 0; replaced < 2; replaced++) {
+        access_close(access);
+        if (replaced)
+            write_file("secret", "another secret of at least 32 bytes");
+        access = open_access(false);
+        cr_expect_eq(check(access, &claims, pass), replaced ? VERDICT_INVALID : VERDICT_VALID);
+        cr_expect_eq(check(access, &claims, link), replaced ? VERDICT_INVALID : VERDICT_VALID);
+    }
+    access_close(access);
+}
+
+/// Checks a token with a set that has only `key`, without an "alg".
+static enum jwt_verdict check_with(EVP_PKEY *key, const char *curve, const char *token)
+{
+    static char x[TOKEN_BYTES], y[TOKEN_BYTES], json[3 * TOKEN_BYTES];
+    struct jwk_set set;
+    struct jwt jwt;
+    const char *why;
+    number_of(x, key, curve ? OSSL_PKEY_PARAM_EC_PUB_X : OSSL_PKEY_PARAM_RSA_N);
+    if (curve) {
+        number_of(y, key, OSSL_PKEY_PARAM_EC_PUB_Y);
+        snprintf(json, sizeof(json),
+                 "{\"keys\":[{\"kty\":\"EC\",\"crv\":\"%s\",\"x\":\"%s\",\"y\":\"%s\"}]}", curve, x,
+                 y);
+    } else {
+        snprintf(json, sizeof(json), "{\"keys\":[{\"kty\":\"RSA\",\"n\":\"%s\",\"e\":\"AQAB\"}]}",
+                 x);
+    }
+    cr_assert(jwk_set_read(&set, span_of_text(json), &why), "%s", why);
+    cr_assert(jwt_read(&jwt, span_of_text(token), &why), "%s", why);
+    enum jwt_verdict verdict = jwt_check(&jwt, &set);
+    jwt_finish(&jwt);
+    jwk_set_finish(&set);
+    return verdict;
+}
+
+Test(access, all_sizes_of_rs_ps_and_es_are_accepted, .init = begin_login, .fini = end)
+{
+    static const char *const sizes[][2] = {{"256", "P-256"}, {"384", "P-384"}, {"512", "P-521"}};
+    char header[32];
+    for (size_t i = 0; i < 9; i++) {
+        const char *curve = i >= 6 ? sizes[i % 3][1] : NULL;
+        EVP_PKEY *key = curve ? EVP_PKEY_Q_keygen(NULL, NULL, "EC", curve) : rsa;
+        snprintf(header, sizeof(header), "{\"alg\":\"%cS%s\"}", "RPE"[i / 3], sizes[i % 3][0]);
+        const char *token = sign(header, "{}", key, NULL);
+        cr_expect_eq(check_with(key, curve, token), JWT_SIGNED, "%s", header);
+        cr_expect_eq(check_with(curve ? p256 : stranger, curve ? "P-256" : NULL, token), JWT_FORGED,
+                     "%s", header);
+        if (curve)
+            EVP_PKEY_free(key);
+    }
+}
+
+/// The recipes of docs/guides/access.md, with tokens in the shape of each provider's.
+Test(access, the_claims_of_common_logins_are_understood)
+{
+    static const struct {
+        const char *claims;
+        struct claims_names names;
+        enum verdict verdict;
+    } logins[] = {
+        {"'name':'Ada','email':'a@b.c','email_verified':true,'groups':['docs'],'azp':'app'",
+         {0},
+         VERDICT_VALID},
+        {"'name':'Ada','email':'a@b.c','email_verified':true,'realm_access':{'roles':['docs']}",
+         {.groups = "realm_access.roles"},
+         VERDICT_VALID},
+        {"'name':'Ada','preferred_username':'a@b.c','roles':['docs']",
+         {.email = "preferred_username", .groups = "roles", .trust_email = true},
+         VERDICT_VALID},
+        {"'name':'Ada','email':'a@b.c','email_verified':true,'https://example.org/roles':'docs'",
+         {.groups = "https://example.org/roles"},
+         VERDICT_VALID},
+        {"'cognito:username':'Ada','email':'a@b.c','email_verified':'true','cognito:groups':['docs'"
+         "]",
+         {.name = "cognito:username", .groups = "cognito:groups"},
+         VERDICT_VALID},
+        {"'azp':'shop'", {0}, VERDICT_INVALID},
+        {"'events':{'http://schemas.openid.net/event/backchannel-logout':{}}",
+         {0},
+         VERDICT_INVALID},
+    };
+    struct claims_lists lists = {0};
+    for (size_t i = 0; i < sizeof(logins) / sizeof(*logins); i++) {
+        char text[400];
+        const char *why = "";
+        struct claims claims;
+        snprintf(text, sizeof(text), "{'sub':'1','aud':'app','iat':1,'exp':9,%s}",
+                 logins[i].claims);
+        for (char *quote; (quote = strchr(text, '\''));)
+            *quote = '"';
+        json_t *json = json_loads(text, 0, NULL);
+        struct claims_rules rules = {.client = "app", .names = logins[i].names, .now_ms = 2000};
+        cr_assert_eq(claims_read(&claims, &lists, json, &rules, &why), logins[i].verdict, "%s: %s",
+                     text, why);
+        cr_expect(logins[i].verdict != VERDICT_VALID ||
+                      (is(claims.name, "Ada") && is(claims.email, "a@b.c") &&
+                       claims.group_count == 1 && is(claims.groups[0], "docs")),
+                  "%s", text);
+        json_decref(json);
+    }
+    claims_lists_finish(&lists);
 }
 
 Test(access, a_pass_carries_the_claims_of_a_long_token, .init = begin, .fini = end)
