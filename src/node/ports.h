@@ -251,8 +251,8 @@ struct claims {
     bool only_views; // a cookie: every right counts as RIGHT_VIEW, and it may not operate nodes
     // Its own grants end at expires_ms, and so must any link or grant that is made with them.
     bool temporary;
-    // Other names whose revocation ends it, one per line. For a link: its creator, and the links and
-    // people that the creator's right came from. For a token: an address that is not verified.
+    // Other names whose revocation ends it, one per line. For a link: its creator, and the links
+    // and people that their right came from. For a token: an address that is not verified.
     struct span creator;
     struct span link_name; // of a link: LINK_NAME_BYTES by which it can be revoked
     // A link works only while the revocations that concern it have this stamp (node_link_stamp()).

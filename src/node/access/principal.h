@@ -25,8 +25,9 @@ struct principal {
     bool temporary;  // see struct claims
     bool only_views; // the same
     bool all;        // from the control socket
-        // Subject, issuer, name, email, creator, a link's name and stamp, groups, patterns. Each has its
-    // size first, and each pattern has its right before that.
+
+    // Subject, issuer, name, email, creator, link name, stamp, groups, patterns. Each has its size
+    // first, and each pattern has its right before that.
     uint8_t text[];
 };
 

@@ -18,7 +18,7 @@
 //   watch.c            the changes of one document
 //   changes.c          the names of documents that change
 //
-// May include: node/endpoints.h, node/state.h.
+// May include: node/endpoints.h, node/endpoints.def, node/state.h.
 #ifndef WEFT_NODE_REQUEST_H
 #define WEFT_NODE_REQUEST_H
 

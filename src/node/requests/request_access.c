@@ -237,7 +237,8 @@ void request_refuse_grant(struct node *node, struct request_id id, enum weft_sta
     else if (status == WEFT_CONFLICT)
         request_refuse(
             node, id, WIRE_FORBIDDEN,
-            "this person is locked out; only someone who manages all documents can admit them");
+            "only someone who manages all documents, with no end date, can admit a person "
+            "who is locked out");
     else if (status == WEFT_LIMIT)
         request_refuse(
             node, id, WIRE_TOO_LARGE,
@@ -280,6 +281,9 @@ enum weft_status handle_admit(struct node *node, const struct request_params *pa
                               struct room *room, uint64_t agent)
 {
     assert(room == node->access.list);
+    struct grant needed = {span_of_text("*"), RIGHT_MANAGE};
+    if (principal_right_until(NULL, node, params->who, needed) != RULE_FOREVER)
+        return WEFT_CONFLICT; // the admission would outlive the right that made it
     struct access_change change = {.verb = ACCESS_ADMIT, .who = params->grantee};
     return access_list_edit(node, &change, agent);
 }

@@ -59,6 +59,7 @@ Test(revocations, a_revoked_person_gets_nothing_from_the_list_until_they_are_adm
     cr_expect_eq(right_of(rig, "c3 unverified:cem@example.org read:own", "own"), RIGHT_NONE);
     cr_expect_eq(grant_as(rig, "eve manage:eve", "cem@example.org", RIGHT_READ, "eve"), 403);
     cr_expect_eq(submit_as(rig, "eve manage:eve", admit), 403);
+    cr_expect_eq(submit_as(rig, "eve manage:* temporary expires:9999999999", admit), 403);
 
     cr_assert_eq(submit_as(rig, MANAGER, admit), 200);
     cr_expect_eq(right_of(rig, again, "notes"), RIGHT_WRITE);
