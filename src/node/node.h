@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // One node of the service as a state machine: sessions, rooms, journal, fan-out, gossip, limits.
 //
-//   events                node_step()                          ports
-//   client frame   -->    session -> room -> doc -> journal    store.put/commit
-//   request        -->                                         transport.send/respond/broadcast/pull
+//   events                node_step()                         ports
+//   client frame   -->    session -> room -> doc -> journal   store.put/commit
+//   request        -->                                        transport.send/respond/broadcast/pull
 //   peer message   -->    gossip -> room -> doc -> journal
 //   committed      -->    fan-out, acks, deferred reads
 //   turn           -->    closes the batch of edits that this turn of the loop brought

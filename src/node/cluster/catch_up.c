@@ -201,7 +201,7 @@ static bool has_anything(const struct member *member, const struct peer_message 
     // Its journal also counts documents that no feed names, because its copying was interrupted.
     if (heartbeat->journal > 0 || (member->flags & PEER_COPYING))
         return true;
-    // After a restart, the lag may only mean that earlier feeds are unknown, even if they are empty.
+    // After a restart, the lag may only mean that earlier feeds are unknown, even empty ones.
     bool is_empty = (member->flags & PEER_EXTENDED) && (member->flags & PEER_CATCHING_UP);
     return member->lag > 0 && !is_empty;
 }

@@ -3,7 +3,7 @@
 // absence only looks at the documents that changed since. There are two kinds of checkpoint:
 //
 //   CHECKPOINT_COMPARED   a comparison has checked all documents up to this journal number
-//   CHECKPOINT_FOLLOWED   this node had all of the member's feeds when its journal was at this number
+//   CHECKPOINT_FOLLOWED   this node had all of the member's feeds at this number of its journal
 //
 // The second kind is usually newer, but weaker. A journal also has operations that were fetched
 // outside any feed, and a later comparison may make the member adopt the feeds that they belong to.

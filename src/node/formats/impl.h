@@ -88,7 +88,7 @@ struct span vocabulary_string(struct weft_buffer *scratch, struct sink *sink, st
 /// Returns whether an address is relative, or begins with http:, https: or mailto:.
 bool vocabulary_url_is_safe(struct span url);
 
-// -------------------------------------------------------------------------------------- the formats
+// ------------------------------------------------------------------------------------- the formats
 
 #define MARKDOWN_BYTES_MAX (2U << 20) // so that parsing takes a small fraction of a second
 

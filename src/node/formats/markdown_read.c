@@ -6,8 +6,8 @@
 //
 //   bytes allocated    bounds memory, and the work on tables
 //   depth of blocks    bounds the work for each line
-//   inline work        the size of each paragraph times its delimiters; checked between the parser's
-//                      two passes, when the blocks are known but their text has not been parsed
+//   inline work        the size of each paragraph times its delimiters; checked between the two
+//                      passes, when the blocks are known but their text has not been parsed
 #include <setjmp.h>
 #include <stdalign.h>
 #include <stdio.h>
@@ -25,7 +25,7 @@
 #define INLINE_WORK_MAX 400000000U      // a paragraph of 100 KB may have 4,000 delimiters
 #define BLOCK_DEPTH_MAX (WEFT_RICH_DEPTH_MAX - 2) // leaves room for a table's row and cell
 
-// ------------------------------------------------------------------------------------------- sandbox
+// ----------------------------------------------------------------------------------------- sandbox
 
 /// Precedes each allocation of the parser.
 struct allocation {
@@ -129,7 +129,7 @@ static void check_inline_work(cmark_node *root)
     cmark_iter_free(blocks);
 }
 
-/// @return The document, which lives in the sandbox's memory; NULL if the sandbox stopped the parser.
+/// @return The document, in the sandbox's memory; NULL if the sandbox stopped the parser.
 static cmark_node *parse(struct sandbox *sandbox, cmark_syntax_extension *watcher,
                          struct span markdown)
 {

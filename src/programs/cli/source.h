@@ -6,7 +6,7 @@
 //   source_close
 //
 // Every function returns an exit code, and has printed the reason unless that is EXIT_FINE. May
-// include: io/store/store_lmdb.h, node/storage/doc_store.h, programs/cli.
+// include: io/store/store_lmdb.h, node/formats/format.h, node/storage/doc_store.h, programs/cli.
 #ifndef WEFT_PROGRAMS_CLI_SOURCE_H
 #define WEFT_PROGRAMS_CLI_SOURCE_H
 

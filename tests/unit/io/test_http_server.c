@@ -157,6 +157,20 @@ static void requests_reach_the_node_correctly_parsed(void)
          "get_copy document=x after=000000000000000100112233445566778899aabbccddeeff", NULL},
         {ASK("GET /v1/cluster/members", "", ""), "list_members", NULL},
         {ASK("GET /v1/docs/late", "", ""), "\r\n\r\nlate", NULL},
+        {"GET /v1/docs HTTP/1.0\r\n\r\n", "list", "Connection: close"},
+        {"GET http://localhost/v1/docs HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n",
+         "list", NULL},
+    };
+    check_exchanges(fake_node_port(fake), exchanges, sizeof(exchanges) / sizeof(exchanges[0]));
+    const char *head = ask(fake_node_port(fake), ASK("HEAD /v1/docs/x", "", ""));
+    tap_checks(has(head, "Content-Length: 41") && has(head, "\r\n\r\n") &&
+                   !has(head, "text document"),
+               "%s", head);
+}
+
+static void files_are_served_compressed_and_cached(void)
+{
+    static const struct exchange exchanges[] = {
         {ASK("GET /", "", ""), "<!doctype html>page",
          "Content-Security-Policy: connect-src 'self'" SOURCES "\r\n"},
         {ASK("GET /", "Accept-Encoding: br, GZIP;q=0.5\r\n", ""), "\r\n\r\n\x1f\x8b\b",
@@ -170,15 +184,8 @@ static void requests_reach_the_node_correctly_parsed(void)
          "Access-Control-Allow-Origin: *\r\n", "\r\n\r\nexport"},
         {ASK("GET /b.js", "", ""), "404 Not Found", "no such path"},
         {ASK("DELETE /a.js", "", ""), "405 Method Not Allowed", "Allow: GET, HEAD"},
-        {"GET /v1/docs HTTP/1.0\r\n\r\n", "list", "Connection: close"},
-        {"GET http://localhost/v1/docs HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n",
-         "list", NULL},
     };
     check_exchanges(fake_node_port(fake), exchanges, sizeof(exchanges) / sizeof(exchanges[0]));
-    const char *head = ask(fake_node_port(fake), ASK("HEAD /v1/docs/x", "", ""));
-    tap_checks(has(head, "Content-Length: 41") && has(head, "\r\n\r\n") &&
-                   !has(head, "text document"),
-               "%s", head);
 }
 
 /// A page with other members in its policy is another page to a browser, also when it asks whether
@@ -681,6 +688,7 @@ int main(int argc, char **argv)
     }
     const struct tap_test tests[] = {
         NAMED(requests_reach_the_node_correctly_parsed),
+        NAMED(files_are_served_compressed_and_cached),
         NAMED(credentials_are_accepted_only_where_other_sites_cannot_abuse_them),
         NAMED(the_editors_page_begins_with_the_text_of_its_document),
         NAMED(a_page_with_text_is_the_same_when_compressed),
