@@ -170,6 +170,7 @@ enum weft_status node_create(struct node **node_out, const struct node_config *c
     init(node, config);
     enum weft_status status = open_store(node, config);
     if (status) {
+        node->store->release(node->store);
         node_destroy(node);
         return status;
     }

@@ -577,6 +577,44 @@ static void write_raw(const char *path, const char *table, const void *frame, si
     mdb_env_close(env);
 }
 
+/// Returns the format number of a store that is closed.
+static uint64_t read_format(const char *path)
+{
+    MDB_env *env;
+    MDB_txn *txn;
+    MDB_dbi dbi;
+    MDB_val key = {6, (void *)(uintptr_t)STORE_LMDB_FORMAT_KEY};
+    MDB_val value;
+    cr_assert_eq(mdb_env_create(&env), 0);
+    cr_assert_eq(mdb_env_set_maxdbs(env, 32), 0);
+    cr_assert_eq(mdb_env_open(env, path, MDB_RDONLY, 0600), 0);
+    cr_assert_eq(mdb_txn_begin(env, NULL, MDB_RDONLY, &txn), 0);
+    cr_assert_eq(mdb_dbi_open(txn, STORE_LMDB_FORMAT_TABLE, 0, &dbi), 0);
+    cr_assert_eq(mdb_get(txn, dbi, &key, &value), 0);
+    uint64_t format = ((const uint8_t *)value.mv_data)[STORE_LMDB_CHECKSUM_BYTES];
+    mdb_txn_abort(txn);
+    mdb_env_close(env);
+    return format;
+}
+
+Test(store_damage, the_format_of_the_store_follows_that_of_its_records)
+{
+    char path[64];
+    temporary_directory(path);
+    for (uint8_t format = 0; format <= 1; format++) {
+        struct store_lmdb *store = open_bounded(path, MAP_BYTES_MAX);
+        struct store *port = store_lmdb_port(store);
+        cr_assert_eq(port->put(port, STORE_META, text_span("format"), (struct span){&format, 1}),
+                     WEFT_OK);
+        cr_assert_eq(commit(store), WEFT_OK);
+        store_lmdb_close(store);
+        cr_expect_eq(read_format(path), format);
+    }
+    store_lmdb_close(open_bounded(path, MAP_BYTES_MAX));
+    expect_sound(path);
+    remove_directory(path);
+}
+
 Test(store_damage, a_newer_format_is_refused_with_both_numbers)
 {
     char path[64];
@@ -589,7 +627,7 @@ Test(store_damage, a_newer_format_is_refused_with_both_numbers)
     for (unsigned read_only = 0; read_only < 2; read_only++) {
         cr_expect_eq(open_store(&store, path, read_only), WEFT_UNSUPPORTED);
         cr_expect_not_null(
-            strstr(store_error, "has storage format 7, and this weft reads formats up to 0"), "%s",
+            strstr(store_error, "has storage format 7, and this weft reads formats up to 1"), "%s",
             store_error);
     }
     struct content content;

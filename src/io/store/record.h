@@ -14,8 +14,11 @@
 #include "base/bytes.h"
 #include "node/ports.h"
 
-/// The format that this build writes. It stays 0 until the format is frozen.
+/// The format of a new store.
 #define STORE_LMDB_FORMAT 0
+/// The same layout, once the records in it have a format that weft 0.9 cannot read. That version
+/// checks this number before anything else, in every command. Greater ones are refused.
+#define STORE_LMDB_FORMAT_MAX 1
 
 /// The table and the key of the format record. Its value is the number, 4 bytes little-endian.
 #define STORE_LMDB_FORMAT_TABLE "weft"

@@ -286,11 +286,16 @@ int store_lmdb_space_turn_over(struct store_lmdb *store)
     if (code != 0)
         return code;
     uint8_t frame[STORE_LMDB_FORMAT_FRAME_BYTES];
-    store_lmdb_format_encode(frame, STORE_LMDB_FORMAT);
     struct span key_bytes = store_lmdb_format_key();
     MDB_val key = {key_bytes.size, (void *)(uintptr_t)key_bytes.data};
-    MDB_val value = {sizeof(frame), frame};
-    code = mdb_put(txn, store->format_table, &key, &value, 0);
+    MDB_val value;
+    code = mdb_get(txn, store->format_table, &key, &value);
+    if (code == 0 && value.mv_size != sizeof(frame))
+        code = MDB_CORRUPTED;
+    if (code == 0) {
+        value.mv_data = memcpy(frame, value.mv_data, sizeof(frame));
+        code = mdb_put(txn, store->format_table, &key, &value, 0);
+    }
     if (code == 0)
         return mdb_txn_commit(txn);
     mdb_txn_abort(txn);

@@ -21,6 +21,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "codec/record.h"
 #include "io/store/impl.h"
 #include "io/system/clock.h"
 
@@ -58,6 +59,23 @@ int store_lmdb_edit_write(MDB_txn *txn, MDB_dbi dbi, struct store_lmdb_edit *edi
     return code;
 }
 
+/// Raises the format of the store if an edit raises that of the records.
+static int follow_format(const struct store_lmdb *store, MDB_txn *txn,
+                         const struct store_lmdb_edit *edit)
+{
+    uint64_t format;
+    if (edit->table != STORE_META || edit->removes ||
+        !span_equal(edit->key, span_of_text(RECORD_META_FORMAT)) ||
+        record_u64_decode(&format, edit->value) || format == RECORD_FORMAT_FIRST)
+        return 0;
+    uint8_t frame[STORE_LMDB_FORMAT_FRAME_BYTES];
+    struct span key_bytes = store_lmdb_format_key();
+    MDB_val key = {key_bytes.size, (void *)(uintptr_t)key_bytes.data};
+    MDB_val value = {sizeof(frame), frame};
+    store_lmdb_format_encode(frame, STORE_LMDB_FORMAT_MAX);
+    return mdb_put(txn, store->format_table, &key, &value, 0);
+}
+
 /// Tries to write a batch.
 /// @return 0 if it is on disk, otherwise an error of LMDB or the system.
 static int batch_write(struct store_lmdb *store, struct store_lmdb_batch *batch)
@@ -68,8 +86,11 @@ static int batch_write(struct store_lmdb *store, struct store_lmdb_batch *batch)
         return code;
     size_t cursor = 0;
     struct store_lmdb_edit edit;
-    while (code == 0 && store_lmdb_batch_next(batch, &cursor, &edit))
+    while (code == 0 && store_lmdb_batch_next(batch, &cursor, &edit)) {
         code = store_lmdb_edit_write(txn, store->tables[edit.table], &edit);
+        if (code == 0)
+            code = follow_format(store, txn, &edit);
+    }
     if (code != 0) {
         mdb_txn_abort(txn);
         return code;

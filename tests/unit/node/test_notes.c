@@ -154,6 +154,8 @@ Test(notes, notes_wait_until_every_member_understands_them)
     rig_greet(a, 2, 0);
     cr_assert_eq(a->message.limits.kinds, 0x77);
     rig_put(a, "plain", "Text still works");
+    cr_assert_eq(rig_request(a, &endpoint_patch_data, "plain", "{\"title\":1}"), 503);
+    cr_assert_not_null(strstr(a->response.body, "upgrading"));
     cr_assert_eq(stored_format(a), RECORD_FORMAT_FIRST);
     rig_mesh(2000);
     cr_assert_eq(send_all(&author, a, 1), 0);
