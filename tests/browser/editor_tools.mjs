@@ -168,6 +168,25 @@ async function visit(name, options = {}) {
   await leave(page, colleague);
 }
 
+async function documentsOfOtherEditorsOpenReadOnly() {
+  const page = await come(0), [node] = cluster.nodes;
+  await fetch(`${node.origin}/v1/docs/rich?rich=1`,
+    { method: "PUT", headers: { "Content-Type": "text/markdown" }, body: "# Plan" });
+  await node.put("log.yjs", "AAAA");
+  await node.put("blank-first-line", "\nplain");
+  for (const [name, words] of [["rich", "formatting"], ["log.yjs", "Yjs"]]) {
+    await page.goto(`${node.origin}/?doc=${name}`);
+    await page.waitForSelector(`.notice:has-text("${words}")`);
+    expect(await page.getAttribute(CONTENT, "contenteditable") === "false", `${name} can be edited`);
+    expect(await page.getAttribute("#reading", "hidden") === null, `the bar does not say that ${name} is read-only`);
+  }
+  await open(page, node, "blank-first-line");
+  await page.keyboard.press("Control+End");
+  await page.keyboard.type(" text");
+  await until("the plain document is edited", async () => await node.text("blank-first-line") === "\nplain text");
+  await leave(page);
+}
+
 const aFirstVisitSucceeds = () => visit("first-visit");
 const aFirstVisitSucceedsOnAPhone = () => visit("first-visit-by-phone", PHONE);
 
@@ -176,6 +195,7 @@ await runWithPeople([
   aTouchScreenHasButtonsAboveItsKeyboard,
   wordsAreCountedWhenTypingPauses,
   keyboardHelpReturnsFocusToTheText,
+  documentsOfOtherEditorsOpenReadOnly,
   aFirstVisitSucceeds,
   aFirstVisitSucceedsOnAPhone,
 ]);

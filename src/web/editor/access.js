@@ -5,15 +5,18 @@ import { $, speak } from "./dom.js";
 
 export const mayWrite = (access) => access === "write" || access === "manage";
 
-/** Shows or hides controls. shut: the user may not even view the text, so a message replaces it. */
-export function showAccess(access, shut) {
-  const writes = mayWrite(access), wasShut = !$("shut").hidden;
+/**
+ * Shows or hides controls. shut: the user may not even view the text, so a message replaces it. foreign: the page
+ * cannot edit this kind of document.
+ */
+export function showAccess(access, shut, foreign) {
+  const writes = mayWrite(access) && !foreign, wasShut = !$("shut").hidden;
   $("shut").hidden = !shut;
   if (shut || wasShut) $("paper").hidden = shut;
   $("history").disabled = access === "view" || !$("gone").hidden;
   $("sheet").dataset.access = access; // bar.css shows or hides parts of the bar by this
   $("reading").hidden = writes || shut;
-  $("share").hidden = !writes;
+  $("share").hidden = !mayWrite(access);
   // Viewers have the whole text in the page, so the browser's own search works.
   for (const id of ["mode", "menu_read", "search"]) $(id).hidden = access === "view";
   $("delete").hidden = access !== "manage";

@@ -11,6 +11,7 @@ import { wordCount } from "./count.js";
 import { $, element, speak } from "./dom.js";
 import { download } from "./download.js";
 import { caughtUp, endEarly } from "./early_text.js";
+import { Foreign } from "./foreign.js";
 import { askName, me, postponeQuestion, takeFreeColor } from "./me.js";
 import { showMerged } from "./merged.js";
 import { Mode } from "./mode.js";
@@ -43,6 +44,7 @@ export class Sheet {
       stranger: false, shut: false, viewer: null, views: null, expectsView: onlyViews(), caret: Infinity });
     this.saving = new Saving(doc, count);
     this.mode = new Mode(doc, () => this.view);
+    this.foreign = new Foreign(doc, () => this.view, () => this.updateAccess());
     this.restored = new Restored(doc, () => this.past === null && this.switchPast());
     this.recovery = new Recovery(doc, {
       begin: () => this.begin(),
@@ -104,10 +106,11 @@ export class Sheet {
     const { doc, name } = this;
     this.view = editorView($("paper"), doc.text.toString(), `Text of ${name}`, [
       weft(doc, { names: "beside", failed: () => notice("edit", "Something went wrong. Your change was undone.") }),
-      toolbar(doc), wordCount,
+      this.foreign.extension, toolbar(doc), wordCount,
       keymap.of([{ key: "Mod-s", run: () => this.saving.speak() }]),
       EditorView.domEventObservers({ click: () => this.askName() }),
     ], place);
+    this.foreign.update();
     if (matchMedia("(pointer: fine)").matches) this.view.focus();
     return this.view;
   }
@@ -122,7 +125,7 @@ export class Sheet {
   }
 
   async close() {
-    for (const part of [this.saving, this.mode, this.restored, this.recovery]) part.close();
+    for (const part of [this.saving, this.mode, this.foreign, this.restored, this.recovery]) part.close();
     for (const stop of this.listening) stop();
     endEarly();
     this.viewer?.close();
@@ -150,7 +153,7 @@ export class Sheet {
 
   // Readers are never asked. While the history is shown, there is no room for the question.
   askName() {
-    if (mayWrite(this.doc.access) && this.past === null) askName();
+    if (mayWrite(this.doc.access) && this.foreign.reason === null && this.past === null) askName();
   }
 
   // Cursors move many times a second, so redraw only when the people change.
@@ -179,7 +182,7 @@ export class Sheet {
     }
     if (view !== null && this.past === null) view.dom.hidden = shut || this.mode.reading !== null;
     const isViewer = shut || (this.expectsView && isEmpty); // even before the node says so
-    showAccess(isViewer ? "view" : access, shut && views === false);
+    showAccess(isViewer ? "view" : access, shut && views === false, this.foreign.reason !== null);
     this.saving.refresh();
   }
 
