@@ -17,14 +17,21 @@ const NODE_LINE = 2; // enum weft_rich_node_kind
 const CHANGES = ["root", "element", "box", "marks", "comment"];
 const encoder = new TextEncoder();
 
-const formatId = (agent, seq) => (agent === 0n && seq === ROOT_SEQ ? ROOT : `${agent.toString(16)}.${seq}`);
+let lastAgent = { text: "0", number: 0n }; // neighbouring ids usually have the same agent, and converting it is slow
+
 const orNull = (id) => (id === ROOT ? null : id);
+
+function formatId(agent, seq) {
+  if (agent === 0n && seq === ROOT_SEQ) return ROOT;
+  if (agent !== lastAgent.number) lastAgent = { text: agent.toString(16), number: agent };
+  return `${lastAgent.text}.${seq}`;
+}
 
 function parseId(id) {
   if (id === ROOT) return [0n, ROOT_SEQ];
-  const found = /^([0-9a-f]{1,16})\.(\d{1,19})$/.exec(id);
-  if (found === null) throw new TypeError(`weft: ${id} is not an id`);
-  return [BigInt(`0x${found[1]}`), BigInt(found[2])];
+  const dot = id.indexOf("."), agent = id.slice(0, dot);
+  if (agent !== lastAgent.text) lastAgent = { text: agent, number: BigInt(`0x${agent}`) };
+  return [lastAgent.number, BigInt(id.slice(dot + 1))];
 }
 
 function encodeValues(values) {

@@ -180,8 +180,7 @@ export class Binding {
     this.#refresh();
     const shadow = this.#shadow, notes = this.#notes, [{ before }] = changes;
     let steps = changes.flatMap((change) => change.steps), { doc } = this.view.state;
-    if (shadow.node.eq(before)) adopt(shadow, before);
-    else ({ steps, doc } = rebase(steps, before, shadow.node));
+    if (!adopt(shadow, before)) ({ steps, doc } = rebase(steps, before, shadow.node));
     this.#selection = null;
     this.#typedAt = performance.now();
     const edit = () => notes.edit(() => {
@@ -196,18 +195,16 @@ export class Binding {
     this.#refresh();
     if (this.#shadow === null) return;
     const { state } = this.view, { node } = this.#shadow;
-    if (node !== state.doc) {
+    if (!adopt(this.#shadow, state.doc)) {
       const tr = patch(state.tr, node);
-      if (tr.docChanged) {
-        if (!reveal && this.#mustWait(tr)) return;
-        if (reveal) this.#reveal(tr);
-        else this.#restoreSelection(tr);
-        if (state.storedMarks) tr.setStoredMarks(state.storedMarks);
-        this.dispatch(tr.setMeta(fromDocument, true));
-      }
-      if (node.eq(this.view.state.doc)) adopt(this.#shadow, this.view.state.doc);
+      if (!reveal && this.#mustWait(tr)) return;
+      if (reveal) this.#reveal(tr);
+      else this.#restoreSelection(tr);
+      if (state.storedMarks) tr.setStoredMarks(state.storedMarks);
+      this.dispatch(tr.setMeta(fromDocument, true));
+      adopt(this.#shadow, this.view.state.doc);
     }
-    this.#rememberSelection();
+    if (this.#selection?.of !== this.view.state.selection) this.#rememberSelection();
     this.#overlay.follow(node !== state.doc);
   }
 
@@ -269,6 +266,11 @@ export class Binding {
   // Steps say nothing about text that moved to another block, so the selection follows its characters instead.
   #restoreSelection(tr) {
     if (this.#selection?.of !== this.view.state.selection) return;
+    const { $anchor, $head } = this.#selection.of, mapped = tr.selection;
+    if (mapped.$anchor.parent === $anchor.parent && mapped.$head.parent === $head.parent) { // its lines are untouched
+      this.#selection.of = mapped;
+      return;
+    }
     const ends = this.#selection.cursors.map((cursor) => {
       const index = this.doc.position(cursor);
       return index === null ? null : positionAt(this.#notes, this.#outline, this.#shadow, index);
@@ -281,7 +283,7 @@ export class Binding {
   // Puts the caret after the first text that an undo changed. Changes of formatting leave it alone.
   #reveal(tr) {
     let end = null;
-    tr.mapping.maps.at(-1).forEach((from, to, newFrom, newTo) => (end = newTo));
+    tr.mapping.maps.at(-1)?.forEach((from, to, newFrom, newTo) => (end = newTo));
     if (end === null || tr.steps.at(-1).gapFrom !== undefined) this.#restoreSelection(tr);
     else tr.setSelection(Selection.near(tr.doc.resolve(end), -1));
     tr.scrollIntoView();

@@ -1,12 +1,27 @@
 // SPDX-License-Identifier: MIT
 // What two sequences have in common, by the greedy algorithm of Myers, "An O(ND) Difference Algorithm" (1986).
 
+/** The number of identical elements at the start of two arrays. */
+export function sameHead(a, b) {
+  const most = Math.min(a.length, b.length);
+  let count = 0;
+  while (count < most && a[count] === b[count]) count++;
+  return count;
+}
+
+/** The same at their end, without the first `head` elements. */
+export function sameTail(a, b, head) {
+  let indexA = a.length - 1, indexB = b.length - 1;
+  for (; indexA >= head && indexB >= head && a[indexA] === b[indexB]; indexA--) indexB--;
+  return a.length - 1 - indexA;
+}
+
 /**
  * Returns the stretches in which two arrays differ, in order: [{ fromA, toA, fromB, toB }]. If that takes more than
  * `editsMax` insertions and deletions, everything between their common start and end is one stretch.
  */
 export function differences(a, b, equal, editsMax) {
-  let from = 0, toA = a.length, toB = b.length;
+  let from = sameHead(a, b), toA = a.length - sameTail(a, b, from), toB = b.length - (a.length - toA);
   while (from < toA && from < toB && equal(a[from], b[from])) from++;
   while (toA > from && toB > from && equal(a[toA - 1], b[toB - 1])) [toA, toB] = [toA - 1, toB - 1];
   const whole = from < toA || from < toB ? [{ fromA: from, toA, fromB: from, toB }] : [];

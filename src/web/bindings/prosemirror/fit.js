@@ -11,6 +11,7 @@
 // outline, or null for a filler. `children` is null for a textblock. Unchanged sources keep their shadows;
 // `within` is the type of parent in which a shadow can be used again as it is.
 import { Fragment, Mark } from "prosemirror-model";
+import { sameHead, sameTail } from "./common.js";
 import { NO_VALUES } from "./outline.js";
 
 const REFITTED_MAX = 64; // if more children of a box change, fitting all of them costs little more
@@ -134,9 +135,8 @@ export class Fitter {
     if (fitted?.shadow.node.type !== type) return null;
     source.fitted = null;
     const { shadow, matches, sources, changed } = fitted, shorter = Math.min(sources.length, children.length);
-    let from = 0, tail = 0;
-    while (from < shorter && sources[from] === children[from]) from++;
-    while (tail < shorter && sources[sources.length - 1 - tail] === children[children.length - 1 - tail]) tail++;
+    let from = sameHead(sources, children), tail = from === children.length && from === sources.length ? from
+      : sameTail(sources, children, 0);
     if (changed.size > REFITTED_MAX) return null;
     for (const index of [...changed].map((child) => children.indexOf(child)).filter((index) => index >= 0))
       [from, tail] = [Math.min(from, index), Math.min(tail, children.length - 1 - index)];
@@ -242,9 +242,21 @@ export class Fitter {
   }
 }
 
-/** Makes a shadow refer to the nodes of an equal document, so that later comparisons need only check identity. */
+/**
+ * Returns whether a node equals that of a shadow. If so, the shadow now refers to that node and its descendants, so
+ * that later comparisons need only check identity.
+ */
 export function adopt(shadow, node) {
-  if (shadow.node === node) return;
+  const own = shadow.node;
+  if (own === node) return true;
+  if (shadow.children === null) {
+    if (!own.eq(node)) return false;
+  } else {
+    if (!own.sameMarkup(node) || own.childCount !== node.childCount) return false;
+    const owns = own.content.content, nodes = node.content.content, head = sameHead(owns, nodes);
+    for (let i = head, end = nodes.length - sameTail(owns, nodes, head); i < end; i++)
+      if (!adopt(shadow.children[i], nodes[i])) return false;
+  }
   shadow.node = node;
-  shadow.children?.forEach((child, index) => adopt(child, node.child(index)));
+  return true;
 }

@@ -7,6 +7,7 @@
 // The core decides what the tree is (weft/rich.h). This file splices changed lines into its copy, which is exact as
 // long as they stay within one table cell, or outside all tables. For any other change it asks the core for the
 // structure again, which reads no text. `shadow`, `refused` and `fitted` are caches of fit.js; see invalidate().
+import { sameHead } from "./common.js";
 
 export const EMBED = "\ufffc";
 export const NO_VALUES = Object.freeze(Object.create(null));
@@ -23,13 +24,7 @@ export function startOf(notes, line) {
   return id ? notes.indexOf(id) + 1 : line.offset ?? 0;
 }
 
-function commonLength(a, b) {
-  let length = 0;
-  while (length < a.length && a[length] === b[length]) length++;
-  return length;
-}
-
-const samePath = (a, b) => a.path.length === b.path.length && commonLength(a.path, b.path) === a.path.length;
+const samePath = (a, b) => a.path.length === b.path.length && sameHead(a.path, b.path) === a.path.length;
 const samePlace = (a, b) => keyOf(a) === keyOf(b) && samePath(a, b);
 const hasContent = (line) => line.length > 0 || line.values.$shape === "leaf";
 
@@ -274,7 +269,7 @@ export class Outline {
 
   // Inserts a line after another, splitting the boxes that they don't share. Returns the line.
   #attach(anchor, line) {
-    const shared = commonLength(anchor.path, line.path);
+    const shared = sameHead(anchor.path, line.path);
     let node = anchor;
     for (let depth = anchor.path.length; depth > shared; depth--) {
       const box = node.parent, rest = box.children.splice(box.children.indexOf(node) + 1);

@@ -26,7 +26,8 @@ export function patch(tr, doc) {
   const old = tr.doc;
   if (old === doc) return tr;
   patchContent(tr, old, doc, 0);
-  if (!tr.doc.content.eq(doc.content)) replaceBetween(tr, tr.doc.content, doc.content, 0);
+  if (differences(tr.doc.content.content, doc.content.content, sameNode, 0).length > 0)
+    replaceBetween(tr, tr.doc.content, doc.content, 0);
   for (const [name, value] of Object.entries(doc.attrs))
     if (!sameValue(old.attrs[name], value)) tr.setDocAttribute(name, value);
   return tr;
