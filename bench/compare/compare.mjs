@@ -144,7 +144,7 @@ function table(results) {
 // Measures and prints the rows of editors.mjs.
 function compareEditors() {
   const program = fileURLToPath(new URL("editors.mjs", import.meta.url));
-  const rows = ["paragraphs", "list", "table"].flatMap((shape) => ["weft", "yjs"].map((peer) =>
+  const rows = ["paragraphs", "list", "table"].flatMap((shape) => ["none", "weft", "yjs"].map((peer) =>
     JSON.parse(execFileSync(process.execPath, [program, peer, shape]))));
   if (options.output === "ndjson") return rows.forEach((row) => console.log(JSON.stringify(row)));
   console.log("### Rich text in ProseMirror\n");
@@ -152,7 +152,8 @@ function compareEditors() {
   console.log("| | 1,000 paragraphs | a key | Enter | a mark | open | Enter, bytes | a mark, bytes |");
   console.log(`| --- | --- |${" ---: |".repeat(6)}`);
   for (const { peer, shape, key, enter, mark, open_ms: openMs } of rows) {
-    const cells = [peer === "yjs" ? "y-prosemirror" : peer, shape === "paragraphs" ? "alone" : `in one ${shape}`,
+    const cells = [{ none: "ProseMirror alone", weft: "weft", yjs: "y-prosemirror" }[peer],
+      shape === "paragraphs" ? "alone" : `in one ${shape}`,
       ...[key, enter, mark].map((task) => `${figure(task.author_ms)} / ${figure(task.reader_ms)}`),
       ...[openMs, enter.bytes, mark.bytes].map(figure)];
     console.log(`| ${cells.join(" | ")} |`);

@@ -7,10 +7,13 @@ import { pathToFileURL } from "node:url";
 
 const web = (path) => import(new URL(`../../src/web/${path}`, import.meta.url));
 const load = (name) => web(`node_modules/${name}/dist/index.js`);
-const [{ Schema }, { EditorState, TextSelection }, { splitBlock }, { addListNodes, splitListItem }, { tableNodes }] =
-  await Promise.all(["model", "state", "commands", "schema-list", "tables"].map((name) => load(`prosemirror-${name}`)));
+const { splitBlock } = await load("prosemirror-commands"), { Schema } = await load("prosemirror-model");
+const { addListNodes, splitListItem } = await load("prosemirror-schema-list");
+const { EditorState, Plugin, TextSelection } = await load("prosemirror-state");
+const { tableNodes } = await load("prosemirror-tables");
 
-const PARAGRAPHS = 1000, COLUMNS = 4, WARM_UP = 100, REPEATS = 200;
+const PARAGRAPHS = 1000, COLUMNS = 4, REPEATS = 300;
+const STRIDE = 389; // between the paragraphs that are edited, so that each is edited at most once
 const LINE = "Lorem ipsum dolor sit amet, consectetur adipiscing elit, sed do eiusmod tempor incididunt ut labore.";
 
 const base = new Schema({
@@ -20,7 +23,8 @@ const schema = new Schema({ marks: { bold: {} }, nodes: addListNodes(base.spec.n
 
 const times = (count, make) => Array.from({ length: count }, make);
 const node = (type, content) => schema.node(type, null, content);
-const paragraph = () => node("paragraph", schema.text(LINE));
+let paragraphs = 0;
+const paragraph = () => node("paragraph", schema.text(`${paragraphs++ % PARAGRAPHS} ${LINE}`.slice(0, LINE.length)));
 const SHAPES = {
   paragraphs: () => times(PARAGRAPHS, paragraph),
   list: () => node("bullet_list", times(PARAGRAPHS, () => node("list_item", paragraph()))),
@@ -34,15 +38,25 @@ function editor(plugin) {
   view.dispatch = (tr) => {
     const before = view.state;
     view.state = before.apply(tr);
-    for (const part of parts) part.update(view, before);
+    for (const part of parts) part.update?.(view, before);
   };
-  parts.push(plugin.spec.view(view));
+  parts.push(plugin.spec.view?.(view) ?? {});
   return view;
 }
 
 // Each resolves to { plugins, take(), give(update), history() }: what the author has written since the last take() is
 // given to the reader.
 const PEERS = {
+  // ProseMirror alone: the reader applies the author's steps. No binding can be faster.
+  async none() {
+    const steps = [];
+    let view;
+    const state = { init() {}, apply: (tr) => void steps.push(...tr.steps) };
+    return { plugins: [new Plugin({ state }), new Plugin({ view: (own) => (view = own, {}) })], history: () => 0,
+      take: () => steps.splice(0),
+      give: (all) => view.dispatch(all.reduce((tr, step) => tr.step(step), view.state.tr)) };
+  },
+
   async weft() {
     const { connect } = await web("client/index.js"), { weft } = await web("bindings/prosemirror.js");
     const modules = process.env.WEFT_CORE ? pathToFileURL(`${process.env.WEFT_CORE}/`)
@@ -86,28 +100,43 @@ function timed(spent, call) {
   return result;
 }
 
-const median = (values) => values.slice(WARM_UP).sort((a, b) => a - b)[REPEATS / 2];
+const median = (values) => values.sort((a, b) => a - b)[values.length >> 1];
 
-const [peer, shape] = process.argv.slice(2), { plugins, take, give, history } = await PEERS[peer]();
-const [author, reader] = plugins.map(editor), settle = () => new Promise((done) => setTimeout(done));
-await settle();
-author.dispatch(author.state.tr.replaceWith(0, author.state.doc.content.size, SHAPES[shape]()));
-const whole = take(), opening = [], result = { peer, shape };
-timed(opening, () => give(whole));
-result.open_ms = opening[0];
-for (const [name, task] of Object.entries(TASKS)) {
-  const writing = [], reading = [], starts = [], before = history();
-  author.state.doc.descendants((child, pos) =>
-    void (child.isTextblock && child.content.size >= 20 && starts.push(pos)));
-  for (let i = WARM_UP + REPEATS; i > 0; i--) { // from the end, so that the positions stay valid
-    author.dispatch(author.state.tr.setSelection(TextSelection.create(author.state.doc, starts[3 * i] + 11)));
-    const update = timed(writing, () => (task(author.state, author.dispatch), take()));
-    timed(reading, () => give(update));
-    await null; // clients store and send in a microtask
-  }
-  result[name] = { author_ms: median(writing), reader_ms: median(reading),
-    bytes: (history() - before) / (WARM_UP + REPEATS) };
+// Puts the caret into the paragraph that has this number at its start.
+function moveTo(view, number) {
+  view.state.doc.descendants((child, pos) => {
+    if (child.isTextblock && child.firstChild.text.startsWith(`${number} `))
+      view.dispatch(view.state.tr.setSelection(TextSelection.create(view.state.doc, pos + 11)));
+    return !child.isTextblock;
+  });
 }
-if (!reader.state.doc.eq(author.state.doc)) throw new Error("the reader shows another document");
-console.log(JSON.stringify(result));
+
+async function measure(peer, shape) {
+  const { plugins, take, give, history } = await PEERS[peer](), [author, reader] = plugins.map(editor);
+  await new Promise((done) => setTimeout(done));
+  author.dispatch(author.state.tr.replaceWith(0, author.state.doc.content.size, SHAPES[shape]()));
+  const whole = take(), opening = [], result = { peer, shape };
+  timed(opening, () => give(whole));
+  result.open_ms = opening[0];
+  let turn = 0;
+  for (const [name, task] of Object.entries(TASKS)) {
+    const writing = [], reading = [], before = history();
+    for (let i = 0; i < REPEATS; i++) {
+      moveTo(author, turn++ * STRIDE % PARAGRAPHS);
+      const update = timed(writing, () => {
+        task(author.state, author.dispatch);
+        return take();
+      });
+      timed(reading, () => give(update));
+      await null; // clients store and send in a microtask
+    }
+    result[name] = { author_ms: median(writing), reader_ms: median(reading), bytes: (history() - before) / REPEATS };
+  }
+  if (!reader.state.doc.eq(author.state.doc)) throw new Error("the reader shows another document");
+  return result;
+}
+
+const [peer, shape] = process.argv.slice(2);
+await measure(peer, shape); // lets the compiler warm up
+console.log(JSON.stringify(await measure(peer, shape)));
 process.exit(0);
