@@ -27,6 +27,10 @@ async function inSync(...docs) {
     docs.every((doc) => doc.synced && String(doc.version()) === String(docs[0].version())));
 }
 
+async function renew(name) {
+  assert((await fetch(`${node.origin}/v1/docs/${name}/renew`, { method: "POST" })).ok);
+}
+
 async function theRichPartsLoadOnDemandAndKeepTheEditsSoFar() {
   const doc = await device().open("on-demand");
   assert.throws(() => doc.data, /loadRich/);
@@ -93,9 +97,48 @@ async function notesWrittenOfflineSurviveAReload() {
     [BOLD, "List", [["Buy", "Where?", "Ada", false]]]);
 }
 
+async function notesThatCameTooLateForARenewalAreWrittenAgain() {
+  const ada = await open("renewed", "Ada");
+  ada.rich.replace(block("doc", ...PLAIN));
+  const id = ada.comments.add({ from: 1, to: 4, body: "Where?" });
+  await synced(ada);
+  ada.disconnect();
+  const late = [...BOLD, block("heading", text("More"))];
+  ada.rich.replace(block("doc", ...late));
+  ada.data.set("title", "List");
+  ada.comments.reply(id, "Anywhere");
+  ada.comments.resolve(id);
+  ada.comments.add({ from: 5, to: 9, body: "Oat?" });
+  await renew("renewed");
+  const ended = next(ada, "epoch");
+  ada.connect();
+  assert.equal((await ended).recovery, null);
+  const ben = await open("renewed", "Ben");
+  await inSync(ada, ben);
+  assert.deepEqual([contentOf(ben), ben.data.get("title"), threadsOf(ben)],
+    [late, "List", [["Buy", "Where?", "Ada", true, "Ada: Anywhere"], ["milk", "Oat?", "Ada", false]]]);
+}
+
+async function formattingThatCannotBeWrittenAgainIsInTheRecoveryCopy() {
+  const [ada, ben] = [await open("overtaken", "Ada"), await open("overtaken", "Ben")];
+  ada.rich.replace(block("doc", ...PLAIN));
+  await inSync(ada, ben);
+  ada.disconnect();
+  ada.rich.replace(block("doc", ...BOLD));
+  const italic = [PLAIN[0], block("blockquote", block("paragraph", text("Today", "italic")))];
+  ben.rich.replace(block("doc", ...italic));
+  await ben.flush();
+  await renew("overtaken");
+  const ended = next(ada, "epoch");
+  ada.connect();
+  const { recovery } = await ended;
+  assert.deepEqual([contentOf(ada), ada.rich.jsonOf(recovery).content], [italic, BOLD]);
+}
+
 await run([
   theRichPartsLoadOnDemandAndKeepTheEditsSoFar, dataMergesKeyByKey, commentsWorkOnPlainTextAndBelongToTheirAuthors,
   theHistoryShowsAndRestoresFormatting, notesWrittenOfflineSurviveAReload,
+  notesThatCameTooLateForARenewalAreWrittenAgain, formattingThatCannotBeWrittenAgainIsInTheRecoveryCopy,
 ], { eachMs: 60000 });
 for (const each of devices) await each.stop();
 await cluster.stop();

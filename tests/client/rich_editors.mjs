@@ -76,6 +76,13 @@ async function aNewRowAndANewColumnMakeAFullTable() {
   await allShow([ada, ben], table(["a", "", "b"], ["", "hole", ""]));
 }
 
+async function editsBesideCharactersOfTwoUnitsArrive() {
+  const [ada, ben] = await start(paragraphs("😀😀", "😀"));
+  ada.at("😀|😀").insertContent("a").splitBlock().run();
+  ben.at("|😀😀|").toggleBold().run();
+  await allShow([ada, ben], paragraphs("<strong>😀a</strong>", "<strong>😀</strong>", "😀"));
+}
+
 async function undoTakesBackOnlyTheUsersOwnEdits() {
   const [ada, ben] = await start("<p>one two</p>");
   ada.at("|one two|").toggleBold().run();
@@ -251,7 +258,7 @@ await run([
   anOlderSchemaDestroysNothing, readingNeverWrites, peopleWhoStartFromTheSameContentGetItOnce, commentsStayOnTheirText,
   caretsFollowTheirTextAndOthersSeeThem, remoteChangesKeepDecorations, editsOnALineThatIsBeingComposedWait,
   aTopNodeMayHoldTextDirectly, aValueThatIsTooLargeIsReportedAndTheRestIsKept, aYjsDocumentMovesToWeft,
-  aChangeReadsOnlyTheLinesAroundIt,
+  editsBesideCharactersOfTwoUnitsArrive, aChangeReadsOnlyTheLinesAroundIt,
 ]);
 for (const person of everybody) await person.close();
 await cluster.stop();

@@ -35,6 +35,7 @@ const firstContent = ({ text }) => `<h1>${text()}</h1><p>${text()}😀${text()}<
 // Each returns a command of Tiptap's with its arguments.
 const MOVES = [
   ...Array(6).fill(({ text, below }) => ["insertContent", text(1 + below(3))]),
+  () => ["insertContent", "😀😀"],
   ...["splitBlock", "splitBlock", "joinBackward", "joinForward", "deleteSelection", "deleteSelection", "setHardBreak",
     "toggleBold", "toggleCode", "unsetAllMarks", "toggleBulletList", "toggleOrderedList", "toggleBlockquote",
     "toggleCodeBlock", "setHorizontalRule", "liftEmptyBlock", "addRowBefore", "addRowAfter", "addColumnAfter",

@@ -125,11 +125,15 @@ static bool put_line(void *context, const struct weft_rich_line *line)
 }
 
 /// Answer: for each line, u32 enum weft_rich_start | id | u32 index, length, depth | its path.
+/// The range may end inside a surrogate pair.
 enum weft_status CORE_EXPORT(rich_lines)(const struct weft_doc *doc, uint32_t index,
                                          uint32_t length);
 enum weft_status rich_lines(const struct weft_doc *doc, uint32_t index, uint32_t length)
 {
     struct output out = output_begin(doc);
+    struct weft_cursor end;
+    if (weft_doc_cursor_at(&end, doc, WEFT_UTF16, (uint64_t)index + length, WEFT_AFTER) != WEFT_OK)
+        length++;
     return output_end(&out, weft_rich_lines(doc, WEFT_UTF16, index, length, put_line, &out));
 }
 
