@@ -131,7 +131,7 @@ static void index_new_rows(struct rga *rga)
 bool rga_index_others(struct rga *rga, uint64_t more)
 {
     for (uint32_t row = rga->covers.indexed_rows; row < rga->log.ops.count; row++)
-        more += op_kind(oplog_at(&rga->log, row)) != WEFT_RUN_INSERT;
+        more += SIZE_FIRST || op_kind(oplog_at(&rga->log, row)) != WEFT_RUN_INSERT;
     if (!ordmap_reserve(&rga->covers.others, more))
         return false;
     index_new_rows(rga);
