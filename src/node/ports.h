@@ -215,6 +215,7 @@ enum right {
     RIGHT_NONE,
     RIGHT_VIEW,
     RIGHT_READ,
+    RIGHT_COMMENT,
     RIGHT_WRITE,
     RIGHT_MANAGE,
     RIGHT_OPERATE, // operate nodes, whatever the document; from the access list or claims.operate
@@ -224,6 +225,34 @@ enum right {
 static inline bool right_includes(enum right held, enum right wanted)
 {
     return held >= wanted;
+}
+
+/// Returns the word for a right in tokens, commands and the access list.
+static inline const char *right_name(enum right right)
+{
+    static const char *const names[] = {"none",  "view",   "read",   "comment",
+                                        "write", "manage", "operate"};
+    return names[right];
+}
+
+/// Returns the number of a right in links, passes and messages. `comment` was added last.
+static inline uint32_t right_number(enum right right)
+{
+    static const uint8_t numbers[] = {0, 1, 2, 6, 3, 4, 5};
+    return numbers[right];
+}
+
+/// Finds the right to documents that has a number.
+/// @return false if there is none.
+static inline bool right_of_number(enum right *right_out, uint32_t number)
+{
+    for (enum right right = RIGHT_NONE; right <= RIGHT_MANAGE; right++) {
+        if (right_number(right) == number) {
+            *right_out = right;
+            return true;
+        }
+    }
+    return false;
 }
 
 /// A right to one document, or to all documents that match a pattern with a '*' at the end.

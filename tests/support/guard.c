@@ -20,6 +20,7 @@ static const struct {
     enum right right;
 } rights[] = {{"view:", RIGHT_VIEW},
               {"read:", RIGHT_READ},
+              {"comment:", RIGHT_COMMENT},
               {"write:", RIGHT_WRITE},
               {"manage:", RIGHT_MANAGE}};
 

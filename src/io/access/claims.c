@@ -12,18 +12,11 @@
 #define LOGOUT_EVENT "http://schemas.openid.net/event/backchannel-logout"
 #define TIME_MAX_S 253402300799.0 // the end of the year 9999
 
-static const char *const right_names[] = {"none", "view", "read", "write", "manage", "operate"};
-
-const char *claims_right_name(enum right right)
-{
-    return right_names[right];
-}
-
 bool claims_right_of(enum right *right_out, const char *name)
 {
-    for (size_t i = 0; i < sizeof(right_names) / sizeof(right_names[0]); i++) {
-        if (strcmp(name, right_names[i]) == 0) {
-            *right_out = (enum right)i;
+    for (enum right right = RIGHT_NONE; right <= RIGHT_OPERATE; right++) {
+        if (strcmp(name, right_name(right)) == 0) {
+            *right_out = right;
             return true;
         }
     }
@@ -195,7 +188,7 @@ static enum verdict read_grants(struct claims *claims, struct claims_lists *list
     if (!claims_lists_reserve(lists, 0, json_object_size(weft)))
         return VERDICT_LATER;
     *why_out = "the token's \"weft\" must look like {\"notes/*\": \"write\"}, with view, read, "
-               "write or manage";
+               "comment, write or manage";
     if (weft && !json_is_object(weft))
         return VERDICT_INVALID;
     json_object_foreach(weft, pattern, value)

@@ -55,8 +55,6 @@ void claims_lists_finish(struct claims_lists *lists);
 /// Sets the person's id from `issuer` and `subject`.
 void claims_identify(struct claims *claims);
 
-/// Returns "none", "view", "read", "write", "manage" or "operate".
-const char *claims_right_name(enum right right);
 /// Finds a right by name.
 /// @return false if there is none.
 bool claims_right_of(enum right *right_out, const char *name);

@@ -51,7 +51,7 @@ void ticket_link_name(uint8_t name_out[LINK_NAME_BYTES], const struct ticket *ti
     hash_update_u64(&hash, ticket->serial);
     hash_update_u64(&hash, claims->issued_ms);
     for (size_t i = 0; i < claims->grant_count; i++) {
-        hash_update_u64(&hash, claims->grants[i].right);
+        hash_update_u64(&hash, right_number(claims->grants[i].right));
         hash_text(&hash, claims->grants[i].pattern);
     }
     hash_text(&hash, claims->creator);
@@ -107,7 +107,7 @@ static bool write_body(struct weft_buffer *body, const struct ticket *ticket)
     pack_u64(&writer, claims->expires_ms / 1000);
     pack_array(&writer, (uint32_t)(2 * claims->grant_count));
     for (size_t i = 0; i < claims->grant_count; i++) {
-        pack_u64(&writer, (uint64_t)claims->grants[i].right);
+        pack_u64(&writer, right_number(claims->grants[i].right));
         pack_str(&writer, claims->grants[i].pattern);
     }
     write_rest(&writer, body, ticket);
@@ -188,10 +188,9 @@ static bool read_grants(struct claims *claims, struct claims_lists *lists,
     if (!claims_lists_reserve(lists, 0, count))
         return false;
     for (size_t i = 0; i < count; i++) {
-        uint32_t right = pack_read_u32(reader);
-        lists->grants[i] = (struct grant){pack_read_str(reader), (enum right)right};
-        if (right > RIGHT_MANAGE)
+        if (!right_of_number(&lists->grants[i].right, pack_read_u32(reader)))
             return false;
+        lists->grants[i].pattern = pack_read_str(reader);
     }
     claims->grants = lists->grants;
     claims->grant_count = count;

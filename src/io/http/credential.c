@@ -74,7 +74,7 @@ static char *describe(const char *pass, const struct claims *claims, json_t *gro
     for (size_t i = 0; i < claims->grant_count; i++) {
         const struct grant *grant = &claims->grants[i];
         json_object_setn_new(can, (const char *)grant->pattern.data, grant->pattern.size,
-                             json_string(claims_right_name(grant->right)));
+                             json_string(right_name(grant->right)));
     }
     hex_encode(person, claims->person, sizeof(claims->person));
     json_t *json = json_pack(

@@ -30,7 +30,7 @@ static bool read_link(struct access_link *link_out, const json_t *json, const ch
                                .first = json_is_true(json_object_get(json, "operate"))};
     *why_out =
         "the body must look like {\"document\": \"notes\", \"right\": \"write\"}, with view, "
-        "read, write or manage";
+        "read, comment, write or manage";
     bool valid = link.pattern.size > 0 && right && claims_right_of(&link.right, right) &&
                  link.right >= RIGHT_VIEW && link.right <= RIGHT_MANAGE &&
                  (link.name.size == 0 || weft_name_is_valid(link.name.data, link.name.size));
@@ -88,7 +88,7 @@ void http_link_respond_right(struct http_connection *connection, const struct ht
     enum right right = !access->access || http_is_trusted(connection)
                            ? RIGHT_MANAGE
                            : access->right(access->context, credential, document);
-    respond(connection, json_pack("{s:s}", "right", claims_right_name(right)));
+    respond(connection, json_pack("{s:s}", "right", right_name(right)));
 }
 
 void http_link_respond_login(struct http_connection *connection, const struct http_access *access)
@@ -132,7 +132,7 @@ static void make(struct http_connection *connection, const struct http_access *a
                                             .who = link->creator,
                                             .result = "done",
                                             .detail = link->name,
-                                            .right = claims_right_name(link->right)});
+                                            .right = right_name(link->right)});
         access_url(address, access->url, link->pattern, key);
         respond(connection, json_pack("{s:s, s:o*}", "url", address, "expires",
                                       end_ms ? json_integer((json_int_t)(end_ms / 1000)) : NULL));

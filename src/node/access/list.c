@@ -294,7 +294,7 @@ static void grant(struct list_edit *edit, const struct access *access,
     }
     put_who(edit, "grant ", change->who);
     put_text(edit, " ");
-    put_text(edit, rule_right_name(change->right));
+    put_text(edit, right_name(change->right));
     put_pattern(edit, change->pattern);
 }
 

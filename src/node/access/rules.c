@@ -15,15 +15,6 @@
 #define ADDRESS_BYTES_MAX 320U // of an email address; longer names are compared as they are
 #define DIGITS_MAX 21U         // of a number, with a leading zero
 
-static const char *const right_names[] = {"none", "view", "read", "write", "manage", "operate"};
-#define RIGHT_COUNT (sizeof(right_names) / sizeof(*right_names))
-
-const char *rule_right_name(enum right right)
-{
-    assert(right < RIGHT_COUNT);
-    return right_names[right];
-}
-
 // ---------------------------------------------------------------------------------------- patterns
 
 bool pattern_is_open(struct span pattern)
@@ -99,9 +90,9 @@ static enum rule_kind read_grant(struct rule *rule, struct span line)
     read_who(rule, &line);
     struct span word = span_split(&line, ' ');
     rule->pattern = line;
-    for (size_t i = RIGHT_VIEW; i < RIGHT_COUNT && line.size > 0; i++) {
-        if (span_is(word, right_names[i])) {
-            rule->right = (enum right)i;
+    for (enum right right = RIGHT_VIEW; right <= RIGHT_OPERATE && line.size > 0; right++) {
+        if (span_is(word, right_name(right))) {
+            rule->right = right;
             return rule->right == RIGHT_OPERATE ? RULE_OPERATE : RULE_GRANT;
         }
     }

@@ -104,8 +104,6 @@ uint64_t rules_length(const struct rules *rules);
 bool rule_is_finished(const struct rule *rule);
 /// Returns the key of a name as the API spells it: "anyone", "group:NAME" or a person.
 struct rule_key rule_key_of(struct span who, enum rule_kind kind);
-/// Returns the word for a right, as the list spells it.
-const char *rule_right_name(enum right right);
 
 /// Returns whether a pattern ends in a star.
 bool pattern_is_open(struct span pattern);

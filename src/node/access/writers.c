@@ -51,7 +51,7 @@ void writers_review(struct node *node)
         struct span document = document_of(writer);
         uint64_t revoked_ms = writer->who ? principal_revoked_ms(node, writer->who) : UINT64_MAX;
         if (revoked_ms == 0 || writer->wrote_ms <= revoked_ms ||
-            principal_right(node, writer->who, document) >= RIGHT_WRITE)
+            principal_right(node, writer->who, document) >= RIGHT_COMMENT)
             continue;
         char detail[64];
         snprintf(detail, sizeof(detail), "revoked_ms=%llu wrote_ms=%llu",

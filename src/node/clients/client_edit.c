@@ -8,6 +8,8 @@
 
 #include <weft/fork.h>
 
+#include "base/endian.h"
+#include "codec/delta.h"
 #include "node/access/principal.h"
 #include "node/access/writers.h"
 #include "node/basics/basics.h"
@@ -139,17 +141,55 @@ static struct refusal save_branch(struct node *node, struct room *room,
     return refusal;
 }
 
-static struct refusal apply(struct node *node, struct room *room, struct subscription *subscription,
-                            struct span delta, struct weft_apply_result *result)
+/// Returns whether a run is a comment, or the name that an agent gives itself.
+static bool is_comment_or_own_name(const struct weft_run *run)
 {
+    if (run->agent & WEFT_AGENT_RESERVED_BIT)
+        return false;
+    if (run->kind == WEFT_RUN_AUTHOR)
+        return run->text_size > sizeof(run->agent) && endian_get_u64(run->text) == run->agent;
+    return run->kind == WEFT_RUN_COMMENTS;
+}
+
+/// Returns why a delta is too much for the right `comment`. Operations that the document has
+/// already do not count, because clients repeat some.
+static struct refusal check_commenter(struct node *node, const struct room *room, struct span delta)
+{
+    struct delta_reader reader;
+    struct weft_run run;
+    bool allowed = true;
+    if (weft_doc_stats(room->doc).atoms == 0) // a name alone would create the document
+        return (struct refusal){.code = WIRE_MISSING, .reason = METRICS_REJECT_MISSING};
+    enum weft_status status = delta_reader_init(&reader, &node->allocator, delta);
+    if (status)
+        return refusal_of(status, NULL);
+    while (allowed && delta_reader_next(&reader, &run) == WEFT_OK)
+        allowed = is_comment_or_own_name(&run) ||
+                  run.seq + run.length <= weft_doc_next_seq(room->doc, run.agent);
+    delta_reader_finish(&reader);
+    if (!allowed)
+        return (struct refusal){.code = WIRE_FORBIDDEN, .reason = METRICS_REJECT_FORBIDDEN};
+    return (struct refusal){.code = 0};
+}
+
+static struct refusal apply(struct node *node, const struct queue_item *item,
+                            struct subscription *subscription, struct span delta,
+                            struct weft_apply_result *result)
+{
+    struct room *room = item->room;
     struct weft_id at = {0, 0};
     *result = (struct weft_apply_result){0};
     struct refusal refusal = admit(node, room, delta);
+    if (!refusal.code && item->comments_only)
+        refusal = check_commenter(node, room, delta);
     if (refusal.code)
         return refusal;
     enum weft_status status = weft_doc_check_delta(&at, room->doc, room->cuts.data, room->cuts.size,
                                                    delta.data, delta.size);
-    if (status == WEFT_CONFLICT || (subscription && subscription->forked))
+    bool forked = status == WEFT_CONFLICT || (subscription && subscription->forked);
+    if (forked && item->comments_only)
+        return (struct refusal){.code = WIRE_AGENT_CONFLICT, .reason = METRICS_REJECT_CONFLICT};
+    if (forked)
         return save_branch(node, room, subscription, at, delta);
     if (status == WEFT_OK)
         status = weft_doc_apply(result, room->doc, WEFT_APPLY_STRICT, delta.data, delta.size);
@@ -185,10 +225,11 @@ static void save_to_recovery(struct node *node, const struct queue_item *item, s
 {
     struct room *room = item->room;
     bool healed = weft_epoch_compare(&room->epoch_before, &room->head.epoch) == 0;
+    bool accepted = item->room_number == room->number_before && !item->comments_only;
     // If it is refused, the client hands it in again.
-    if (item->room_number == room->number_before && healed)
+    if (accepted && healed)
         (void)apply_orphan(node, room, item->client, delta);
-    else if (item->room_number == room->number_before)
+    else if (accepted)
         epoch_save_to_recovery(node, room, &room->epoch_before, delta);
     node->metrics.rejected[METRICS_REJECT_EPOCH]++;
 }
@@ -206,7 +247,7 @@ static void apply_item(struct node *node, const struct queue_item *item, struct 
     }
     if (subscription && subscription->serial != item->subscription)
         subscription = NULL; // it left and came back, so its numbers started over
-    struct refusal refusal = apply(node, room, subscription, delta, &result);
+    struct refusal refusal = apply(node, item, subscription, delta, &result);
     if (result.atoms_applied > 0) {
         node->metrics.atoms_from_clients += result.atoms_applied;
         edit_stage_new(node, room, EDIT_MADE_HERE, subscription ? subscription->serial : 0);
@@ -293,11 +334,12 @@ void client_edit_arrived(struct node *node, struct client_id id, const struct wi
         .number = message->number,
         .subscription = subscription->serial,
         .arrived_ms = node->now_ms,
+        .comments_only = subscription->right < RIGHT_WRITE,
     };
     subscription->numbered = message->number;
-    if (subscription->right >= RIGHT_WRITE)
+    if (subscription->right >= RIGHT_COMMENT)
         writers_note(node, client->principal, document_name(subscription->room->document));
-    if (subscription->right < RIGHT_WRITE) {
+    if (subscription->right < RIGHT_COMMENT) {
         refuse(node, id, message->room, message->number,
                (struct refusal){.code = WIRE_FORBIDDEN, .reason = METRICS_REJECT_FORBIDDEN});
     } else if (node->draining) {

@@ -159,14 +159,15 @@ static void welcome_back(struct node *node, struct client_id id,
 {
     uint8_t token[TOKEN_BYTES];
     room_token(node, subscription->room, digest, token);
-    client_send(node, id,
-                &(struct wire_message){.type = WIRE_JOINED,
-                                       .ref = ref,
-                                       .room = subscription->room_number,
-                                       .epoch = subscription->room->head.epoch,
-                                       .token = {token, sizeof(token)},
-                                       .presence = client_find(node, id)->who,
-                                       .right = node->guard ? subscription->right : 0});
+    client_send(
+        node, id,
+        &(struct wire_message){.type = WIRE_JOINED,
+                               .ref = ref,
+                               .room = subscription->room_number,
+                               .epoch = subscription->room->head.epoch,
+                               .token = {token, sizeof(token)},
+                               .presence = client_find(node, id)->who,
+                               .right = node->guard ? right_number(subscription->right) : 0});
     client_send(node, id,
                 &(struct wire_message){.type = WIRE_SYNC_POINT,
                                        .room = subscription->room_number,
@@ -184,7 +185,7 @@ static void send_joined(struct node *node, struct client_id id,
                                   .room = subscription->room_number,
                                   .epoch = room->head.epoch,
                                   .presence = client_find(node, id)->who,
-                                  .right = node->guard ? subscription->right : 0};
+                                  .right = node->guard ? right_number(subscription->right) : 0};
     node->version.size = 0;
     node->scratch.size = 0;
     if (weft_doc_version(&node->scratch, room->doc) ||

@@ -37,7 +37,7 @@ static void update(struct node *node, struct client_id id, struct subscription *
         principal_right(node, client->principal, document_name(subscription->room->document));
     struct wire_message message = {.type = WIRE_RIGHTS,
                                    .room = subscription->room_number,
-                                   .right = right >= RIGHT_READ ? right : RIGHT_NONE};
+                                   .right = right >= RIGHT_READ ? right_number(right) : 0};
     if (right == subscription->right)
         return;
     subscription->right = (uint8_t)right;

@@ -127,7 +127,7 @@ bool request_authorize(struct node *node, struct request_id id, const struct req
     }
     if (params->check != CHECK_AND_RUN)
         return true;
-    if (endpoint->kind == ENDPOINT_EDIT && endpoint->right == RIGHT_WRITE)
+    if (endpoint->kind == ENDPOINT_EDIT && endpoint->right <= RIGHT_WRITE)
         writers_note(node, params->who, params->document);
     if (endpoint->kind == ENDPOINT_READ) {
         struct audit_event event = {
@@ -194,7 +194,7 @@ void request_audit(struct node *node, const struct request_params *params, struc
     if (params->target.size > 0)
         event.detail = params->target;
     if (params->endpoint == &endpoint_grant)
-        event.right = rule_right_name(params->right);
+        event.right = right_name(params->right);
     struct claims link;
     if (params->link_key.size > 0 && read_link(&link, node, params->link_key)) {
         event.document = link.grants[0].pattern;

@@ -38,7 +38,8 @@ static int check_right(const char *name)
     enum right right;
     if (claims_right_of(&right, name))
         return EXIT_FINE;
-    return print_error(EXIT_USAGE, "\"%.40s\" is not a right: view, read, write or manage", name);
+    return print_error(EXIT_USAGE, "\"%.40s\" is not a right: view, read, comment, write or manage",
+                       name);
 }
 
 /// Posts JSON to the node that the first word names.
@@ -68,7 +69,8 @@ static int run_link(const struct arguments *arguments)
     if (code != EXIT_FINE)
         return code;
     if (document && !right)
-        return print_error(EXIT_USAGE, "add what the link allows: view, read, write or manage");
+        return print_error(EXIT_USAGE,
+                           "add what the link allows: view, read, comment, write or manage");
     if (right && check_right(right) != EXIT_FINE)
         return EXIT_USAGE;
     json_t *body =
@@ -95,7 +97,7 @@ static const struct command_option link_options[] = {
 
 const struct command link_command = {
     .name = "link",
-    .arguments = "URL|DIR [DOC|PATTERN view|read|write|manage]",
+    .arguments = "URL|DIR [DOC|PATTERN view|read|comment|write|manage]",
     .summary = "Print a link that lets others in, without an account.",
     .details = "A PATTERN ends in *. Given only the data directory, this prints a link for the "
                "manager.",
@@ -170,8 +172,8 @@ static int run_grant(const struct arguments *arguments)
 
 const struct command access_grant_command = {
     .name = "access grant",
-    .arguments = "URL|DIR WHO view|read|write|manage|none DOC|PATTERN",
-    .summary = "Let somebody view, read, write or manage documents.",
+    .arguments = "URL|DIR WHO view|read|comment|write|manage|none DOC|PATTERN",
+    .summary = "Let somebody view, read, comment on, write or manage documents.",
     .details = "WHO is the id or email address of a person, group:NAME, or anyone.",
     .examples = {"weft access grant ./data group:docs write 'handbook/*'",
                  "weft access grant ./data anna@example.org manage '*'"},
@@ -241,8 +243,8 @@ static json_t *read_grants(const struct arguments *arguments)
         enum right right;
         if (!equals || equals == word || !claims_right_of(&right, equals + 1)) {
             print_error(EXIT_USAGE,
-                        "%.200s: must look like notes/7=write, with view, read, write or "
-                        "manage",
+                        "%.200s: must look like notes/7=write, with view, read, comment, "
+                        "write or manage",
                         word);
             json_decref(grants);
             return NULL;

@@ -10,7 +10,7 @@ import { formatCursor, parseCursor, Presence } from "./presence.js";
 import { Replication } from "./replication.js";
 import { Text } from "./text.js";
 import { UndoManager } from "./undo.js";
-import { DURABLE, RECEIVED, RIGHTS, WRITE } from "./wire.js";
+import { DURABLE, mayWrite, RECEIVED, RIGHTS } from "./wire.js";
 
 /** An error in one document. `reason` names a code from docs/reference/wire-protocol.md, or a failure in the client. */
 export class WeftError extends Error {
@@ -75,7 +75,7 @@ export class WeftDocument extends Emitter {
     return this.#away || this.destroyed ? "disconnected" : this.#session.status;
   }
 
-  /** What the user may do, as last reported by a node: "none", "view", "read", "write" or "manage". */
+  /** What the user may do, as last reported by a node: "none", "view", "read", "comment", "write" or "manage". */
   get access() {
     return RIGHTS[this.#replication.right];
   }
@@ -325,7 +325,7 @@ export class WeftDocument extends Emitter {
   // Like #replica, but also throws if the document is read-only.
   get #writable() {
     const replica = this.#replica;
-    if (this.#replication.right < WRITE)
+    if (!mayWrite(this.#replication.right))
       throw new WeftError({ reason: "forbidden", detail: "read-only" });
     return replica;
   }
@@ -382,7 +382,7 @@ export class WeftDocument extends Emitter {
 
   #undo(name) {
     const replica = this.#replica;
-    if (this.#replication.right < WRITE) return false;
+    if (!mayWrite(this.#replication.right)) return false;
     if (this.#transaction !== null) this.#endStep();
     const { length } = replica.doc, step = replica.undo[name]();
     if (step === null) return false;

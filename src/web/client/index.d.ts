@@ -3,7 +3,7 @@
 
 export type Status = "connecting" | "connected" | "reconnecting" | "disconnected";
 export type Level = "kept" | "received" | "durable" | "replicated";
-export type Access = "none" | "view" | "read" | "write" | "manage";
+export type Access = "none" | "view" | "read" | "comment" | "write" | "manage";
 
 export interface Options {
   /**

@@ -20,7 +20,7 @@ import { applyBeginning, changesUpon, makeChanges } from "./renewal.js";
 import { Room } from "./room.js";
 import { Tabs } from "./tabs.js";
 import { readVersion, writeVersion } from "./versions.js";
-import { DURABLE, MANAGE, NONE, WRITE } from "./wire.js";
+import { DURABLE, MANAGE, mayWrite, NONE } from "./wire.js";
 
 const ABSENCE_MS = 30000; // after a longer one, the "merged" event says what others wrote meanwhile
 const LOADING_MS = 4000; // how long the storage may take
@@ -106,14 +106,14 @@ export class Replication {
     if (meta?.version) ledger.settle(readVersion(meta.version), meta.disks);
     if (meta?.acked) for (const [agent, end] of readVersion(meta.acked)) ledger.reach(DURABLE, agent, end);
     this.room = new Room(name, this, { level: ledger.level, saved: meta });
-    const copies = this.right < WRITE ? await inTime(this.#options.store.copies(name)).catch(() => []) : [];
+    const copies = mayWrite(this.right) ? [] : await inTime(this.#options.store.copies(name)).catch(() => []);
     this.#document.refused = copies.filter(({ reason }) => reason === REFUSED);
     this.persistence = new Persistence(this.#options.store, name, this);
     this.persistence.note(now, first);
     if (skipped) this.persistence.doubt(false); // the next write replaces the rows that cannot be read
     for (const { epoch } of over) this.persistence.setAside({ epoch, clusters }, { reason: "epoch" });
     hold(() => {
-      if (this.right < MANAGE) this.#document.emit("access", this.#document.access);
+      if (this.right !== MANAGE) this.#document.emit("access", this.#document.access);
       if (error) this.persistence.refused(error);
       if (skipped) this.on.failed({ reason: "copy_skipped", detail: "weft 0.9 collected text of the saved copy" });
       if (!this.#document.destroyed) this.#startSyncing();

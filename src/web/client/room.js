@@ -38,7 +38,7 @@
 import { bytesOfHex, equalBytes, withLast } from "./bytes.js";
 import * as CODE from "./codes.js";
 import { FIRST_EPOCH } from "./epochs.js";
-import { canInflate, DURABLE, INFLATES, MANAGE, NONE, RELATIVE, WRITE } from "./wire.js";
+import { canInflate, COMMENT, DURABLE, INFLATES, MANAGE, mayComment, mayWrite, NONE, RELATIVE } from "./wire.js";
 import { MalformedError } from "./msgpack.js";
 import { beyond, covers, nameBase, overlapVersion, readVersion, writeVersion } from "./versions.js";
 
@@ -257,6 +257,8 @@ export class Room {
     this.earlier = this.host.earlier();
     this.earlierLevel = -1;
     this.whole = Infinity;
+    if (this.right === COMMENT) // a commenter may not pass on the edits of others
+      for (const [of, end] of readVersion(doc.version())) if (of !== agent && !this.earlier.has(of)) known.set(of, end);
     // Resending the last atom is enough: an ack for something that the node already had covers all that it had.
     for (const [of, end] of this.earlier) if ((known.get(of) ?? 0n) >= end) known.set(of, end - 1n);
     this.readFrom(known);
@@ -291,7 +293,7 @@ export class Room {
   }
 
   pump() {
-    if (this.refused || this.full || this.right < WRITE) return;
+    if (this.refused || this.full || !mayComment(this.right)) return;
     const window = Math.min(WINDOW_BYTES, this.link.gatherBytes / 2);
     while (this.flyingBytes === 0 || this.flyingBytes < window) {
       const delta = this.piece();
@@ -354,7 +356,11 @@ export class Room {
     this.host.joined(empty, empty || known === null);
     this.retryMs = RETRY_MS;
     this.allow(right ?? MANAGE);
-    if (this.right >= WRITE || !this.host.refused()) return this.push(this.nodeVersion);
+    return mayComment(this.right) || !this.host.refused() ? this.push(this.nodeVersion) : this.giveUpRefused();
+  }
+
+  // The replica has edits that the user may not make.
+  giveUpRefused() {
     this.tokenVersion = writeVersion(this.nodeVersion);
     return this.lose("refused", new Map(), this.host.syncTarget().epoch);
   }
@@ -465,11 +471,11 @@ export class Room {
 
   // The next JOINED shows whether edits in flight were still accepted.
   onRights({ right }) {
-    const couldWrite = this.right >= WRITE;
+    const before = this.right, hasMore = (a, b) => mayWrite(a) > mayWrite(b) || mayComment(a) > mayComment(b);
     if (right === NONE) return this.shut({ code: CODE.FORBIDDEN, reason: "forbidden", detail: "" });
     this.allow(right);
-    if (couldWrite && right < WRITE) this.joinLater();
-    else if (!couldWrite && right >= WRITE) this.push(this.nodeVersion);
+    if (hasMore(before, right)) this.joinLater();
+    else if (hasMore(right, before)) this.push(this.nodeVersion);
     return undefined;
   }
 
@@ -494,7 +500,7 @@ export class Room {
   // Hands in whatever the node may lack, and starts over with an empty replica in the epoch `next`.
   lose(reason, version, next, left = new Map()) {
     const { doc, epoch, empty } = this.host.syncTarget(), last = this.tokenVersion;
-    if (!empty && this.right >= WRITE)
+    if (!empty && mayWrite(this.right))
       for (const delta of doc.deltas(writeVersion(version), PIECE_BYTES))
         this.link.send({ type: "ORPHANS", ref: this.link.ref(), document: this.name,
           epoch: epoch ?? FIRST_EPOCH, delta });
@@ -515,6 +521,7 @@ export class Room {
     if (code === CODE.EPOCH_MISMATCH) return this.onMismatch(detail, ofJoin);
     if (ofJoin && code === CODE.MISSING && this.base.size > 0) return this.join(false);
     if (code === CODE.AGENT_CONFLICT || code === CODE.INVALID_EDIT) return this.giveUpBranch(reason);
+    if (code === CODE.FORBIDDEN && !ofJoin && this.right === COMMENT) return this.giveUpRefused();
     if (code === CODE.FORBIDDEN) return ofJoin ? this.shut(error) : this.joinLater();
     if (ofJoin && CODE.isPermanent(code)) return this.end(error);
     const heals = code === CODE.MISSING || (code === CODE.BEHIND && this.retryMs < RETRY_MAX_MS);

@@ -10,10 +10,13 @@ export const DIGEST_SIZE = 16;
 const ID_SIZE = 16; // of a cluster or person
 export const RECEIVED = 0; // levels that an edit can reach
 export const DURABLE = 1; // and n: on n disks
-export const RIGHTS = ["none", "view", "read", "write", "manage"]; // what a user may do with a document
+export const RIGHTS = ["none", "view", "read", "write", "manage", "operate", "comment"]; // by their numbers
 export const NONE = 0;
-export const WRITE = 3;
+const WRITE = 3;
 export const MANAGE = 4;
+export const COMMENT = 6; // between read and write
+export const mayWrite = (right) => right === WRITE || right === MANAGE;
+export const mayComment = (right) => right === COMMENT || mayWrite(right);
 export const INFLATES = 1; // flags of JOIN
 export const RELATIVE = 2;
 

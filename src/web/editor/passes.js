@@ -9,7 +9,7 @@ const REQUEST_MS = 5000;
 const RENEW_MS = 86400000; // a pass older than this is renewed
 const PASSES_MAX = 500; // passes in this browser
 const SENT = 8; // for one document; a node accepts 16 for all documents of a connection
-const RIGHTS = ["view", "read", "write", "manage"];
+const RIGHTS = ["view", "read", "comment", "write", "manage"];
 
 // [{ pass, at, expires, name, person, can }]. A link's key that has not been exchanged yet has only `pass`.
 const known = () => remembered("passes", []).filter(({ expires }) => !(expires * 1000 < Date.now()));

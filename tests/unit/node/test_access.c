@@ -49,7 +49,7 @@ Test(access, hello_and_joined_report_identity_and_rights)
     cr_expect_eq(hello->person.size, WIRE_PERSON_SIZE);
     cr_expect(span_equal(hello->person_name, rig_text("ada")));
     join(rig, 0, document);
-    cr_expect_eq(rig_find(rig, 0, WIRE_JOINED)->right, RIGHT_WRITE);
+    cr_expect_eq(rig_find(rig, 0, WIRE_JOINED)->right, right_number(RIGHT_WRITE));
 
     size_t used = rig->memory.used;
     rig_sign_in(rig, 1, "ada write:notes");
@@ -574,5 +574,5 @@ Test(access, a_token_plus_a_link_keeps_the_identity_and_gives_the_greater_right)
     rig_send(rig, 0, &hello);
     cr_expect(span_equal(rig_find(rig, 0, WIRE_NODE_HELLO)->person_name, rig_text("17")));
     join(rig, 0, document);
-    cr_expect_eq(rig_find(rig, 0, WIRE_JOINED)->right, RIGHT_WRITE);
+    cr_expect_eq(rig_find(rig, 0, WIRE_JOINED)->right, right_number(RIGHT_WRITE));
 }

@@ -3,6 +3,9 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include <weft/labels.h>
+#include <weft/rich.h>
+
 #include "rig_access.h"
 #include "tests/support/guard.h"
 
@@ -18,10 +21,12 @@ static const struct requester {
     {"17 manage:other", RIGHT_NONE, RIGHT_NONE, false},
     {"17 view:notes", RIGHT_VIEW, RIGHT_NONE, false},
     {"17 read:notes", RIGHT_READ, RIGHT_NONE, false},
+    {"17 comment:notes", RIGHT_COMMENT, RIGHT_NONE, false},
     {"17 write:notes", RIGHT_WRITE, RIGHT_NONE, false},
     {"17 manage:notes", RIGHT_MANAGE, RIGHT_NONE, false},
     {"17 view:*", RIGHT_VIEW, RIGHT_VIEW, false},
     {"17 read:*", RIGHT_READ, RIGHT_READ, false},
+    {"17 comment:*", RIGHT_COMMENT, RIGHT_COMMENT, false},
     {"17 write:*", RIGHT_WRITE, RIGHT_WRITE, false},
     {"17 manage:*", RIGHT_MANAGE, RIGHT_MANAGE, false},
     {"17 operate", RIGHT_NONE, RIGHT_NONE, true},
@@ -188,6 +193,7 @@ static bool was_forbidden(struct rig *rig)
 Test(endpoints, each_message_about_a_document_needs_its_right)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
     for (size_t i = 0; i < PEOPLE; i++) {
         const char *credential = people[i].credential;
         bool reads = right_includes(people[i].to_notes, RIGHT_READ);
@@ -211,5 +217,65 @@ Test(endpoints, each_message_about_a_document_needs_its_right)
         rig_step(rig, &(struct node_event){.kind = NODE_CLIENT_CLOSED,
                                            .client = {0, rig->generation[0]}});
         author_finish(&author);
+    }
+}
+
+/// Sends all operations of an author's document, and returns whether that was forbidden.
+static bool send_all(struct rig *rig, uint32_t room, struct author *author)
+{
+    author->delta.size = 0;
+    cr_assert_eq(weft_doc_delta_since(&author->delta, author->doc, NULL, 0), WEFT_OK);
+    rig_send(rig, 0,
+             &(struct wire_message){.type = WIRE_DELTA,
+                                    .room = room,
+                                    .number = ++author->number,
+                                    .deltas = {{author->delta.data, author->delta.size}}});
+    return was_forbidden(rig);
+}
+
+Test(endpoints, a_commenter_may_send_only_comments_and_their_own_name)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    struct weft_rich_value body = {.key = (const uint8_t *)"body",
+                                   .key_size = 4,
+                                   .type = WEFT_RICH_JSON,
+                                   .json = (const uint8_t *)"\"Why?\"",
+                                   .json_size = 6};
+    struct weft_apply_result result;
+    struct weft_id id;
+    struct author author;
+    author_init(&author, document, 5);
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_get_delta, document), 200);
+    cr_assert_eq(weft_doc_apply(&result, author.doc, WEFT_APPLY_STRICT,
+                                (const uint8_t *)rig->response.body, rig->response.body_size),
+                 WEFT_OK);
+    rig_sign_in(rig, 0, "Cleo comment:notes");
+    join(rig, 0, document);
+    const struct wire_message *joined = rig_find(rig, 0, WIRE_JOINED);
+    uint32_t room = joined->room;
+    cr_expect_eq(joined->right, 6);
+
+    cr_assert_eq(weft_doc_set_author(author.doc, 5, (const uint8_t *)"Cleo", 4), WEFT_OK);
+    cr_assert_eq(weft_rich_add_comment(&id, author.doc, WEFT_SCALARS, 0, 2,
+                                       (struct weft_rich_values){&body, 1}),
+                 WEFT_OK);
+    cr_expect_not(send_all(rig, room, &author), "the text in the delta is known already");
+    cr_assert_eq(call_as(rig, MANAGER, &endpoint_list_comments, document), 200);
+    cr_expect_not_null(strstr(rig->response.body, "\"body\":\"Why?\",\"author\":\"Cleo\""));
+
+    cr_assert_eq(weft_doc_set_author(author.doc, 9, (const uint8_t *)"Ada", 3), WEFT_OK);
+    cr_expect(send_all(rig, room, &author), "a name for another agent");
+    author_finish(&author);
+}
+
+Test(endpoints, the_numbers_of_rights_in_links_and_messages_never_change)
+{
+    const char *const names[] = {"none", "view", "read", "write", "manage", NULL, "comment", NULL};
+    for (uint32_t number = 0; number < sizeof(names) / sizeof(*names); number++) {
+        enum right right;
+        cr_assert_eq(right_of_number(&right, number), names[number] != NULL);
+        if (names[number])
+            cr_expect_str_eq(right_name(right), names[number]);
     }
 }

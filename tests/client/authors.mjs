@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: MIT
+// Commenters and authors, at a real node with access control.
+import assert from "node:assert/strict";
+import { createHmac } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { Cluster, until } from "../browser/support/cluster.mjs";
+import { run } from "../browser/support/tap.mjs";
+import { Device, sameText, synced } from "./support.mjs";
+
+const SECRET = "5e".repeat(32), folder = mkdtempSync(join(tmpdir(), "weft-authors-")), devices = [];
+writeFileSync(join(folder, "secret"), SECRET, { mode: 0o600 });
+const cluster = await Cluster.start(1, { options: ["--auth-secret", join(folder, "secret")] });
+
+function token(name, document, right) {
+  const now = Math.floor(Date.now() / 1000), part = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
+  const claims = { aud: "weft", sub: name, name, iat: now, exp: now + 600, weft: { [document]: right } };
+  const signed = `${part({ alg: "HS256" })}.${part(claims)}`;
+  return `${signed}.${createHmac("sha256", SECRET).update(signed).digest("base64url")}`;
+}
+
+function device() {
+  devices.push(new Device(cluster.nodes));
+  return devices.at(-1);
+}
+
+async function open(name, document, right, { at = device(), ...options } = {}) {
+  const doc = await at.open(document, { rich: true, author: name, token: token(name, document, right), ...options });
+  if (options.connect !== false) await synced(doc);
+  return doc;
+}
+
+async function write(name, document, text, options) {
+  const doc = await open(name, document, "write", options);
+  doc.text.insert(doc.text.length, text);
+  await synced(doc);
+  return doc;
+}
+
+const commentsOf = (doc) => doc.comments.list().map(({ author, body }) => `${author}: ${body}`).join("; ");
+const shows = (doc, comments) => until(comments, () => commentsOf(doc) === comments);
+
+async function aCommenterSendsCommentsEvenThoseOfAnOfflineVisit() {
+  const ada = await write("Ada", "review", "Price: 100"), at = device();
+  const cleo = await open("Cleo", "review", "comment", { at });
+  assert.equal(cleo.access, "comment");
+  assert.throws(() => cleo.text.insert(0, "x"), { reason: "forbidden" });
+  cleo.comments.add({ from: 0, to: 5, body: "Net?" });
+  await shows(ada, "Cleo: Net?");
+  await synced(cleo);
+  await at.close(cleo);
+  const offline = await open("Cleo", "review", "comment", { at, connect: false });
+  offline.comments.add({ from: 7, to: 10, body: "Euros?" });
+  await at.close(offline);
+  await open("Cleo", "review", "comment", { at });
+  await shows(ada, "Cleo: Net?; Cleo: Euros?");
+}
+
+async function offlineEditsOfSomebodyWhoMayNowOnlyCommentAreRefusedButKept() {
+  const at = device(), first = await write("Ben", "demoted", "Before", { at });
+  first.disconnect();
+  first.text.insert(6, " and after");
+  await at.close(first);
+  const ben = await open("Ben", "demoted", "comment", { at });
+  await sameText([ben], "Before");
+  assert.deepEqual(ben.refused.map(({ text }) => text), [" and after"]);
+}
+
+await run([
+  aCommenterSendsCommentsEvenThoseOfAnOfflineVisit,
+  offlineEditsOfSomebodyWhoMayNowOnlyCommentAreRefusedButKept,
+], { eachMs: 60000 });
+for (const each of devices) await each.stop();
+await cluster.stop();
+rmSync(folder, { recursive: true });
