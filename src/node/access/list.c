@@ -118,11 +118,14 @@ void access_list_finish(struct node *node)
 
 bool access_list_admits_anyone(const struct node *node, enum right right)
 {
+    if (right != RIGHT_VIEW && node->access.rules.public_reads == 0)
+        return false; // without looking at what may be many grants to view
     uint64_t wall_ms = node->clock->wall_ms(node->clock);
     struct rule_range range =
         rules_find(&node->access.rules, (struct rule_key){WHOM_ANYONE, RULE_GRANT, {0}});
     for (; range.first < range.end; range.first++)
-        if (right_includes((*range.first)->right, right) && (*range.first)->time_ms > wall_ms)
+        if (right_includes((*range.first)->right, right) &&
+            !rules_has_ended(&node->access.rules, *range.first, wall_ms))
             return true;
     return false;
 }
@@ -278,6 +281,31 @@ static void replace_grants(struct list_edit *edit, const struct rules *rules,
     }
 }
 
+/// Writes when a temporary grant ends, and whose revocation ends it earlier.
+static void put_source(struct list_edit *edit, const struct rules *rules,
+                       const struct access_change *change)
+{
+    const struct claims *by = change->by;
+    const struct span names[] = {by->subject, by->email, by->creator, by->link_name};
+    struct list_edit joined = {.failed = false};
+    weft_buffer_init(&joined.text, &edit->text.allocator);
+    for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+        put(&joined, names[i]);
+        put_text(&joined, "\n");
+    }
+    struct span rest = span_of_buffer(&joined.text);
+    put_number(edit, "until ", change->until_ms);
+    put_number(edit, " ", rules_grant_stamp(rules, rest, change->pattern));
+    while (rest.size > 0) {
+        struct span name = span_split(&rest, '\n');
+        if (name.size > 0)
+            put_who(edit, " by ", name);
+    }
+    put_text(edit, " ");
+    edit->failed |= joined.failed;
+    weft_buffer_finish(&joined.text);
+}
+
 static void grant(struct list_edit *edit, const struct access *access,
                   const struct access_change *change)
 {
@@ -288,10 +316,8 @@ static void grant(struct list_edit *edit, const struct access *access,
     if (change->right == RIGHT_NONE)
         return;
     admit(edit, access, change->who);
-    if (change->until_ms != RULE_FOREVER) {
-        put_number(edit, "until ", change->until_ms);
-        put_text(edit, " ");
-    }
+    if (change->until_ms != RULE_FOREVER)
+        put_source(edit, &access->rules, change);
     put_who(edit, "grant ", change->who);
     put_text(edit, " ");
     put_text(edit, right_name(change->right));

@@ -5,7 +5,8 @@
 //   grant anna@example.org manage *
 //   grant group:docs write handbook/*
 //   grant anyone view public/*
-//   until 1797778805000 grant 18 read notes/7    ends with the temporary right that made it
+//   until 1797778805000 0 by 17 grant 18 read notes/7       ends with 17's temporary right: at that
+//                                                           time, or when the stamp (0) changes
 //   revoke 17 before 01797778805120              17 is locked out; earlier credentials are void
 //   admit 17 9127364512093847561                 ends the lockout by exactly these revocations
 //   revoke link:9f04c27d11e6a83b before 01797778805120      ends one link
@@ -41,7 +42,8 @@ struct access_change {
     struct span who; // a subject, an email address, group:NAME or anyone
     enum right right;
     struct span pattern;
-    uint64_t until_ms; // when a grant ends: Unix time, or RULE_FOREVER
+    uint64_t until_ms;       // when a grant ends: Unix time, or RULE_FOREVER
+    const struct claims *by; // who makes a grant that ends
     // The widest pattern that the person who grants manages; empty: there are no limits for them.
     struct span scope;
 };

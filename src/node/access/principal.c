@@ -222,57 +222,10 @@ bool principal_signed_in(const struct principal *principal)
 
 // ------------------------------------------------------------------------------------- revocations
 
-/// The revocations that concern a credential.
-struct revocations {
-    uint64_t issued_ms; // of the credential
-    uint64_t stamp;     // the sum of their ids
-    uint64_t last_ms;   // the time of the latest one; 0: there is none
-    bool later;         // one has a time after issued_ms
-    bool recent;        // one was not written by weft 0.9
-};
-
-static void add_revocation(struct revocations *found, const struct rule *rule)
-{
-    found->stamp += rule->id;
-    found->last_ms = rule->time_ms > found->last_ms ? rule->time_ms : found->last_ms;
-    found->later |= found->issued_ms < rule->time_ms;
-    found->recent |= !rule->old;
-}
-
-static void add_revocations_of(struct revocations *found, const struct rules *rules,
-                               struct span who)
-{
-    if (who.size == 0)
-        return;
-    struct rule_range range = rules_find(rules, (struct rule_key){WHOM_PERSON, RULE_REVOKE, who});
-    for (; range.first < range.end; range.first++)
-        add_revocation(found, *range.first);
-}
-
-/// A link to more documents than those of a revocation is not concerned: whoever stops sharing a
-/// document must not lock out the manager and the team, who signed in with links to all documents.
-/// @param pattern The documents of a link; empty for other credentials.
-static struct revocations find_revocations(const struct rules *rules, const struct claims *claims,
-                                           struct span pattern)
-{
-    struct revocations found = {.issued_ms = claims->issued_ms};
-    add_revocations_of(&found, rules, claims->subject);
-    add_revocations_of(&found, rules, claims->email);
-    for (struct span names = claims->creator; names.size > 0;)
-        add_revocations_of(&found, rules, span_split(&names, '\n'));
-    if (pattern.size == 0)
-        return found;
-    struct rule_range range = rules_find(rules, (struct rule_key){WHOM_LINKS, RULE_LINKS, {0}});
-    for (const struct rule *rule; (rule = rules_next_prefix(&range, pattern));)
-        if (pattern_covers(rule->pattern, pattern))
-            add_revocation(&found, rule);
-    return found;
-}
-
 uint64_t principal_link_stamp(const struct node *node, const struct claims *link)
 {
     assert(link->link && link->grant_count == 1);
-    return find_revocations(&node->access.rules, link, link->grants[0].pattern).stamp;
+    return rules_revocations(&node->access.rules, link, link->grants[0].pattern).stamp;
 }
 
 /// Returns the documents that a link is for. Links have one grant.
@@ -292,11 +245,11 @@ static struct span link_pattern(const struct principal *principal)
 static uint64_t revoked_ms(const struct rules *rules, const struct principal *principal)
 {
     struct claims claims = principal_claims(principal);
-    struct revocations itself = {0};
-    add_revocations_of(&itself, rules, claims.link_name);
+    struct revocations itself =
+        rules_revocations(rules, &(struct claims){.subject = claims.link_name}, (struct span){0});
     if (itself.last_ms > 0)
         return itself.last_ms;
-    struct revocations found = find_revocations(rules, &claims, link_pattern(principal));
+    struct revocations found = rules_revocations(rules, &claims, link_pattern(principal));
     bool revoked = found.later; // a token has only its time
     if (claims.stamped)
         revoked = found.stamp != claims.stamp;
@@ -368,7 +321,8 @@ static uint64_t wall_ms_of(struct walk *walk)
 /// @return false if the grant has ended.
 static bool visit_rule(struct walk *walk, const struct rule *rule, uint64_t until_ms)
 {
-    if (rule->time_ms != RULE_FOREVER && rule->time_ms <= wall_ms_of(walk))
+    if (rule->time_ms != RULE_FOREVER &&
+        rules_has_ended(&walk->node->access.rules, rule, wall_ms_of(walk)))
         return false;
     visit_grant(walk, (struct grant){rule->pattern, rule->right},
                 rule->time_ms < until_ms ? rule->time_ms : until_ms);

@@ -56,19 +56,26 @@ static struct span fold_address(uint8_t out[ADDRESS_BYTES_MAX], struct rule_key 
     return (struct span){out, key.who.size};
 }
 
-/// Reads the next word as a name, and stores it after the line. Decodes %20 and %25.
-static void read_who(struct rule *rule, struct span *line)
+/// Reads the next word as a name, and decodes %20 and %25.
+/// @return The size of the name.
+static size_t read_name(uint8_t *out, struct span *line)
 {
-    uint8_t folded[ADDRESS_BYTES_MAX];
-    uint8_t *to = rule->bytes + rule->line.size;
     struct span word = span_split(line, ' ');
     size_t size = 0;
     for (size_t i = 0; i < word.size; i++, size++) {
         bool escaped = word.data[i] == '%' && i + 2 < word.size && word.data[i + 1] == '2' &&
                        (word.data[i + 2] == '0' || word.data[i + 2] == '5');
-        to[size] = escaped ? (word.data[i + 2] == '0' ? ' ' : '%') : word.data[i];
+        out[size] = escaped ? (word.data[i + 2] == '0' ? ' ' : '%') : word.data[i];
         i += escaped ? 2 : 0;
     }
+    return size;
+}
+
+static void read_who(struct rule *rule, struct span *line)
+{
+    uint8_t folded[ADDRESS_BYTES_MAX];
+    uint8_t *to = rule->bytes + rule->line.size + rule->by.size;
+    size_t size = read_name(to, line);
     rule->key = rule_key_of((struct span){to, size}, RULE_UNREADABLE);
     if (fold_address(folded, rule->key).data == folded)
         memcpy(to, folded, size);
@@ -99,6 +106,21 @@ static enum rule_kind read_grant(struct rule *rule, struct span line)
     return RULE_UNREADABLE;
 }
 
+/// Reads "TIME STAMP by NAME by NAME ... grant ...".
+static enum rule_kind read_temporary_grant(struct rule *rule, struct span line)
+{
+    uint8_t *by = rule->bytes + rule->line.size;
+    struct span word;
+    if (!read_number(&rule->time_ms, &line) || !read_number(&rule->id, &line))
+        return RULE_UNREADABLE;
+    rule->by.data = by;
+    while (span_is(word = span_split(&line, ' '), "by")) {
+        rule->by.size += read_name(by + rule->by.size, &line);
+        by[rule->by.size++] = '\n';
+    }
+    return span_is(word, "grant") ? read_grant(rule, line) : RULE_UNREADABLE;
+}
+
 /// Reads "before TIME", and gives the revocation its id.
 static bool read_revocation(struct rule *rule, struct span *line)
 {
@@ -126,10 +148,8 @@ static enum rule_kind parse(struct rule *rule)
     struct span line = {rule->line.data, rule->line.size - 1};
     struct span verb = span_split(&line, ' ');
     rule->time_ms = RULE_FOREVER;
-    if (span_is(verb, "until")) {
-        bool valid = read_number(&rule->time_ms, &line) && span_is(span_split(&line, ' '), "grant");
-        return valid ? read_grant(rule, line) : RULE_UNREADABLE;
-    }
+    if (span_is(verb, "until"))
+        return read_temporary_grant(rule, line);
     if (span_is(verb, "grant"))
         return read_grant(rule, line);
     if (span_is(verb, "links")) {
@@ -145,7 +165,7 @@ static enum rule_kind parse(struct rule *rule)
     return span_is(verb, "admit") && read_number(&rule->id, &line) ? RULE_ADMIT : RULE_UNREADABLE;
 }
 
-/// Returns how much memory a rule takes. Its name is no longer than its line.
+/// Returns how much memory a rule takes. Its names are no longer than its line.
 static size_t size_of(size_t line_size)
 {
     return sizeof(struct rule) + 2 * line_size;
@@ -263,6 +283,12 @@ static struct rule *const *search_stem(struct rule_range range, struct span stem
     return range.first;
 }
 
+static bool is_public_read(const struct rule *rule)
+{
+    return rule->key.whom == WHOM_ANYONE && rule->key.kind == RULE_GRANT &&
+           right_includes(rule->right, RIGHT_READ);
+}
+
 /// Adds a rule to the indexes, which have room for it.
 /// @param sorted False: appends it, and the caller sorts later.
 static void index_add(struct rules *rules, struct rule *rule, bool sorted)
@@ -279,6 +305,7 @@ static void index_add(struct rules *rules, struct rule *rule, bool sorted)
         index->items[at] = rule;
         index->count++;
     }
+    rules->public_reads += is_public_read(rule);
     rules->grant_bytes += is_indexed(rule, BY_PATTERN) ? rule->line.size : 0;
 }
 
@@ -295,6 +322,7 @@ static void index_remove(struct rules *rules, struct rule *rule)
         index->count--;
         memmove(index->items + at, index->items + at + 1, (index->count - at) * sizeof(rule));
     }
+    rules->public_reads -= is_public_read(rule);
     rules->grant_bytes -= is_indexed(rule, BY_PATTERN) ? rule->line.size : 0;
 }
 
@@ -508,4 +536,58 @@ struct rule_range rules_ended(const struct rules *rules, uint64_t wall_ms)
     struct rule_range range = all_of(&rules->indexes[BY_END]);
     range.end = search(range, by_time_alone, &(struct rule){.time_ms = wall_ms}, true);
     return range;
+}
+
+// ------------------------------------------------------------------------------------- revocations
+
+static void add_revocation(struct revocations *found, const struct rule *rule)
+{
+    found->stamp += rule->id;
+    found->last_ms = rule->time_ms > found->last_ms ? rule->time_ms : found->last_ms;
+    found->later |= found->issued_ms < rule->time_ms;
+    found->recent |= !rule->old;
+}
+
+static void add_revocations_of(struct revocations *found, const struct rules *rules,
+                               struct span who)
+{
+    if (who.size == 0)
+        return;
+    struct rule_range range = rules_find(rules, (struct rule_key){WHOM_PERSON, RULE_REVOKE, who});
+    for (; range.first < range.end; range.first++)
+        add_revocation(found, *range.first);
+}
+
+struct revocations rules_revocations(const struct rules *rules, const struct claims *claims,
+                                     struct span pattern)
+{
+    struct revocations found = {.issued_ms = claims->issued_ms};
+    add_revocations_of(&found, rules, claims->subject);
+    add_revocations_of(&found, rules, claims->email);
+    for (struct span names = claims->creator; names.size > 0;)
+        add_revocations_of(&found, rules, span_split(&names, '\n'));
+    if (pattern.size == 0)
+        return found;
+    struct rule_range range = rules_find(rules, (struct rule_key){WHOM_LINKS, RULE_LINKS, {0}});
+    for (const struct rule *rule; (rule = rules_next_prefix(&range, pattern));)
+        if (pattern_covers(rule->pattern, pattern))
+            add_revocation(&found, rule);
+    return found;
+}
+
+uint64_t rules_grant_stamp(const struct rules *rules, struct span by, struct span pattern)
+{
+    bool link = false;
+    for (struct span names = by; names.size > 0 && !link;)
+        link = span_begins(span_split(&names, '\n'), span_of_text("link:"));
+    return rules_revocations(rules, &(struct claims){.creator = by},
+                             link ? pattern : (struct span){0})
+        .stamp;
+}
+
+bool rules_has_ended(const struct rules *rules, const struct rule *grant, uint64_t wall_ms)
+{
+    return grant->time_ms != RULE_FOREVER &&
+           (grant->time_ms <= wall_ms ||
+            rules_grant_stamp(rules, grant->by, grant->pattern) != grant->id);
 }

@@ -43,14 +43,17 @@ struct rule {
     struct rule_key key;
     struct span line;    // with its line break
     struct span pattern; // RULE_GRANT, RULE_OPERATE, RULE_LINKS
+    struct span by;      // of a temporary grant: the names whose revocation ends it, one per line
     // Unix time. For a grant, when it ends, or RULE_FOREVER. For a revocation, tokens that were
     // issued earlier are void.
     uint64_t time_ms;
-    uint64_t id;      // of a revocation: the hash of its line. RULE_ADMIT: the lockout that ends
+    // Of a revocation: the hash of its line. RULE_ADMIT: the lockout that ends. Of a temporary
+    // grant: the stamp of the revocations that concern `by`.
+    uint64_t id;
     enum right right; // RULE_GRANT, RULE_OPERATE
     bool old;         // a revocation by weft 0.9, which only compares times
     bool doomed;      // the current edit deletes it
-    uint8_t bytes[];  // the line, and then `who`
+    uint8_t bytes[];  // the line, `by` and `who`
 };
 
 struct rule_line {
@@ -77,13 +80,23 @@ struct rules {
     uint32_t line_count;
     uint32_t line_capacity;
     struct rule_index indexes[RULE_ORDERS];
-    uint64_t grant_bytes; // of the lines of all grants
+    uint32_t public_reads; // grants that let anyone read or more
+    uint64_t grant_bytes;  // of the lines of all grants
 };
 
 /// Consecutive rules of an index. Valid until the list changes.
 struct rule_range {
     struct rule *const *first;
     struct rule *const *end;
+};
+
+/// The revocations that concern a credential.
+struct revocations {
+    uint64_t issued_ms; // of the credential
+    uint64_t stamp;     // the sum of their ids
+    uint64_t last_ms;   // the time of the latest one; 0: there is none
+    bool later;         // one has a time after issued_ms
+    bool recent;        // one was not written by weft 0.9
 };
 
 struct node;
@@ -122,6 +135,18 @@ struct rule_range rules_after(struct rule_range range, struct span name);
 /// @param range The rules of one key; shrinks with each call.
 /// @return NULL after the last one. Cost: O(log n) for each stem that branches off from `name`.
 const struct rule *rules_next_prefix(struct rule_range *range, struct span name);
+
+/// Finds the revocations of a credential's subject, address and creators. For a link, also those of
+/// links that cover its documents. A link to more documents than a revocation names is not
+/// concerned: whoever stops sharing one must not lock out the team, whose links are for all.
+/// @param pattern The documents of a link; empty for other credentials.
+struct revocations rules_revocations(const struct rules *rules, const struct claims *claims,
+                                     struct span pattern);
+/// Returns the stamp of a temporary grant. It changes when one of the names in `by` is revoked, and
+/// if one of them is a link, also when the links to `pattern` are.
+uint64_t rules_grant_stamp(const struct rules *rules, struct span by, struct span pattern);
+/// Returns whether a grant has expired, or was temporary and its source has been revoked.
+bool rules_has_ended(const struct rules *rules, const struct rule *grant, uint64_t wall_ms);
 
 /// Returns the size in bytes of the grants that a pattern covers, or a little more than `limit`.
 uint64_t rules_bytes_under(const struct rules *rules, struct span pattern, uint64_t limit);

@@ -225,6 +225,8 @@ enum weft_status handle_grant(struct node *node, const struct request_params *pa
         principal_right_until(&change.scope, node, params->who, request_grant_needs(node, params));
     if (change.until_ms == 0)
         return params->prefix.size > 0 ? WEFT_INVALID : WEFT_MALFORMED;
+    struct claims by = params->who ? principal_claims(params->who) : (struct claims){0};
+    change.by = &by;
     if (span_is(change.scope, "*") || params->right == RIGHT_OPERATE)
         change.scope = (struct span){0};
     return access_list_edit(node, &change, agent);

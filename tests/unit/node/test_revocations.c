@@ -153,6 +153,21 @@ Test(revocations, a_grant_ends_with_the_temporary_right_that_made_it)
     cr_expect_eq(rig->node->access.rules.line_count, 2, "grants that have ended are dropped");
 }
 
+Test(revocations, a_temporary_grant_also_ends_when_its_source_is_revoked)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    const char *token = "17 email:A%b@c manage:no* temporary expires:9999999999";
+    const char *link = "- manage:no* by:anna stamp:0 link:a temporary expires:9999999999";
+    cr_assert_eq(grant_as(rig, token, "18", RIGHT_READ, "notes"), 200);
+    cr_assert_eq(grant_as(rig, link, "anyone", RIGHT_VIEW, "notes"), 200);
+    cr_assert_eq(right_of(rig, "", "notes"), RIGHT_VIEW);
+    cr_assert_eq(revoke_links(rig, MANAGER, "*"), 200);
+    cr_expect_eq(call_as(rig, "", &endpoint_list_documents, ""), 401);
+    cr_expect_eq(right_of(rig, "18 view:x", "notes"), RIGHT_READ);
+    cr_assert_eq(revoke(rig, "a%b@c"), 200);
+    cr_expect_eq(right_of(rig, "18 view:x", "notes"), RIGHT_NONE);
+}
+
 Test(revocations, streams_end_with_their_credential_even_if_anyone_may_view)
 {
     static const struct endpoint *const streams[] = {&endpoint_watch_changes,
