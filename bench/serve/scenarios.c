@@ -83,6 +83,9 @@ static const char *begin(struct trial *trial, struct scenarios *scenarios, enum 
     const char *error = server_start(&trial->server, place, kind, crowd->two_nodes, NULL);
     if (error == NULL && crowd->two_nodes)
         error = server_start(&trial->other, place, kind, true, &trial->server);
+    if (error == NULL && crowd->two_nodes && kind == SERVER_WEFT &&
+        !server_wait_until_ready(&trial->other))
+        error = "the second node did not become ready";
     return error != NULL ? error : gather(trial, crowd);
 }
 

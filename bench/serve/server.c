@@ -19,7 +19,9 @@
 
 #include "programs/cli/sibling.h"
 
+#include "http.h"
 #include "limit.h"
+#include "load.h"
 #include "programs/cli/interrupt.h"
 #include "slow_link.h"
 
@@ -29,6 +31,7 @@ enum {
     PORT_FIRST = 20000,
     PORTS = 12000,
     START_MS = 20000,
+    COPY_SECONDS = 3600,
     LOOK_MS = 10
 };
 
@@ -320,6 +323,22 @@ const char *server_start_edge(struct server *server_out, struct server_place *pl
     if (server_out->pids[0] == 0)
         run_words(&words);
     return wait_for(server_out, server_out->address);
+}
+
+bool server_wait_until_ready(const struct server *node)
+{
+    int status = 0;
+    for (uint64_t begin_ns = load_now_ns(); status != 200; usleep(LOOK_MS * 1000)) {
+        struct http_client client;
+        status = http_client_open(&client, node->address, NULL)
+                     ? http_client_get(&client, "/readyz")
+                     : 0;
+        http_client_close(&client);
+        if (status == 0 || interrupted() ||
+            load_now_ns() - begin_ns > COPY_SECONDS * UINT64_C(1000000000))
+            return false;
+    }
+    return true;
 }
 
 const char *server_restart(struct server *server, struct server_place *place)

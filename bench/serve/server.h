@@ -65,6 +65,9 @@ void server_place_close(struct server_place *place);
 /// @return NULL, or what went wrong.
 const char *server_start(struct server *server_out, struct server_place *place,
                          enum server_kind kind, bool shares, const struct server *other);
+/// Waits until a node of weft has caught up with its cluster.
+/// @return false if it ends, or takes more than an hour.
+bool server_wait_until_ready(const struct server *node);
 /// Starts weft with TLS.
 /// @param certificate A PEM file that also has the key.
 const char *server_start_tls(struct server *server_out, struct server_place *place,

@@ -14,8 +14,6 @@ enum {
     DOCUMENTS = 1000000,
     IMPORTERS = 256, // connections, each with one request at a time
     LISTS = 200,
-    COPY_SECONDS = 3600,
-    LOOK_MS = 20,
 };
 
 static double seconds_since(uint64_t begin_ns)
@@ -97,21 +95,6 @@ static bool read_feed(const struct server *node, uint64_t documents)
     return ok;
 }
 
-static bool wait_until_ready(const struct server *node)
-{
-    int status = 0;
-    for (uint64_t begin_ns = load_now_ns(); status != 200; usleep(LOOK_MS * 1000)) {
-        struct http_client client;
-        status = http_client_open(&client, node->address, NULL)
-                     ? http_client_get(&client, "/readyz")
-                     : 0;
-        http_client_close(&client);
-        if (status == 0 || interrupted() || seconds_since(begin_ns) > COPY_SECONDS)
-            return false;
-    }
-    return true;
-}
-
 static const char *measure(struct scenarios *scenarios, struct server *node,
                            struct server *new_node)
 {
@@ -132,7 +115,7 @@ static const char *measure(struct scenarios *scenarios, struct server *node,
     error = server_start(new_node, &scenarios->place, SERVER_WEFT, true, node);
     if (error)
         return error;
-    if (!wait_until_ready(new_node))
+    if (!server_wait_until_ready(new_node))
         return "the new node did not become ready";
     double seconds = seconds_since(begin_ns);
     server_stop(node); // so that the new node can only name what it has copied

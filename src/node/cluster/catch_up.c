@@ -159,6 +159,20 @@ bool catch_up_is_source(const struct node *node, const struct member *member)
            !(member->flags & PEER_CATCHING_UP);
 }
 
+bool catch_up_is_needed(const struct node *node)
+{
+    bool needed = false;
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (member->state != MEMBER_HERE || !member->met || member->pipe_count == 0)
+            continue;
+        if (!(member->flags & PEER_CATCHING_UP))
+            return false;
+        needed = true;
+    }
+    return needed && catch_up_is_done(node);
+}
+
 bool catch_up_is_joining(struct node *node, const struct peer_message *heartbeat)
 {
     const struct catch_up *catch_up = &node->cluster.catch_up;
@@ -326,12 +340,14 @@ static bool is_complete(struct node *node)
 
 static void start_serving(struct node *node)
 {
+    assert(!catch_up_is_done(node) && node->cluster.catch_up.copy_fetches == 0);
     if (catch_up_is_copying(node))
         node_log(node, NODE_LOG_NOTICE, "copying_done", "documents=%llu entries=%llu",
                  (unsigned long long)node->metrics.documents_fetched,
                  (unsigned long long)node->metrics.entries_received);
     node->cluster.catch_up.stage = CATCH_UP_SERVING;
-    node->cluster.beat_soon = true;
+    // The others learn it in this turn, so one of them can leave as soon as this node is ready.
+    node->cluster.beat_ms = node->now_ms - node->heartbeat_ms;
 }
 
 static void log_progress(struct node *node)

@@ -43,6 +43,8 @@ bool catch_up_knows(struct node *node, struct span name);
 uint32_t catch_up_flags(const struct node *node);
 /// Returns whether a member has enough for this node to catch up from it.
 bool catch_up_is_source(const struct node *node, const struct member *member);
+/// Returns whether a member is catching up, and no other connected node could give it everything.
+bool catch_up_is_needed(const struct node *node);
 
 /// Returns whether a heartbeat comes from a cluster that this node is joining. Call it before
 /// anything of the heartbeat is adopted.

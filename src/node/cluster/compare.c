@@ -2,6 +2,8 @@
 // Compares documents: the side that asks. compare_collect.c answers.
 #include "node/cluster/compare.h"
 
+#include <assert.h>
+
 #include "node/basics/basics.h"
 #include "node/cluster/catch_up.h"
 #include "node/cluster/compare_checkpoint.h"
@@ -162,6 +164,7 @@ static void adopt_feeds(struct node *node, struct peer_list list)
 /// Ends a comparison whose differences have all been fetched.
 static void finish(struct node *node, struct comparison *comparison, struct member *member)
 {
+    assert(!comparison->first_page && !comparison->incomplete && comparison->fetches == 0);
     adopt_feeds(node, feed_list_read(&comparison->feeds));
     // A member that is sure names at least its own feed.
     member->unsure = comparison->feeds.count == 0;

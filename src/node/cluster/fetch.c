@@ -332,6 +332,7 @@ static bool is_due(const struct node *node, const struct fetch *fetch)
 /// @return Whether there is a request. If not, the fetch may have been freed.
 static bool prepare(struct node *node, struct fetch *fetch)
 {
+    assert(fetch->ticket == 0);
     if (is_coming(node, fetch) || waits_for_disk(node, fetch))
         return false;
     if (has_come(node, fetch)) {

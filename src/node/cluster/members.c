@@ -2,6 +2,7 @@
 // Implements node/cluster/members.h.
 #include "node/cluster/members.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "node/basics/basics.h"
@@ -110,6 +111,7 @@ static struct member *add_member(struct node *node, uint64_t incarnation, bool s
 {
     if (!make_room(node, speaks))
         return NULL;
+    assert(node->cluster.member_count < MEMBERS_MAX);
     struct member *member = node_alloc(node, sizeof(*member));
     if (!member)
         return NULL;

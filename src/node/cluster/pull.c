@@ -2,6 +2,8 @@
 // Pulls ranges of feeds, and passes replies to the code that asked.
 #include "node/cluster/pull.h"
 
+#include <assert.h>
+
 #include "node/basics/basics.h"
 #include "node/cluster/catch_up.h"
 #include "node/cluster/compare.h"
@@ -197,6 +199,7 @@ void pull_reply(struct node *node, uint64_t ticket, enum weft_status status, str
         return;
     struct member *member = members_find(node, pull.incarnation);
     if (pull.kind == PULL_RANGE) {
+        assert(node->cluster.range_pulls > 0);
         node->cluster.range_pulls--;
         if (member)
             member->pulling = false;

@@ -187,6 +187,11 @@ void handle_get_status(struct node *node, struct request_id id, const struct req
 void handle_leave_cluster(struct node *node, struct request_id id,
                           const struct request_params *params)
 {
+    if (catch_up_is_needed(node)) {
+        request_refuse(node, id, WIRE_BEHIND,
+                       "another node is still copying from this one; retry when it is ready");
+        return;
+    }
     request_audit(node, params, id, NULL, false);
     request_respond(node, id, 200, "application/json", span_of_text("{}\n"), NULL, NULL);
     node->leaving = true; // it drains after this event

@@ -129,6 +129,19 @@ Test(catch_up, a_node_does_not_catch_up_from_one_that_is_copying)
     cr_assert_eq(node_unready(c->node), 0);
 }
 
+Test(catch_up, the_only_complete_node_cannot_leave_while_another_copies_from_it)
+{
+    struct rig *a = rig_start("a", &no_journal, NULL);
+    rig_put(a, document, "text");
+    prune(a);
+    struct rig *b = rig_start("b", NULL, "a");
+    mesh_until_copying(b);
+    rig_mesh(50);
+    cr_assert_eq(rig_request(a, &endpoint_leave_cluster, "", ""), 503);
+    rig_mesh(2000);
+    cr_assert_eq(rig_request(a, &endpoint_leave_cluster, "", ""), 200);
+}
+
 Test(catch_up, a_node_that_began_alone_copies_when_it_meets_its_cluster)
 {
     struct rig *a = rig_start("a", &no_journal, NULL);
