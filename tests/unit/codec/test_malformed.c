@@ -125,8 +125,9 @@ static void extend(decoder *decode_bytes, const char *name, struct span bytes)
     static const size_t sizes[] = {1, 3, 3};
     uint8_t longer[4096];
     memcpy(longer, bytes.data, bytes.size);
-    cr_assert_eq(longer[0] & 0xf0, 0x90, "%s", name);
-    longer[0]++;
+    bool is_array16 = longer[0] == 0xdc; // followed by a big-endian count
+    cr_assert(is_array16 || (longer[0] & 0xf0) == 0x90, "%s", name);
+    longer[is_array16 ? 2 : 0]++;
     for (size_t i = 0; i < 3; i++) {
         size_t size = bytes.size + (i == 1 ? 4 : sizes[i]);
         memcpy(longer + bytes.size, extras[i], 3);
