@@ -174,7 +174,12 @@ async function killedTabsCopiedOrClearedProfilesAndAnOldBackupAllConverge() {
     let kept = 0; // pieces that were said to be
     tabs[0].on("console", (message) => (kept = Number(message.text()) || kept)); // or what the browser says
     await tabs[0].evaluate(() => doc.on("pending", (pending) => pending.kept && console.log(doc.text.length)));
-    tabs[0].evaluate(() => write("k", 0, 100000, 15)).catch(() => {}); // it ends with the browser
+    tabs[0].evaluate(async () => { // in bursts: on a slow disk, steady typing always leaves something unsaved
+      for (let from = 0; ; from += 25) {
+        await write("k", from, from + 25, 15);
+        while (!doc.pending.kept) await new Promise((done) => setTimeout(done, 5));
+      }
+    }).catch(() => {}); // it ends with the browser
     const before = expected.join("").length;
     await until("some are kept", () => kept > before + 200);
     await killBrowser(join(folder, "one"));

@@ -305,7 +305,7 @@ def documents_are_compressed_for_clients_that_accept_it():
                     expect(response.getheader("ETag") == plain.getheader("ETag"), response.headers)
                     if lines > 10:
                         expect(response.getheader("Content-Encoding") == "gzip", response.headers)
-                        expect(response.getheader("Vary") == "Accept-Encoding", response.headers)
+                        expect(response.headers.get_all("Vary") == ["Accept", "Accept-Encoding"], response.headers)
                         expect(len(body) < len(text) / 2, f"{len(body)} of {len(text)} bytes")
                         body = gzip.decompress(body)
                     expect(body == text, f"{lines} lines: another text")
