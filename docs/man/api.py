@@ -143,7 +143,7 @@ def marker(name, names, parameters=()):
 
 def first_sentence(it):
     """What a page's name is followed by."""
-    sentence = re.match(r".*?[a-z0-9)`](?=[.:](\s|$)|$)", re.sub(r"\s+", " ", it.intro.split("\n\n")[0]))
+    sentence = re.match(r".*?[A-Za-z0-9)`](?=[.:](\s|$)|$)", re.sub(r"\s+", " ", it.intro.split("\n\n")[0]))
     text = re.sub(r"[`]", "", sentence.group(0)) if sentence else it.name
     return text[0].lower() + text[1:] if text[1:2].islower() or text.startswith("A ") else text
 

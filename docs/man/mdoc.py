@@ -97,7 +97,7 @@ class Page:
                     self.also.add((marked[1], marked[2]))
             else:
                 plain.append(escape(word))
-            if re.search(r"[a-z0-9)\]][.?!][)\"]?$", word) and not re.search(r"\b(e\.g|i\.e)\.$", word):
+            if re.search(r"[A-Za-z0-9)\]][.?!][)\"]?$", word) and not re.search(r"\b(e\.g|i\.e)\.$", word):
                 flush()
         flush()
 
