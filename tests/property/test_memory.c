@@ -180,13 +180,19 @@ static struct seen look(struct scene *scene)
     if (scene->made != NULL)
         must(weft_doc_digest(&seen.made_digest, scene->made));
     seen.stats = weft_doc_stats(scene->doc);
-    seen.stats.memory = 0; // what was reserved may stay
-    seen.stats.agents = 0; // who is named need not be known
     for (size_t i = 0; i < OUTS; i++)
         seen.out_sizes[i] = scene->outs[i].size;
     const char *broken = weft_doc_check(scene->doc);
     cr_assert_null(broken, "%s", broken);
     return seen;
+}
+
+/// Ignores memory and agents, since a failed call may keep what it reserved.
+static bool same_stats(const struct weft_doc_stats *a, const struct weft_doc_stats *b)
+{
+    return a->length == b->length && a->tombstones == b->tombstones && a->atoms == b->atoms &&
+           a->runs == b->runs && a->spans == b->spans && a->parked_runs == b->parked_runs &&
+           a->payload_kinds == b->payload_kinds;
 }
 
 static void seen_finish(struct seen *seen)
@@ -209,7 +215,7 @@ static const char *difference(const struct seen *a, const struct seen *b)
         return "version";
     if (memcmp(&a->digest, &b->digest, sizeof(a->digest)) != 0)
         return "digest";
-    if (memcmp(&a->stats, &b->stats, sizeof(a->stats)) != 0)
+    if (!same_stats(&a->stats, &b->stats))
         return "stats";
     if (memcmp(a->out_sizes, b->out_sizes, sizeof(a->out_sizes)) != 0)
         return "what was appended";
