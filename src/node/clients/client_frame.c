@@ -307,7 +307,7 @@ static void join(struct node *node, struct client_id id, const struct wire_messa
         refuse_join(node, id, message->ref, WIRE_BEHIND, CATCH_UP_DETAIL);
         return;
     }
-    switch (room_open(node, message->name, &room)) {
+    switch (room_open_for_client(node, message->name, &room)) {
     case WEFT_OK:
         break;
     case WEFT_MALFORMED:

@@ -221,6 +221,12 @@ enum weft_status room_open(struct node *node, struct span name, struct room **ro
     return status;
 }
 
+enum weft_status room_open_for_client(struct node *node, struct span name, struct room **room_out)
+{
+    enum weft_status status = room_open(node, name, room_out);
+    return status == WEFT_OK && (*room_out)->collected ? WEFT_MALFORMED : status;
+}
+
 // ----------------------------------------------------------------------------------------- reading
 
 static void add_reader(struct room *room, struct room_reader *reader, struct room_reader fresh)
@@ -279,7 +285,7 @@ static bool is_idle(const struct room *room)
 /// Returns whether a document was opened but does not exist.
 static bool is_empty(const struct room *room)
 {
-    return room->doc && !room->head.recorded && room->document->tail_count == 0;
+    return room->doc && !room->head.recorded && room->document->tail_count == 0 && !room->collected;
 }
 
 void room_settle(struct node *node, struct room *room)

@@ -113,13 +113,15 @@ Test(collected, a_delta_from_a_client_is_refused_with_advice)
     cr_assert_not_null(memmem(error->detail.data, error->detail.size, advice, strlen(advice)));
 }
 
-Test(collected, a_delta_from_a_peer_is_left_out)
+Test(collected, a_document_that_a_peer_cannot_send_is_refused_with_advice)
 {
     uint8_t bytes[128];
     struct rig *rig = rig_start("a", NULL, NULL);
     struct room *room = open_room(rig);
     cr_assert_eq(edit_admit_loose(rig->node, room, decode(bytes, delta_hex), true), EDIT_LEFT_OUT);
-    cr_assert_not_null(room_damage_detail(room));
+    rig_wait(rig, 5000);
+    cr_assert_eq(rig_request(rig, &endpoint_get_text, document, ""), 503, "it is not missing");
+    cr_assert_not_null(strstr(rig->response.body, advice), "%s", rig->response.body);
     rig_put(rig, "other", "fine");
     cr_assert(rig_shows(rig, "other", "fine"));
 }
