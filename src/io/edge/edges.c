@@ -18,7 +18,7 @@
 #define SLOTS_FIRST 64
 #define QUEUED_BYTES_MAX (256U << 20) // of messages that wait
 #define EDGE_SLOTS_MAX 65536U         // an edge has no more descriptors
-#define ASK_BYTES 8192U // after a message of this size, a client must show that it reads
+#define WANTS_WRITABLE_BYTES 8192U // after a message of this size, a client must show that it reads
 #define TICK_MS 500
 
 static void log_edge(struct edges *edges, int level, const char *event)
@@ -379,8 +379,8 @@ bool edges_send(struct edges *edges, struct client_id client, struct frame *fram
     if (!found || found->ending)
         return false; // NODE_CLIENT_CLOSED follows
     struct edge_conn *conn = found->edge->conn;
-    found->requested =
-        found->blocked || frame->size >= ASK_BYTES || edge_conn_waiting(conn) >= EDGE_BUSY_BYTES;
+    found->requested = found->blocked || frame->size >= WANTS_WRITABLE_BYTES ||
+                       edge_conn_waiting(conn) >= EDGE_BUSY_BYTES;
     edge_conn_send(conn, found->requested ? EDGE_WANTS_WRITABLE : EDGE_SEND, found->id, frame);
     return !found->requested;
 }

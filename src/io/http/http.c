@@ -200,7 +200,7 @@ static void give_scratch(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer
 }
 
 /// Keeps bytes of later requests. Stops reading once there are enough of them.
-static void keep_ahead(struct http_connection *connection, struct span bytes)
+static void save_ahead(struct http_connection *connection, struct span bytes)
 {
     if (!http_bytes_add(connection, &connection->ahead, bytes)) {
         http_close(connection);
@@ -218,7 +218,7 @@ static void received(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
         if (!is_resuming(connection))
             http_feed(connection, bytes);
         else
-            keep_ahead(connection, bytes); // an earlier request has not been parsed yet
+            save_ahead(connection, bytes); // an earlier request has not been parsed yet
         return;
     }
     if (size == 0)
@@ -433,7 +433,7 @@ void http_feed(struct http_connection *connection, struct span bytes)
         } else if (connection->state == HTTP_BODY) {
             bytes = feed_body(connection, bytes);
         } else if (is_receiving(connection) || connection->state == HTTP_WRITING) {
-            keep_ahead(connection, bytes);
+            save_ahead(connection, bytes);
             break;
         } else {
             break; // lingering or closing: ignore the rest

@@ -43,14 +43,14 @@ bool queue_next(const struct queue *queue, size_t *offset, struct queue_item *it
 }
 
 void queue_filter(struct queue *queue, void *context,
-                  bool (*keep)(void *context, const struct queue_item *item))
+                  bool (*retain)(void *context, const struct queue_item *item))
 {
     struct queue_item item;
     struct span bytes;
     size_t kept = 0;
     size_t at = 0;
     for (size_t next = 0; queue_next(queue, &next, &item, &bytes); at = next) {
-        if (keep(context, &item)) {
+        if (retain(context, &item)) {
             if (kept < at)
                 memmove(queue->items.data + kept, queue->items.data + at, next - at);
             kept += next - at;

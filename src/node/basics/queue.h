@@ -54,9 +54,9 @@ WEFT_MUST_USE enum weft_status queue_push(struct queue *queue, const struct queu
 /// @return false at the end.
 bool queue_next(const struct queue *queue, size_t *offset, struct queue_item *item_out,
                 struct span *bytes_out);
-/// Removes the items for which keep() returns false. keep() may free them.
+/// Removes the items for which retain() returns false. retain() may free them.
 void queue_filter(struct queue *queue, void *context,
-                  bool (*keep)(void *context, const struct queue_item *item));
+                  bool (*retain)(void *context, const struct queue_item *item));
 /// Removes all items, but keeps the memory.
 void queue_clear(struct queue *queue);
 

@@ -91,7 +91,7 @@ struct request *request_create(struct node *node, struct request_id id,
     return request;
 }
 
-bool request_keep_body(struct node *node, struct request *request, struct span body)
+bool request_save_body(struct node *node, struct request *request, struct span body)
 {
     assert(!request->text);
     size_t waiting = journal_waiting_bytes(node);
@@ -313,7 +313,7 @@ void request_refeed(struct node *node, uint64_t sequence, uint64_t barrier)
 
 /// Filters what waits for a commit. Refuses reads that have waited as long as their requester
 /// allows.
-static bool keep_awaited(void *context, const struct queue_item *item)
+static bool is_still_awaited(void *context, const struct queue_item *item)
 {
     struct node *node = context;
     struct request *request = item->request;
@@ -326,7 +326,7 @@ static bool keep_awaited(void *context, const struct queue_item *item)
 void request_tick(struct node *node)
 {
     changes_tick(node);
-    journal_filter_deferred(node, keep_awaited);
+    journal_filter_deferred(node, is_still_awaited);
     if (node->requests.awaiting)
         request_check_replicas(node);
 }
@@ -474,7 +474,7 @@ static void dispatch(struct node *node, struct request_id id, const struct reque
     }
     if (journal_accepts(node))
         request->params.body = params->body; // may be a whole document, so it is not copied
-    else if (!request_keep_body(node, request, params->body))
+    else if (!request_save_body(node, request, params->body))
         return;
     run_write(node, request);
 }

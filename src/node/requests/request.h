@@ -81,7 +81,7 @@ struct request *request_find(struct node *node, struct request_id id);
 void request_enqueue(struct node *node, struct request *request, bool edits);
 /// Copies the body of a request that waits.
 /// @return false if it was refused.
-bool request_keep_body(struct node *node, struct request *request, struct span body);
+bool request_save_body(struct node *node, struct request *request, struct span body);
 /// Frees a request without answering it.
 void request_destroy(struct node *node, struct request *request);
 /// Refuses a request as request_refuse() does, unless its requester has left, and frees it.

@@ -301,7 +301,7 @@ static bool await_match(struct node *node, struct request *request)
         request->match_ms = node->now_ms + REQUEST_MATCH_MS;
     if (!members_any(node) || node->now_ms >= request->match_ms)
         return false;
-    if (request->text || request_keep_body(node, request, request->params.body))
+    if (request->text || request_save_body(node, request, request->params.body))
         request_enqueue(node, request, false);
     return true;
 }

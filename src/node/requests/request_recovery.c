@@ -295,7 +295,7 @@ static enum weft_status check_text(struct node *node, struct room *room, const s
 
 /// Finds the operations of a copy that the document lacks, and checks whether they may be applied.
 /// @param delta_out Empty: the document has everything.
-static enum weft_status find_lacking(struct weft_buffer *delta_out, struct node *node,
+static enum weft_status find_missing(struct weft_buffer *delta_out, struct node *node,
                                      struct room *room, const struct weft_doc *doc)
 {
     struct weft_id at;
@@ -343,7 +343,7 @@ static enum weft_status put_in(struct node *node, struct room *room,
     struct weft_apply_result result = {0};
     struct weft_buffer delta;
     weft_buffer_init(&delta, &node->allocator);
-    enum weft_status status = find_lacking(&delta, node, room, copy->doc);
+    enum weft_status status = find_missing(&delta, node, room, copy->doc);
     if (status || delta.size == 0)
         goto out;
     status = check_size(node, room, copy->doc, span_of_buffer(&delta));
