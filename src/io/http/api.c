@@ -192,7 +192,7 @@ static void api_began(void *context, struct http_connection *connection,
         log_refused(api, head->fields[HTTP_ORIGIN]);
         http_problem(connection, 403, WIRE_BAD_REQUEST,
                      "pages of that website may not connect here; see --allow-origin", NULL);
-    } else if (head->upgrade) {
+    } else if (head->websocket) {
         http_problem(connection, 426, WIRE_UPGRADE_REQUIRED,
                      "only WebSocket version 13 with subprotocol " WIRE_SUBPROTOCOL,
                      "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n");

@@ -200,9 +200,9 @@ static int interpret(struct http_head *head)
     head->keep_alive =
         head->old ? http_field_has(connection, "keep-alive") : !http_field_has(connection, "close");
     head->expects = !head->old && equals_ignoring_case(fields[HTTP_EXPECT], "100-continue");
-    head->upgrade =
-        !head->old && fields[HTTP_UPGRADE].data && http_field_has(connection, "upgrade");
-    head->websocket = head->upgrade && equals_ignoring_case(fields[HTTP_UPGRADE], "websocket");
+    // A server may ignore an offer to upgrade. Java's client offers HTTP/2 with every request.
+    head->websocket = !head->old && http_field_has(connection, "upgrade") &&
+                      equals_ignoring_case(fields[HTTP_UPGRADE], "websocket");
     return HTTP_HEAD_WHOLE;
 }
 

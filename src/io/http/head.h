@@ -17,8 +17,8 @@
 
 #include "base/bytes.h"
 
-#define HTTP_HEAD_BYTES_MAX 8192U // request line and fields; nginx and Apache allow the same
-#define HTTP_FIELDS_MAX 100U      // lines
+#define HTTP_HEAD_BYTES_MAX 16384U // request line and fields; company logins set large cookies
+#define HTTP_FIELDS_MAX 100U       // lines
 
 enum http_method {
     HTTP_GET,
@@ -73,7 +73,6 @@ struct http_head {
     bool old;                             // HTTP/1.0: no chunks, no 100 Continue
     bool chunked;                         // the body is chunked
     bool expects;                         // the client waits for 100 Continue
-    bool upgrade;                         // requests another protocol
     bool websocket;                       // requests WebSocket
     uint64_t content_length;              // 0 if chunked
     struct span path;                     // still encoded, without the query

@@ -326,7 +326,7 @@ static struct span feed_head(struct http_connection *connection, struct span byt
     if (verdict != HTTP_HEAD_WHOLE) {
         connection->head.method = HTTP_OTHER;
         http_refuse(connection, verdict,
-                    verdict == 431 ? "the request headers are larger than 8 KiB; exchange a long "
+                    verdict == 431 ? "the request headers are larger than 16 KiB; exchange a long "
                                      "token for a pass with POST /v1/pass"
                                    : "not a valid HTTP/1.1 request");
         return (struct span){NULL, 0};

@@ -2,6 +2,7 @@
 // Implements io/tls/conn.h.
 #include "io/tls/conn.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,7 +68,8 @@ static enum step judge(const struct tls_conn *conn, int result)
 static void serve_plain(const struct tls_conn *conn, struct tls_conn_owner *owner)
 {
     struct http_head head;
-    char response[2 * HTTP_HEAD_BYTES_MAX];
+    char response[HTTP_HEAD_BYTES_MAX + 256];
+    _Static_assert(sizeof(owner->scratch) >= HTTP_HEAD_BYTES_MAX, "a head must fit");
     ssize_t size = recv(conn->outer, owner->scratch, HTTP_HEAD_BYTES_MAX, MSG_DONTWAIT);
     struct span bytes = {owner->scratch, size > 0 ? (size_t)size : 0};
     int length;

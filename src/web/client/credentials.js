@@ -20,7 +20,7 @@ export function renewalMs(token, now = Date.now()) {
   }
 }
 
-/** Whether a credential leaves enough room for other header fields. Nodes and proxies accept 8 KiB in all. */
+/** Whether a credential leaves enough room for other header fields. Many proxies accept 8 KiB in all. */
 export const fitsHeader = (text) => text.length <= 4096;
 
 export class Credentials {

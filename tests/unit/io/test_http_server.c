@@ -218,7 +218,7 @@ static void credentials_are_accepted_only_where_other_sites_cannot_abuse_them(vo
         {ASK("POST /v1/pass", "Content-Length: 16385\r\n", ""), "413", NULL},
     };
     check_exchanges(fake_node_port(fake), exchanges, sizeof(exchanges) / sizeof(exchanges[0]));
-    static char long_field[9 << 10];
+    static char long_field[17 << 10];
     size_t size = (size_t)snprintf(long_field, sizeof(long_field),
                                    "GET / HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer ");
     memset(long_field + size, 'a', sizeof(long_field) - size - 1);
@@ -327,7 +327,8 @@ static void invalid_requests_are_refused_with_a_reason(void)
          "403 Forbidden", "--allow-origin"},
         {ASK("PUT /v1/docs/x", "Transfer-Encoding: chunked\r\n", "xyz\r\n"), "400",
          "chunked encoding"},
-        {"GET / HTTP/1.1\r\nHost: localhost\r\nUpgrade: h2c\r\nConnection: upgrade, close\r\n\r\n",
+        {"GET / HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\n"
+         "Connection: upgrade, close\r\n\r\n",
          "426", "upgrade_required"},
         {ASK("GET /", "Content-Length: 1\r\nContent-Length: 1\r\n", ""), "400", NULL},
         {"GET /v1/docs HTTP/1.1\r\nHost: evil.example\r\nConnection: close\r\n\r\n", "421", NULL},
