@@ -5,13 +5,15 @@
 // These functions have the names and types of libcurl's own, so callers include <curl/curl.h> as
 // usual. Without the library curl_easy_init() returns NULL, and curl_global_init() fails.
 #define CURL_DISABLE_TYPECHECK
-#include <curl/curl.h>
+#include "io/curl.h"
 
+#include <assert.h>
 #include <dlfcn.h>
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdlib.h>
 
 static struct {
     CURLcode (*global_init)(long);
@@ -122,4 +124,14 @@ struct curl_slist *curl_slist_append(struct curl_slist *list, const char *text)
 void curl_slist_free_all(struct curl_slist *list)
 {
     curl.slist_free_all(list);
+}
+
+void curl_trust_environment(CURL *handle)
+{
+    const char *file = getenv("SSL_CERT_FILE");
+    const char *folder = getenv("SSL_CERT_DIR");
+    if (file && *file)
+        curl.easy_setopt(handle, CURLOPT_CAINFO, file);
+    if (folder && *folder)
+        curl.easy_setopt(handle, CURLOPT_CAPATH, folder);
 }

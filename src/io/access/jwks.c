@@ -16,6 +16,7 @@
 #include <weft/memory.h>
 
 #include "base/quote.h"
+#include "io/curl.h"
 #include "io/log.h"
 #include "io/system/clock.h"
 #include "node/node.h"
@@ -91,6 +92,7 @@ static bool fetch(struct jwks *jwks, struct weft_buffer *body, const char *url, 
         return false;
     }
     curl_easy_setopt(curl, CURLOPT_URL, url);
+    curl_trust_environment(curl);
     curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_piece);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, body);

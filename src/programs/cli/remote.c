@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "io/curl.h"
 #include "programs/cli/credential.h"
 
 #define CONNECT_S 5L
@@ -156,6 +157,7 @@ static void set_options(struct remote *remote, const struct remote_request *para
     curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
     curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, REMOTE_STALL_S);
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+    curl_trust_environment(curl);
     curl_easy_setopt(curl, CURLOPT_PROXY, ""); // always connect to the node directly
     curl_easy_setopt(curl, CURLOPT_USERAGENT, "weft");
     if (remote->socket[0] != '\0')
