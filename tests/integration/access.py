@@ -487,7 +487,7 @@ def a_product_with_its_own_users():
         # A token that is too long for a header is exchanged for a pass.
         long = token(sub="17", groups=[f"/departments/development/team-{number}" for number in range(250)],
                      weft={"notes/7": "read"})
-        answer = expect(node.get(node.document("notes/7"), headers=bearer(long)), 431)
+        answer = expect(node.get(node.document("notes/7"), headers={**bearer(long), "Cookie": "a=" + "b" * 6000}), 431)
         if b"POST /v1/pass" not in answer.body:
             raise Failed(f"431 says {answer.body}")
         short = json.loads(expect(node.request("POST", "/v1/pass", body=long), 200).body)["pass"]

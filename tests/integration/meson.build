@@ -40,6 +40,7 @@ scenarios = [
   ['power_loss_node', 'power_loss_node.py', {}, {'WEFT_ROUNDS': '400'}],
   ['sick_disk', 'sick_disk.py', {}, {}],
   ['cold_and_live', 'cold_and_live.py', {}, {}],
+  ['surroundings', 'surroundings.py', {}, {}],
   ['tls', 'tls.py', {}, {}],
   ['partition', 'partition.py', {}, {'WEFT_CUTS': '8,60,300'}],
   ['epochs', 'epochs.py', {}, {}],

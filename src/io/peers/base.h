@@ -57,6 +57,7 @@ struct peers_refusals {
 
 struct peers_base {
     struct peers_config config; // without its strings
+    const char *inner_host;     // how nng names the loopback interface, once it listens
     bool keyed;                 // the cluster has keys
     pthread_mutex_t lock;       // protects the next field
     struct seal_keys keys;      // written by the loop's thread

@@ -1,0 +1,72 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""Nodes and commands in a company's surroundings: its HTTP clients, cookies, certificates and networks."""
+import os
+import subprocess
+
+from support.cluster import Cluster, Failed, wait_until, weft
+from support.network import enter_or_skip
+from support.tap import Skip, run
+
+try:
+    enter_or_skip()
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    NO_NAMESPACE = None
+except Skip as reason:
+    NO_NAMESPACE = reason
+
+
+def usual_requests():
+    """a GET may offer HTTP/2, as Java's do, and may carry 11 KB of cookies"""
+    java = {"Connection": "Upgrade, HTTP2-Settings", "Upgrade": "h2c", "HTTP2-Settings": "AAEAAEAAAAIAAAAB"}
+    cookies = {"Cookie": "; ".join(f"login_{number}=" + "a" * 3800 for number in range(3))}
+    with Cluster(1).start() as (node,):
+        for headers in (java, cookies):
+            written = node.request("PUT", node.document("notes"), b"text", headers)
+            read = node.get(node.document("notes"), headers=headers)
+            if written.status not in (200, 201) or read.body != b"text":
+                raise Failed(f"with {list(headers)}: {written.status}, {read.status} {read.body}")
+
+
+def own_certificate_authority():
+    """commands trust the certificate in SSL_CERT_FILE, and no other"""
+    with Cluster(1) as cluster:
+        node, certificate, key = cluster[0], f"{cluster.folder}/node.pem", f"{cluster.folder}/node.key"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
+                        "-nodes", "-subj", "/CN=node", "-addext", f"subjectAltName=IP:{node.address}",
+                        "-out", certificate, "-keyout", key], check=True, capture_output=True)
+        node.options = ["--tls-cert", certificate, "--tls-key", key]
+        node.start()
+        url = f"https://{node.listen}"
+        weft("put", url, "notes", stdin=b"text", env={"SSL_CERT_FILE": certificate})
+        if weft("cat", url, "notes", check=False).returncode == 0:
+            raise Failed("an unknown certificate was accepted")
+
+
+def ipv6_only():
+    """two nodes form a cluster on a machine whose only IPv4 address is 127.0.0.1"""
+    if NO_NAMESPACE:
+        raise NO_NAMESPACE
+    for command in ("link add eth0 type veth peer name eth1", "address add 2001:db8::1/64 dev eth0 nodad",
+                    "address add 2001:db8::2/64 dev eth0 nodad", "link set eth0 up", "link set eth1 up"):
+        if subprocess.run(["ip", *command.split()], check=False, capture_output=True).returncode != 0:
+            raise Skip(f"this kernel refuses: ip {command}")
+    with Cluster(2) as cluster:
+        key = f"{cluster.folder}/cluster.key"
+        with open(os.open(key, os.O_WRONLY | os.O_CREAT, 0o600), "w", encoding="ascii") as file:
+            file.write(os.urandom(32).hex())
+        for number, node in enumerate(cluster, 1):
+            node.address = f"[2001:db8::{number}]"
+            node.listen, node.admin = f"{node.address}:9338", f"{node.address}:9340"
+            node.url, node.gossip = f"http://{node.listen}", f"tcp://{node.address}:9339"
+            node.options = ["--cluster-key", key, "--insecure"]
+            node.joins = [cluster[0].gossip] if number > 1 else []
+            node.start(wait=False)
+        wait_until(lambda: all(weft("ls", node.url, check=False).returncode == 0 for node in cluster), 30,
+                   cluster[1].tail)
+        weft("put", cluster[0].url, "notes", "--replicas", "2", stdin=b"text")
+        if weft("cat", cluster[1].url, "notes").stdout != b"text":
+            raise Failed("the second node has another text")
+
+
+run(usual_requests, own_certificate_authority, ipv6_only)
