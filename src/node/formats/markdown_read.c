@@ -109,6 +109,8 @@ static cmark_node *watch_line(cmark_syntax_extension *self, int indented, cmark_
 
 static void check_inline_work(cmark_node *root)
 {
+    static const bool is_delimiter[256] = {['['] = true, [']'] = true, ['<'] = true, ['*'] = true,
+                                           ['_'] = true, ['~'] = true, ['`'] = true};
     uint64_t work = 0;
     cmark_iter *blocks = cmark_iter_new(root);
     for (cmark_event_type event; (event = cmark_iter_next(blocks)) != CMARK_EVENT_DONE;) {
@@ -117,11 +119,11 @@ static void check_inline_work(cmark_node *root)
             continue;
         const char *text = cmark_node_get_string_content(block);
         uint64_t delimiters = 0;
-        for (const char *at = text; (at = strpbrk(at, "\\[]<*_~`")); at++)
-            if (*at != '\\')
-                delimiters++;
-            else if (at[1] != '\0')
+        for (const char *at = text; *at != '\0'; at++)
+            if (*at == '\\' && at[1] != '\0')
                 at++; // an escaped character
+            else
+                delimiters += is_delimiter[(uint8_t)*at];
         work += delimiters * strlen(text);
         if (work > INLINE_WORK_MAX)
             stop(WEFT_LIMIT, "a paragraph has too many brackets, asterisks or other delimiters");
