@@ -3,7 +3,7 @@
 // files of access/ write `struct access`.
 //
 //   credential --guard--> principal --+
-//                                     +--> access_right() --> none < view < read < comment < write < manage
+//                                     +--> access_right() --> one of enum right
 //   .weft/access --> rules -----------+
 //
 // A node without a guard uses nothing of this. Private to node/. May include: base/, codec/, weft/,
