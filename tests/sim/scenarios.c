@@ -225,6 +225,31 @@ static void emptied_directory(struct cluster *cluster)
     type(cluster, 0, 10);
 }
 
+/// The node hears its cluster but cannot fetch anything, and is restarted in that state.
+static void asked_while_copying(struct cluster *cluster)
+{
+    struct sim_node *node = cluster->nodes[0];
+    start_nodes(cluster);
+    start_client(cluster, 1, 1);
+    type(cluster, 1, 30);
+    settle(cluster, 1, 1);
+    run(cluster, 2 * SECOND_US);
+    sim_node_crash(node);
+    sim_node_empty(node);
+    cluster->network.weather.reply_loss_per_mille = 1000;
+    sim_client_pin(cluster->clients[0], 0);
+    sim_client_start(cluster->clients[0]);
+    for (int life = 0; life < 2; life++) {
+        sim_node_crash(node);
+        sim_node_start(node);
+        run(cluster, 8 * SECOND_US);
+        sim_user_create_document(cluster, node, 0);
+        run(cluster, SECOND_US);
+        if (!node->join.promised)
+            world_fail(&cluster->world, "n0 has not heard its cluster, so nothing was checked");
+    }
+}
+
 static void half_of_the_bus(struct cluster *cluster)
 {
     cluster->network.weather.loss_per_mille = 500;
@@ -603,6 +628,8 @@ static const struct scenario scenarios[] = {
      restored_backup, expect_bound},
     {"emptied-directory", "an emptied directory with its old name", 3, 2, emptied_directory,
      expect_bound},
+    {"asked-while-copying", "a node that is still copying denies nothing, and calls nothing synced",
+     3, 2, asked_while_copying, expect_bound},
     {"half-of-the-bus", "losing half of the bus messages is a normal day", 3, 3, half_of_the_bus,
      expect_bound},
     {"replicated-then-lost", "replicated:2 survives the loss of a whole directory", 3, 1,

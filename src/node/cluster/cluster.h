@@ -34,14 +34,15 @@ struct member {
     bool near;             // it is heard at present, so people connected there are shown
     uint32_t pipe_count;
     bool dialed;
-    uint64_t lone_ms;           // since when it is known without a pipe
-    uint64_t own_synced;        // of this node's feed, as it last reported
-    uint64_t next_life;         // a later incarnation on the same disk; 0: none known
-    bool behind;                // it reported entries that this node lacks
-    uint64_t lag;               // how many
-    uint64_t lag_ms;            // since when each of its lists has named such entries; 0: not
-    bool pulling;               // a range pull is in progress
-    uint32_t fetches;           // temporary: pulls for documents in progress
+    uint64_t listed_ms;  // forgotten: when another node last listed it as a member; 0: not lately
+    uint64_t lone_ms;    // since when it is known without a pipe
+    uint64_t own_synced; // of this node's feed, as it last reported
+    uint64_t next_life;  // a later incarnation on the same disk; 0: none known
+    bool behind;         // it reported entries that this node lacks
+    uint64_t lag;        // how many
+    uint64_t lag_ms;     // since when each of its lists has named such entries; 0: not
+    bool pulling;        // a range pull is in progress
+    uint32_t fetches;    // temporary: pulls for documents in progress
     uint64_t pull_after_ms;     // wait until then, after a failure
     uint32_t stalls;            // replies in a row without a usable entry
     bool must_compare;          // it answered GONE, or lost part of its history

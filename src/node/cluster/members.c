@@ -192,6 +192,16 @@ static bool is_continued(const struct node *node, const struct member *member)
     return false;
 }
 
+bool members_has_namesake(const struct node *node, const struct member *gone)
+{
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (member->state == MEMBER_HERE && strcmp(member->name, gone->name) == 0)
+            return true;
+    }
+    return strcmp(gone->name, node->name) == 0;
+}
+
 /// Notes a member that the sender knows.
 static void learn(struct node *node, const struct peer_member *known)
 {
@@ -204,6 +214,12 @@ static void learn(struct node *node, const struct peer_member *known)
         return;
     if (known->state != PEER_MEMBER_FORGOTTEN || member->pipe_count == 0)
         set_state(node, member, (enum member_state)known->state); // a connected member is not gone
+    if (member->state == MEMBER_FORGOTTEN && known->state == PEER_MEMBER_HERE &&
+        members_has_namesake(node, member)) {
+        // It may be a running copy, which has in turn taken this node for replaced.
+        member->listed_ms = node->now_ms;
+        members_dial(node, member);
+    }
     if (member->incarnation > node->storage.incarnation ||
         (member->pipe_count == 0 && is_continued(node, member)))
         members_dial(node, member);
@@ -444,6 +460,11 @@ void members_tick(struct node *node)
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         struct member *member = node->cluster.members[i];
         note_silence(node, member);
+        if (member->listed_ms > 0 && node->now_ms - member->listed_ms > anyway) {
+            member->listed_ms = 0;
+            if (member->state != MEMBER_HERE)
+                members_hang_up(node, member);
+        }
         if (member->state == MEMBER_HERE && member->pipe_count == 0 &&
             (member->incarnation > node->storage.incarnation ||
              node->now_ms - member->lone_ms > anyway))

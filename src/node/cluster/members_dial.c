@@ -50,7 +50,8 @@ void members_hang_up(struct node *node, struct member *member)
 
 void members_dial(struct node *node, struct member *member)
 {
-    if (!member->dialed && member->state == MEMBER_HERE && member->gossip_address[0]) {
+    bool wanted = member->state == MEMBER_HERE || member->listed_ms > 0;
+    if (!member->dialed && wanted && member->gossip_address[0]) {
         member->dialed = true;
         dial(node, member->gossip_address);
     }

@@ -89,16 +89,7 @@ static void put_member(struct json *json, const struct node *node, const struct 
 /// only once.
 static bool is_back(const struct node *node, const struct member *gone)
 {
-    if (gone->state == MEMBER_HERE)
-        return false;
-    if (strcmp(gone->name, node->name) == 0)
-        return true;
-    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
-        const struct member *member = node->cluster.members[i];
-        if (member->state == MEMBER_HERE && strcmp(member->name, gone->name) == 0)
-            return true;
-    }
-    return false;
+    return gone->state != MEMBER_HERE && members_has_namesake(node, gone);
 }
 
 // ------------------------------------------------------------------------------------------ status

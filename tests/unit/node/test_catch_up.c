@@ -403,3 +403,25 @@ Test(catch_up, a_member_that_was_reinstalled_elsewhere_is_forgotten)
                        running[i]->response.body);
     }
 }
+
+Test(catch_up, namesakes_that_took_each_other_for_replaced_meet_again)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *twins[] = {rig_start("b", NULL, "a"), rig_start("c", NULL, "a"), NULL};
+    strcpy(twins[1]->name, "b");
+    twins[1]->seed = "a";
+    rig_restart_on(twins[1], NULL);
+    rig_mesh(8000);
+    partition(twins[0], twins[1], true);
+    rig_mesh(4000);
+    // In the rig, only a new dial connects them again.
+    twins[0]->parted[twins[1]->index] = twins[1]->parted[twins[0]->index] = false;
+    twins[2] = rig_start("d", NULL, "a");
+    strcpy(twins[2]->name, "b");
+    twins[2]->seed = "a";
+    rig_restart_on(twins[2], NULL);
+    rig_mesh(12000);
+    cr_assert_eq(node_metrics(a->node)->peers, 3);
+    cr_assert_eq(node_metrics(twins[0]->node)->peers, 3);
+    cr_assert_eq(node_metrics(twins[1]->node)->peers, 3);
+}
