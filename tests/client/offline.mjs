@@ -75,7 +75,8 @@ async function editsMadeBeforeConnectingJoinTheCurrentEpoch() {
   hasty.text.insert(0, "typed at once, ");
   await hasty.flush({ level: "kept" });
   await at.close(hasty);
-  const again = await at.open("reborn");
+  const again = await at.open("reborn", { connect: false });
+  again.connect(); // only now, or the node's text might arrive before the next edit
   again.text.insert(0, "and again, ");
   await until("both have all", () => old.text.length === 34 && again.text.length === 34);
   await Promise.all([synced(old), synced(again)]);

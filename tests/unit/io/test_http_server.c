@@ -594,12 +594,12 @@ static void a_proxy_passes_on_the_client_address(void)
     tap_checks(has(answer, "200 OK"), "%s", answer);
     for (int i = 0; i < 200; i++) { // of two other clients, one with most of them
         uploads[i] = fake_connect_from(fake_node_port(fake), 9);
-        fake_send_text(uploads[i], i == 0
-                                       ? "PUT /v1/docs/x HTTP/1.1\r\nHost: localhost\r\n"
-                                         "X-Forwarded-For: 203.0.113.2\r\nContent-Length: 9\r\n\r\n"
-                                       : "PUT /v1/docs/x HTTP/1.1\r\nHost: localhost\r\n"
-                                         "X-Forwarded-For: 203.0.113.2, 203.0.113.3\r\n"
-                                         "Content-Length: 9\r\n\r\n");
+        fake_send_text(uploads[i], "PUT /v1/docs/x HTTP/1.1\r\nHost: localhost\r\n"
+                                   "Expect: 100-continue\r\nContent-Length: 9\r\n");
+        fake_send_text(uploads[i], i == 0 ? "X-Forwarded-For: 203.0.113.2\r\n\r\n"
+                                          : "X-Forwarded-For: 203.0.113.2, 203.0.113.3\r\n\r\n");
+        // Until the server has read the head, the connection counts as the proxy's own.
+        fake_read_until(uploads[i], answer, sizeof(answer), "100 Continue\r\n\r\n");
     }
     tap_check(fake_ends(uploads[1]));
     fake_send_text(uploads[0], "123456789");
