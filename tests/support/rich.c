@@ -109,6 +109,10 @@ static void write_note(struct property *property, struct weft_doc *doc,
     struct weft_rich_values values = {all, random_values(all, property, boxes)};
     uint64_t form = below(property, 8);
     if (form == 0 && boxes->count < BOXES_MAX) {
+        // A row that is shown from the start would stay after undo, since NEW always counts.
+        for (size_t i = 0; i < values.count; i++)
+            if (strcmp((const char *)all[i].key, "$shown") == 0)
+                all[i] = rich_json_value("$shown", NULL);
         CHECK_OK(property, weft_rich_new(&boxes->all[boxes->count++], writer, values));
     } else if (form < 5) {
         struct weft_id id = form < 2 ? random_box(property, boxes) : random_subject(property, doc);
