@@ -319,6 +319,15 @@ WEFT_API void weft_rich_tree_destroy(struct weft_rich_tree *tree);
 WEFT_API WEFT_MUST_USE enum weft_status weft_rich_tree_add(struct weft_rich_tree *tree,
                                                            const struct weft_rich_node *node);
 
+/// The size of a tree. Check it if the input is untrusted: a small one can describe a large tree.
+struct weft_rich_tree_stats {
+    size_t text_bytes;      // of the text that a document with this content has
+    size_t structure_bytes; // memory of its nodes, values and marks
+};
+
+/// Returns the size of a tree. Cost: O(1).
+WEFT_API struct weft_rich_tree_stats weft_rich_tree_stats(const struct weft_rich_tree *tree);
+
 /// Options of weft_rich_replace().
 struct weft_rich_replace_options {
     // For forms that cannot express everything, such as Markdown: the current document, converted

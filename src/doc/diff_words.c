@@ -15,6 +15,7 @@ struct collecting {
     struct span old_text, new_text;
     struct weft_buffer *edits;
     const uint8_t *old_at, *new_at; // start of the last edit, or the ends of the texts
+    bool rich;
 };
 
 static ptrdiff_t least(ptrdiff_t a, ptrdiff_t b)
@@ -49,9 +50,23 @@ static bool is_inside(struct span text, const uint8_t *at)
     return at > text.data && at < text.data + text.size && is_letter(at[-1]) && is_letter(at[0]);
 }
 
+/// Returns whether a character begins here that is U+FFFC or one of its neighbours.
+static bool is_embed(const uint8_t *at)
+{
+    return at[0] == 0xef && at[1] == 0xbf && at[2] >= 0xb9 && at[2] <= 0xbc;
+}
+
+bool diff_words_is_inside(struct span text, const uint8_t *at)
+{
+    return is_inside(text, at) && !is_embed(at) && !(at - text.data >= 3 && is_embed(at - 3));
+}
+
 /// Returns whether an edit that ends here would cut a word of either text.
 static bool cuts(const struct collecting *to, const uint8_t *old_at, const uint8_t *new_at)
 {
+    if (to->rich)
+        return diff_words_is_inside(to->old_text, old_at) ||
+               diff_words_is_inside(to->new_text, new_at);
     return is_inside(to->old_text, old_at) || is_inside(to->new_text, new_at);
 }
 
@@ -114,6 +129,21 @@ static void settle(const struct collecting *to, struct diff_words_edit *edit, co
         *edit = whole;
 }
 
+/// Returns whether the text between two edits has a word or a control character, such as "\n".
+static bool has_substance(const struct collecting *to, const struct diff_words_edit *edit,
+                          const struct diff_words_edit *next)
+{
+    bool in_word = false; // that began between the edits
+    for (ptrdiff_t i = 0; edit->old_end + i < next->old_start; i++) {
+        if (is_letter(edit->old_end[i]) && !cuts(to, edit->old_end + i, edit->new_end + i))
+            in_word = true;
+        if (edit->old_end[i] < ' ' ||
+            (in_word && !cuts(to, edit->old_end + i + 1, edit->new_end + i + 1)))
+            return true;
+    }
+    return false;
+}
+
 /// Returns whether the text between two edits is equal only by chance. It must be short compared
 /// with the changes, and at least one edit must replace text or cut a word.
 static bool is_chance(const struct collecting *to, const struct diff_words_edit *edit,
@@ -123,7 +153,8 @@ static bool is_chance(const struct collecting *to, const struct diff_words_edit 
     return equal == 0 ||
            (equal <= CHANCE_MAX && equal <= least(changed(edit), changed(next)) &&
             (replaces(edit) || replaces(next) || cuts(to, edit->old_end, edit->new_end) ||
-             cuts(to, next->old_start, next->new_start)));
+             cuts(to, next->old_start, next->new_start)) &&
+            !(to->rich && has_substance(to, edit, next)));
 }
 
 /// Turns minimal edits into edits of whole words, as the header describes.
@@ -167,13 +198,23 @@ static enum weft_status collect(void *context, uint64_t index_scalars, uint64_t 
     return weft_buffer_append(to->edits, &edit, sizeof(edit));
 }
 
-enum weft_status diff_words(struct weft_buffer *edits, struct span old_text, struct span new_text)
+static enum weft_status run(struct weft_buffer *edits, struct span old_text, struct span new_text, bool rich)
 {
     struct collecting to = {old_text, new_text, edits, old_text.data + old_text.size,
-                            new_text.data + new_text.size};
+                            new_text.data + new_text.size, rich};
     enum weft_status status = diff_texts(&edits->allocator, old_text, new_text, collect, &to);
     if (status == WEFT_OK)
         edits->size = sizeof(struct diff_words_edit) *
                       join(&to, (void *)edits->data, edits->size / sizeof(struct diff_words_edit));
     return status;
+}
+
+enum weft_status diff_words(struct weft_buffer *edits, struct span old_text, struct span new_text)
+{
+    return run(edits, old_text, new_text, false);
+}
+
+enum weft_status diff_words_rich(struct weft_buffer *edits, struct span old_text, struct span new_text)
+{
+    return run(edits, old_text, new_text, true);
 }

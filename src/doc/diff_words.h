@@ -19,6 +19,8 @@
 #ifndef WEFT_DOC_DIFF_WORDS_H
 #define WEFT_DOC_DIFF_WORDS_H
 
+#include <stdbool.h>
+
 #include <weft/memory.h>
 #include <weft/status.h>
 
@@ -36,5 +38,13 @@ struct diff_words_edit {
 /// @return WEFT_OK or WEFT_NO_MEMORY. Cost: as diff_texts().
 WEFT_MUST_USE enum weft_status diff_words(struct weft_buffer *edits, struct span old_text,
                                           struct span new_text);
+
+/// Like diff_words(), for rich text. There, a line end, an embed or a short word can have values
+/// that would be lost with it, so it stays even if the text on both sides of it is replaced.
+WEFT_MUST_USE enum weft_status diff_words_rich(struct weft_buffer *edits, struct span old_text,
+                                               struct span new_text);
+
+/// Returns whether a position is inside a word of rich text, where an embed is a word by itself.
+bool diff_words_is_inside(struct span text, const uint8_t *at);
 
 #endif

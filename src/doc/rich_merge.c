@@ -7,7 +7,8 @@
 //
 // Differences between `base` and `current` are *losses* of the form. Differences between `base` and
 // `wanted` are *edits*. The result has the edits, and everything that was lost and not edited. The
-// texts are merged as in diff3; values and marks key by key.
+// texts are merged as in diff3; values and marks key by key. New text gets the lost marks of the
+// text that it replaces or continues.
 #include "doc/rich_tree.h"
 #include "doc/rich_values.h"
 
@@ -84,11 +85,72 @@ static void pair_boxes(struct pairing *pairing, const struct weft_rich_tree *bas
     }
 }
 
-static enum weft_status pair(struct pairing *pairing, const struct weft_rich_tree *base,
-                             const struct weft_rich_tree *other)
+static bool has_type(const struct rich_tree_node *node, const char *type)
 {
-    enum weft_status status =
-        rich_tree_diff(&pairing->edits, span_of_buffer(&base->text), span_of_buffer(&other->text));
+    return rich_tree_same_type(rich_values_get(node->values, NOTES_TYPE), span_of_text(type));
+}
+
+// Returns whether a line has nothing but spaces and hard breaks.
+static bool is_blank(const struct weft_rich_tree *tree, uint32_t line)
+{
+    for (uint32_t i = line + 1; i < rich_tree_at(tree, line)->end; i++) {
+        const struct rich_tree_node *node = rich_tree_at(tree, i);
+        for (uint32_t at = 0; at < node->size && !has_type(node, "\"hardBreak\""); at++)
+            if (tree->text.data[node->start + at] != ' ')
+                return false;
+    }
+    return true;
+}
+
+// Copies a tree's text, and gives different kinds of nodes different characters. Otherwise a
+// comparison could take an image for a mention or a rule for a video, and delete the wrong one.
+// @param empty Stands for the start of a blank line.
+static enum weft_status copy_typed_text(struct weft_buffer *out, const struct weft_rich_tree *tree, uint8_t empty)
+{
+    if (weft_buffer_append(out, tree->text.data, tree->text.size) != WEFT_OK)
+        return WEFT_NO_MEMORY;
+    for (uint32_t i = 0; i < rich_tree_count(tree); i++) {
+        const struct rich_tree_node *node = rich_tree_at(tree, i);
+        uint8_t *text = out->data + node->start;
+        if (node->kind == WEFT_NODE_TEXT) {
+            for (uint32_t at = 0; at < node->size; at++)
+                text[at] = text[at] == '\n' ? '\r' : text[at];
+        } else if (node->kind == WEFT_NODE_EMBED) { // U+FFF9, U+FFFA or U+FFFC
+            text[2] = has_type(node, "\"image\"") ? 0xb9 : has_type(node, "\"hardBreak\"") ? 0xba : 0xbc;
+        } else if (node->shape == WEFT_SHAPE_LEAF && !has_type(node, "\"image\"")) {
+            text[0] = has_type(node, "\"horizontalRule\"") ? '\v' : '\f';
+        } else if (node->kind == WEFT_NODE_LINE && node->shape == WEFT_SHAPE_PLAIN && is_blank(tree, i)) {
+            text[0] = empty;
+        }
+    }
+    return WEFT_OK;
+}
+
+// Finds the edits from the text of `base` to that of another tree.
+static enum weft_status compare(struct weft_buffer *edits, const struct weft_rich_tree *base,
+                                const struct weft_rich_tree *other, uint8_t empty)
+{
+    struct weft_buffer texts[2];
+    weft_buffer_init(&texts[0], &edits->allocator);
+    weft_buffer_init(&texts[1], &edits->allocator);
+    enum weft_status status = WEFT_NO_MEMORY;
+    if (copy_typed_text(&texts[0], base, empty) == WEFT_OK && copy_typed_text(&texts[1], other, empty) == WEFT_OK)
+        status = rich_tree_diff(edits, span_of_buffer(&texts[0]), span_of_buffer(&texts[1]));
+    struct diff_words_edit *all = (void *)edits->data;
+    for (size_t i = 0; status == WEFT_OK && i < edits->size / sizeof(*all); i++)
+        all[i] = (struct diff_words_edit){base->text.data + (all[i].old_start - texts[0].data),
+                                          base->text.data + (all[i].old_end - texts[0].data),
+                                          other->text.data + (all[i].new_start - texts[1].data),
+                                          other->text.data + (all[i].new_end - texts[1].data)};
+    weft_buffer_finish(&texts[1]);
+    weft_buffer_finish(&texts[0]);
+    return status;
+}
+
+static enum weft_status pair(struct pairing *pairing, const struct weft_rich_tree *base,
+                             const struct weft_rich_tree *other, uint8_t empty)
+{
+    enum weft_status status = compare(&pairing->edits, base, other, empty);
     if (status != WEFT_OK)
         return status;
     rich_tree_pair_lines(pairing->base_of, other, base, &pairing->edits);
@@ -290,6 +352,20 @@ static enum weft_status flush_line(struct merge *merge)
     return add_block(merge, merge->line, open->count + 1);
 }
 
+// Ends the last line. An empty one that the form has lost disappears with the box around it.
+static enum weft_status close_line(struct merge *merge)
+{
+    uint32_t at = merge->line.of[CURRENT];
+    if (merge->line_waits && merge->line.of[WANTED] == NONE &&
+        node_of(merge, CURRENT, at)->shape != WEFT_SHAPE_LEAF) {
+        while (lost_parent(merge, at) != NONE)
+            at = lost_parent(merge, at);
+        at = node_of(merge, CURRENT, at)->parent;
+        merge->line_waits = at == 0 || from_current(merge, at).of[WANTED] != NONE;
+    }
+    return flush_line(merge);
+}
+
 // Makes sure that the result ends with a line that can have text. A leaf can be in the way if the
 // form shows it as a paragraph, as Markdown does with an image.
 static enum weft_status open_line(struct merge *merge)
@@ -322,7 +398,7 @@ static enum weft_status add_piece(struct merge *merge, struct versions versions,
             versions.of[WANTED] = NONE;
     }
     bool line = model_of(merge, versions)->kind == WEFT_NODE_LINE;
-    enum weft_status status = line ? flush_line(merge) : open_line(merge);
+    enum weft_status status = line ? close_line(merge) : open_line(merge);
     if (status != WEFT_OK)
         return status;
     if (!line)
@@ -385,6 +461,11 @@ static void advance(struct hunks *hunks)
     hunks->next = (struct hunk){
         (uint32_t)(edit->old_start - hunks->base), (uint32_t)(edit->old_end - hunks->base),
         (uint32_t)(edit->new_start - hunks->other), (uint32_t)(edit->new_end - hunks->other)};
+    for (; hunks->left > 0 && edit[-1].old_start == edit->old_end; hunks->left--) {
+        edit--; // it has moved up to the one before
+        hunks->next.end = (uint32_t)(edit->old_end - hunks->base);
+        hunks->next.other_end = (uint32_t)(edit->new_end - hunks->other);
+    }
 }
 
 static struct hunks hunks_make(const struct merge *merge, const struct pairing *pairing, int tree)
@@ -399,6 +480,16 @@ static struct hunks hunks_make(const struct merge *merge, const struct pairing *
     return hunks;
 }
 
+// Returns whether an embed that stands for a leaf is no longer alone in an unchanged line.
+static bool leaf_was_edited(const struct merge *merge, const struct rich_tree_node *base, const struct rich_tree_node *wanted)
+{
+    uint32_t leaf = merge->losses.other_of[base->parent];
+    return leaf != NONE && node_of(merge, CURRENT, leaf)->shape == WEFT_SHAPE_LEAF &&
+           (merge->edits.other_of[base->parent] != wanted->parent ||
+            node_of(merge, WANTED, wanted->parent)->end != wanted->parent + 2 ||
+            !rich_values_equal(node_of(merge, BASE, base->parent)->values, node_of(merge, WANTED, wanted->parent)->values));
+}
+
 // Returns whether the values of an embed in a loss were edited. `shift` leads to the wanted text.
 static bool embed_was_edited(const struct merge *merge, struct hunk loss, uint32_t shift)
 {
@@ -407,7 +498,7 @@ static bool embed_was_edited(const struct merge *merge, struct hunk loss, uint32
             node_of(merge, BASE, rich_tree_find(merge->trees[BASE], at));
         const struct rich_tree_node *wanted =
             node_of(merge, WANTED, rich_tree_find(merge->trees[WANTED], at + shift));
-        if (base->kind == WEFT_NODE_EMBED && !rich_values_equal(base->values, wanted->values))
+        if (base->kind == WEFT_NODE_EMBED && (!rich_values_equal(base->values, wanted->values) || leaf_was_edited(merge, base, wanted)))
             return true;
         at = base->start + base->size;
     }
@@ -419,11 +510,8 @@ static bool loss_comes_first(const struct merge *merge, const struct hunks *loss
                              const struct hunks *edits)
 {
     struct hunk loss = losses->next;
-    if (edits->next.start < loss.end)
+    if (edits->next.start < loss.end || edits->next.end == loss.start)
         return false;
-    // Text that is added to the end of a line comes before a lost line that follows.
-    if (edits->next.end == loss.start)
-        return losses->other[loss.other_start] != '\n';
     return !embed_was_edited(merge, loss, edits->shift);
 }
 
@@ -437,6 +525,129 @@ static enum weft_status restore_loss(struct merge *merge, struct hunk loss, uint
     }
     return add_text(merge, (struct versions){{loss.other_start, NONE, NONE}},
                     loss.other_end - loss.other_start, marked);
+}
+
+// Returns the text nodes that `current` and `base` have at a position of the base text, or NONE if
+// they differ there. A space does not count, because forms move marks past spaces.
+// @param step Where to look instead of a space: 1 or -1.
+static struct versions find_text(const struct merge *merge, uint32_t position, int step, uint32_t shift)
+{
+    struct span base = span_of_buffer(&merge->trees[BASE]->text);
+    struct span current = span_of_buffer(&merge->trees[CURRENT]->text);
+    struct versions none = {{NONE, NONE, NONE}};
+    if (position < base.size && base.data[position] == ' ')
+        position += (uint32_t)step;
+    uint32_t shifted = position + shift;
+    if (position >= base.size || shifted >= current.size || base.data[position] == ' ' ||
+        base.data[position] != current.data[shifted])
+        return none;
+    struct versions found = {{rich_tree_find(merge->trees[CURRENT], shifted),
+                              rich_tree_find(merge->trees[BASE], position), NONE}};
+    bool is_text = node_of(merge, CURRENT, found.of[CURRENT])->kind == WEFT_NODE_TEXT &&
+                   node_of(merge, BASE, found.of[BASE])->kind == WEFT_NODE_TEXT;
+    return is_text ? found : none;
+}
+
+// Rates old text as the source of the lost marks for new text. It is best if it looks the same in
+// the form, then if both are in one word, and then if it has few marks.
+// @param border Where the new text meets it, in the wanted text.
+static int rate_source(const struct merge *merge, struct versions source, uint32_t start, uint32_t border)
+{
+    const struct weft_rich_tree *wanted = merge->trees[WANTED];
+    if (source.of[BASE] == NONE)
+        return 0;
+    bool alike = rich_values_equal(node_of(merge, BASE, source.of[BASE])->marks,
+                                   rich_tree_at(wanted, rich_tree_find(wanted, start))->marks);
+    bool joined = diff_words_is_inside(span_of_buffer(&wanted->text), wanted->text.data + border);
+    return (2 * alike + joined + 1) * (WEFT_RICH_MARKS_MAX + 1) -
+           (int)node_of(merge, CURRENT, source.of[CURRENT])->marks.count;
+}
+
+// Adds new text within a line. It gets the lost marks of the text that it replaces, or of the
+// text beside it: a corrected word keeps its colour.
+// @param shifts From the base text to the current one, before and after the edit.
+static enum weft_status add_words(struct merge *merge, struct hunk edit, const uint32_t shifts[2])
+{
+    uint32_t start = edit.other_start;
+    if (start == edit.other_end)
+        return WEFT_OK;
+    bool inserts = edit.start == edit.end;
+    struct versions first = find_text(merge, edit.start - inserts, inserts ? -1 : 1, shifts[0]);
+    struct versions last = find_text(merge, edit.end - !inserts, inserts ? 1 : -1, shifts[1]);
+    bool from_first = rate_source(merge, first, start, start) >= rate_source(merge, last, start, edit.other_end);
+    return add_text(merge, (struct versions){{NONE, NONE, start}}, edit.other_end - start,
+                    from_first ? first : last);
+}
+
+// Returns where a node's text ends, with that of its descendants.
+static uint32_t end_of(const struct weft_rich_tree *tree, uint32_t node)
+{
+    uint32_t next = rich_tree_at(tree, node)->end;
+    return next < rich_tree_count(tree) ? rich_tree_at(tree, next)->start : (uint32_t)tree->text.size;
+}
+
+// Returns the size of the part of a loss that completes the line before it, such as a space.
+// @param next A position in the wanted text. The lines that complete the boxes around that line
+// count too, up to the first box that goes on there. NONE: they do not count.
+static uint32_t measure_tail(const struct merge *merge, struct hunk loss, uint32_t next)
+{
+    const struct weft_rich_tree *current = merge->trees[CURRENT];
+    uint32_t end = loss.other_start;
+    for (uint32_t at = end > 0 ? rich_tree_find(current, end - 1) : 0;
+         at != 0 && end_of(current, at) <= loss.other_end; at = rich_tree_at(current, at)->parent) {
+        enum weft_rich_node_kind kind = rich_tree_at(current, at)->kind;
+        uint32_t box = kind == WEFT_NODE_BOX ? from_current(merge, at).of[WANTED] : NONE;
+        if (kind == WEFT_NODE_BOX && (next == NONE || (box != NONE && end_of(merge->trees[WANTED], box) > next)))
+            break;
+        if (kind <= WEFT_NODE_LINE)
+            end = end_of(current, at);
+    }
+    return end - loss.other_start;
+}
+
+// If the new line at a position of the wanted text is the first in a box that exists, returns the
+// size of the part of a loss before that box. Returns at least `size`.
+static uint32_t extend_to_box(const struct merge *merge, struct hunk loss, uint32_t size, uint32_t position)
+{
+    uint32_t at = node_of(merge, WANTED, rich_tree_find(merge->trees[WANTED], position))->parent;
+    for (; at != 0 && node_of(merge, WANTED, at)->start == position; at = node_of(merge, WANTED, at)->parent) {
+        uint32_t box = from_wanted(merge, at).of[CURRENT];
+        uint32_t start = box == NONE ? 0 : node_of(merge, CURRENT, box)->start;
+        if (start > loss.other_start + size && start <= loss.other_end)
+            return start - loss.other_start;
+    }
+    return size;
+}
+
+// Adds the text of an edit. If the form has lost something right after it, then new words come
+// before that and new lines after it, so that a line keeps its end and a box stays in one piece.
+static enum weft_status add_edit(struct merge *merge, struct hunk edit, const uint32_t shifts[2], struct hunk *loss)
+{
+    static const struct versions none = {{NONE, NONE, NONE}};
+    const uint8_t *old_text = merge->trees[BASE]->text.data;
+    uint32_t end = edit.other_end;
+    edit.other_end = edit.other_start;
+    while (edit.other_end < end) {
+        const struct rich_tree_node *node = node_of(merge, WANTED, rich_tree_find(merge->trees[WANTED], edit.other_end));
+        if (node->kind == WEFT_NODE_LINE)
+            break;
+        edit.other_end = node->start + node->size < end ? node->start + node->size : end;
+    }
+    enum weft_status status = add_words(merge, edit, shifts);
+    if (status != WEFT_OK)
+        return status;
+    if (loss->start == edit.end && loss->end == edit.end) {
+        bool deletes_line = edit.end > edit.start && memchr(old_text + edit.start, '\n', edit.end - edit.start);
+        uint32_t size = measure_tail(merge, *loss, deletes_line ? NONE : edit.other_end);
+        if (!deletes_line && edit.other_end < end)
+            size = extend_to_box(merge, *loss, size, edit.other_end);
+        if (!deletes_line)
+            status = add_text(merge, (struct versions){{loss->other_start, NONE, NONE}}, size, none);
+        loss->other_start += size;
+    }
+    if (status != WEFT_OK)
+        return status;
+    return add_text(merge, (struct versions){{NONE, NONE, edit.other_end}}, end - edit.other_end, none);
 }
 
 static enum weft_status merge_texts(struct merge *merge)
@@ -460,14 +671,15 @@ static enum weft_status merge_texts(struct merge *merge)
         }
         // An edit wins over all losses that overlap it.
         uint32_t start = next + edits.shift;
+        uint32_t shift = losses.shift;
         struct hunks *hunks = edits.next.start == next ? &edits : &losses;
         for (at = next; hunks;) {
             at = hunks->next.end > at ? hunks->next.end : at;
             advance(hunks);
             hunks = edits.next.start < at ? &edits : losses.next.start < at ? &losses : NULL;
         }
-        status =
-            add_text(merge, (struct versions){{NONE, NONE, start}}, at + edits.shift - start, none);
+        status = add_edit(merge, (struct hunk){next, at, start, at + edits.shift},
+                          (uint32_t[]){shift, losses.shift}, &losses.next);
     }
     return status;
 }
@@ -485,8 +697,9 @@ static enum weft_status run(struct merge *merge)
     merge->edits.other_of = merge->losses.other_of + counts[BASE];
     merge->edits.base_of = merge->edits.other_of + counts[BASE];
     merge->wraps = merge->edits.base_of + counts[WANTED];
-    if (pair(&merge->losses, merge->trees[BASE], merge->trees[CURRENT]) != WEFT_OK ||
-        pair(&merge->edits, merge->trees[BASE], merge->trees[WANTED]) != WEFT_OK)
+    // An edit can fill an empty paragraph, but a loss cannot.
+    if (pair(&merge->losses, merge->trees[BASE], merge->trees[CURRENT], '\b') != WEFT_OK ||
+        pair(&merge->edits, merge->trees[BASE], merge->trees[WANTED], '\n') != WEFT_OK)
         return WEFT_NO_MEMORY;
     for (uint32_t node = 0; node < counts[WANTED]; node++)
         if (node_of(merge, WANTED, node)->kind <= WEFT_NODE_BOX)
@@ -497,7 +710,7 @@ static enum weft_status run(struct merge *merge)
     status = merge_texts(merge);
     if (status != WEFT_OK)
         return status;
-    return flush_line(merge);
+    return close_line(merge);
 }
 
 enum weft_status rich_merge(struct weft_rich_tree **tree_out, const struct weft_rich_tree *current,

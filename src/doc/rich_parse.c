@@ -329,6 +329,10 @@ static enum role role_of(const struct parse *parse, uint32_t at, enum role paren
         return role == ROLE_BOX ? ROLE_BOX : ROLE_LEAF;
     if (role != ROLE_NONE && role != ROLE_LEAF)
         return ROLE_BOX;
+    // A type can be both inline and a block, as an image is, so a known block beside it decides.
+    for (uint32_t other = at + 1; other < item->end; other = item_at(parse, other)->end)
+        if (declared_role(item_at(parse, other)) != ROLE_NONE)
+            return ROLE_BOX;
     const struct item *child = item_at(parse, at + 1);
     bool inline_child = find_fact(parse, FACT_EMBED, child->type) ||
                         rich_tree_same_type(child->type, span_of_text("\"hardBreak\""));
@@ -523,9 +527,9 @@ static enum weft_status add_root(struct parse *parse)
     enum weft_status status = add_node(parse, 0, WEFT_NODE_ROOT, WEFT_SHAPE_PLAIN, 0);
     if (status != WEFT_OK)
         return status;
-    if (!has_text(parse, 0))
+    if (item_at(parse, 0)->end > 1 && !has_text(parse, 0))
         return add_blocks(parse, 0, ROLE_BOX, 1);
-    // The top node holds text directly, as in a title field. That is stored as one line.
+    // The top node is empty or holds text directly, as in a title field. That becomes one line.
     status = rich_tree_add_shaped(parse->tree, &line);
     if (status != WEFT_OK)
         return status;

@@ -118,7 +118,9 @@ static enum weft_status place_cell(struct replace *replace, uint32_t cell, uint3
     return WEFT_OK;
 }
 
-static enum weft_status lay_out_table(struct replace *replace, uint32_t table)
+// Places the cells of a table, and takes its slots from `slots_left`. All tables share one supply,
+// because otherwise each small table could claim a thousand columns.
+static enum weft_status lay_out_table(struct replace *replace, uint32_t table, uint64_t *slots_left)
 {
     uint64_t height = 0;
     uint64_t cells = 0;
@@ -127,19 +129,23 @@ static enum weft_status lay_out_table(struct replace *replace, uint32_t table)
         FOR_CHILDREN (cell, replace, row)
             cells++;
     }
+    uint64_t slots_max = rich_tree_slots_max(cells);
+    if (slots_max > *slots_left)
+        slots_max = *slots_left;
     uint32_t y = 0;
     replace->scratch.size = 0;
     FOR_CHILDREN (row, replace, table) {
         uint32_t x = 0;
         FOR_CHILDREN (cell, replace, row) {
             enum weft_status status =
-                place_cell(replace, cell, y, &x, rich_tree_slots_max(cells) / height);
+                place_cell(replace, cell, y, &x, slots_max / height);
             if (status != WEFT_OK)
                 return status;
         }
         y++;
     }
     plan_at(replace, table)->x = (uint32_t)(replace->scratch.size / sizeof(uint32_t));
+    *slots_left -= height * plan_at(replace, table)->x;
     return WEFT_OK;
 }
 
@@ -151,10 +157,14 @@ static enum weft_status lay_out(struct replace *replace)
         if (weft_buffer_append(&replace->plans, &empty, sizeof(empty)) != WEFT_OK ||
             weft_buffer_append(&replace->sequence, &node, sizeof(node)) != WEFT_OK)
             return WEFT_NO_MEMORY;
+    uint64_t cells = 0;
+    for (uint32_t node = 0; node < count; node++)
+        cells += node_at(replace, node)->shape == WEFT_SHAPE_CELL;
+    uint64_t slots_left = rich_tree_slots_max(cells);
     enum weft_status status = WEFT_OK;
     for (uint32_t node = 0; node < count && status == WEFT_OK; node++)
         if (node_at(replace, node)->shape == WEFT_SHAPE_TABLE)
-            status = lay_out_table(replace, node);
+            status = lay_out_table(replace, node, &slots_left);
     return status;
 }
 

@@ -58,7 +58,7 @@ enum weft_status weft_rich_tree_create(struct weft_rich_tree **tree_out,
     struct weft_rich_tree *tree = memory_alloc(&empty.allocator, sizeof(*tree));
     if (!tree)
         return WEFT_NO_MEMORY;
-    *tree = (struct weft_rich_tree){empty, empty, empty, empty, empty, false};
+    *tree = (struct weft_rich_tree){empty, empty, empty, empty, empty, 0, false};
     *tree_out = tree;
     return WEFT_OK;
 }
@@ -98,6 +98,7 @@ static const void *store(struct weft_rich_tree *tree, const void *bytes, size_t 
     }
     uint8_t *place = chunks[count - 1].data + chunks[count - 1].size;
     chunks[count - 1].size += padded;
+    tree->stored_bytes += padded;
     return size > 0 ? memcpy(place, bytes, size) : place;
 }
 
@@ -294,6 +295,14 @@ enum weft_status weft_rich_tree_add(struct weft_rich_tree *tree, const struct we
     return rich_tree_add_shaped(tree, &shaped);
 }
 
+struct weft_rich_tree_stats weft_rich_tree_stats(const struct weft_rich_tree *tree)
+{
+    return (struct weft_rich_tree_stats){
+        .text_bytes = tree->text.size,
+        .structure_bytes = tree->nodes.size + tree->stored_bytes,
+    };
+}
+
 static enum weft_status add_visited(void *context, const struct weft_rich_node *node)
 {
     return rich_tree_add_shaped(context, node);
@@ -348,21 +357,34 @@ uint32_t rich_tree_find(const struct weft_rich_tree *tree, size_t position)
     return low;
 }
 
+// Returns how far an insertion or a deletion must move back to consist of whole lines, or 0.
+// "\nT[om\nT]im" becomes "[\nTom]\nTim", so that the line of "Tim" keeps its values.
+// @param floor, end The end of the edit before it, and of the old text.
+static size_t measure_slide(const struct diff_words_edit *edit, const uint8_t *floor, const uint8_t *end)
+{
+    bool inserts = edit->old_start == edit->old_end;
+    bool deletes = edit->new_start == edit->new_end;
+    const uint8_t *first = inserts ? edit->new_start : edit->old_start;
+    const uint8_t *last = inserts ? edit->new_end : edit->old_end;
+    if (inserts == deletes || (*first == '\n' && (edit->old_end == end || *edit->old_end == '\n')))
+        return 0;
+    for (const uint8_t *at = edit->old_start; at > floor && last > first && *--at == *--last;)
+        if (*at == '\n')
+            return (size_t)(edit->old_start - at);
+    return 0;
+}
+
 enum weft_status rich_tree_diff(struct weft_buffer *edits, struct span old_text,
                                 struct span new_text)
 {
-    enum weft_status status = diff_words(edits, old_text, new_text);
+    enum weft_status status = diff_words_rich(edits, old_text, new_text);
     struct diff_words_edit *all = (void *)edits->data;
     const uint8_t *floor = old_text.data;
     for (size_t i = edits->size / sizeof(*all); status == WEFT_OK && i-- > 0;) {
         struct diff_words_edit *edit = &all[i];
-        bool inserts = edit->old_start == edit->old_end;
-        bool deletes = edit->new_start == edit->new_end;
-        // "\n[one\n]two" becomes "[\none]\ntwo", so that the line of "two" keeps its values.
-        if (inserts != deletes && edit->old_start > floor && edit->old_start[-1] == '\n' &&
-            (inserts ? edit->new_end : edit->old_end)[-1] == '\n')
-            *edit = (struct diff_words_edit){edit->old_start - 1, edit->old_end - 1,
-                                             edit->new_start - 1, edit->new_end - 1};
+        size_t size = measure_slide(edit, floor, old_text.data + old_text.size);
+        *edit = (struct diff_words_edit){edit->old_start - size, edit->old_end - size,
+                                         edit->new_start - size, edit->new_end - size};
         floor = edit->old_end;
     }
     return status;

@@ -34,6 +34,7 @@ struct weft_rich_tree {
     struct weft_buffer chunks;  // struct weft_buffer each: they hold the values, and never move
     struct weft_buffer sorted;  // working memory: values
     struct weft_buffer written; // working memory: JSON
+    size_t stored_bytes;        // in all chunks
     bool filler;                // the last node is the paragraph of a box that has no children yet
 };
 
@@ -47,7 +48,7 @@ static inline struct rich_tree_node *rich_tree_at(const struct weft_rich_tree *t
     return (struct rich_tree_node *)(void *)tree->nodes.data + node;
 }
 
-/// Returns how many slots the grid of a table with this many cells may have. A few notes could
+/// Returns how many slots the grids of tables with this many cells may have. A few notes could
 /// describe millions of holes.
 static inline uint64_t rich_tree_slots_max(uint64_t cells)
 {
@@ -85,7 +86,7 @@ bool rich_tree_equal(const struct weft_rich_tree *a, const struct weft_rich_tree
 /// Returns the line, text or embed that contains a byte of the tree's text.
 uint32_t rich_tree_find(const struct weft_rich_tree *tree, size_t position);
 
-/// Like diff_words(), but whole lines that are inserted or deleted take their own "\n" along.
+/// Like diff_words_rich(), but whole lines that are inserted or deleted take their own "\n" along.
 enum weft_status rich_tree_diff(struct weft_buffer *edits, struct span old_text,
                                 struct span new_text);
 

@@ -16,6 +16,7 @@ enum {
     BUDGET_BYTES = 32 << 20,
     BUDGET_FACTOR = 32,
     BUDGET_NODE_BYTES = 16, // charged for each node and each key
+    BUDGET_STEP_BYTES = 32, // charged for each box in the path of a line
     ROOT_BLOCK = 0,
 };
 
@@ -69,6 +70,8 @@ struct visit {
     struct weft_buffer marks;
     struct weft_buffer numbers; // the JSON of a cell's spans
     uint32_t path[WEFT_RICH_DEPTH_MAX];
+    uint32_t last_box; // the parent of the last line that was placed, or RICH_NONE
+    uint32_t last_block; // the block that this line went into
 };
 
 static struct block *block_at(const struct visit *visit, uint32_t at)
@@ -183,6 +186,10 @@ static uint32_t enter_path(struct visit *visit, uint32_t box)
 {
     uint32_t *path = visit->path;
     uint32_t count = rich_lines_path(path, visit->index, box);
+    if (!charge(visit, count * BUDGET_STEP_BYTES)) {
+        visit->status = WEFT_LIMIT;
+        return RICH_NONE;
+    }
     uint32_t first = count;
     uint32_t at = ROOT_BLOCK;
     // A table that has its place already makes the boxes around it irrelevant.
@@ -210,8 +217,10 @@ static bool place_line(void *context, const struct weft_rich_line *line)
 {
     struct visit *visit = context;
     struct rga *rga = visit->index->rga;
-    uint32_t at =
-        enter_path(visit, rich_index_box(visit->index, rich_index_atom(rga, line->parent), false));
+    uint32_t box = rich_index_box(visit->index, rich_index_atom(rga, line->parent), false);
+    uint32_t at = box == visit->last_box ? visit->last_block : enter_path(visit, box);
+    visit->last_box = box;
+    visit->last_block = at;
     if (at != RICH_NONE)
         at = add_block(visit, at, RICH_NONE);
     if (at == RICH_NONE)
@@ -417,6 +426,8 @@ static enum weft_status build(struct visit *visit)
     memset(visit->placed.data, 0xff, size);
     block_at(visit, ROOT_BLOCK)->kind = WEFT_NODE_ROOT;
     block_at(visit, ROOT_BLOCK)->subject = RICH_ROOT;
+    visit->last_box = RICH_NONE;
+    visit->last_block = ROOT_BLOCK;
     enum weft_status status =
         weft_rich_lines(visit->doc, WEFT_UTF8, 0, visit->text.size, place_line, visit);
     if (status == WEFT_OK)
