@@ -198,10 +198,12 @@ static enum weft_status collect(void *context, uint64_t index_scalars, uint64_t 
     return weft_buffer_append(to->edits, &edit, sizeof(edit));
 }
 
-static enum weft_status run(struct weft_buffer *edits, struct span old_text, struct span new_text, bool rich)
+static enum weft_status run(struct weft_buffer *edits, struct span old_text, struct span new_text,
+                            bool rich)
 {
-    struct collecting to = {old_text, new_text, edits, old_text.data + old_text.size,
-                            new_text.data + new_text.size, rich};
+    struct collecting to = {
+        old_text, new_text, edits, old_text.data + old_text.size, new_text.data + new_text.size,
+        rich};
     enum weft_status status = diff_texts(&edits->allocator, old_text, new_text, collect, &to);
     if (status == WEFT_OK)
         edits->size = sizeof(struct diff_words_edit) *
@@ -214,7 +216,8 @@ enum weft_status diff_words(struct weft_buffer *edits, struct span old_text, str
     return run(edits, old_text, new_text, false);
 }
 
-enum weft_status diff_words_rich(struct weft_buffer *edits, struct span old_text, struct span new_text)
+enum weft_status diff_words_rich(struct weft_buffer *edits, struct span old_text,
+                                 struct span new_text)
 {
     return run(edits, old_text, new_text, true);
 }

@@ -105,7 +105,8 @@ static bool is_blank(const struct weft_rich_tree *tree, uint32_t line)
 // Copies a tree's text, and gives different kinds of nodes different characters. Otherwise a
 // comparison could take an image for a mention or a rule for a video, and delete the wrong one.
 // @param empty Stands for the start of a blank line.
-static enum weft_status copy_typed_text(struct weft_buffer *out, const struct weft_rich_tree *tree, uint8_t empty)
+static enum weft_status copy_typed_text(struct weft_buffer *out, const struct weft_rich_tree *tree,
+                                        uint8_t empty)
 {
     if (weft_buffer_append(out, tree->text.data, tree->text.size) != WEFT_OK)
         return WEFT_NO_MEMORY;
@@ -116,10 +117,13 @@ static enum weft_status copy_typed_text(struct weft_buffer *out, const struct we
             for (uint32_t at = 0; at < node->size; at++)
                 text[at] = text[at] == '\n' ? '\r' : text[at];
         } else if (node->kind == WEFT_NODE_EMBED) { // U+FFF9, U+FFFA or U+FFFC
-            text[2] = has_type(node, "\"image\"") ? 0xb9 : has_type(node, "\"hardBreak\"") ? 0xba : 0xbc;
+            text[2] = has_type(node, "\"image\"")       ? 0xb9
+                      : has_type(node, "\"hardBreak\"") ? 0xba
+                                                        : 0xbc;
         } else if (node->shape == WEFT_SHAPE_LEAF && !has_type(node, "\"image\"")) {
             text[0] = has_type(node, "\"horizontalRule\"") ? '\v' : '\f';
-        } else if (node->kind == WEFT_NODE_LINE && node->shape == WEFT_SHAPE_PLAIN && is_blank(tree, i)) {
+        } else if (node->kind == WEFT_NODE_LINE && node->shape == WEFT_SHAPE_PLAIN &&
+                   is_blank(tree, i)) {
             text[0] = empty;
         }
     }
@@ -134,7 +138,8 @@ static enum weft_status compare(struct weft_buffer *edits, const struct weft_ric
     weft_buffer_init(&texts[0], &edits->allocator);
     weft_buffer_init(&texts[1], &edits->allocator);
     enum weft_status status = WEFT_NO_MEMORY;
-    if (copy_typed_text(&texts[0], base, empty) == WEFT_OK && copy_typed_text(&texts[1], other, empty) == WEFT_OK)
+    if (copy_typed_text(&texts[0], base, empty) == WEFT_OK &&
+        copy_typed_text(&texts[1], other, empty) == WEFT_OK)
         status = rich_tree_diff(edits, span_of_buffer(&texts[0]), span_of_buffer(&texts[1]));
     struct diff_words_edit *all = (void *)edits->data;
     for (size_t i = 0; status == WEFT_OK && i < edits->size / sizeof(*all); i++)
@@ -481,13 +486,15 @@ static struct hunks hunks_make(const struct merge *merge, const struct pairing *
 }
 
 // Returns whether an embed that stands for a leaf is no longer alone in an unchanged line.
-static bool leaf_was_edited(const struct merge *merge, const struct rich_tree_node *base, const struct rich_tree_node *wanted)
+static bool leaf_was_edited(const struct merge *merge, const struct rich_tree_node *base,
+                            const struct rich_tree_node *wanted)
 {
     uint32_t leaf = merge->losses.other_of[base->parent];
     return leaf != NONE && node_of(merge, CURRENT, leaf)->shape == WEFT_SHAPE_LEAF &&
            (merge->edits.other_of[base->parent] != wanted->parent ||
             node_of(merge, WANTED, wanted->parent)->end != wanted->parent + 2 ||
-            !rich_values_equal(node_of(merge, BASE, base->parent)->values, node_of(merge, WANTED, wanted->parent)->values));
+            !rich_values_equal(node_of(merge, BASE, base->parent)->values,
+                               node_of(merge, WANTED, wanted->parent)->values));
 }
 
 // Returns whether the values of an embed in a loss were edited. `shift` leads to the wanted text.
@@ -498,7 +505,8 @@ static bool embed_was_edited(const struct merge *merge, struct hunk loss, uint32
             node_of(merge, BASE, rich_tree_find(merge->trees[BASE], at));
         const struct rich_tree_node *wanted =
             node_of(merge, WANTED, rich_tree_find(merge->trees[WANTED], at + shift));
-        if (base->kind == WEFT_NODE_EMBED && (!rich_values_equal(base->values, wanted->values) || leaf_was_edited(merge, base, wanted)))
+        if (base->kind == WEFT_NODE_EMBED && (!rich_values_equal(base->values, wanted->values) ||
+                                              leaf_was_edited(merge, base, wanted)))
             return true;
         at = base->start + base->size;
     }
@@ -530,7 +538,8 @@ static enum weft_status restore_loss(struct merge *merge, struct hunk loss, uint
 // Returns the text nodes that `current` and `base` have at a position of the base text, or NONE if
 // they differ there. A space does not count, because forms move marks past spaces.
 // @param step Where to look instead of a space: 1 or -1.
-static struct versions find_text(const struct merge *merge, uint32_t position, int step, uint32_t shift)
+static struct versions find_text(const struct merge *merge, uint32_t position, int step,
+                                 uint32_t shift)
 {
     struct span base = span_of_buffer(&merge->trees[BASE]->text);
     struct span current = span_of_buffer(&merge->trees[CURRENT]->text);
@@ -551,7 +560,8 @@ static struct versions find_text(const struct merge *merge, uint32_t position, i
 // Rates old text as the source of the lost marks for new text. It is best if it looks the same in
 // the form, then if both are in one word, and then if it has few marks.
 // @param border Where the new text meets it, in the wanted text.
-static int rate_source(const struct merge *merge, struct versions source, uint32_t start, uint32_t border)
+static int rate_source(const struct merge *merge, struct versions source, uint32_t start,
+                       uint32_t border)
 {
     const struct weft_rich_tree *wanted = merge->trees[WANTED];
     if (source.of[BASE] == NONE)
@@ -574,7 +584,8 @@ static enum weft_status add_words(struct merge *merge, struct hunk edit, const u
     bool inserts = edit.start == edit.end;
     struct versions first = find_text(merge, edit.start - inserts, inserts ? -1 : 1, shifts[0]);
     struct versions last = find_text(merge, edit.end - !inserts, inserts ? 1 : -1, shifts[1]);
-    bool from_first = rate_source(merge, first, start, start) >= rate_source(merge, last, start, edit.other_end);
+    bool from_first =
+        rate_source(merge, first, start, start) >= rate_source(merge, last, start, edit.other_end);
     return add_text(merge, (struct versions){{NONE, NONE, start}}, edit.other_end - start,
                     from_first ? first : last);
 }
@@ -583,7 +594,8 @@ static enum weft_status add_words(struct merge *merge, struct hunk edit, const u
 static uint32_t end_of(const struct weft_rich_tree *tree, uint32_t node)
 {
     uint32_t next = rich_tree_at(tree, node)->end;
-    return next < rich_tree_count(tree) ? rich_tree_at(tree, next)->start : (uint32_t)tree->text.size;
+    return next < rich_tree_count(tree) ? rich_tree_at(tree, next)->start
+                                        : (uint32_t)tree->text.size;
 }
 
 // Returns the size of the part of a loss that completes the line before it, such as a space.
@@ -597,7 +609,8 @@ static uint32_t measure_tail(const struct merge *merge, struct hunk loss, uint32
          at != 0 && end_of(current, at) <= loss.other_end; at = rich_tree_at(current, at)->parent) {
         enum weft_rich_node_kind kind = rich_tree_at(current, at)->kind;
         uint32_t box = kind == WEFT_NODE_BOX ? from_current(merge, at).of[WANTED] : NONE;
-        if (kind == WEFT_NODE_BOX && (next == NONE || (box != NONE && end_of(merge->trees[WANTED], box) > next)))
+        if (kind == WEFT_NODE_BOX &&
+            (next == NONE || (box != NONE && end_of(merge->trees[WANTED], box) > next)))
             break;
         if (kind <= WEFT_NODE_LINE)
             end = end_of(current, at);
@@ -607,10 +620,12 @@ static uint32_t measure_tail(const struct merge *merge, struct hunk loss, uint32
 
 // If the new line at a position of the wanted text is the first in a box that exists, returns the
 // size of the part of a loss before that box. Returns at least `size`.
-static uint32_t extend_to_box(const struct merge *merge, struct hunk loss, uint32_t size, uint32_t position)
+static uint32_t extend_to_box(const struct merge *merge, struct hunk loss, uint32_t size,
+                              uint32_t position)
 {
     uint32_t at = node_of(merge, WANTED, rich_tree_find(merge->trees[WANTED], position))->parent;
-    for (; at != 0 && node_of(merge, WANTED, at)->start == position; at = node_of(merge, WANTED, at)->parent) {
+    for (; at != 0 && node_of(merge, WANTED, at)->start == position;
+         at = node_of(merge, WANTED, at)->parent) {
         uint32_t box = from_wanted(merge, at).of[CURRENT];
         uint32_t start = box == NONE ? 0 : node_of(merge, CURRENT, box)->start;
         if (start > loss.other_start + size && start <= loss.other_end)
@@ -621,14 +636,16 @@ static uint32_t extend_to_box(const struct merge *merge, struct hunk loss, uint3
 
 // Adds the text of an edit. If the form has lost something right after it, then new words come
 // before that and new lines after it, so that a line keeps its end and a box stays in one piece.
-static enum weft_status add_edit(struct merge *merge, struct hunk edit, const uint32_t shifts[2], struct hunk *loss)
+static enum weft_status add_edit(struct merge *merge, struct hunk edit, const uint32_t shifts[2],
+                                 struct hunk *loss)
 {
     static const struct versions none = {{NONE, NONE, NONE}};
     const uint8_t *old_text = merge->trees[BASE]->text.data;
     uint32_t end = edit.other_end;
     edit.other_end = edit.other_start;
     while (edit.other_end < end) {
-        const struct rich_tree_node *node = node_of(merge, WANTED, rich_tree_find(merge->trees[WANTED], edit.other_end));
+        const struct rich_tree_node *node =
+            node_of(merge, WANTED, rich_tree_find(merge->trees[WANTED], edit.other_end));
         if (node->kind == WEFT_NODE_LINE)
             break;
         edit.other_end = node->start + node->size < end ? node->start + node->size : end;
@@ -637,17 +654,20 @@ static enum weft_status add_edit(struct merge *merge, struct hunk edit, const ui
     if (status != WEFT_OK)
         return status;
     if (loss->start == edit.end && loss->end == edit.end) {
-        bool deletes_line = edit.end > edit.start && memchr(old_text + edit.start, '\n', edit.end - edit.start);
+        bool deletes_line =
+            edit.end > edit.start && memchr(old_text + edit.start, '\n', edit.end - edit.start);
         uint32_t size = measure_tail(merge, *loss, deletes_line ? NONE : edit.other_end);
         if (!deletes_line && edit.other_end < end)
             size = extend_to_box(merge, *loss, size, edit.other_end);
         if (!deletes_line)
-            status = add_text(merge, (struct versions){{loss->other_start, NONE, NONE}}, size, none);
+            status =
+                add_text(merge, (struct versions){{loss->other_start, NONE, NONE}}, size, none);
         loss->other_start += size;
     }
     if (status != WEFT_OK)
         return status;
-    return add_text(merge, (struct versions){{NONE, NONE, edit.other_end}}, end - edit.other_end, none);
+    return add_text(merge, (struct versions){{NONE, NONE, edit.other_end}}, end - edit.other_end,
+                    none);
 }
 
 static enum weft_status merge_texts(struct merge *merge)

@@ -137,8 +137,7 @@ static enum weft_status lay_out_table(struct replace *replace, uint32_t table, u
     FOR_CHILDREN (row, replace, table) {
         uint32_t x = 0;
         FOR_CHILDREN (cell, replace, row) {
-            enum weft_status status =
-                place_cell(replace, cell, y, &x, slots_max / height);
+            enum weft_status status = place_cell(replace, cell, y, &x, slots_max / height);
             if (status != WEFT_OK)
                 return status;
         }

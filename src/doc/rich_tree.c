@@ -360,7 +360,8 @@ uint32_t rich_tree_find(const struct weft_rich_tree *tree, size_t position)
 // Returns how far an insertion or a deletion must move back to consist of whole lines, or 0.
 // "\nT[om\nT]im" becomes "[\nTom]\nTim", so that the line of "Tim" keeps its values.
 // @param floor, end The end of the edit before it, and of the old text.
-static size_t measure_slide(const struct diff_words_edit *edit, const uint8_t *floor, const uint8_t *end)
+static size_t measure_slide(const struct diff_words_edit *edit, const uint8_t *floor,
+                            const uint8_t *end)
 {
     bool inserts = edit->old_start == edit->old_end;
     bool deletes = edit->new_start == edit->new_end;

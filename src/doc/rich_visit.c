@@ -70,7 +70,7 @@ struct visit {
     struct weft_buffer marks;
     struct weft_buffer numbers; // the JSON of a cell's spans
     uint32_t path[WEFT_RICH_DEPTH_MAX];
-    uint32_t last_box; // the parent of the last line that was placed, or RICH_NONE
+    uint32_t last_box;   // the parent of the last line that was placed, or RICH_NONE
     uint32_t last_block; // the block that this line went into
 };
 

@@ -78,6 +78,18 @@ def paragraph(*content):
     return {"type": "paragraph", "content": list(content)}
 
 
+def block(kind, *content, **attrs):
+    return {"type": kind, **({"attrs": attrs} if attrs else {}), **({"content": list(content)} if content else {})}
+
+
+def line(words, **attrs):
+    return block("paragraph", text(words), **attrs)
+
+
+def items(*contents):
+    return block("bulletList", *(block("listItem", *content) for content in contents))
+
+
 def markdown_survives_other_nodes_and_the_command_line():
     """Markdown comes back as it was written: at another node, in the past, and from a stopped node's directory"""
     with Cluster(2).start() as (a, b):
@@ -136,6 +148,73 @@ def markdown_changes_only_what_it_can_express():
         put(node, "plan", MARKDOWN, markdown.replace("Monday", "Friday"), "")
         equal(json.loads(get(node, "plan", JSON)), document("Friday"), "after the change")
         equal(json.loads(get(node, "plan", "*/*", "/comments"))["comments"][0]["quote"], "Call Ada", "the comment")
+
+
+def small_changes_of_markdown_stay_small():
+    """what Markdown cannot show stays in its place when the text beside it is changed, added or deleted"""
+    red, link = block("color", value="red"), block("link", href="a", target="_blank")
+    ben, empty, video = block("mention", id=7, label="Ben"), block("paragraph"), block("video", src="v")
+    rule, picture, inline = block("horizontalRule"), block("image", src="b", width=7), block("image", src="b")
+
+    def table(*rows):
+        return block("table", *(block("tableRow", block("tableCell", *cell)) for cell in rows))
+
+    cases = [  # the blocks before, a change of their Markdown, and the blocks afterwards
+        ([paragraph(text("on "), text("Monday", red))], "Monday", "Friday",
+         [paragraph(text("on "), text("Friday", red))]),
+        ([paragraph(text("the plan", link))], "plan", "new plans", [paragraph(text("the new plans", link))]),
+        ([paragraph(text("Ada", red), text(" too"))], " too", " and I too",
+         [paragraph(text("Ada", red), text(" and I too"))]),
+        ([line("cat ")], "cat", "cats", [line("cats ")]),
+        ([line("one "), line("two ")], "\ntwo\n", "", [line("one ")]),
+        ([paragraph(text("Phone "), ben, text(" quickly"))], "Phone Ben quickly", "Visit Ben afterwards",
+         [paragraph(text("Visit "), ben, text(" afterwards"))]),
+        ([line("abc"), line("def", align="right")], "abc\n\ndef", "uvw\n\nxyz",
+         [line("uvw"), line("xyz", align="right")]),
+        ([line("Tom", align="right"), line("Tim")], "Tom\n\n", "", [line("Tim")]),
+        ([picture, paragraph(ben)], "![](b)\n", "", [paragraph(ben)]),
+        ([picture], "![](b)", "![](b) cat", [paragraph(inline, text(" cat"))]),
+        ([line("one"), rule, video], "---", "", [line("one"), video]),
+        ([empty, items([line("one")])], "- one", "- new\n- one", [empty, items([line("new")], [line("one")])]),
+        ([items([line("one")], [line("two"), empty])], "- two\n", "", [items([line("one")])]),
+        ([table([line("one"), empty])], "--- |\n", "--- |\n| two |\n", [table([line("one"), empty], [line("two")])]),
+        ([video, block("codeBlock", text("b"))], "b", "a\nb", [video, block("codeBlock", text("a\nb"))]),
+    ]
+    with Cluster(1).start() as (node,):
+        for number, (before, old, new, after) in enumerate(cases):
+            name = f"case-{number}"
+            put(node, name, JSON, block("doc", *before))
+            markdown = get(node, name, MARKDOWN)
+            put(node, name, MARKDOWN, markdown.replace(old, new))
+            equal(json.loads(get(node, name, JSON)), block("doc", *after), f"{old!r} to {new!r} in {markdown!r}")
+
+
+def written_markdown_means_the_same():
+    """Markdown that a node writes is read as the same text, marks and blocks"""
+    code, bold, italic, strike, red = map(block, ("code", "bold", "italic", "strike", "color"))
+    program = block("codeBlock", text("<script>"))
+    cases = [
+        [paragraph(text("a", code, red), text("<script>", code))],
+        [paragraph(text("a.", bold), text("b", strike), text("c", italic, code))],
+        [block("blockquote", block("taskList", block("taskItem", line("a"), checked=True)))],
+        [block("taskList", block("taskItem", program, checked=False))],
+        [items([block("paragraph"), line("a")], [line("b")])],
+        [block("orderedList", *[block("listItem", line("a"))] * 2, start=999999999)],
+        [block("callout", block("image", src="b"), items([line("a")])), paragraph(text("b"), block("image", src="b"))],
+    ]
+    with Cluster(1).start() as (node,):
+        for number, blocks in enumerate(cases):
+            put(node, f"case-{number}", JSON, block("doc", *blocks))
+            markdown = get(node, f"case-{number}", MARKDOWN)
+            put(node, f"copy-{number}", MARKDOWN, markdown)
+            html, copy = (re.sub(r"</?(span|div)[^>]*>", "", get(node, f"{name}-{number}", HTML))
+                          for name in ("case", "copy"))
+            equal(Marked(copy).content, Marked(html).content, markdown)
+        equal("- a" in markdown, True, "the list after a block image")
+        put(node, "task", MARKDOWN, "- [ ] check a[x]")
+        equal(get(node, "task", MARKDOWN), "- [ ] check a\\[x\\]\n", "an open task")
+        put(node, "empty", JSON, block("doc"))
+        equal(json.loads(get(node, "empty", JSON)), block("doc", block("paragraph")), "an empty document")
 
 
 def plain_documents_stay_plain():
@@ -237,6 +316,21 @@ def expensive_markdown_is_refused():
             equal(call(node, "GET", f"attack-{number}", "/digest")[0], 200 if status == 201 else 404, attack[:20])
 
 
+def large_trees_are_refused():
+    """a small request cannot make a node build a huge tree or response, or exceed the size of a document"""
+    wide = block("table", block("tableRow", block("tableCell", colspan=1000)))
+    with Cluster(1).start() as (node,):
+        for kind, body in [(MARKDOWN, "[" + "a\n" * 2000 + "](" + "x" * 14000 + ")"),
+                           (MARKDOWN, "|a\n|-\n" + "|b\n" * 50000), (JSON, block("doc", *[wide] * 50)),
+                           (JSON, block("doc", *[block("a")] * 100000)), (JSON, block("doc", line("a" * (9 << 20))))]:
+            equal(call(node, "PUT", "large", "?rich=1", body, Content_Type=kind)[0], 413, str(body)[:60])
+        put(node, "lines", "text/plain", "\n" * 300000, "")
+        equal([call(node, "GET", "lines", Accept=kind)[0] for kind in (HTML, JSON, MARKDOWN)], [413, 413, 200], "GET")
+        equal(call(node, "PUT", "lines", "", block("doc"), Content_Type=JSON)[0], 413, "PUT over many lines")
+    with Cluster(1, ["--max-document-bytes", "64KiB"]).start() as (node,):
+        equal(call(node, "PUT", "zeros", "?rich=1", "\0" * 30000, Content_Type=MARKDOWN)[0], 413, "text that grows")
+
+
 class Marked(HTMLParser):
     """Reads HTML as a list of characters and images, each with the blocks and marks around it."""
     SAME = {"del": "s", "thead": None, "tbody": None, "p": None, "input": None}
@@ -297,6 +391,6 @@ def examples_of_the_specification():
 
 
 run(markdown_survives_other_nodes_and_the_command_line, commands_show_notes,
-    markdown_changes_only_what_it_can_express,
+    markdown_changes_only_what_it_can_express, small_changes_of_markdown_stay_small, written_markdown_means_the_same,
     plain_documents_stay_plain, each_format_has_an_etag, comments_and_data_work_in_plain_documents,
-    scripts_are_harmless, expensive_markdown_is_refused, examples_of_the_specification)
+    scripts_are_harmless, expensive_markdown_is_refused, large_trees_are_refused, examples_of_the_specification)

@@ -7,6 +7,7 @@
 #include "node/formats/impl.h"
 
 #define RICH_JSON_TYPE "application/vnd.weft.rich+json"
+#define JSON_BYTES_MAX (8U << 20) // so that parsing takes a small fraction of a second
 
 const struct format_names format_names[DOC_FORMAT_COUNT] = {
     [DOC_FORMAT_TEXT] = {"text", "text/plain", "text/plain; charset=utf-8"},
@@ -51,6 +52,21 @@ out:
     return status;
 }
 
+static enum weft_status read_json(struct format_content *content, const struct weft_doc *doc,
+                                  struct span json)
+{
+    if (json.size > JSON_BYTES_MAX) {
+        content->problem = "JSON may have at most 8 MiB";
+        return WEFT_LIMIT;
+    }
+    enum weft_status status =
+        weft_rich_tree_parse(&content->problem, content->tree, doc, json.data, json.size);
+    if (status || !tree_is_too_large(content->tree))
+        return status;
+    content->problem = TREE_TOO_LARGE;
+    return WEFT_LIMIT;
+}
+
 enum weft_status format_read(struct format_content *content_out, const struct weft_doc *doc,
                              enum doc_format format, struct span input,
                              const struct weft_allocator *allocator)
@@ -61,10 +77,8 @@ enum weft_status format_read(struct format_content *content_out, const struct we
     enum weft_status status = weft_rich_tree_create(&content_out->tree, allocator);
     if (status)
         return status;
-    if (format == DOC_FORMAT_RICH_JSON) {
-        return weft_rich_tree_parse(&content_out->problem, content_out->tree, doc, input.data,
-                                    input.size);
-    }
+    if (format == DOC_FORMAT_RICH_JSON)
+        return read_json(content_out, doc, input);
     status = markdown_read(&content_out->problem, content_out->tree, input, allocator);
     if (status)
         return status;

@@ -92,6 +92,15 @@ bool vocabulary_url_is_safe(struct span url);
 
 #define MARKDOWN_BYTES_MAX (2U << 20) // so that parsing takes a small fraction of a second
 
+#define MARKDOWN_SEPARATOR "<!---->" // an empty comment, the only HTML that is read as nothing
+#define TREE_TOO_LARGE "this has too many blocks and marks; the limit is about 50,000"
+
+/// Returns whether making a document equal to this tree would keep a node busy for too long.
+static inline bool tree_is_too_large(const struct weft_rich_tree *tree)
+{
+    return weft_rich_tree_stats(tree).structure_bytes > 12U << 20;
+}
+
 WEFT_MUST_USE enum weft_status html_write(struct sink *sink, const struct weft_doc *doc);
 WEFT_MUST_USE enum weft_status markdown_write(struct sink *sink, const struct weft_doc *doc);
 /// Fills a tree without nodes from GitHub Flavored Markdown.

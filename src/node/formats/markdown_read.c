@@ -135,7 +135,7 @@ static void check_inline_work(cmark_node *root)
 static cmark_node *parse(struct sandbox *sandbox, cmark_syntax_extension *watcher,
                          struct span markdown)
 {
-    static const char *const extensions[] = {"table", "strikethrough", "tasklist"};
+    static const char *const extensions[] = {"table", "strikethrough"};
     static cmark_mem memory = {sandbox_calloc, sandbox_realloc, sandbox_free};
     if (setjmp(sandbox->exit))
         return NULL;
@@ -172,6 +172,7 @@ struct converter {
     struct weft_buffer text;         // a description of an image
     uint32_t open_marks[MARK_OTHER]; // how many nodes of each kind are around the current one
     cmark_node *link;                // the innermost of those, or NULL
+    size_t skipped;                  // bytes of the next text that are a task's checkbox
 };
 
 static void add_json(struct values *values, struct span json)
@@ -237,6 +238,8 @@ static void add(struct converter *converter, enum weft_rich_node_kind kind, uint
                                   .text_size = text.size};
     if (converter->status == WEFT_OK)
         converter->status = weft_rich_tree_add(converter->tree, &node);
+    if (converter->status == WEFT_OK && tree_is_too_large(converter->tree))
+        stop(WEFT_LIMIT, TREE_TOO_LARGE);
 }
 
 static void add_typed(struct converter *converter, enum weft_rich_node_kind kind, uint32_t depth,
@@ -344,6 +347,8 @@ static void add_leaf(struct converter *converter, uint32_t depth, cmark_node *no
     bool is_br = one_line && is_a(node, "html_inline") &&
                  (strcmp(literal, "<br>") == 0 || strcmp(literal, "<br/>") == 0 ||
                   strcmp(literal, "<br />") == 0);
+    if (is_a(node, "html_inline") && strcmp(literal, MARKDOWN_SEPARATOR) == 0)
+        return;
     if (is_a(node, "image"))
         add_image(converter, depth, node);
     else if (is_a(node, "linebreak") || is_br)
@@ -351,7 +356,8 @@ static void add_leaf(struct converter *converter, uint32_t depth, cmark_node *no
     else if (is_a(node, "softbreak"))
         add_text(converter, depth, span_of_text(" "));
     else if (literal)
-        add_text(converter, depth, span_of_text(literal));
+        add_text(converter, depth, span_of_text(literal + converter->skipped));
+    converter->skipped = 0;
 }
 
 /// Adds the inline content of a block. Emphasis can be nested without limit, so this is a loop.
@@ -397,6 +403,31 @@ static void add_code_block(struct converter *converter, uint32_t depth, cmark_no
         add(converter, WEFT_NODE_TEXT, depth + 1, code);
 }
 
+/// Returns the text of an item if it begins with a checkbox, otherwise NULL. cmark-gfm's extension
+/// for this misses tasks in quotes, and checks an open task if its line contains "[x]" anywhere.
+static const char *find_task(cmark_node *item)
+{
+    cmark_node *block = cmark_node_first_child(item);
+    cmark_node *first = block && is_a(block, "paragraph") ? cmark_node_first_child(block) : NULL;
+    if (!first || !is_a(first, "text"))
+        return NULL;
+    const char *source = cmark_node_get_string_content(block); // with its escapes
+    const char *text = cmark_node_get_literal(first);
+    bool is_task = strlen(text) >= 3 && strncmp(source, text, 3) == 0 && text[0] == '[' &&
+                   strchr(" xX", text[1]) && text[2] == ']' && strchr(" \t\n", source[3]);
+    return is_task ? text : NULL;
+}
+
+/// Returns the size of a checkbox with the spaces after it, except those written as references.
+static size_t measure_checkbox(cmark_node *paragraph, const char *text)
+{
+    const char *source = cmark_node_get_string_content(paragraph);
+    size_t size = 3;
+    while (text[size] == source[size] && (text[size] == ' ' || text[size] == '\t'))
+        size++;
+    return size;
+}
+
 /// Adds a list. Editors have a list type for tasks, so a list with both kinds of items is split.
 static void add_list(struct converter *converter, uint32_t depth, cmark_node *list)
 {
@@ -404,7 +435,7 @@ static void add_list(struct converter *converter, uint32_t depth, cmark_node *li
     int number = cmark_node_get_list_start(list);
     enum node_type current = TYPE_OTHER;
     for (cmark_node *item = cmark_node_first_child(list); item; item = cmark_node_next(item)) {
-        bool task = is_a(item, "tasklist");
+        const char *task = find_task(item);
         enum node_type type = task      ? TYPE_TASK_LIST
                               : ordered ? TYPE_ORDERED_LIST
                                         : TYPE_BULLET_LIST;
@@ -415,8 +446,8 @@ static void add_list(struct converter *converter, uint32_t depth, cmark_node *li
         current = type;
         number++;
         if (task) {
-            set_json(&converter->values, "checked",
-                     cmark_gfm_extensions_get_tasklist_item_checked(item) ? "true" : "false");
+            set_json(&converter->values, "checked", task[1] == ' ' ? "false" : "true");
+            converter->skipped = measure_checkbox(cmark_node_first_child(item), task);
         }
         add_typed(converter, WEFT_NODE_BOX, depth + 1, task ? TYPE_TASK_ITEM : TYPE_LIST_ITEM);
         add_blocks(converter, depth + 2, item);
@@ -500,7 +531,7 @@ enum weft_status markdown_read(const char **problem_out, struct weft_rich_tree *
                                struct span markdown, const struct weft_allocator *allocator)
 {
     if (markdown.size > MARKDOWN_BYTES_MAX) {
-        *problem_out = "Markdown may have at most 2 MiB; send larger documents as JSON";
+        *problem_out = "Markdown may have at most 2 MiB; JSON may have 8 MiB";
         return WEFT_LIMIT;
     }
     if (span_begins(markdown, span_of_text("\xef\xbb\xbf"))) // a byte order mark

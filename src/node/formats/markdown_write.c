@@ -11,7 +11,8 @@
 #include "base/utf8.h"
 #include "node/formats/impl.h"
 
-#define COLUMNS_MAX 1024U // further columns of a table ignore spans and alignment
+#define COLUMNS_MAX 1024U     // further columns of a table ignore spans and alignment
+#define NUMBER_MAX 999999999U // of an item; a longer number would be text
 
 /// The root or a box around the current line.
 struct level {
@@ -21,6 +22,7 @@ struct level {
     char delimiter;     // of a list: the character in its markers
     char last_list;     // the delimiter of its previous child if that was a list, or 0
     uint32_t number;    // of an ordered list's next item
+    bool is_bare;       // an item with only its marker so far; an empty line would end it
     bool is_first_item; // or a list that has had no item yet
 };
 
@@ -39,10 +41,11 @@ struct writer {
     uint32_t spaces;     // not written yet, because a closing mark must come before them
     uint32_t breaks;     // the same for hard breaks, which cannot end a block
     bool needs_boundary; // a mark ended after punctuation, so no letter may follow
+    size_t emphasis_end; // where the last closing * or ~ ends
     enum mark_type open[MARK_OTHER];
     uint32_t open_count;
     struct weft_rich_value link; // while MARK_LINK is open
-    struct weft_buffer code;     // the text of a code block
+    struct weft_buffer code;     // the text of a code block or a code span, until it is complete
 
     // The current table. Everything in a cell is written on one line.
     uint32_t cell_depth; // 0: outside of cells
@@ -112,13 +115,31 @@ static void begin_block(struct writer *writer, bool is_empty)
     bool is_sublist = is_item && box > &writer->levels[2] && box[-2].indent > 0 &&
                       writer->after_text && !is_empty &&
                       (box->indent == 2 || (box->indent == 3 && box->marker[0] == '1'));
-    if (writer->has_blocks && !(is_item && (!box->is_first_item || is_sublist))) {
+    bool after_marker = false;
+    for (uint32_t i = 1; i <= writer->depth; i++) {
+        struct level *level = &writer->levels[i];
+        after_marker |= level->is_bare;
+        level->is_bare = is_empty && i == writer->depth && level->type == TYPE_LIST_ITEM;
+    }
+    if (writer->has_blocks && !after_marker && !(is_item && (!box->is_first_item || is_sublist))) {
         put_prefix(writer, true);
         print(writer, "\n");
     }
     put_prefix(writer, false);
     writer->has_blocks = true;
     writer->after_text = false;
+}
+
+/// Gives the checkbox of a new task a line of its own. Only a paragraph can follow it on its line.
+static void end_checkbox(struct writer *writer)
+{
+    uint32_t depth = writer->depth;
+    while (depth > 0 && writer->levels[depth].type == TYPE_OTHER)
+        depth--;
+    if (writer->levels[depth].type == TYPE_TASK_ITEM && writer->levels[depth].marker[0] != '\0') {
+        begin_block(writer, true);
+        print(writer, "\n");
+    }
 }
 
 static void begin_line(struct writer *writer)
@@ -250,8 +271,13 @@ static size_t count_backticks(struct span text)
     return longest;
 }
 
-static void put_code_span(struct writer *writer, struct span text)
+/// Writes the code that has been collected. Two spans in a row would be read as one with backticks.
+static void put_code_span(struct writer *writer)
 {
+    struct span text = span_of_buffer(&writer->code);
+    if (text.size == 0)
+        return;
+    writer->code.size = 0;
     size_t fence = count_backticks(text) + 1;
     uint8_t first = text.data[0];
     uint8_t last = text.data[text.size - 1];
@@ -328,8 +354,8 @@ static struct span json_of(const struct weft_rich_value *mark)
     return (struct span){mark->json, mark->json_size};
 }
 
-/// Ends the marks that do not continue, and those inside them.
-static void close_marks(struct writer *writer, const struct marks *next)
+/// Returns how many of the open marks continue, from the outermost one on.
+static uint32_t count_continuing(const struct writer *writer, const struct marks *next)
 {
     uint32_t count = 0;
     for (; count < writer->open_count; count++) {
@@ -338,12 +364,29 @@ static void close_marks(struct writer *writer, const struct marks *next)
                       !span_equal(json_of(mark), json_of(&writer->link))))
             break;
     }
+    return count;
+}
+
+/// Returns whether a text has exactly the marks that are open.
+static bool has_open_marks(const struct writer *writer, const struct marks *marks)
+{
+    uint32_t count = 0;
+    for (enum mark_type type = MARK_LINK; type <= MARK_STRIKE; type++)
+        count += marks->by_type[type] != NULL;
+    return count == writer->open_count && count == count_continuing(writer, marks);
+}
+
+/// Ends the marks that do not continue, and those inside them.
+static void close_marks(struct writer *writer, const struct marks *next)
+{
+    uint32_t count = count_continuing(writer, next);
     bool after_letter = is_letter(last_scalar(writer, NULL));
     while (writer->open_count > count) {
         enum mark_type type = writer->open[--writer->open_count];
         writer->needs_boundary = type != MARK_LINK && !after_letter;
         if (type != MARK_LINK) {
             print(writer, delimiters[type]);
+            writer->emphasis_end = writer->sink->out->size;
             after_letter &= type != MARK_STRIKE || writer->open_count == count;
             continue;
         }
@@ -377,6 +420,9 @@ static void open_marks(struct writer *writer, const struct marks *marks, bool be
         writer->sink->out->size = start;
         put_reference(writer, last);
     }
+    // Delimiters that close and open in a row would be read as one run.
+    if (!is_link && writer->sink->out->size == writer->emphasis_end && last != ' ')
+        print(writer, MARKDOWN_SEPARATOR);
     if (is_link)
         writer->link = *marks->by_type[MARK_LINK];
     for (uint32_t i = first; i < writer->open_count; i++)
@@ -423,6 +469,8 @@ static void put_inline(struct writer *writer, const struct weft_rich_node *node)
 {
     enum node_type type = node->kind == WEFT_NODE_EMBED ? vocabulary_type(node) : TYPE_PARAGRAPH;
     struct marks marks = {0};
+    if (type == TYPE_OTHER && decode(writer, vocabulary_attribute(node, "label")).size == 0)
+        return;
     if (type == TYPE_HARD_BREAK) {
         writer->breaks++;
         writer->spaces = 0;
@@ -430,12 +478,14 @@ static void put_inline(struct writer *writer, const struct weft_rich_node *node)
     }
     for (size_t i = 0; i < node->marks.count; i++)
         marks.by_type[vocabulary_mark(&node->marks.all[i])] = &node->marks.all[i];
+    bool is_code =
+        type != TYPE_IMAGE && (marks.by_type[MARK_CODE] || writer->line == TYPE_CODE_BLOCK);
+    if (!is_code || writer->breaks > 0 || !has_open_marks(writer, &marks))
+        put_code_span(writer);
     close_marks(writer, &marks);
     struct span text = {node->text, node->text_size};
     if (type == TYPE_OTHER)
         text = decode(writer, vocabulary_attribute(node, "label"));
-    bool is_code =
-        type != TYPE_IMAGE && (marks.by_type[MARK_CODE] || writer->line == TYPE_CODE_BLOCK);
     uint32_t spaces_after = is_code ? 0 : trim(writer, &text);
     if (text.size == 0 && type != TYPE_IMAGE)
         return;
@@ -446,10 +496,10 @@ static void put_inline(struct writer *writer, const struct weft_rich_node *node)
         writer->needs_boundary = false;
     if (type == TYPE_IMAGE)
         put_image(writer, node);
-    else if (is_code)
-        put_code_span(writer, text);
-    else
+    else if (!is_code)
         put_text(writer, text);
+    else if (weft_buffer_append(&writer->code, text.data, text.size))
+        writer->sink->status = WEFT_NO_MEMORY;
     writer->spaces = spaces_after;
 }
 
@@ -485,6 +535,9 @@ static void put_code_block(struct writer *writer, const struct weft_rich_node *n
 static void enter_line(struct writer *writer, const struct weft_rich_node *node)
 {
     writer->line = vocabulary_type(node);
+    if (writer->line == TYPE_CODE_BLOCK || writer->line == TYPE_HEADING ||
+        writer->line == TYPE_RULE)
+        end_checkbox(writer);
     writer->line_begun = writer->needs_boundary = false;
     writer->spaces = writer->breaks = 0;
     writer->code.size = 0;
@@ -507,6 +560,8 @@ static void leave_line(struct writer *writer, const struct weft_rich_node *node)
 {
     if (is_fenced(writer))
         put_code_block(writer, node);
+    else
+        put_code_span(writer);
     close_marks(writer, &(struct marks){0});
     if (writer->cell_depth)
         return;
@@ -573,7 +628,8 @@ static void begin_item(struct level *item, struct level *list, const struct weft
     bool is_checked = span_is(vocabulary_attribute(node, "checked"), "true");
     char number[12] = "";
     if (list->type == TYPE_ORDERED_LIST)
-        snprintf(number, sizeof(number), "%u", list->number++);
+        snprintf(number, sizeof(number), "%u",
+                 list->number < NUMBER_MAX ? list->number++ : NUMBER_MAX);
     snprintf(item->marker, sizeof(item->marker), "%s%c %s", number,
              list->delimiter ? list->delimiter : '-',
              item->type == TYPE_LIST_ITEM ? ""
@@ -586,6 +642,8 @@ static void begin_item(struct level *item, struct level *list, const struct weft
 
 static void enter_box(struct writer *writer, const struct weft_rich_node *node)
 {
+    if (vocabulary_type(node) != TYPE_OTHER)
+        end_checkbox(writer);
     struct level *parent = &writer->levels[writer->depth];
     struct level *level = &writer->levels[++writer->depth];
     *level = (struct level){.type = vocabulary_type(node), .is_first_item = true};
@@ -595,7 +653,7 @@ static void enter_box(struct writer *writer, const struct weft_rich_node *node)
         break;
     case TYPE_ORDERED_LIST: // only another delimiter separates two lists
         level->delimiter = parent->last_list == '.' ? ')' : '.';
-        level->number = vocabulary_number(node, "start", 1, 0, 999999999);
+        level->number = vocabulary_number(node, "start", 1, 0, NUMBER_MAX);
         break;
     case TYPE_BULLET_LIST:
     case TYPE_TASK_LIST:

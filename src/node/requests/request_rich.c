@@ -18,7 +18,13 @@
 #include "node/storage/documents.h"
 
 #define QUOTE_LENGTH_MAX 1000U // characters; many comments may cover the same long text
-#define FORMAT_GROWTH_MAX 8U   // a format's size, as a multiple of max_document_bytes
+
+// A node does nothing else while it converts a document. These limits keep that pause short.
+#define FORMAT_TEXT_BYTES_MAX (8U << 20)
+#define FORMAT_LINES_MAX 200000U       // lines and embeds
+#define RESPONSE_BYTES_MAX (32U << 20) // a few notes can repeat a long value many times
+#define TOO_LARGE_FOR_FORMATS                                                                      \
+    "formats are limited to 8 MiB of text and 200,000 lines; use text/plain"
 
 /// Records why a handler refuses its request.
 static enum weft_status refuse(struct node *node, enum weft_status status, const char *problem)
@@ -35,14 +41,36 @@ static bool is_rich(const struct weft_doc *doc)
 
 // ----------------------------------------------------------------------------------------- formats
 
+static void count_lines(void *context, const uint8_t *text, size_t size)
+{
+    size_t *count = context;
+    for (size_t i = 0; i < size; i++)
+        *count += text[i] == '\n' || (text[i] == 0xef && memcmp(text + i, WEFT_RICH_EMBED, 3) == 0);
+}
+
+/// Returns whether a document is small enough for a node to read or write it in this format.
+static bool fits_format(const struct weft_doc *doc, enum doc_format format)
+{
+    uint64_t size = weft_doc_length(doc, WEFT_UTF8);
+    size_t lines = 0;
+    if (format == DOC_FORMAT_MARKDOWN && !is_rich(doc))
+        return true; // it is the text itself
+    return size <= FORMAT_TEXT_BYTES_MAX &&
+           weft_doc_read(doc, WEFT_UTF8, 0, size, count_lines, &lines) == WEFT_OK &&
+           lines <= FORMAT_LINES_MAX;
+}
+
 void request_respond_format(struct node *node, struct request_id id, const struct weft_doc *doc,
                             enum doc_format format, const struct request_head *head,
                             const char *durability)
 {
+    if (!fits_format(doc, format)) {
+        request_refuse(node, id, WIRE_TOO_LARGE, TOO_LARGE_FOR_FORMATS);
+        return;
+    }
     struct weft_buffer body;
     weft_buffer_init(&body, &node->allocator);
-    enum weft_status status =
-        format_write(&body, doc, format, FORMAT_GROWTH_MAX * node->limits.document_bytes_max);
+    enum weft_status status = format_write(&body, doc, format, RESPONSE_BYTES_MAX);
     if (status == WEFT_LIMIT)
         request_refuse(node, id, WIRE_TOO_LARGE, "the document is too large in this format");
     else if (status)
@@ -67,8 +95,13 @@ static enum weft_status read_body(struct format_content *content_out, struct nod
     *content_out = (struct format_content){0};
     if (params->format == DOC_FORMAT_HTML)
         return refuse(node, WEFT_UNSUPPORTED, "HTML cannot be written; send Markdown or JSON");
+    if (!fits_format(doc, params->format))
+        return refuse(node, WEFT_LIMIT, TOO_LARGE_FOR_FORMATS);
     enum weft_status status =
         format_read(content_out, doc, params->format, params->body, &node->allocator);
+    if (status == WEFT_OK &&
+        weft_rich_tree_stats(content_out->tree).text_bytes > node->limits.document_bytes_max)
+        return refuse(node, WEFT_LIMIT, "the text would be larger than max_document_bytes");
     return refuse(node, status, content_out->problem);
 }
 
@@ -160,6 +193,11 @@ static void put_json(struct json *json, struct span value)
 static void respond(struct node *node, struct request_id id, struct json *json, struct room *room)
 {
     struct weft_digest digest;
+    if (json->out->size > RESPONSE_BYTES_MAX) {
+        weft_buffer_finish(json->out);
+        request_refuse(node, id, WIRE_TOO_LARGE, "the response would be larger than 32 MiB");
+        return;
+    }
     json->failed |= weft_doc_digest(&digest, room->doc) != WEFT_OK;
     struct request_head head = request_head_of(&room->head.epoch, &digest);
     request_respond_json(node, id, 200, json, &head, room_on_disk(room) ? "durable" : NULL);
@@ -178,7 +216,7 @@ void handle_get_data(struct node *node, struct request_id id, const struct reque
     struct json json = {&body, weft_rich_get(&values, room->doc, WEFT_ID_ROOT) != WEFT_OK};
     const struct weft_rich_value *all = (const void *)values.data;
     json_raw(&json, "{");
-    for (size_t i = 0; i < values.size / sizeof(*all); i++) {
+    for (size_t i = 0; i < values.size / sizeof(*all) && body.size <= RESPONSE_BYTES_MAX; i++) {
         struct span key = {all[i].key, all[i].key_size};
         if (span_begins(key, span_of_text("$")) || all[i].type != WEFT_RICH_JSON)
             continue;
@@ -300,6 +338,8 @@ static bool put_comment(void *context, const struct weft_rich_comment *comment)
     struct comment_list *list = context;
     struct json *json = &list->json;
     bool is_reply = comment->thread.agent != WEFT_ID_ROOT.agent;
+    if (json->out->size > RESPONSE_BYTES_MAX)
+        return false;
     if (!is_reply && list->in_thread)
         json_raw(json, "]}");
     json_raw(json, json->out->size > 0 && json->out->data[json->out->size - 1] == '[' ? "{" : ",{");
