@@ -214,7 +214,7 @@ WEFT_API WEFT_MUST_USE enum weft_status
 weft_rich_path(struct weft_rich_path *path_out, const struct weft_doc *doc, struct weft_id box);
 
 /// Appends the rows or columns of a table to `out`, as an array of struct weft_id, sorted by $order
-/// and then by id. Deleted ones are included.
+/// and then oldest first. Deleted ones are included.
 /// @param shape WEFT_SHAPE_ROW or WEFT_SHAPE_COLUMN.
 /// @return WEFT_OK or WEFT_NO_MEMORY. Cost: O(k log notes) for k rows and columns.
 WEFT_API WEFT_MUST_USE enum weft_status weft_rich_axis(struct weft_buffer *out,

@@ -82,7 +82,7 @@ static enum weft_status need_refs(struct copy *copy, uint64_t subject)
 }
 
 // Needs the rows or columns of a table that are shown. They are numbered again, because equal
-// values of $order are sorted by ids, which change.
+// values of $order are sorted by age, and copies may be written in another order.
 static enum weft_status need_lanes(struct copy *copy, uint32_t table, enum weft_rich_shape shape)
 {
     copy->scratch.size = 0;

@@ -239,7 +239,7 @@ enum weft_status weft_rich_path(struct weft_rich_path *path_out, const struct we
 // A row or a column.
 struct lane {
     struct json_scan_number order;
-    struct weft_id id;
+    const struct rich_index *index;
     uint32_t box;
 };
 
@@ -250,9 +250,9 @@ static int compare_lanes(const void *a, const void *b)
     int order = json_scan_compare(x->order, y->order);
     if (order != 0)
         return order;
-    if (x->id.agent != y->id.agent)
-        return x->id.agent < y->id.agent ? -1 : 1;
-    return (x->id.seq > y->id.seq) - (x->id.seq < y->id.seq);
+    // Age decides rather than the id, which changes when a fork is healed.
+    return rich_index_is_newer(x->index, x->box, y->box) -
+           rich_index_is_newer(x->index, y->box, x->box);
 }
 
 enum weft_status rich_lines_axis(struct weft_buffer *out, struct rich_index *index, uint32_t table,
@@ -265,13 +265,12 @@ enum weft_status rich_lines_axis(struct weft_buffer *out, struct rich_index *ind
     for (struct ordmap_at at = ordmap_seek_from(map, (uint64_t)table << 32);
          status == WEFT_OK && at.node != ORDMAP_NONE && ordmap_key(map, at) >> 32 == table;
          at = ordmap_next(map, at)) {
-        struct lane lane = {.box = ordmap_value(map, at)};
+        struct lane lane = {.index = index, .box = ordmap_value(map, at)};
         uint64_t atom = rich_note_at(index, lane.box)->atom;
         if (rich_lines_box_shape(index, lane.box) != shape ||
             rich_lines_parent(index, atom) != table)
             continue;
         lane.order = json_scan_number(rich_index_json(index, atom, NOTES_ORDER));
-        lane.id = rich_index_id(index, atom);
         status = weft_buffer_append(&found, &lane, sizeof(lane));
     }
     struct lane *lanes = (void *)found.data;
