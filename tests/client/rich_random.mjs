@@ -82,11 +82,11 @@ function works(move, plain, doc) {
 }
 
 // The editor shows what it would show if it read the whole document now.
-function assertCurrent({ doc, editor: { state }, errors }) {
+function assertCurrent({ doc, editor: { state }, errors, disturbed }) {
   const outline = new Outline(doc.rich.notes, false);
   outline.update({ all: true });
   assert.deepEqual(errors, []);
-  assert(isValid(state.doc), `invalid: ${state.doc}`);
+  assert(isValid(state.doc) || disturbed, `invalid: ${state.doc}`);
   assert.deepEqual(state.doc.toJSON(), new Fitter(state.schema).fit(outline.root).node.toJSON());
 }
 
@@ -154,6 +154,35 @@ const threeEditorsThatAlsoUndoEndWithTheSameValidDocument = () => rounds("undo",
   }
 });
 
+// Writes what no editor would: plain edits anywhere, and values that contradict each other.
+function disturb({ text, rich: { notes } }, dice) {
+  const whole = (index) => (/[\udc00-\udfff]/.test(text.toString()[index] ?? "") ? index + 1 : index);
+  const index = whole(dice.below(text.length + 1)), lines = notes.lines(0, text.length).filter(({ id }) => id !== null);
+  const boxes = lines.flatMap(({ path }) => path), subject = dice.pick([...boxes, ...lines.map(({ id }) => id)]);
+  const values = dice.pick([{ $parent: dice.pick(boxes) }, { $parent: dice.pick(boxes) }, { $parent: undefined },
+    { $shape: dice.pick(["pre", "leaf", "table", "row", "column", "cell", undefined]) }, { colspan: 2, rowspan: 2 },
+    { $type: dice.pick(["unknown", "text", "doc", "listItem", "tableCell", "heading", { toString: 1 }, undefined]) }]);
+  if (subject && dice.below(2) === 0) notes.edit(() => notes.set(subject, values));
+  else if (dice.below(3) === 0) text.delete(index, whole(Math.min(text.length, index + dice.below(6))) - index);
+  else text.insert(index, dice.pick(["\n", "\n\n", `${dice.text(1)}\n`, dice.text(1), "\ufffc"]));
+}
+
+const editorsCopeWithPlainEditsAndContradictoryNotes = () => rounds("odd", 2, async (people, dice, plain) => {
+  for (const person of people) person.disturbed = true; // a table that is not stored as a grid may be ragged
+  for (let step = 0; step < STEPS; step++) {
+    const person = dice.pick(people), { editor } = person, move = pickMove(editor.state.doc, dice);
+    if (dice.below(2) === 0) disturb(person.doc, dice);
+    else if (works(move, plain, editor.state.doc)) {
+      move(editor);
+      assert.deepEqual(lettersOf(editor.state.doc).sort(), lettersOf(plain.state.doc).sort());
+    }
+    if (dice.below(4) === 0) await sync(...people);
+    people.forEach(assertCurrent);
+    assert.deepEqual(lettersOf(editor.state.doc).sort(), lettersOf({ textContent: person.doc.text.toString() }).sort());
+  }
+});
+
 await run([oneEditorBehavesAsWithoutWeftAndUndoesEverything, threeEditorsLoseAndDoubleNoText,
-  threeEditorsThatAlsoUndoEndWithTheSameValidDocument], { eachMs: ROUNDS * 60000 });
+  threeEditorsThatAlsoUndoEndWithTheSameValidDocument, editorsCopeWithPlainEditsAndContradictoryNotes],
+{ eachMs: ROUNDS * 60000 });
 await cluster.stop();

@@ -82,6 +82,10 @@ const nodesOf = (shadows) => Fragment.fromArray(shadows.map(({ node }) => node))
 const fillers = ({ content }) => content.map((node) => makeShadow(node, null, node.isTextblock ? null
   : fillers(node.content)));
 
+// Such a table is valid in its schema, but prosemirror-tables cannot work with it.
+const isEmptyTable = ({ type, content }) =>
+  type.spec.tableRole === "table" && content.content.every((row) => row.childCount === 0);
+
 // Puts a shadow into the wrappers that its place requires; null if they cannot be completed.
 function wrapped(shadow, wrappers) {
   return wrappers.reduceRight((inner, type) => {
@@ -95,14 +99,15 @@ export class Fitter {
   hidden = false; // whether the last result lacks something for which the schema has no room
   #schema;
   #textblocks;
-  #cells;
+  #gridTypes; // by shape: the types that have this role in a table
 
   constructor(schema) {
     const types = Object.values(schema.nodes), { paragraph } = schema.nodes;
     this.#schema = schema;
     this.#textblocks = types.filter((type) => type.isTextblock && !type.hasRequiredAttrs())
       .sort((a, b) => (b === paragraph) - (a === paragraph));
-    this.#cells = types.filter((type) => type.spec.tableRole === "cell");
+    const withRole = (role) => [role, types.filter(({ spec }) => spec.tableRole === role)];
+    this.#gridTypes = new Map(["row", "cell"].map(withRole));
   }
 
   /** Returns the shadow of the whole document. */
@@ -172,7 +177,7 @@ export class Fitter {
       return fits ? [own, ...this.#textblocks] : this.#textblocks;
     }
     const types = own?.isBlock && !own.isLeaf && !own.isTextblock ? [own] : [];
-    return values.$shape === "cell" ? [...types, ...this.#cells] : types;
+    return [...types, ...this.#gridTypes.get(values.$shape) ?? []];
   }
 
   // Returns the children for a node of type `parent`, and the rest of `sources`, which is left to the node around it.
@@ -218,8 +223,10 @@ export class Fitter {
       const wrappers = before ? [] : match.findWrapping(type);
       if (!wrappers || wrappers.some(({ spec }) => spec.tableRole)) continue;
       const marks = marksOf(wrappers.at(-1) ?? parent, source.values.$marks);
-      const { shadow: own, rest } = this.#fitAs(source, type, attrs, marks), outer = own && wrapped(own, wrappers);
+      const { shadow: own, rest } = this.#fitAs(source, type, attrs, marks);
+      const outer = own && !isEmptyTable(own.node) && wrapped(own, wrappers);
       if (!outer) {
+        source.fitted = null;
         source.refused = [...source.refused ?? [], type]; // or nested refusals would take exponential time
         continue;
       }
