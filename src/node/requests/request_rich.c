@@ -23,6 +23,7 @@
 #define FORMAT_TEXT_BYTES_MAX (8U << 20)
 #define FORMAT_LINES_MAX 200000U       // lines and embeds
 #define RESPONSE_BYTES_MAX (32U << 20) // a few notes can repeat a long value many times
+#define TOO_COMPLEX "the content is too complex, or its tables have too many missing cells"
 #define TOO_LARGE_FOR_FORMATS                                                                      \
     "formats are limited to 8 MiB of text and 200,000 lines; use text/plain"
 
@@ -117,6 +118,8 @@ enum weft_status request_put_rich(struct node *node, const struct request_params
         goto out;
     status = weft_rich_replace(room->doc, content.tree,
                                &(struct weft_rich_replace_options){.base = content.base});
+    if (status == WEFT_LIMIT)
+        status = refuse(node, status, TOO_COMPLEX);
 out:
     format_content_finish(&content);
     return status;
@@ -127,8 +130,12 @@ static enum weft_status fill(struct node *node, const struct request_params *par
 {
     struct format_content content;
     enum weft_status status = read_body(&content, node, params, empty);
-    if (status == WEFT_OK)
-        status = weft_rich_insert_initial(empty, content.tree);
+    if (status)
+        goto out;
+    status = weft_rich_insert_initial(empty, content.tree);
+    if (status == WEFT_LIMIT)
+        status = refuse(node, status, TOO_COMPLEX);
+out:
     format_content_finish(&content);
     return status;
 }
