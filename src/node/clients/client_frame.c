@@ -68,8 +68,8 @@ static bool sign_in(struct node *node, struct client_id id, const struct wire_me
         audit_record_once(node, client->principal, event, AUDIT_REFUSED_MS);
         return true;
     }
-    // With an expired token, the client must get a new one instead of losing its rights.
-    if (verdict == VERDICT_INVALID && access_list_admits_anyone(node, RIGHT_READ))
+    // A client whose token is refused must get a new one, instead of silently losing its rights.
+    if (message->credential_count == 0 && access_list_admits_anyone(node, RIGHT_READ))
         return true;
     event.event = "refused";
     event.result = verdict == VERDICT_LATER     ? "later"

@@ -37,6 +37,9 @@ const renewAll = (which) => Promise.all(known().filter(which).map((entry) => exc
 export const entered = returned.then(() => renewAll(({ at }) => !at));
 entered.then(() => renewAll(({ at }) => at < Date.now() - RENEW_MS));
 
+/** Drops the passes that the node no longer accepts. They would keep this browser out of public documents too. */
+export const dropInvalidPasses = () => renewAll(() => true);
+
 const rightIn = ({ can = {} }, name) => Math.max(-1, ...Object.entries(can).map(([pattern, right]) =>
   (pattern === name || (pattern.endsWith("*") && name.startsWith(pattern.slice(0, -1))) ? RIGHTS.indexOf(right) : -1)));
 

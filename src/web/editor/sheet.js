@@ -17,7 +17,7 @@ import { showMerged } from "./merged.js";
 import { Mode } from "./mode.js";
 import { clearNotices, notice, unnotice } from "./notices.js";
 import { Past } from "./past.js";
-import { credentialsFor, onlyViews } from "./passes.js";
+import { credentialsFor, dropInvalidPasses, onlyViews } from "./passes.js";
 import { personOf, showPeople } from "./people.js";
 import { restoreCopy } from "./restore_copy.js";
 import { readable } from "./reading.js";
@@ -216,6 +216,7 @@ export class Sheet {
     const { reason } = error;
     if (reason === "not_saved") this.saving.refused(error);
     if (reason === "unauthorized") {
+      dropInvalidPasses();
       this.stranger = true;
       this.updateAccess();
     }
