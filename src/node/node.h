@@ -212,7 +212,11 @@ enum right node_right(struct node *node, struct span credential, struct span doc
 
 /// Returns until when a credential gives a right to a document or pattern: Unix time in
 /// milliseconds; UINT64_MAX if the right is not temporary; 0 if it does not give that right.
-uint64_t node_right_until(struct node *node, struct span credential, struct grant needed);
+/// Grants to anyone do not count, so that no link keeps a document open after they have ended.
+/// @param by_out If a temporary grant gives the right: the names whose revocation ends that grant,
+/// one per line. Valid until the node's next step.
+uint64_t node_right_until(struct span *by_out, struct node *node, struct span credential,
+                          struct grant needed);
 
 /// Returns the stamp for a new link: the sum of the ids of all revocations that concern its
 /// documents, its name or its creator. Every later revocation changes that sum, and ends the link.

@@ -227,10 +227,11 @@ bool access_cookie(struct access *access, char *text_out)
 }
 
 /// Appends all names whose revocation ends the links of a creator, one per line.
-static bool put_creators(struct weft_buffer *out, const struct claims *creator)
+static bool put_creators(struct weft_buffer *out, const struct access_link *link)
 {
+    const struct claims *creator = link->creator;
     const struct span names[] = {creator->subject, creator->email, creator->creator,
-                                 creator->link_name};
+                                 creator->link_name, link->inherited};
     bool done = true;
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && done; i++) {
         if (names[i].size > 0) {
@@ -264,7 +265,7 @@ bool access_link(struct access *access, char *text_out, const struct access_link
                             .serial = 1 + randombytes_uniform(TICKET_SERIAL_MAX),
                             .signer = link->until_ms != 0 ? access->ticket.signer : 0,
                             .lasting = link->first};
-    bool done = !link->creator || put_creators(&creators, link->creator);
+    bool done = !link->creator || put_creators(&creators, link);
     ticket.claims.creator = span_of_buffer(&creators);
     if (access->config.link_stamp)
         ticket.claims.stamp = access->config.link_stamp(access->config.context, &ticket.claims);

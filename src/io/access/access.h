@@ -95,6 +95,7 @@ struct access_link {
     enum right right;
     struct span name;             // of the person it is for; empty: anybody who opens it is a guest
     const struct claims *creator; // who creates it; NULL: this machine
+    struct span inherited;        // names whose revocation ends the creator's right, one per line
     uint64_t seconds;             // how long it is valid; 0: until revoked
     // When the creator's right ends, and the link with it; Unix time, 0: never. `creator` must then
     // come from the last check, because the link also ends with the key that signed their token.

@@ -53,8 +53,10 @@ static const char *limit(struct access_link *link, const struct http_access *acc
     struct grant manage = {named ? span_of_text("*") : link->pattern, RIGHT_MANAGE};
     struct grant share = {link->pattern,
                           right_includes(RIGHT_WRITE, link->right) ? RIGHT_WRITE : RIGHT_MANAGE};
-    uint64_t manage_ms = access->right_until(access->context, credential, manage);
-    uint64_t share_ms = named ? manage_ms : access->right_until(access->context, credential, share);
+    uint64_t manage_ms = access->right_until(access->context, &link->inherited, credential, manage);
+    uint64_t share_ms =
+        named ? manage_ms
+              : access->right_until(access->context, &link->inherited, credential, share);
     if (named && manage_ms == 0) {
         return "only someone who manages all documents can make a link with a name, because "
                "anyone who opens it becomes that person";
@@ -109,6 +111,10 @@ static void make(struct http_connection *connection, const struct http_access *a
     struct claims claims = {.link = false};
     struct guard *guard = access_guard(access->access);
     bool trusted = http_is_trusted(connection);
+    if (!trusted && guard->check(guard, &claims, credential) != VERDICT_VALID) {
+        http_credential_refuse(connection, VERDICT_INVALID, "sign in to make links");
+        return;
+    }
     const char *why = trusted ? NULL : limit(link, access, credential);
     if (link->first && !trusted)
         why = "only the node's own machine can make a link for its manager";
@@ -118,10 +124,11 @@ static void make(struct http_connection *connection, const struct http_access *a
         http_problem(connection, 403, WIRE_FORBIDDEN, why, NULL);
         return;
     }
+    // Claims borrow from the last check, and limit() has made others.
     if (guard->check(guard, &claims, credential) == VERDICT_VALID) {
         link->creator = &claims;
-    } else if (!trusted) { // things that everybody may do need no link, and may end before it
-        http_credential_refuse(connection, VERDICT_INVALID, "sign in to make links");
+    } else if (!trusted) {
+        http_credential_refuse(connection, VERDICT_EXPIRED, "the credential has just expired");
         return;
     }
     if (access_link(access->access, key, link)) {

@@ -27,7 +27,8 @@ struct http_access {
                            /// Like node_right().
     enum right (*right)(void *context, struct span credential, struct span document);
     /// Like node_right_until().
-    uint64_t (*right_until)(void *context, struct span credential, struct grant needed);
+    uint64_t (*right_until)(void *context, struct span *by_out, struct span credential,
+                            struct grant needed);
     /// Writes to the audit log that a link or a pass was made.
     void (*audit)(void *context, struct client_ip from, const struct audit_event *event);
     void *context;

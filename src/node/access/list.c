@@ -16,6 +16,8 @@
 #define ENDED_PER_EDIT 16U // grants that have ended, and that one edit deletes
 // A revocation keeps the time of the one that it replaces, unless that is further in the future.
 #define CLOCK_SKEW_MS_MAX 86400000U
+// Each check of a temporary grant looks up the names of all who passed the right on.
+#define INHERITED_BYTES_MAX 2048U
 
 // ----------------------------------------------------------------------------------------- reading
 
@@ -222,6 +224,8 @@ static void revoke_links(struct list_edit *edit, const struct rules *rules, stru
                          uint64_t time_ms)
 {
     struct span stem = pattern_stem(pattern);
+    if (stem.size > RECORD_NAME_BYTES_MAX)
+        return; // it matches no document, and would only fill the list
     struct rule_range all = rules_find(rules, (struct rule_key){WHOM_LINKS, RULE_LINKS, {0}});
     struct rule_range range = rules_with_stem(all, stem);
     while (pattern_is_open(pattern) && range.end < all.end &&
@@ -281,26 +285,42 @@ static void replace_grants(struct list_edit *edit, const struct rules *rules,
     }
 }
 
+static bool has_line(struct span lines, struct span line)
+{
+    while (lines.size > 0)
+        if (span_equal(span_split(&lines, '\n'), line))
+            return true;
+    return false;
+}
+
+/// Appends those of the names, one per line, that are not there yet.
+static void put_new_names(struct list_edit *edit, struct span names)
+{
+    while (names.size > 0) {
+        struct span name = span_split(&names, '\n');
+        if (name.size > 0 && !has_line(span_of_buffer(&edit->text), name)) {
+            put(edit, name);
+            put_text(edit, "\n");
+        }
+    }
+}
+
 /// Writes when a temporary grant ends, and whose revocation ends it earlier.
 static void put_source(struct list_edit *edit, const struct rules *rules,
                        const struct access_change *change)
 {
     const struct claims *by = change->by;
-    const struct span names[] = {by->subject, by->email, by->creator, by->link_name};
+    const struct span names[] = {by->subject, by->email, by->creator, by->link_name,
+                                 change->inherited};
     struct list_edit joined = {.failed = false};
     weft_buffer_init(&joined.text, &edit->text.allocator);
-    for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
-        put(&joined, names[i]);
-        put_text(&joined, "\n");
-    }
+    for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+        put_new_names(&joined, names[i]);
     struct span rest = span_of_buffer(&joined.text);
     put_number(edit, "until ", change->until_ms);
     put_number(edit, " ", rules_grant_stamp(rules, rest, change->pattern));
-    while (rest.size > 0) {
-        struct span name = span_split(&rest, '\n');
-        if (name.size > 0)
-            put_who(edit, " by ", name);
-    }
+    while (rest.size > 0)
+        put_who(edit, " by ", span_split(&rest, '\n'));
     put_text(edit, " ");
     edit->failed |= joined.failed;
     weft_buffer_finish(&joined.text);
@@ -347,6 +367,8 @@ static enum weft_status check_change(const struct access *access,
     bool shares = change->scope.size > 0;
     if ((shares || change->until_ms != RULE_FOREVER) && is_locked_out(access, change->who))
         return WEFT_CONFLICT;
+    if (change->inherited.size > INHERITED_BYTES_MAX)
+        return WEFT_LIMIT;
     if (access->rules.grant_bytes > (shares ? ACCESS_GRANT_BYTES_MAX / 2 : ACCESS_GRANT_BYTES_MAX))
         return WEFT_LIMIT;
     if (shares &&

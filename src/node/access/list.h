@@ -44,6 +44,7 @@ struct access_change {
     struct span pattern;
     uint64_t until_ms;       // when a grant ends: Unix time, or RULE_FOREVER
     const struct claims *by; // who makes a grant that ends
+    struct span inherited;   // names whose revocation ends that person's right, one per line
     // The widest pattern that the person who grants manages; empty: there are no limits for them.
     struct span scope;
 };

@@ -296,19 +296,22 @@ struct walk {
     const struct node *node;
     enum rule_kind kind; // RULE_GRANT or RULE_OPERATE
     struct span name;
-    bool ahead; // also visits the first grants after `name` of each person and group
+    bool ahead;    // also visits the first grants after `name` of each person and group
+    bool personal; // leaves out the grants to anyone
     /// @param until_ms Unix time, or RULE_FOREVER.
-    void (*visit)(void *context, struct grant grant, uint64_t until_ms);
+    /// @param by The names whose revocation ends a temporary grant of the list.
+    void (*visit)(void *context, struct grant grant, uint64_t until_ms, struct span by);
     void *context;
     uint64_t wall_ms; // 0: the clock has not been read yet
     bool only_views;  // of the current credential
 };
 
-static void visit_grant(const struct walk *walk, struct grant grant, uint64_t until_ms)
+static void visit_grant(const struct walk *walk, struct grant grant, uint64_t until_ms,
+                        struct span by)
 {
     if (walk->only_views && grant.right != RIGHT_NONE)
         grant.right = RIGHT_VIEW;
-    walk->visit(walk->context, grant, until_ms);
+    walk->visit(walk->context, grant, until_ms, by);
 }
 
 static uint64_t wall_ms_of(struct walk *walk)
@@ -325,7 +328,7 @@ static bool visit_rule(struct walk *walk, const struct rule *rule, uint64_t unti
         rules_has_ended(&walk->node->access.rules, rule, wall_ms_of(walk)))
         return false;
     visit_grant(walk, (struct grant){rule->pattern, rule->right},
-                rule->time_ms < until_ms ? rule->time_ms : until_ms);
+                rule->time_ms < until_ms ? rule->time_ms : until_ms, rule->by);
     return true;
 }
 
@@ -390,22 +393,24 @@ static void walk_credential(struct walk *walk, const struct principal *principal
     }
     for (uint16_t i = 0; i < principal->grant_count && walk->kind == RULE_GRANT; i++) {
         enum right right = (enum right) * at++;
-        visit_grant(walk, (struct grant){take(&at), right}, until_ms);
+        visit_grant(walk, (struct grant){take(&at), right}, until_ms, (struct span){0});
     }
     if (principal->operate && walk->kind == RULE_OPERATE)
-        walk->visit(walk->context, (struct grant){{0}, RIGHT_OPERATE}, until_ms);
+        walk->visit(walk->context, (struct grant){{0}, RIGHT_OPERATE}, until_ms, (struct span){0});
 }
 
 static void walk_grants(struct walk *walk, const struct principal *principal)
 {
     if (!walk->node->guard || (principal && principal->all)) {
         enum right right = walk->kind == RULE_OPERATE ? RIGHT_OPERATE : RIGHT_MANAGE;
-        walk->visit(walk->context, (struct grant){span_of_text("*"), right}, RULE_FOREVER);
+        walk->visit(walk->context, (struct grant){span_of_text("*"), right}, RULE_FOREVER,
+                    (struct span){0});
         return;
     }
     if (!walk->node->access.readable)
         return;
-    walk_list(walk, WHOM_ANYONE, (struct span){0}, RULE_FOREVER);
+    if (!walk->personal)
+        walk_list(walk, WHOM_ANYONE, (struct span){0}, RULE_FOREVER);
     for (; principal; principal = principal->next)
         if (!has_ended(walk->node, principal))
             walk_credential(walk, principal);
@@ -418,10 +423,10 @@ struct lookup {
     struct grant needed;
     enum right greatest;
     uint64_t until_ms; // when the last grant that gives the needed right ends; 0: there is none
-    struct span scope; // the widest pattern of these grants
+    struct right_source source;
 };
 
-static void weigh(void *context, struct grant grant, uint64_t until_ms)
+static void weigh(void *context, struct grant grant, uint64_t until_ms, struct span by)
 {
     struct lookup *lookup = context;
     if (grant.right != RIGHT_OPERATE && !pattern_covers(grant.pattern, lookup->needed.pattern))
@@ -430,18 +435,22 @@ static void weigh(void *context, struct grant grant, uint64_t until_ms)
         lookup->greatest = grant.right;
     if (!right_includes(grant.right, lookup->needed.right))
         return;
-    if (lookup->until_ms == 0 || pattern_covers(grant.pattern, lookup->scope))
-        lookup->scope = grant.pattern;
-    lookup->until_ms = until_ms > lookup->until_ms ? until_ms : lookup->until_ms;
+    if (lookup->until_ms == 0 || pattern_covers(grant.pattern, lookup->source.scope))
+        lookup->source.scope = grant.pattern;
+    if (until_ms > lookup->until_ms) {
+        lookup->until_ms = until_ms;
+        lookup->source.by = by;
+    }
 }
 
 static struct lookup look_up(const struct node *node, const struct principal *principal,
-                             struct grant needed)
+                             struct grant needed, bool personal)
 {
     struct lookup lookup = {.needed = needed};
     walk_grants(&(struct walk){.node = node,
                                .kind = needed.right == RIGHT_OPERATE ? RULE_OPERATE : RULE_GRANT,
                                .name = needed.pattern,
+                               .personal = personal,
                                .visit = weigh,
                                .context = &lookup},
                 principal);
@@ -450,7 +459,7 @@ static struct lookup look_up(const struct node *node, const struct principal *pr
 
 bool principal_operates(const struct node *node, const struct principal *principal)
 {
-    return look_up(node, principal, (struct grant){{0}, RIGHT_OPERATE}).until_ms > 0;
+    return look_up(node, principal, (struct grant){{0}, RIGHT_OPERATE}, false).until_ms > 0;
 }
 
 enum right principal_right(const struct node *node, const struct principal *principal,
@@ -458,18 +467,30 @@ enum right principal_right(const struct node *node, const struct principal *prin
 {
     if (span_begins(document, span_of_text(ACCESS_SYSTEM)))
         return principal_operates(node, principal) ? RIGHT_READ : RIGHT_NONE;
-    return look_up(node, principal, (struct grant){document, RIGHT_MANAGE}).greatest;
+    return look_up(node, principal, (struct grant){document, RIGHT_MANAGE}, false).greatest;
 }
 
-uint64_t principal_right_until(struct span *scope_out, const struct node *node,
-                               const struct principal *principal, struct grant needed)
+static uint64_t right_until(struct right_source *source_out, const struct node *node,
+                            const struct principal *principal, struct grant needed, bool personal)
 {
     struct lookup lookup = {.needed = needed};
     if (needed.right == RIGHT_OPERATE || !span_begins(needed.pattern, span_of_text(ACCESS_SYSTEM)))
-        lookup = look_up(node, principal, needed);
-    if (scope_out)
-        *scope_out = lookup.scope;
+        lookup = look_up(node, principal, needed, personal);
+    if (source_out)
+        *source_out = lookup.source;
     return lookup.until_ms;
+}
+
+uint64_t principal_right_until(struct right_source *source_out, const struct node *node,
+                               const struct principal *principal, struct grant needed)
+{
+    return right_until(source_out, node, principal, needed, false);
+}
+
+uint64_t principal_own_right_until(struct right_source *source_out, const struct node *node,
+                                   const struct principal *principal, struct grant needed)
+{
+    return right_until(source_out, node, principal, needed, true);
 }
 
 // ----------------------------------------------------------------------------------------- listing
@@ -481,9 +502,10 @@ struct search {
     bool found;
 };
 
-static void consider(void *context, struct grant grant, uint64_t until_ms)
+static void consider(void *context, struct grant grant, uint64_t until_ms, struct span by)
 {
     (void)until_ms;
+    (void)by;
     struct search *search = context;
     struct span start = pattern_stem(grant.pattern);
     struct span after = search->after;

@@ -47,12 +47,22 @@ void principal_release(struct node *node, struct principal *principal);
 /// @param document A name, or a pattern to ask for a right to all documents that match it.
 enum right principal_right(const struct node *node, const struct principal *principal,
                            struct span document);
+
+/// Where a right comes from. The spans are valid until the list changes.
+struct right_source {
+    struct span scope; // the widest pattern that gives it
+    // If a temporary grant gives it: the names whose revocation ends that grant, one per line.
+    struct span by;
+};
+
 /// Returns until when somebody has a right: Unix time; RULE_FOREVER unless it is temporary; 0 if
 /// they do not have it.
-/// @param scope_out The widest pattern by which they have it; valid until the list changes. May be
-/// NULL.
-uint64_t principal_right_until(struct span *scope_out, const struct node *node,
+/// @param source_out May be NULL.
+uint64_t principal_right_until(struct right_source *source_out, const struct node *node,
                                const struct principal *principal, struct grant needed);
+/// Like principal_right_until(), but ignores the grants to anyone.
+uint64_t principal_own_right_until(struct right_source *source_out, const struct node *node,
+                                   const struct principal *principal, struct grant needed);
 /// Returns when one of somebody's credentials was revoked; Unix time, 0: none was.
 uint64_t principal_revoked_ms(const struct node *node, const struct principal *principal);
 /// Like node_link_stamp().

@@ -157,12 +157,16 @@ enum right node_right(struct node *node, struct span credential, struct span doc
     return right;
 }
 
-uint64_t node_right_until(struct node *node, struct span credential, struct grant needed)
+uint64_t node_right_until(struct span *by_out, struct node *node, struct span credential,
+                          struct grant needed)
 {
+    struct right_source source;
+    *by_out = (struct span){0};
     if (!spread_ready(node))
         return 0;
     struct principal *principal = verify(node, credential);
-    uint64_t until_ms = principal_right_until(NULL, node, principal, needed);
+    uint64_t until_ms = principal_own_right_until(&source, node, principal, needed);
+    *by_out = source.by;
     principal_release(node, principal);
     return until_ms;
 }
@@ -220,15 +224,17 @@ enum weft_status handle_grant(struct node *node, const struct request_params *pa
                                    .who = params->grantee,
                                    .right = params->right,
                                    .pattern = params->prefix};
-    access_list_refresh(node); // `scope` may point into the rules
+    access_list_refresh(node); // `source` may point into the rules
+    struct right_source source;
     change.until_ms =
-        principal_right_until(&change.scope, node, params->who, request_grant_needs(node, params));
+        principal_right_until(&source, node, params->who, request_grant_needs(node, params));
     if (change.until_ms == 0)
         return params->prefix.size > 0 ? WEFT_INVALID : WEFT_MALFORMED;
     struct claims by = params->who ? principal_claims(params->who) : (struct claims){0};
     change.by = &by;
-    if (span_is(change.scope, "*") || params->right == RIGHT_OPERATE)
-        change.scope = (struct span){0};
+    change.inherited = source.by;
+    if (!span_is(source.scope, "*") && params->right != RIGHT_OPERATE)
+        change.scope = source.scope;
     return access_list_edit(node, &change, agent);
 }
 

@@ -79,10 +79,11 @@ static enum right right_of(void *context, struct span credential, struct span do
     return node_right(serve->node, credential, document);
 }
 
-static uint64_t right_until(void *context, struct span credential, struct grant needed)
+static uint64_t right_until(void *context, struct span *by_out, struct span credential,
+                            struct grant needed)
 {
     struct serve *serve = context;
-    return node_right_until(serve->node, credential, needed);
+    return node_right_until(by_out, serve->node, credential, needed);
 }
 
 static uint64_t link_stamp(void *context, const struct claims *link)

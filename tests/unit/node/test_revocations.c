@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/spans.h"
 #include "node/access/principal.h"
 #include "node/access/rules.h"
 #include "rig_access.h"
@@ -139,7 +140,7 @@ Test(revocations, a_grant_ends_with_the_temporary_right_that_made_it)
     cr_assert_eq(grant_as(rig, owner, "18", RIGHT_MANAGE, "notes"), 200);
     cr_expect_not_null(strstr(rig->response.body, "\"expires\""));
     cr_assert_eq(grant_as(rig, "18 view:x", "19", RIGHT_READ, "notes"), 200);
-    cr_expect_eq(node_right_until(rig->node, rig_text("19 view:x"),
+    cr_expect_eq(node_right_until(&(struct span){0}, rig->node, rig_text("19 view:x"),
                                   (struct grant){rig_text("notes"), RIGHT_READ}),
                  end_ms, "passing it on does not prolong it");
     rig_sign_in(rig, 0, "19 view:x");
@@ -166,6 +167,55 @@ Test(revocations, a_temporary_grant_also_ends_when_its_source_is_revoked)
     cr_expect_eq(right_of(rig, "18 view:x", "notes"), RIGHT_READ);
     cr_assert_eq(revoke(rig, "a%b@c"), 200);
     cr_expect_eq(right_of(rig, "18 view:x", "notes"), RIGHT_NONE);
+}
+
+Test(revocations, passing_a_temporary_right_on_does_not_free_it_from_its_source)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    const char *link = "- manage:notes by:anna stamp:0 link:a temporary expires:9999999999";
+    struct span by;
+    cr_assert_eq(grant_as(rig, link, "eve", RIGHT_MANAGE, "notes"), 200);
+    for (int i = 0; i < 3; i++)
+        cr_assert_eq(grant_as(rig, "eve view:x", "eve", RIGHT_MANAGE, "notes"), 200);
+    cr_assert_eq(grant_as(rig, "eve view:x", "19", RIGHT_WRITE, "notes"), 200);
+    cr_assert_neq(node_right_until(&by, rig->node, rig_text("19 view:x"),
+                                   (struct grant){rig_text("notes"), RIGHT_WRITE}),
+                  0);
+    cr_expect(span_is(by, "eve\nanna\nlink:a\n"), "%.*s", (int)by.size, by.data);
+    struct request_params params = {.endpoint = &endpoint_revoke, .link_key = rig_text(link)};
+    cr_assert_eq(submit_as(rig, MANAGER, params), 200);
+    cr_expect_eq(right_of(rig, "eve view:x", "notes"), RIGHT_NONE);
+    cr_expect_eq(right_of(rig, "19 view:x", "notes"), RIGHT_NONE);
+}
+
+Test(revocations, what_anyone_may_do_cannot_be_put_into_a_link)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    struct grant needed = {rig_text("notes"), RIGHT_WRITE};
+    struct span by;
+    cr_assert_eq(grant(rig, "anyone", RIGHT_WRITE, "notes"), 200);
+    cr_expect_eq(node_right_until(&by, rig->node, rig_text("17 view:x"), needed), 0);
+    cr_expect_neq(node_right_until(&by, rig->node, rig_text("17 write:notes"), needed), 0);
+}
+
+Test(revocations, a_client_with_a_bad_credential_is_refused_even_if_anyone_may_read)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    cr_assert_eq(grant(rig, "anyone", RIGHT_READ, "notes"), 200);
+    cr_expect_null(rig_sign_in(rig, 0, "bad"));
+    const struct wire_message *hello = rig_sign_in(rig, 1, NULL);
+    cr_expect(hello && hello->type == WIRE_NODE_HELLO);
+}
+
+Test(revocations, a_pattern_that_is_longer_than_any_name_does_not_fill_the_list)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    char pattern[RECORD_NAME_BYTES_MAX + 2] = "";
+    memset(pattern, 'e', sizeof(pattern) - 1);
+    cr_assert_eq(revoke_links(rig, "eve manage:e*", pattern), 200);
+    cr_expect_eq(rig->node->access.rules.line_count, 0);
+    cr_assert_eq(revoke_links(rig, "eve manage:e*", pattern + 1), 200);
+    cr_expect_eq(rig->node->access.rules.line_count, 1);
 }
 
 Test(revocations, streams_end_with_their_credential_even_if_anyone_may_view)
