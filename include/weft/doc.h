@@ -375,8 +375,9 @@ enum weft_run_kind {
     WEFT_RUN_NOP = 4,      // uses up seqs and does nothing
     WEFT_RUN_LABEL = 5,    // names a version (weft/labels.h)
     WEFT_RUN_AUTHOR = 6,   // names an agent (weft/labels.h)
+    WEFT_RUN_RECEIPT = 7,  // says from whom a node got operations (weft/labels.h)
     WEFT_RUN_COMMENTS = 8, // comments (weft/rich.h)
-    // 7 and 9..15: unknown to this build, which stores and forwards them
+    // 9..15: unknown to this build, which stores and forwards them
 };
 
 /// A run of operations, as the log holds it.

@@ -2,8 +2,9 @@
 // Names for a document's versions (labels) and for its agents (authors).
 //
 // Labels and authors are operations like edits: deltas, snapshots and the digest include them, but
-// they do not change the text. Nothing here proves who somebody is: whoever may edit can use any
-// name. docs/reference/delta-format.md defines the payloads; replicas ignore malformed ones.
+// they do not change the text. Whoever may edit can give an agent any name. So a node with access
+// control adds receipts, which say from whom it got the operations, and those take precedence.
+// docs/reference/delta-format.md defines the payloads; replicas ignore malformed ones.
 #ifndef WEFT_LABELS_H
 #define WEFT_LABELS_H
 
@@ -53,12 +54,22 @@ weft_doc_visit_labels(const struct weft_doc *doc,
 
 // ---------------------------------------------------------------------------------------- authors
 
-/// An agent's name. Borrowed until the next change.
+/// The size of a person's id.
+#define WEFT_PERSON_BYTES 16
+/// The greatest size of the name in struct weft_author.
+#define WEFT_AUTHOR_BYTES_MAX 304
+
+/// Who wrote some operations of an agent.
 struct weft_author {
     uint64_t agent;
-    const uint8_t *name;
+    uint64_t end; // the same holds for all atoms before this seq
+    // What to show, in UTF-8: "Ada", "Ada (guest)", "Ada, through notes-app" or "Ada, passed on by
+    // Bob". It is empty if there is no name.
+    uint8_t name[WEFT_AUTHOR_BYTES_MAX];
     size_t name_size;
-    bool own; // set by the agent itself
+    uint8_t person[WEFT_PERSON_BYTES]; // zeros if there is no receipt
+    bool verified;                     // a node got the operations from this person
+    bool passed_on;                    // a node got them, or the name, from somebody else
 };
 
 /// Names an agent. Do this once, with the agent's first edit: the first name wins, but a name that
@@ -68,13 +79,59 @@ struct weft_author {
 WEFT_API WEFT_MUST_USE enum weft_status weft_doc_set_author(struct weft_doc *doc, uint64_t agent,
                                                             const uint8_t *name, size_t name_size);
 
-/// Visits all agents that have a name in ascending order, until `visit` returns false. `visit` must
+/// Finds the author of an atom.
+/// @return WEFT_OK, also if there is no name, or WEFT_NO_MEMORY. Cost: O(log a + p) for a agents, if
+/// this one was passed on p times, plus the runs that have arrived since the last call.
+WEFT_API WEFT_MUST_USE enum weft_status
+weft_doc_find_author(struct weft_author *author_out, const struct weft_doc *doc, struct weft_id atom);
+
+/// Visits all agents that have a name in ascending order, until `visit` returns false. If only some
+/// operations of an agent were passed on, the whole agent is described as passed on. `visit` must
 /// not change the document.
-/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: as weft_doc_visit_labels().
+/// @return WEFT_OK or WEFT_NO_MEMORY. Cost: weft_doc_find_author() for each agent.
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_visit_authors(const struct weft_doc *doc,
                        bool (*visit)(void *context, const struct weft_author *author),
                        void *context);
+
+// ---------------------------------------------------------------------------------------- receipts
+
+/// A place in the log of one document in memory.
+struct weft_mark {
+    uint32_t rows;
+    uint32_t length; // of the last row
+};
+
+/// Returns the end of the log. Cost: O(1).
+WEFT_API struct weft_mark weft_doc_mark(const struct weft_doc *doc);
+
+/// Somebody from whom a server got operations. The names are borrowed.
+struct weft_sender {
+    uint8_t person[WEFT_PERSON_BYTES]; // zeros: somebody without a credential
+    const uint8_t *name;               // as verified by the server; size 0: a guest
+    size_t name_size;
+    const uint8_t *on_behalf; // the author that the sender names instead; size 0: none
+    size_t on_behalf_size;
+    uint64_t recorder; // the server's agent, which writes the receipts and nothing else
+};
+
+/// What was recorded. Each field is one of the agents concerned, or 0.
+struct weft_recorded {
+    uint64_t owned;     // a new agent of the sender, or of initial content
+    uint64_t passed_on; // an agent that does not belong to the sender
+};
+
+/// Writes receipts for all operations after a mark. A new agent belongs to the sender from now on,
+/// and needs no more receipts for that person. All other operations are recorded as passed on. A
+/// server must call this for everything that it accepts from people, before anybody else sees it.
+/// It may change the document's agent to `sender->recorder`.
+/// @return WEFT_OK, WEFT_INVALID (not a valid name), WEFT_LIMIT or WEFT_NO_MEMORY. After the last
+/// two, some receipts may be missing. Cost: O(k log n) for k new runs; O(r) more for r receipts, if
+/// the sender has passed on any.
+WEFT_API WEFT_MUST_USE enum weft_status weft_doc_record_sender(struct weft_recorded *recorded_out,
+                                                               struct weft_doc *doc,
+                                                               struct weft_mark since,
+                                                               const struct weft_sender *sender);
 
 #ifdef __cplusplus
 }

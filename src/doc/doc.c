@@ -12,6 +12,7 @@ struct whole {
     struct delta_writer writer;
     struct memory memory;
     struct doc_rich rich;
+    struct doc_authors authors;
 };
 
 enum weft_status weft_doc_create(struct weft_doc **doc_out, const struct weft_doc_options *options)
@@ -26,7 +27,8 @@ enum weft_status weft_doc_create(struct weft_doc **doc_out, const struct weft_do
     rga_init(&whole->rga, options, &allocator);
     delta_writer_init(&whole->writer, &allocator);
     whole->rich = (struct doc_rich){NULL, NULL};
-    whole->doc = (struct weft_doc){&whole->rga, &whole->writer, &whole->memory, &whole->rich};
+    whole->authors = (struct doc_authors){NULL, NULL};
+    whole->doc = (struct weft_doc){&whole->rga, &whole->writer, &whole->memory, &whole->rich, &whole->authors};
     *doc_out = &whole->doc;
     return WEFT_OK;
 }
@@ -54,6 +56,8 @@ void weft_doc_destroy(struct weft_doc *doc)
     struct weft_allocator parent = whole->memory.parent;
     if (whole->rich.index)
         whole->rich.destroy(whole->rich.index);
+    if (whole->authors.index)
+        whole->authors.destroy(whole->authors.index);
     delta_writer_finish(&whole->writer);
     rga_finish(&whole->rga);
     memory_free(&parent, whole, sizeof(*whole));

@@ -9,6 +9,7 @@
 #include "codec/delta.h"
 #include "crdt/rga.h"
 
+struct authors_index;
 struct rich_index;
 
 /// The index of a document's notes, once something has read them. It brings its own destructor, so
@@ -18,6 +19,12 @@ struct doc_rich {
     void (*destroy)(struct rich_index *index);
 };
 
+/// The same for the index of its authors.
+struct doc_authors {
+    struct authors_index *index;
+    void (*destroy)(struct authors_index *index);
+};
+
 /// A document. The parts that may be updated while reading (delayed counts, caches) are behind
 /// pointers, so that reading works with a const document.
 struct weft_doc {
@@ -25,6 +32,7 @@ struct weft_doc {
     struct delta_writer *writer; // working memory for encoding
     struct memory *memory;       // counts the document's memory
     struct doc_rich *rich;
+    struct doc_authors *authors;
 };
 
 /// Returns the document's sequence with all edits counted. Everything except the edits themselves
@@ -72,6 +80,12 @@ static inline void doc_unpark(struct weft_doc *doc, struct weft_apply_result *re
 /// Costs nothing if the document has no such runs, and little for each run that it skips.
 void doc_visit_payloads(const struct weft_doc *doc, enum weft_run_kind kind,
                         bool (*visit)(void *context, const struct weft_run *run), void *context);
+/// Returns whether a text is UTF-8 without control characters and separators. It may be empty.
+bool labels_is_printable(const uint8_t *text, size_t size);
+/// Appends an operation with a payload, by the document's agent.
+/// @return WEFT_OK, WEFT_INVALID (no agent is set), WEFT_LIMIT or WEFT_NO_MEMORY.
+enum weft_status labels_append(struct weft_doc *doc, uint8_t kind,
+                               const struct weft_buffer *payload);
 /// Appends the payload of a run that names no atoms. Replaces the agents that a label or an author
 /// names.
 /// @return WEFT_OK or WEFT_NO_MEMORY.

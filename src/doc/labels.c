@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Stores labels for versions of a document and names for its agents.
+// Stores labels for versions of a document and names for its agents. authors.c reads the latter.
 //
 //   label    varint wall ms | varint size of the name | name | version vector, or nothing: it goes
 //   author   u64 agent | name
@@ -21,23 +21,27 @@ enum {
     AUTHOR_AGENT_BYTES = 8,
 };
 
-bool weft_name_is_valid(const uint8_t *name, size_t size)
+bool labels_is_printable(const uint8_t *text, size_t size)
 {
-    if (size == 0 || size > WEFT_NAME_BYTES_MAX || !utf8_is_valid((struct span){name, size}))
+    if (!utf8_is_valid((struct span){text, size}))
         return false;
     for (size_t i = 0; i < size; i++) {
-        bool c1 = name[i] == 0xc2 && name[i + 1] < 0xa0;
-        bool separator = name[i] == 0xe2 && name[i + 1] == 0x80 && (name[i + 2] & 0xfe) == 0xa8;
-        if (name[i] < 0x20 || name[i] == 0x7f || c1 || separator)
+        bool c1 = text[i] == 0xc2 && text[i + 1] < 0xa0;
+        bool separator = text[i] == 0xe2 && text[i + 1] == 0x80 && (text[i + 2] & 0xfe) == 0xa8;
+        if (text[i] < 0x20 || text[i] == 0x7f || c1 || separator)
             return false;
     }
     return true;
 }
 
+bool weft_name_is_valid(const uint8_t *name, size_t size)
+{
+    return size > 0 && size <= WEFT_NAME_BYTES_MAX && labels_is_printable(name, size);
+}
+
 // ----------------------------------------------------------------------------------------- writing
 
-// Appends an operation by the document's agent that names no atoms.
-static enum weft_status append(struct weft_doc *doc, uint8_t kind,
+enum weft_status labels_append(struct weft_doc *doc, uint8_t kind,
                                const struct weft_buffer *payload)
 {
     struct rga *rga = doc_rga(doc);
@@ -109,7 +113,7 @@ enum weft_status weft_doc_set_label(struct weft_doc *doc, const uint8_t *name, s
     status = status != WEFT_OK ? status : weft_buffer_append(&payload, name, name_size);
     if (status == WEFT_OK && version_size > 0)
         status = weft_buffer_append(&payload, version, version_size);
-    status = status != WEFT_OK ? status : append(doc, WEFT_RUN_LABEL, &payload);
+    status = status != WEFT_OK ? status : labels_append(doc, WEFT_RUN_LABEL, &payload);
     weft_buffer_finish(&payload);
     return status;
 }
@@ -125,7 +129,7 @@ enum weft_status weft_doc_set_author(struct weft_doc *doc, uint64_t agent, const
     weft_buffer_init(&payload, &doc_rga(doc)->allocator);
     enum weft_status status = weft_buffer_append(&payload, bytes, sizeof(bytes));
     status = status != WEFT_OK ? status : weft_buffer_append(&payload, name, name_size);
-    status = status != WEFT_OK ? status : append(doc, WEFT_RUN_AUTHOR, &payload);
+    status = status != WEFT_OK ? status : labels_append(doc, WEFT_RUN_AUTHOR, &payload);
     weft_buffer_finish(&payload);
     return status;
 }
@@ -202,17 +206,10 @@ enum weft_status labels_rename(struct weft_buffer *out, const struct weft_run *r
 
 // ----------------------------------------------------------------------------------------- reading
 
-// Collects the payloads of all operations of one kind.
+// Collects all labels that were ever set.
 struct gathering {
-    struct weft_buffer found; // struct weft_label, or struct statement
+    struct weft_buffer found; // struct weft_label
     enum weft_status status;
-};
-
-// One statement about who an agent is.
-struct statement {
-    struct weft_author author;
-    uint64_t lamport;
-    uint64_t by;
 };
 
 static bool gather_label(void *context, const struct weft_run *run)
@@ -273,57 +270,6 @@ enum weft_status weft_doc_visit_labels(const struct weft_doc *doc,
         qsort(labels, count, sizeof(*labels), compare_set);
         for (size_t i = 0; i < count && visit(context, &labels[i]); i++)
             continue;
-    }
-    weft_buffer_finish(&gathering.found);
-    return gathering.status;
-}
-
-static bool gather_author(void *context, const struct weft_run *run)
-{
-    struct gathering *gathering = context;
-    if (run->text_size <= AUTHOR_AGENT_BYTES ||
-        !weft_name_is_valid(run->text + AUTHOR_AGENT_BYTES, run->text_size - AUTHOR_AGENT_BYTES))
-        return true;
-    uint64_t agent = endian_get_u64(run->text);
-    struct statement statement = {
-        .author = {agent, run->text + AUTHOR_AGENT_BYTES, run->text_size - AUTHOR_AGENT_BYTES,
-                   agent == run->agent},
-        .lamport = run->lamport,
-        .by = run->agent,
-    };
-    gathering->status = weft_buffer_append(&gathering->found, &statement, sizeof(statement));
-    return gathering->status == WEFT_OK;
-}
-
-static int compare_statements(const void *a, const void *b)
-{
-    const struct statement *x = a;
-    const struct statement *y = b;
-    if (x->author.agent != y->author.agent)
-        return x->author.agent < y->author.agent ? -1 : 1;
-    if (x->author.own != y->author.own)
-        return x->author.own ? -1 : 1;
-    if (x->lamport != y->lamport)
-        return x->lamport < y->lamport ? -1 : 1;
-    return (x->by > y->by) - (x->by < y->by);
-}
-
-enum weft_status weft_doc_visit_authors(const struct weft_doc *doc,
-                                        bool (*visit)(void *context,
-                                                      const struct weft_author *author),
-                                        void *context)
-{
-    struct gathering gathering = {.status = WEFT_OK};
-    weft_buffer_init(&gathering.found, &doc_rga(doc)->allocator);
-    doc_visit_payloads(doc, WEFT_RUN_AUTHOR, gather_author, &gathering);
-    struct statement *statement = (void *)gathering.found.data;
-    size_t count = gathering.found.size / sizeof(*statement);
-    if (gathering.status == WEFT_OK && count > 0)
-        qsort(statement, count, sizeof(*statement), compare_statements);
-    for (size_t i = 0; i < count && gathering.status == WEFT_OK; i++) {
-        bool first = i == 0 || statement[i].author.agent != statement[i - 1].author.agent;
-        if (first && !visit(context, &statement[i].author))
-            break;
     }
     weft_buffer_finish(&gathering.found);
     return gathering.status;

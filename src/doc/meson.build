@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 doc_sources = files(
+  'authors.c',
   'diff.c',
   'diff_lines.c',
   'diff_words.c',

@@ -5,7 +5,9 @@
 
 #include <weft/labels.h>
 
+#include "base/hex.h"
 #include "base/json_scan.h"
+#include "doc/authors.h"
 #include "doc/rich_index.h"
 #include "doc/rich_paint.h"
 #include "doc/rich_tree.h"
@@ -38,7 +40,7 @@ struct copy {
     struct weft_buffer subjects; // uint64_t each: the root, and each visible "\n" and U+FFFC
     struct weft_buffer boxes;    // struct copied_box for each note
     struct weft_buffer needed;   // struct needed each
-    struct weft_buffer authors;  // struct weft_author each, by agent
+    struct weft_buffer person;   // the JSON of the $person that is being written
     struct weft_buffer values;
     struct weft_buffer scratch;
 };
@@ -263,34 +265,31 @@ static enum weft_status put_anchor(struct copy *copy, enum notes_word key, uint6
     return put_value(copy, rich_values_make_ref(key, id));
 }
 
-static bool save_author(void *context, const struct weft_author *author)
+static enum weft_status put_string(struct copy *copy, enum notes_word key, struct weft_buffer *json,
+                                   struct span text)
 {
-    struct copy *copy = context;
-    copy->status = weft_buffer_append(&copy->authors, author, sizeof(*author));
-    return copy->status == WEFT_OK;
-}
-
-static int compare_authors(const void *a, const void *b)
-{
-    uint64_t x = ((const struct weft_author *)a)->agent;
-    uint64_t y = ((const struct weft_author *)b)->agent;
-    return (x > y) - (x < y);
-}
-
-// Records who wrote a comment, because its copy belongs to a reserved agent.
-static enum weft_status put_author(struct copy *copy, uint64_t agent)
-{
-    struct weft_author wanted = {.agent = agent};
-    size_t count = copy->authors.size / sizeof(wanted);
-    const struct weft_author *author =
-        count > 0 ? bsearch(&wanted, copy->authors.data, count, sizeof(wanted), compare_authors)
-                  : NULL;
-    copy->scratch.size = 0;
-    if (!author || rga_is_reserved(agent))
-        return WEFT_OK;
-    if (json_scan_quote(&copy->scratch, (struct span){author->name, author->name_size}) != WEFT_OK)
+    json->size = 0;
+    if (json_scan_quote(json, text) != WEFT_OK)
         return WEFT_NO_MEMORY;
-    return put_value(copy, rich_values_make(NOTES_AUTHOR, span_of_buffer(&copy->scratch)));
+    return put_value(copy, rich_values_make(key, span_of_buffer(json)));
+}
+
+// Records who wrote a comment, because its copy belongs to a reserved agent. A comment that was
+// renewed before says so already.
+static enum weft_status put_author(struct copy *copy, struct weft_id comment)
+{
+    struct weft_author author;
+    char digits[2 * WEFT_PERSON_BYTES];
+    if (weft_doc_find_author(&author, copy->from, comment) != WEFT_OK)
+        return WEFT_NO_MEMORY;
+    struct span name = {author.name, author.name_size};
+    if (name.size > 0 && put_string(copy, NOTES_AUTHOR, &copy->scratch, name) != WEFT_OK)
+        return WEFT_NO_MEMORY;
+    if (authors_is_anonymous((struct span){author.person, WEFT_PERSON_BYTES}))
+        return WEFT_OK;
+    hex_encode(digits, author.person, WEFT_PERSON_BYTES);
+    return put_string(copy, NOTES_PERSON, &copy->person,
+                      (struct span){(const uint8_t *)digits, sizeof(digits)});
 }
 
 static enum weft_status write_comment(struct copy *copy, const struct weft_rich_comment *comment)
@@ -302,7 +301,7 @@ static enum weft_status write_comment(struct copy *copy, const struct weft_rich_
                            comment->values.count * sizeof(*comment->values.all)) != WEFT_OK)
         return WEFT_NO_MEMORY;
     translate_values(copy);
-    if (put_author(copy, comment->id.agent) != WEFT_OK)
+    if (put_author(copy, comment->id) != WEFT_OK)
         return WEFT_NO_MEMORY;
     if (reply ? put_value(copy, rich_values_make_ref(NOTES_PARENT, copy->thread)) != WEFT_OK
               : put_anchor(copy, NOTES_FROM, comment->index) != WEFT_OK ||
@@ -323,8 +322,6 @@ static bool copy_comment(void *context, const struct weft_rich_comment *comment)
 
 static enum weft_status write_comments(struct copy *copy)
 {
-    if (weft_doc_visit_authors(copy->from, save_author, copy) != WEFT_OK || copy->status != WEFT_OK)
-        return WEFT_NO_MEMORY;
     enum weft_status status = weft_rich_comments(copy->from, WEFT_SCALARS, copy_comment, copy);
     return status != WEFT_OK ? status : copy->status;
 }
@@ -365,7 +362,7 @@ enum weft_status weft_rich_copy_initial(struct weft_doc *doc, const struct weft_
 {
     struct copy copy = {.doc = doc, .from = from};
     struct weft_buffer *buffers[] = {&copy.text,    &copy.subjects, &copy.boxes,  &copy.needed,
-                                     &copy.authors, &copy.values,   &copy.scratch};
+                                     &copy.person, &copy.values,   &copy.scratch};
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_init(buffers[i], &doc_rga(doc)->allocator);
     enum weft_status status = run(&copy);

@@ -3,7 +3,9 @@
 #include "doc/rich_index.h"
 
 #include "base/endian.h"
+#include "base/hex.h"
 #include "base/json_scan.h"
+#include "doc/authors.h"
 #include "doc/rich_values.h"
 
 // --------------------------------------------------------------------------------- atoms and notes
@@ -108,10 +110,52 @@ struct weft_rich_value rich_index_value(const struct rich_index *index, uint32_t
     };
 }
 
-static void offer(const struct rich_index *index, struct rich_register *reg, uint32_t pair)
+// Returns whether JSON is a string with this text. weft escapes only quotes and backslashes in names.
+static bool is_string_of(struct span json, struct span text)
 {
-    if (!rich_note_at(index, rich_pair_at(index, pair)->note)->cancelled &&
-        (reg->winner == RICH_NONE || rich_index_wins(index, pair, reg->winner)))
+    size_t at = 1;
+    for (size_t i = 0; i < text.size; i++, at++) {
+        at += at < json.size && json.data[at] == '\\';
+        if (at >= json.size || json.data[at] != text.data[i])
+            return false;
+    }
+    return at + 1 == json.size && json.data[0] == '"';
+}
+
+// Returns whether a SET comes from the person who wrote its comment. Without a receipt, names decide:
+// no node has the SET yet, or nodes have no access control.
+static bool is_by_author(struct rich_index *index, const struct rich_note *set)
+{
+    uint64_t comment = set->refs[0];
+    struct weft_id comment_id = rich_index_id(index, comment);
+    struct authors_identity writer = authors_identify(index->authors, comment_id);
+    struct authors_identity editor =
+        authors_identify(index->authors, rich_index_id(index, set->atom));
+    bool same_agent = agent_of(comment) == agent_of(set->atom);
+    bool renewed = rga_is_reserved(comment_id.agent);
+    char digits[2 * WEFT_PERSON_BYTES];
+    if (editor.sender.size == 0 && renewed) {
+        struct span name = rich_index_json(index, comment, NOTES_AUTHOR);
+        return same_agent || (name.size > 0 ? is_string_of(name, editor.claim) : !editor.claim.size);
+    }
+    if (editor.sender.size == 0)
+        return same_agent || span_equal(editor.claim, writer.claim) ||
+               (editor.claim.size > 0 && span_equal(editor.claim, writer.name));
+    if (authors_is_anonymous(editor.sender) && !same_agent)
+        return false;
+    if (!renewed)
+        return span_equal(editor.sender, writer.author);
+    hex_encode(digits, editor.sender.data, WEFT_PERSON_BYTES);
+    return is_string_of(rich_index_json(index, comment, NOTES_PERSON),
+                        (struct span){(const uint8_t *)digits, sizeof(digits)});
+}
+
+static void offer(struct rich_index *index, struct rich_register *reg, uint32_t pair)
+{
+    const struct rich_note *note = rich_note_at(index, rich_pair_at(index, pair)->note);
+    if (!note->cancelled &&
+        (reg->winner == RICH_NONE || rich_index_wins(index, pair, reg->winner)) &&
+        (!reg->personal || note->form == WEFT_NOTE_NEW || is_by_author(index, note)))
         reg->winner = pair;
 }
 
@@ -119,7 +163,7 @@ static void offer(const struct rich_index *index, struct rich_register *reg, uin
 static uint32_t winner_of(struct rich_index *index, uint32_t number)
 {
     struct rich_register *reg = pool_at(&index->registers, number);
-    if (reg->stale) {
+    if (reg->stale || reg->personal) {
         reg->stale = false;
         reg->winner = RICH_NONE;
         for (uint32_t at = reg->newest; at != RICH_NONE; at = rich_pair_at(index, at)->older)
@@ -206,7 +250,9 @@ static bool link_pair(struct rich_index *index, uint64_t subject, uint32_t at)
     }
     struct rich_register *reg = pool_at(&index->registers, pair->reg);
     pair->older = reg->newest;
+    const struct rich_note *note = rich_note_at(index, pair->note);
     reg->newest = at;
+    reg->personal |= note->comment && note->form == WEFT_NOTE_SET && pair->key != NOTES_RESOLVED;
     offer(index, reg, at);
     return true;
 }
@@ -675,6 +721,9 @@ enum weft_status rich_index_open(struct rich_index **index_out, const struct wef
         *doc->rich = (struct doc_rich){create(rga), destroy};
     struct rich_index *index = doc->rich->index;
     if (!index)
+        return WEFT_NO_MEMORY;
+    if ((rga->log.payload_kinds & 1U << WEFT_RUN_COMMENTS) &&
+        authors_open(&index->authors, doc) != WEFT_OK)
         return WEFT_NO_MEMORY;
     if (index->rows < rga->log.ops.count && !read_new_rows(index)) {
         destroy(index); // it holds a part of a run, so the next read starts over

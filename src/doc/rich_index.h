@@ -74,6 +74,7 @@ struct rich_register {
     uint32_t newest; // the pair that arrived last
     uint32_t winner; // RICH_NONE: no pair is in force
     bool stale;      // `winner` must be found again
+    bool personal;   // only the author of a comment may change it, which receipts decide
 };
 
 /// A node of the tree of marks.
@@ -88,6 +89,7 @@ struct rich_mark {
 
 struct rich_index {
     struct rga *rga;
+    struct authors_index *authors; // NULL while there are no comments
     uint32_t rows;          // of the log, that have been read
     struct pool notes;      // struct rich_note
     struct pool pairs;      // struct rich_pair

@@ -68,9 +68,32 @@ async function offlineEditsOfSomebodyWhoMayNowOnlyCommentAreRefusedButKept() {
   assert.deepEqual(ben.refused.map(({ text }) => text), [" and after"]);
 }
 
+async function theCredentialNamesTheAuthorAndOnlySheEditsHerComments() {
+  const ada = await write("Ada", "contract", "Price: 100"), id = ada.comments.add({ from: 0, to: 5, body: "Net?" });
+  await synced(ada);
+  const eve = await write("Eve", "contract", "0", { author: "Ada" });
+  assert.throws(() => eve.comments.edit(id, "Gross?"), /only the author/);
+  assert.throws(() => eve.comments.remove(id), /only the author/);
+  eve.comments.add({ from: 0, to: 5, body: "Agreed" });
+  const later = await open("Ada", "contract", "comment");
+  later.comments.edit(id, "Net, right?");
+  for (const doc of [ada, eve, later]) await shows(doc, "Ada: Net, right?; Eve: Agreed");
+}
+
+async function anotherNameInOfflineEditsIsMarked() {
+  const ada = await write("Ada", "offline", "Mine");
+  const eve = await open("Eve", "offline", "write", { author: "Ada", connect: false });
+  eve.text.insert(0, "Forged");
+  eve.comments.add({ from: 0, to: 6, body: "I agree" });
+  eve.connect();
+  await shows(ada, "Ada, passed on by Eve: I agree");
+}
+
 await run([
   aCommenterSendsCommentsEvenThoseOfAnOfflineVisit,
   offlineEditsOfSomebodyWhoMayNowOnlyCommentAreRefusedButKept,
+  theCredentialNamesTheAuthorAndOnlySheEditsHerComments,
+  anotherNameInOfflineEditsIsMarked,
 ], { eachMs: 60000 });
 for (const each of devices) await each.stop();
 await cluster.stop();

@@ -556,6 +556,77 @@ static void rights_change(struct cluster *cluster)
     }
 }
 
+// --------------------------------------------------------------------------------------- impostors
+
+struct blaming {
+    struct cluster *cluster;
+    const struct weft_doc *doc;
+    struct marker_list markers;
+    uint32_t verified;
+    uint32_t passed_on;
+};
+
+/// Compares the recorded author of each character with the client that really typed it.
+static bool check_blame(void *context, const struct weft_span *span)
+{
+    struct blaming *blaming = context;
+    struct cluster *cluster = blaming->cluster;
+    blaming->markers.count = 0;
+    if (!ledger_read_text(&cluster->ledger, &blaming->markers,
+                          (struct span){span->text, span->text_size}))
+        world_fail(&cluster->world, "the text has something that nobody typed");
+    for (uint32_t i = 0; i < blaming->markers.count; i++) {
+        struct weft_author author;
+        char typist[32];
+        snprintf(typist, sizeof(typist), "client%u",
+                 cluster->ledger.markers[blaming->markers.items[i]].author);
+        if (weft_doc_find_author(&author, blaming->doc,
+                                 (struct weft_id){span->id.agent, span->id.seq + i}))
+            return false;
+        struct span name = {author.name, author.name_size};
+        blaming->verified += author.verified;
+        blaming->passed_on += author.passed_on;
+        if (name.size > 0 && !author.passed_on && !span_equal(name, span_of_text(typist)))
+            world_fail(&cluster->world, "%.*s is blamed for what %s typed", (int)name.size,
+                       (const char *)name.data, typist);
+    }
+    return !cluster->world.failed;
+}
+
+/// Each round somebody continues the agent of another person: at the same node or at another one,
+/// perhaps cut off, and perhaps while its owner writes on. Then somebody moves to another node.
+static void impostors(struct cluster *cluster)
+{
+    struct world *world = &cluster->world;
+    start_nodes(cluster);
+    for (uint32_t i = 0; i < 3; i++)
+        start_client(cluster, i, i);
+    for (uint32_t round = 0; round < 12 && !world->failed; round++) {
+        uint32_t victim = (uint32_t)world_random(world, 3);
+        uint32_t impostor = (victim + 1 + (uint32_t)world_random(world, 2)) % 3;
+        type(cluster, victim, 4);
+        settle(cluster, victim, 1);
+        if (world_chance(world, 500))
+            isolate(cluster, cluster->clients[impostor]->slot);
+        sim_room_fork(room_of(cluster, impostor), room_of(cluster, victim));
+        type(cluster, impostor, 4);
+        run(cluster, 3 * SECOND_US);
+        type(cluster, victim, world_chance(world, 500) ? 4 : 0);
+        sim_client_pin(cluster->clients[world_random(world, 3)], (uint32_t)world_random(world, 3));
+        run(cluster, 3 * SECOND_US);
+        sim_network_heal(&cluster->network);
+        run(cluster, 20 * SECOND_US);
+        for (uint32_t i = 0; i < 3; i++)
+            settle(cluster, i, 1);
+    }
+    struct blaming blaming = {.cluster = cluster, .doc = room_of(cluster, 0)->doc};
+    weft_doc_visit_spans(blaming.doc, check_blame, &blaming);
+    marker_list_finish(&blaming.markers);
+    if (!world->failed && (blaming.verified == 0 || blaming.passed_on == 0))
+        world_fail(world, "%u characters are verified and %u passed on; there should be both",
+                   blaming.verified, blaming.passed_on);
+}
+
 // --------------------------------------------------------------------------------- large documents
 
 #define LARGE_BYTES 1000000U
@@ -646,6 +717,8 @@ static const struct scenario scenarios[] = {
      expect_all_typed},
     {"rights-change", "nobody reads or writes beyond their rights, and no edit is lost", 3, 2,
      rights_change, expect_bound},
+    {"impostors", "blame never names the wrong person without saying that an edit was passed on", 3,
+     3, impostors, NULL},
 };
 
 static bool run_scenario(const struct scenario *scenario, uint64_t seed, bool verbose)
@@ -657,7 +730,7 @@ static bool run_scenario(const struct scenario *scenario, uint64_t seed, bool ve
         .node_count = scenario->nodes,
         .client_count = scenario->clients,
         .document_count = 1,
-        .guarded = scenario->script == rights_change,
+        .guarded = scenario->script == rights_change || scenario->script == impostors,
     };
     cluster_init(&cluster, seed, verbose, &plan);
     for (uint32_t i = 0; i < cluster.client_count; i++) {

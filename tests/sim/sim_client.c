@@ -150,7 +150,8 @@ void sim_client_opened(struct sim_client *client, struct connection *connection)
 {
     if (connection != client->connection)
         return;
-    static const struct span rights = {(const uint8_t *)"- manage:*", 10};
+    char credential[32];
+    snprintf(credential, sizeof(credential), "client%u manage:*", client->index);
     client->state = CLIENT_GREETING;
     client->since_us = client->cluster->world.now_us;
     sim_client_send(client, &(struct wire_message){.type = WIRE_HELLO,
@@ -159,7 +160,7 @@ void sim_client_opened(struct sim_client *client, struct connection *connection)
                                                    .secret = {client->secret, WIRE_SECRET_SIZE},
                                                    .connection = ++client->connections,
                                                    .credential_count = 1,
-                                                   .credentials = {rights},
+                                                   .credentials = {span_of_text(credential)},
                                                    .name = {(const uint8_t *)"sim", 3}});
 }
 

@@ -4,5 +4,6 @@ node_sources += files(
   'list.c',
   'principal.c',
   'rules.c',
+  'sender.c',
   'writers.c',
 )

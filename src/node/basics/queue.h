@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <weft/labels.h>
 #include <weft/memory.h>
 #include <weft/status.h>
 
@@ -24,6 +25,14 @@ struct request;
 
 enum queue_kind { QUEUE_CLIENT, QUEUE_REQUEST, QUEUE_PULL };
 
+/// Whoever sent an edit (access/sender.h). It is a copy, because they may leave while the edit waits.
+struct sender {
+    bool recorded; // false: names are only claims, and all other fields are empty
+    uint8_t person[PERSON_BYTES];
+    uint8_t name_size; // 0: a guest
+    uint8_t name[WEFT_NAME_BYTES_MAX];
+};
+
 struct queue_item {
     enum queue_kind kind;
     struct client_id client; // QUEUE_CLIENT
@@ -34,6 +43,7 @@ struct queue_item {
     struct request *request; // QUEUE_REQUEST: taken
     struct pull_id pull;     // QUEUE_PULL
     bool comments_only;      // the sender of the edit has only the right to comment
+    struct sender sender;    // of the edit
     uint64_t arrived_ms;
     size_t size; // bytes that follow
 };

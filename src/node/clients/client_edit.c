@@ -11,6 +11,7 @@
 #include "base/endian.h"
 #include "codec/delta.h"
 #include "node/access/principal.h"
+#include "node/access/sender.h"
 #include "node/access/writers.h"
 #include "node/basics/basics.h"
 #include "node/basics/queue.h"
@@ -19,6 +20,8 @@
 #include "node/clients/rights.h"
 #include "node/clients/subscription.h"
 #include "node/clients/waiting.h"
+#include "node/cluster/fetch.h"
+#include "node/cluster/members.h"
 #include "node/cluster/upgrade.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/epoch.h"
@@ -28,7 +31,8 @@
 #include "node/storage/doc_store.h"
 #include "node/storage/journal.h"
 
-// ----------------------------------------------------------------------------------------- staging
+#define PASSING_WAIT_MS 1000U   // for the members to deliver what a client wants to pass on
+#define PASSING_RESET_MS 10000U // after that, a client passes on edits without waiting for this long
 
 // ---------------------------------------------------------------------------------------- refusing
 
@@ -151,25 +155,81 @@ static bool is_comment_or_own_name(const struct weft_run *run)
     return run->kind == WEFT_RUN_COMMENTS;
 }
 
-/// Returns why a delta is too much for the right `comment`. Operations that the document has
-/// already do not count, because clients repeat some.
-static struct refusal check_commenter(struct node *node, const struct room *room, struct span delta)
+/// What the operations of a delta are, if the document lacks them. Clients repeat some that it has.
+struct news {
+    bool passed_on;     // some are receipts, or belong to another person
+    bool only_comments; // all are comments, or the names of their agents
+};
+
+static enum weft_status survey(struct news *news_out, struct node *node,
+                               const struct queue_item *item, struct span delta)
 {
+    const struct weft_doc *doc = item->room->doc;
     struct delta_reader reader;
     struct weft_run run;
-    bool allowed = true;
-    if (weft_doc_stats(room->doc).atoms == 0) // a name alone would create the document
-        return (struct refusal){.code = WIRE_MISSING, .reason = METRICS_REJECT_MISSING};
+    uint64_t checked = 0;
     enum weft_status status = delta_reader_init(&reader, &node->allocator, delta);
     if (status)
-        return refusal_of(status, NULL);
-    while (allowed && delta_reader_next(&reader, &run) == WEFT_OK)
-        allowed = is_comment_or_own_name(&run) ||
-                  run.seq + run.length <= weft_doc_next_seq(room->doc, run.agent);
+        return status;
+    *news_out = (struct news){.only_comments = true};
+    while (!news_out->passed_on && delta_reader_next(&reader, &run) == WEFT_OK) {
+        if (run.seq + run.length <= weft_doc_next_seq(doc, run.agent))
+            continue;
+        news_out->only_comments &= is_comment_or_own_name(&run);
+        news_out->passed_on =
+            run.kind == WEFT_RUN_RECEIPT ||
+            (run.agent != checked && sender_is_other(&item->sender, doc, run.agent));
+        checked = run.agent;
+    }
     delta_reader_finish(&reader);
-    if (!allowed)
+    return WEFT_OK;
+}
+
+/// Returns whether edits that a client passes on must wait. Usually this node is only a little behind
+/// and gets them from a member in a moment, so that they need not be marked as passed on.
+static bool await_members(struct node *node, struct subscription *subscription)
+{
+    if (!subscription || !members_any(node))
+        return false;
+    if (subscription->passing_ms == 0 || node->now_ms > subscription->passing_ms + PASSING_RESET_MS) {
+        subscription->passing_ms = node->now_ms + PASSING_WAIT_MS;
+        fetch_behind(node, document_name(subscription->room->document));
+    }
+    return node->now_ms < subscription->passing_ms;
+}
+
+/// Returns why this sender may not send a delta, or not yet.
+static struct refusal check_sender(struct node *node, const struct queue_item *item,
+                                   struct subscription *subscription, struct span delta)
+{
+    static const struct refusal missing = {.code = WIRE_MISSING, .reason = METRICS_REJECT_MISSING};
+    struct news news;
+    if (item->comments_only && weft_doc_stats(item->room->doc).atoms == 0)
+        return missing; // a name alone would create the document
+    enum weft_status status = survey(&news, node, item, delta);
+    if (status)
+        return refusal_of(status, &(struct weft_apply_result){0});
+    if (item->comments_only && (news.passed_on || !news.only_comments))
         return (struct refusal){.code = WIRE_FORBIDDEN, .reason = METRICS_REJECT_FORBIDDEN};
-    return (struct refusal){.code = 0};
+    return news.passed_on && await_members(node, subscription) ? missing : (struct refusal){0};
+}
+
+/// Stages what a client's delta has added since a mark, together with its receipts.
+/// @param by As in edit_stage_new().
+static void stage_from(struct node *node, const struct queue_item *item, struct weft_mark since,
+                       uint64_t by)
+{
+    struct room *room = item->room;
+    if (item->sender.recorded) {
+        const struct client *client = client_find(node, item->client);
+        struct sender_edit edit = {
+            .since = since, .write_receipts = upgrade_is_complete(node), .client = item->client};
+        uint32_t rows = weft_doc_mark(room->doc).rows;
+        sender_record(node, room, &item->sender, client ? client->principal : NULL, &edit);
+        if (weft_doc_mark(room->doc).rows > rows)
+            by = 0; // the sender needs the receipts too
+    }
+    edit_stage_new(node, room, EDIT_MADE_HERE, by);
 }
 
 static struct refusal apply(struct node *node, const struct queue_item *item,
@@ -180,8 +240,8 @@ static struct refusal apply(struct node *node, const struct queue_item *item,
     struct weft_id at = {0, 0};
     *result = (struct weft_apply_result){0};
     struct refusal refusal = admit(node, room, delta);
-    if (!refusal.code && item->comments_only)
-        refusal = check_commenter(node, room, delta);
+    if (!refusal.code && (item->sender.recorded || item->comments_only))
+        refusal = check_sender(node, item, subscription, delta);
     if (refusal.code)
         return refusal;
     enum weft_status status = weft_doc_check_delta(&at, room->doc, room->cuts.data, room->cuts.size,
@@ -191,14 +251,19 @@ static struct refusal apply(struct node *node, const struct queue_item *item,
         return (struct refusal){.code = WIRE_AGENT_CONFLICT, .reason = METRICS_REJECT_CONFLICT};
     if (forked)
         return save_branch(node, room, subscription, at, delta);
+    struct weft_mark since = weft_doc_mark(room->doc);
     if (status == WEFT_OK)
         status = weft_doc_apply(result, room->doc, WEFT_APPLY_STRICT, delta.data, delta.size);
+    if (result->atoms_applied > 0) {
+        node->metrics.atoms_from_clients += result->atoms_applied;
+        stage_from(node, item, since, subscription ? subscription->serial : 0);
+    }
     return refusal_of(status, result);
 }
 
-static uint32_t apply_orphan(struct node *node, struct room *room, struct client_id client,
-                             struct span delta)
+static uint32_t apply_orphan(struct node *node, const struct queue_item *item, struct span delta)
 {
+    struct room *room = item->room;
     struct weft_apply_result result = {0};
     struct weft_id at;
     uint32_t runs_cut = 0;
@@ -207,14 +272,15 @@ static uint32_t apply_orphan(struct node *node, struct room *room, struct client
         return refusal.code;
     // With an undiscovered fork, no part of the delta may count as known.
     enum weft_status status = weft_doc_check_delta(&at, room->doc, NULL, 0, delta.data, delta.size);
+    struct weft_mark since = weft_doc_mark(room->doc);
     if (status == WEFT_OK)
         status = heal_apply(node, room, &result, &runs_cut, delta, false);
     if (result.atoms_applied > 0) {
         node->metrics.atoms_from_clients += result.atoms_applied;
-        edit_stage_new(node, room, EDIT_MADE_HERE, 0);
+        stage_from(node, item, since, 0);
     }
     if (status || runs_cut > 0 || result.runs_missing > 0 || result.runs_invalid > 0)
-        return heal_save_orphan(node, room, client, delta, true);
+        return heal_save_orphan(node, room, item->client, delta, true);
     return 0;
 }
 
@@ -228,7 +294,7 @@ static void save_to_recovery(struct node *node, const struct queue_item *item, s
     bool accepted = item->room_number == room->number_before && !item->comments_only;
     // If it is refused, the client hands it in again.
     if (accepted && healed)
-        (void)apply_orphan(node, room, item->client, delta);
+        (void)apply_orphan(node, item, delta);
     else if (accepted)
         epoch_save_to_recovery(node, room, &room->epoch_before, delta);
     node->metrics.rejected[METRICS_REJECT_EPOCH]++;
@@ -248,10 +314,6 @@ static void apply_item(struct node *node, const struct queue_item *item, struct 
     if (subscription && subscription->serial != item->subscription)
         subscription = NULL; // it left and came back, so its numbers started over
     struct refusal refusal = apply(node, item, subscription, delta, &result);
-    if (result.atoms_applied > 0) {
-        node->metrics.atoms_from_clients += result.atoms_applied;
-        edit_stage_new(node, room, EDIT_MADE_HERE, subscription ? subscription->serial : 0);
-    }
     if (!subscription)
         return; // nobody to tell
     if (refusal.saved) {
@@ -334,6 +396,7 @@ void client_edit_arrived(struct node *node, struct client_id id, const struct wi
         .number = message->number,
         .subscription = subscription->serial,
         .arrived_ms = node->now_ms,
+        .sender = sender_of(node, client->principal),
         .comments_only = subscription->right < RIGHT_WRITE,
     };
     subscription->numbered = message->number;
@@ -374,8 +437,12 @@ static uint32_t take_orphans(struct node *node, struct client_id client,
     int order = weft_epoch_compare(&message->epoch, &room->head.epoch);
     if (order > 0)
         return WIRE_BAD_REQUEST; // that epoch has not ended
-    if (order == 0 && room->cuts.size > 0)
-        return apply_orphan(node, room, client, message->deltas[0]); // its branch was removed
+    if (order == 0 && room->cuts.size > 0) { // its branch was removed
+        struct queue_item item = {.client = client,
+                                  .room = room,
+                                  .sender = sender_of(node, client_find(node, client)->principal)};
+        return apply_orphan(node, &item, message->deltas[0]);
+    }
     // The client found out itself that its history is another branch.
     if (order == 0)
         return heal_save_orphan(node, room, client, message->deltas[0], false);

@@ -151,6 +151,8 @@ struct subscription {
     // the copy `aside_name`; zeros: no copy yet.
     bool forked;
     struct weft_epoch aside_name;
+    // Until when edits that the client passes on wait for the members to deliver them; 0: none did.
+    uint64_t passing_ms;
     bool resent;         // some of `applied` was already known, so a barrier is needed
     uint64_t waiting_ms; // since when the oldest edit has been waiting to be durable; 0: none
     struct replica_wait *waits; // CLIENT_WAITS_MAX of them, or NULL

@@ -5,10 +5,13 @@
 // the same operations at every node. They depend only on the document's operations, the agent and
 // the request. So the request can be repeated at any node (docs/decisions/0008).
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <weft/rich.h>
 
+#include "node/access/principal.h"
+#include "node/access/sender.h"
 #include "node/cluster/members.h"
 #include "node/cluster/upgrade.h"
 #include "node/requests/request.h"
@@ -249,7 +252,7 @@ enum weft_status handle_renew_document(struct node *node, const struct request_p
         status = weft_doc_apply(&result, room->doc, WEFT_APPLY_STRICT, content.data, content.size);
     else
         status = create_text(node, room, span_of_buffer(&content),
-                             authors_agent(node, room, params->author));
+                             authors_agent(node, room, params->author, (struct span){0}));
     if (status)
         journal_fail(node); // otherwise the text would be lost
 out:
@@ -280,16 +283,63 @@ static bool is_known(const struct room *room, const struct request_params *param
     return params->agent && weft_doc_next_seq(room->doc, params->agent) > params->seq;
 }
 
-/// Records who an agent is, with its first edit. The agent does this itself, unless the requester
-/// counts its seqs.
-static void introduce(struct node *node, struct room *room, const struct request_params *params,
-                      uint64_t agent)
+/// Who makes an edit.
+struct attribution {
+    struct sender sender;
+    struct span on_behalf; // the name in X-Weft-Author, if it counts
+    bool has_receipt;      // if not, the document only gets a name for the agent
+    struct span name;      // for the agent; may point into `sender`
+};
+
+/// With access control, the credential says who the author is. Only guests, whose names are marked,
+/// and people who manage all documents may give another name.
+static void attribute(struct attribution *out, struct node *node,
+                      const struct request_params *params)
 {
-    if (weft_doc_next_seq(room->doc, agent) == 0 || (params->agent && params->author.size == 0))
+    const struct endpoint *endpoint = params->endpoint;
+    struct sender *sender = &out->sender;
+    char unnamed[PEER_NAME_BYTES_MAX + 16];
+    *out = (struct attribution){.name = params->author};
+    if (!request_edits_list(params) && !(endpoint->flags & ENDPOINT_ENDS_EPOCH))
+        *sender = sender_of(node, params->who);
+    if (!sender->recorded)
+        return;
+    bool is_guest = sender->name_size == 0;
+    bool may_name =
+        params->who && right_includes(principal_right(node, params->who, span_of_text("*")),
+                                      RIGHT_MANAGE);
+    // A recovery copy has its receipts already, unless the requester adds edits to it.
+    out->has_receipt =
+        upgrade_is_complete(node) && (endpoint != &endpoint_restore_copy || params->body.size > 0);
+    if ((may_name || (is_guest && out->has_receipt)) &&
+        !span_equal(params->author, (struct span){sender->name, sender->name_size}))
+        out->on_behalf = params->author;
+    if (is_guest && out->on_behalf.size == 0) {
+        snprintf(unnamed, sizeof(unnamed), "HTTP via %s", node->name);
+        sender_set_name(sender, span_of_text(unnamed));
+    } else if (is_guest && may_name) {
+        sender_set_name(sender, principal_claims(params->who).subject);
+    }
+    out->name =
+        out->on_behalf.size > 0 ? out->on_behalf : (struct span){sender->name, sender->name_size};
+}
+
+static uint64_t agent_for(struct node *node, const struct room *room, const struct attribution *by)
+{
+    struct span owner = {by->sender.person, by->has_receipt ? PERSON_BYTES : 0};
+    return authors_agent(node, room, by->name, owner);
+}
+
+/// Records the name of an agent, with its first edit. The agent does this itself, unless the
+/// requester counts its seqs.
+static void introduce(struct node *node, struct room *room, const struct request_params *params,
+                      uint64_t agent, struct span name)
+{
+    static const struct span none;
+    if (weft_doc_next_seq(room->doc, agent) == 0 || (params->agent && name.size == 0))
         return;
     authors_introduce(node, room, agent,
-                      params->agent ? authors_agent(node, room, (struct span){0}) : agent,
-                      params->author);
+                      params->agent ? authors_agent(node, room, none, none) : agent, name);
 }
 
 /// Waits a moment for the text that If-Match names. Behind a load balancer, the requester may have
@@ -375,14 +425,19 @@ static void conclude(struct node *node, struct request *request, struct room *ro
 }
 
 /// Makes an edit and stages it.
-static void make_edit(struct node *node, struct request *request, struct room *room)
+static void make_edit(struct node *node, struct request *request, struct room *room,
+                      const struct attribution *by)
 {
     const struct request_params *params = &request->params;
     bool ends = params->endpoint->flags & ENDPOINT_ENDS_EPOCH;
-    if (heal_is_cut(room, authors_agent(node, room, (struct span){0})) ||
-        heal_is_cut(room, authors_agent(node, room, params->author)))
+    if (heal_is_cut(room, authors_agent(node, room, (struct span){0}, (struct span){0})) ||
+        heal_is_cut(room, agent_for(node, room, by)))
         authors_forget(node); // their edits depended on a removed branch
-    uint64_t agent = params->agent ? params->agent : authors_agent(node, room, params->author);
+    uint64_t agent = params->agent ? params->agent : agent_for(node, room, by);
+    struct sender_edit edit = {.since = weft_doc_mark(room->doc),
+                               .on_behalf = by->on_behalf,
+                               .write_receipts = by->has_receipt,
+                               .request = request->id};
     uint64_t before = weft_doc_stats(room->doc).atoms;
     bool first = weft_doc_next_seq(room->doc, agent) == 0;
     request->created = before == 0 && !ends;
@@ -393,10 +448,12 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     request->comment = node->requests.outcome.comment;
     if (status == WEFT_OK && ends) {
         before = 0; // all atoms of the next epoch are new
-        agent = authors_agent(node, room, params->author);
+        agent = agent_for(node, room, by);
     }
-    if (status == WEFT_OK && (first || ends))
-        introduce(node, room, params, agent);
+    if (status == WEFT_OK && (first || ends) && !by->has_receipt)
+        introduce(node, room, params, agent, by->name);
+    if (status == WEFT_OK && weft_doc_stats(room->doc).atoms > before)
+        sender_record(node, room, &by->sender, params->who, &edit);
     // Without a document, starting the next epoch has failed.
     uint64_t after = room->doc ? weft_doc_stats(room->doc).atoms : 0;
     request->repeated = !ends && after == before;
@@ -412,10 +469,15 @@ static void make_edit(struct node *node, struct request *request, struct room *r
 void request_edit(struct node *node, struct request *request, struct room *room)
 {
     assert(request->params.endpoint->kind == ENDPOINT_EDIT && room->doc);
-    if (is_known(room, &request->params)) {
+    struct attribution by;
+    attribute(&by, node, &request->params);
+    if (request->params.agent && sender_is_other(&by.sender, room->doc, request->params.agent)) {
+        request_fail(node, request, WIRE_AGENT_CONFLICT,
+                     "this X-Weft-Id belongs to somebody else; choose another");
+    } else if (is_known(room, &request->params)) {
         request->repeated = true;
         request_await(node, request, room);
     } else if (!refuse_unfit(node, request, room)) {
-        make_edit(node, request, room);
+        make_edit(node, request, room, &by);
     }
 }

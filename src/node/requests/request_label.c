@@ -2,7 +2,6 @@
 // Requests about labels. Labels are names for versions of a document, and are stored as operations
 // in it.
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <weft/labels.h>
@@ -13,42 +12,19 @@
 
 // ----------------------------------------------------------------------------------------- reading
 
-/// The authors of a document, sorted by agent.
-struct authors {
-    struct weft_buffer found; // struct weft_author
-    bool failed;
-};
-
-static bool gather_author(void *context, const struct weft_author *author)
-{
-    struct authors *authors = context;
-    authors->failed = weft_buffer_append(&authors->found, author, sizeof(*author)) != WEFT_OK;
-    return !authors->failed;
-}
-
-static int compare_agents(const void *key, const void *item)
-{
-    uint64_t agent = *(const uint64_t *)key;
-    const struct weft_author *author = item;
-    return (agent > author->agent) - (agent < author->agent);
-}
-
 struct label_list {
     struct json *json;
     const struct room *room;
-    struct authors authors;
     uint32_t count;
 };
 
-static void put_author(struct label_list *list, uint64_t agent)
+static void put_author(struct label_list *list, struct weft_id label)
 {
-    const struct weft_buffer *found = &list->authors.found;
-    const struct weft_author *author =
-        found->size == 0 ? NULL
-                         : bsearch(&agent, found->data, found->size / sizeof(struct weft_author),
-                                   sizeof(struct weft_author), compare_agents);
-    if (author)
-        json_add_string(list->json, "author", (struct span){author->name, author->name_size});
+    struct weft_author author;
+    if (weft_doc_find_author(&author, list->room->doc, label))
+        list->json->failed = true;
+    else if (author.name_size > 0)
+        json_add_string(list->json, "author", (struct span){author.name, author.name_size});
 }
 
 static bool put_label(void *context, const struct weft_label *label)
@@ -64,7 +40,7 @@ static bool put_label(void *context, const struct weft_label *label)
                         (struct span){label->version, label->version_size});
     json_add_u64(json, "wall_ms", label->wall_ms);
     json_add_string(json, "agent", span_of_text(agent));
-    put_author(list, label->id.agent);
+    put_author(list, label->id);
     json_raw(json, "}");
     return !json->failed;
 }
@@ -78,14 +54,11 @@ void handle_list_labels(struct node *node, struct request_id id,
     struct json json = {&body, false};
     struct label_list list = {.json = &json, .room = room};
     weft_buffer_init(&body, &node->allocator);
-    weft_buffer_init(&list.authors.found, &node->allocator);
     json_raw(&json, "{\"versions\":[");
     if (weft_doc_digest(&digest, room->doc) ||
-        weft_doc_visit_authors(room->doc, gather_author, &list.authors) || list.authors.failed ||
         weft_doc_visit_labels(room->doc, put_label, &list))
         json.failed = true;
     json_raw(&json, "]}");
-    weft_buffer_finish(&list.authors.found);
     struct request_head head = request_head_of(&room->head.epoch, &digest);
     request_respond_json(node, id, 200, &json, &head, room_on_disk(room) ? "durable" : NULL);
 }

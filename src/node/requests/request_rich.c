@@ -282,49 +282,23 @@ enum weft_status handle_patch_data(struct node *node, const struct request_param
 
 // -------------------------------------------------------------------------------- listing comments
 
-struct author_name {
-    uint64_t agent;
-    uint8_t size;
-    uint8_t name[WEFT_NAME_BYTES_MAX];
-};
-
 struct comment_list {
     struct json json;
     const struct weft_doc *doc;
-    struct weft_buffer authors; // struct author_name each, by ascending agent
     struct weft_buffer quote;
     bool in_thread; // the replies of a thread have not been closed
 };
 
-static bool add_author(void *context, const struct weft_author *author)
-{
-    struct comment_list *list = context;
-    struct author_name entry = {.agent = author->agent, .size = (uint8_t)author->name_size};
-    memcpy(entry.name, author->name, author->name_size);
-    list->json.failed |= weft_buffer_append(&list->authors, &entry, sizeof(entry)) != WEFT_OK;
-    return !list->json.failed;
-}
-
-static int compare_authors(const void *left, const void *right)
-{
-    const struct author_name *a = left;
-    const struct author_name *b = right;
-    return (a->agent > b->agent) - (a->agent < b->agent);
-}
-
 static void put_author(struct comment_list *list, const struct weft_rich_comment *comment)
 {
-    struct author_name wanted = {.agent = comment->id.agent};
-    size_t count = list->authors.size / sizeof(wanted);
-    const struct author_name *author =
-        count ? bsearch(&wanted, list->authors.data, count, sizeof(wanted), compare_authors) : NULL;
+    struct weft_author author;
     json_name(&list->json, "author");
-    if (comment->id.agent & WEFT_AGENT_RESERVED_BIT) // it was written before a renewal
+    if (weft_doc_find_author(&author, list->doc, comment->id))
+        list->json.failed = true;
+    else if (author.name_size > 0)
+        json_put_string(&list->json, (struct span){author.name, author.name_size});
+    else // a comment that was written before a renewal names its own author
         put_json(&list->json, json_of(weft_rich_values_find(comment->values, "$author")));
-    else if (author)
-        json_put_string(&list->json, (struct span){author->name, author->size});
-    else
-        json_raw(&list->json, "null");
 }
 
 static void add_to_quote(void *context, const uint8_t *text, size_t size)
@@ -378,14 +352,11 @@ void handle_list_comments(struct node *node, struct request_id id,
     struct weft_buffer body;
     struct comment_list list = {.json = {&body, false}, .doc = room->doc};
     weft_buffer_init(&body, &node->allocator);
-    weft_buffer_init(&list.authors, &node->allocator);
     weft_buffer_init(&list.quote, &node->allocator);
     json_raw(&list.json, "{\"comments\":[");
-    if (weft_doc_visit_authors(room->doc, add_author, &list) ||
-        weft_rich_comments(room->doc, WEFT_SCALARS, put_comment, &list))
+    if (weft_rich_comments(room->doc, WEFT_SCALARS, put_comment, &list))
         list.json.failed = true;
     json_raw(&list.json, list.in_thread ? "]}]}" : "]}");
-    weft_buffer_finish(&list.authors);
     weft_buffer_finish(&list.quote);
     respond(node, id, &list.json, room);
 }

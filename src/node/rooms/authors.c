@@ -57,7 +57,7 @@ static uint64_t agent_of(struct node *node, struct span name)
     return author->agent;
 }
 
-uint64_t authors_agent(struct node *node, const struct room *room, struct span name)
+uint64_t authors_agent(struct node *node, const struct room *room, struct span name, struct span owner)
 {
     uint8_t bytes[16];
     struct hash hash;
@@ -67,6 +67,8 @@ uint64_t authors_agent(struct node *node, const struct room *room, struct span n
     hash_update(&hash, bytes, sizeof(uint64_t));
     hash_update(&hash, room->head.epoch.random, sizeof(room->head.epoch.random));
     hash_update(&hash, document.data, document.size);
+    if (owner.size > 0)
+        hash_update(&hash, owner.data, owner.size);
     hash_finish(&hash, bytes, sizeof(bytes));
     uint64_t agent = endian_get_u64(bytes) & ~WEFT_AGENT_RESERVED_BIT;
     return agent ? agent : 1;

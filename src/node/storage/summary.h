@@ -17,7 +17,7 @@
 struct summary {
     size_t changed_by_size; // 0: unknown
     size_t first_line_size;
-    uint8_t changed_by[WEFT_NAME_BYTES_MAX];
+    uint8_t changed_by[WEFT_AUTHOR_BYTES_MAX];
     uint8_t first_line[4 * SUMMARY_LINE_CHARACTERS];
 };
 

@@ -8,6 +8,7 @@
 
 #include <weft/history.h>
 
+#include "base/utf8.h"
 #include "base/moment.h"
 #include "node/basics/epoch_hex.h"
 #include "programs/cli/diff_text.h"
@@ -139,29 +140,37 @@ const struct command show_command = {
 struct blame {
     struct output output;
     const struct look *look;
-    struct people people;
     struct span text; // still to be shown
     uint64_t index;
 };
 
+/// Shows a run, in several rows if only a part of it was passed on.
 static bool show_run(void *context, const struct weft_blame_run *run)
 {
     struct blame *blame = context;
-    char id[ID_BYTES];
-    char time[TIME_BYTES];
-    struct span text = {blame->text.data, (size_t)run->units};
-    id_format(id, run->id);
-    time_format(time,
-                1000 * times_of(&blame->look->times, run->id.agent, run->id.seq + run->length - 1));
-    json_t *shown = blame->output.format == FORMAT_TABLE ? output_excerpt(text, EXCERPT_WIDTH)
-                                                         : output_text(text);
-    output_row(&blame->output,
-               json_pack("{s:I, s:I, s:s, s:s, s:s?, s:o}", "index", (json_int_t)blame->index,
-                         "length", (json_int_t)run->length, "time", time, "id", id, "author",
-                         people_name(&blame->people, run->id.agent), "text", shown));
-    blame->index += run->length;
-    blame->text.data += text.size;
-    blame->text.size -= text.size;
+    struct weft_id first = run->id;
+    for (uint64_t left = run->length, length; left > 0; left -= length, first.seq += length) {
+        char id[ID_BYTES];
+        char time[TIME_BYTES];
+        json_t *author = json_object();
+        length = people_add_author(author, blame->look->doc, first);
+        length = length < left ? length : left;
+        uint64_t size = 0;
+        (void)utf8_take(&size, blame->text, length); // the text has all that is blamed
+        struct span text = {blame->text.data, (size_t)size};
+        id_format(id, first);
+        time_format(time, 1000 * times_of(&blame->look->times, first.agent, first.seq + length - 1));
+        json_t *row = json_pack("{s:I, s:I, s:s, s:s}", "index", (json_int_t)blame->index, "length",
+                                (json_int_t)length, "time", time, "id", id);
+        json_object_update_new(row, author);
+        json_object_set_new(row, "text",
+                            blame->output.format == FORMAT_TABLE ? output_excerpt(text, EXCERPT_WIDTH)
+                                                                 : output_text(text));
+        output_row(&blame->output, row);
+        blame->index += length;
+        blame->text.data += text.size;
+        blame->text.size -= text.size;
+    }
     return true;
 }
 
@@ -169,12 +178,9 @@ static int blame(const struct look *look, const struct weft_buffer *text)
 {
     static const char *const columns[] = {"index", "length", "time", "id", "author", "text", NULL};
     struct blame blame = {.look = look, .text = span_of_buffer(text)};
-    enum weft_status status = people_init(&blame.people, look->doc);
     output_begin(&blame.output, look->arguments, columns);
-    if (status == WEFT_OK)
-        status = weft_doc_visit_blame_at(look->doc, look->version.data, look->version.size,
+    enum weft_status status = weft_doc_visit_blame_at(look->doc, look->version.data, look->version.size,
                                          WEFT_UTF8, 0, text->size, show_run, &blame);
-    people_finish(&blame.people);
     return output_end(&blame.output, print_status_error(status));
 }
 

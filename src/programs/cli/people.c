@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define INITIAL_TEXT "initial text"
+
 /// When memory runs out, the remaining people have no names.
 static bool add_person(void *context, const struct weft_author *author)
 {
@@ -39,5 +41,21 @@ const char *people_name(const struct people *people, uint64_t agent)
                              : NULL;
     if (person)
         return person->name;
-    return (agent & WEFT_AGENT_RESERVED_BIT) != 0 ? "initial text" : NULL;
+    return (agent & WEFT_AGENT_RESERVED_BIT) != 0 ? INITIAL_TEXT : NULL;
+}
+
+uint64_t people_add_author(json_t *row, const struct weft_doc *doc, struct weft_id first)
+{
+    struct weft_author author;
+    json_t *name = json_null();
+    if (weft_doc_find_author(&author, doc, first) != WEFT_OK)
+        author = (struct weft_author){.end = UINT64_MAX};
+    if (author.name_size > 0)
+        name = json_stringn((const char *)author.name, author.name_size);
+    else if (first.agent & WEFT_AGENT_RESERVED_BIT)
+        name = json_string(INITIAL_TEXT);
+    json_object_set_new(row, "author", name);
+    if (author.verified)
+        json_object_set_new(row, "verified", json_true());
+    return author.end - first.seq;
 }

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: MIT
-// The names of a document's agents, as recorded in it. May include: weft/.
+// The names of a document's agents, as recorded in it. May include: weft/, jansson.
 #ifndef WEFT_PROGRAMS_CLI_PEOPLE_H
 #define WEFT_PROGRAMS_CLI_PEOPLE_H
 
 #include <stdint.h>
 
+#include <jansson.h>
 #include <weft/labels.h>
 
 struct person {
     uint64_t agent;
-    char name[WEFT_NAME_BYTES_MAX + 1];
+    char name[WEFT_AUTHOR_BYTES_MAX + 1];
 };
 
 struct people {
@@ -22,5 +23,9 @@ WEFT_MUST_USE enum weft_status people_init(struct people *people, const struct w
 void people_finish(struct people *people);
 /// Returns an agent's name; NULL if none is recorded. Borrowed.
 const char *people_name(const struct people *people, uint64_t agent);
+
+/// Adds "author" to a row about atoms of one agent, and "verified" if a node got them from that person.
+/// @return How many atoms from `first` on have this author; at least 1.
+uint64_t people_add_author(json_t *row, const struct weft_doc *doc, struct weft_id first);
 
 #endif

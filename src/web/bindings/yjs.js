@@ -8,7 +8,8 @@
 // Lines never change, and new ones go between whole lines. A page deletes a line only after it has applied that line,
 // and after a node has stored a line with that page's whole state. So nothing is lost when two pages merge lines at
 // once: each has rewritten everything that it deletes.
-import { Awareness, applyAwarenessUpdate, encodeAwarenessUpdate, removeAwarenessStates } from "y-protocols/awareness";
+import { Awareness, applyAwarenessUpdate, encodeAwarenessUpdate, modifyAwarenessUpdate, removeAwarenessStates }
+  from "y-protocols/awareness";
 import * as Y from "yjs";
 
 import { Emitter } from "../client/emitter.js";
@@ -236,8 +237,12 @@ export class WeftProvider extends Emitter {
     removeAwarenessStates(awareness, gone, this);
     for (const client of gone) awareness.meta.delete(client); // people who return resend the same state
     for (const other of others) {
+      // A node with access control has put the verified name into `other`.
+      const named = (state) =>
+        (state?.user && other.name ? { ...state, user: { ...state.user, name: other.name } } : state);
       try {
-        if (other.awareness) applyAwarenessUpdate(awareness, decode(other.awareness), this);
+        if (other.awareness)
+          applyAwarenessUpdate(awareness, modifyAwarenessUpdate(decode(other.awareness), named), this);
       } catch {} // other clients can send anything
     }
     this.#people = here;

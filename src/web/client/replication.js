@@ -213,8 +213,8 @@ export class Replication {
   // ----------------------------------------------------------------------------------------------------- own edits
 
   /** Call this before an edit. A new author gets a new agent, so that earlier edits keep their author. */
-  sign(author) {
-    const { replica } = this;
+  sign(chosen) {
+    const { replica } = this, author = this.#session.personName || chosen;
     if (replica.signed === author) return;
     if (replica.doc.nextSeq(replica.agent) > 0n) {
       this.flush();

@@ -219,9 +219,10 @@ export class Session {
       this.send({ type: "LEAVE", room: message.room });
   }
 
-  onHello({ version, heartbeatMs, limits, cluster, aliases, person }) {
+  onHello({ version, heartbeatMs, limits, cluster, aliases, person, personName }) {
     this.clusters = cluster === null ? [] : [cluster, ...aliases];
     this.person = person;
+    this.personName = personName; // the name under which the node records this user's edits
     this.limits = Object.fromEntries(limits);
     if (version !== VERSION)
       return this.end({ code: CODE.UPGRADE_REQUIRED, reason: "upgrade_required", detail: `protocol ${version}` });

@@ -58,7 +58,8 @@ const OUTGOING = {
 };
 const INCOMING = {
   65: ["HELLO", ["version", u32], ["node", str], ["incarnation", u64], ["heartbeatMs", u32], ["limits", map],
-    ["cluster", orNil(id)], ["aliases", (value) => (orNil(list)(value) ?? []).map(id)], ["person", orNil(id)]],
+    ["cluster", orNil(id)], ["aliases", (value) => (orNil(list)(value) ?? []).map(id)], ["person", orNil(id)],
+    ["personName", orNil(str)]],
   66: ["JOINED", ["ref", u32], ["room", u32], ["epoch", sized(EPOCH_SIZE)], ["version", bin], ["token", bin],
     ["presence", u64], ["right", orNil(u32)]],
   67: ["DELTA", ["room", u32], ["deltas", bin, "rest"]],

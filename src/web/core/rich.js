@@ -212,7 +212,7 @@ export class RichDocument {
     if (comments.length === 0) return comments;
     const names = new Map(this.doc.people().map(({ agent, name }) => [agent, name]));
     for (const comment of comments) { // only comments that were carried over a renewal may name their own author
-      const [agent] = parseId(comment.id), name = agent >= RESERVED ? comment.author : names.get(agent);
+      const [agent] = parseId(comment.id), name = names.get(agent) ?? (agent >= RESERVED ? comment.author : null);
       comment.author = typeof name === "string" ? name : null;
     }
     return comments;

@@ -37,7 +37,7 @@ const isNamed = () => !isGuest(me.author);
 /** People who signed in have a name already. Call this when `entered` has settled. */
 export function takeOwnName() {
   const name = myName();
-  if (name !== null && !isNamed()) become({ name });
+  if (name !== null && name !== me.author) become({ name });
 }
 
 // The user's other tabs share the colour, so they don't count.

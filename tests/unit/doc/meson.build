@@ -22,7 +22,8 @@ test('history', executable('test_history', 'test_history.c', dependencies: test_
 test('fork', executable('test_fork', 'test_fork.c', dependencies: test_support_dep, kwargs: quick_build),
   suite: 'unit', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
 
-test('labels', executable('test_labels', 'test_labels.c', dependencies: test_support_dep, kwargs: quick_build),
+test('labels', executable('test_labels', 'test_labels.c', 'test_authors.c',
+    dependencies: test_support_dep, kwargs: quick_build),
   suite: 'unit', args: ['--tap=/dev/stdout', '--quiet'], protocol: 'tap', timeout: 300)
 
 test('rich_cases', executable('test_rich', 'test_rich.c', dependencies: test_support_dep, kwargs: quick_build),

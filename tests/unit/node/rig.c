@@ -172,7 +172,10 @@ static const struct transport links_in_memory = {.send = send_frame,
 
 static void note_audit(void *context, const struct audit_event *event)
 {
-    ((struct rig *)context)->written_late += strcmp(event->event, "written_after_revocation") == 0;
+    struct rig *rig = context;
+    rig->written_late += strcmp(event->event, "written_after_revocation") == 0;
+    rig->edited += strcmp(event->event, "edited") == 0;
+    rig->passed_on += strcmp(event->event, "passed_on") == 0;
 }
 
 static void create(struct rig *rig, const struct node_limits *limits)

@@ -85,6 +85,8 @@ struct rig {
     bool new_cluster;      // and whether that is started with --new-cluster
     bool insecure;         // it was started to let everybody in
     uint32_t written_late; // times that the audit log was told so
+    uint32_t edited;       // the same for these two events
+    uint32_t passed_on;
     bool guarded;          // it has access control, with the guard of tests/support/guard.h
     bool spread_fails;     // its questions about the access list get no answer
     size_t spread_bytes;   // the size of these requests so far

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: MIT
+// Implements node/access/sender.h.
+#include "node/access/sender.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "node/access/audit.h"
+#include "node/access/principal.h"
+#include "node/basics/basics.h"
+#include "node/rooms/authors.h"
+#include "node/rooms/heal.h"
+#include "node/storage/documents.h"
+#include "node/storage/journal.h"
+
+_Static_assert(PERSON_BYTES == WEFT_PERSON_BYTES, "receipts hold the ids of credentials");
+
+void sender_set_name(struct sender *sender, struct span name)
+{
+    size_t size = name.size < WEFT_NAME_BYTES_MAX ? name.size : WEFT_NAME_BYTES_MAX;
+    while (size > 0 && size < name.size && (name.data[size] & 0xc0) == 0x80)
+        size--;
+    for (size_t i = 0; i < size; i++)
+        sender->name[i] = name.data[i] < 0x20 || name.data[i] == 0x7f ? ' ' : name.data[i];
+    sender->name_size = weft_name_is_valid(sender->name, size) ? (uint8_t)size : 0;
+}
+
+struct sender sender_of(const struct node *node, const struct principal *who)
+{
+    struct sender sender = {.recorded = node->guard && !(who && who->all)};
+    if (sender.recorded && who) {
+        memcpy(sender.person, who->person, PERSON_BYTES);
+        sender_set_name(&sender, principal_name(node, who));
+    }
+    return sender;
+}
+
+bool sender_is_other(const struct sender *sender, const struct weft_doc *doc, uint64_t agent)
+{
+    static const uint8_t unknown[PERSON_BYTES];
+    struct weft_author author;
+    return sender->recorded && weft_doc_next_seq(doc, agent) > 0 &&
+           weft_doc_find_author(&author, doc, (struct weft_id){agent, 0}) == WEFT_OK &&
+           (author.verified || memcmp(author.person, unknown, PERSON_BYTES) != 0) &&
+           memcmp(author.person, sender->person, PERSON_BYTES) != 0;
+}
+
+/// Returns the agent that writes this node's receipts in a document.
+static uint64_t recorder_of(struct node *node, const struct room *room)
+{
+    struct span purpose = span_of_text("receipts");
+    if (heal_is_cut(room, authors_agent(node, room, (struct span){0}, purpose)))
+        authors_forget(node);
+    return authors_agent(node, room, (struct span){0}, purpose);
+}
+
+static struct audit_event with_agent(struct audit_event event, char detail[32], uint64_t agent)
+{
+    snprintf(detail, 32, "agent=%016llx", (unsigned long long)agent);
+    event.detail = span_of_text(detail);
+    return event;
+}
+
+void sender_record(struct node *node, struct room *room, const struct sender *sender,
+                   const struct principal *who, const struct sender_edit *edit)
+{
+    struct audit_event event = {.event = "edited",
+                                .document = document_name(room->document),
+                                .client = edit->client,
+                                .request = edit->request,
+                                .result = "done"};
+    struct weft_recorded recorded;
+    char detail[32];
+    if (!sender->recorded)
+        return;
+    if (!edit->write_receipts) {
+        audit_record_once(node, who, event, AUDIT_OPENED_MS);
+        return;
+    }
+    struct weft_sender described = {.name = sender->name,
+                                    .name_size = sender->name_size,
+                                    .on_behalf = edit->on_behalf.data,
+                                    .on_behalf_size = edit->on_behalf.size,
+                                    .recorder = recorder_of(node, room)};
+    memcpy(described.person, sender->person, PERSON_BYTES);
+    if (weft_doc_record_sender(&recorded, room->doc, edit->since, &described)) {
+        journal_fail(node); // without its receipt, the edit could pass for somebody else's
+        return;
+    }
+    if (recorded.owned && who)
+        audit_record(node, who, with_agent(event, detail, recorded.owned));
+    else if (recorded.owned) // strangers must not be able to fill the log
+        audit_record_once(node, NULL, event, AUDIT_REFUSED_MS);
+    event.event = "passed_on";
+    if (recorded.passed_on)
+        audit_record_once(node, who, with_agent(event, detail, recorded.passed_on),
+                          AUDIT_REFUSED_MS);
+}
