@@ -47,7 +47,7 @@ struct receipt {
     uint32_t about;  // the record of the agent that it is about
     uint32_t first;  // the seqs that it covers
     uint32_t last;
-    uint32_t next;   // of a trusted range: another one about the same agent, or NONE
+    uint32_t next;   // in the list `ranges` or `untrusted` of that agent, or NONE
     uint32_t passer; // the range that covers this receipt; NONE: it is trusted
     uint8_t form;
 };
@@ -59,6 +59,7 @@ struct record {
     uint32_t rival;   // that of another owner, if two nodes chose differently
     uint32_t hearsay; // the first receipt of its owner that is not trusted
     uint32_t ranges;  // the head of the list of trusted ranges
+    uint32_t untrusted; // the same for all receipts that are not trusted
     bool named_itself;
     bool wrote_receipts;
     bool initial_comments; // a reserved agent whose comments name their own authors
@@ -73,7 +74,8 @@ struct authors_index {
     struct ordmap by_agent; // id -> record
 };
 
-static const struct record no_record = {NONE, NONE, NONE, NONE, NONE, false, false, false};
+static const uint8_t nobody[WEFT_PERSON_BYTES];
+static const struct record no_record = {NONE, NONE, NONE, NONE, NONE, NONE, false, false, false};
 
 static struct receipt *receipt_at(const struct authors_index *index, uint32_t at)
 {
@@ -167,6 +169,8 @@ static void link_receipt(struct authors_index *index, uint32_t at)
     if (receipt->passer != NONE) {
         if (receipt->form == FORM_OWNER && precedes(index, at, record->hearsay))
             record->hearsay = at;
+        receipt->next = record->untrusted;
+        record->untrusted = at;
         return;
     }
     if (receipt->form == FORM_RANGE) {
@@ -187,7 +191,7 @@ static void judge_receipts(struct authors_index *index)
 {
     for (uint32_t i = 0; i < index->records.count; i++) {
         struct record *record = record_at(index, i);
-        record->owner = record->rival = record->hearsay = record->ranges = NONE;
+        record->owner = record->rival = record->hearsay = record->ranges = record->untrusted = NONE;
     }
     for (uint32_t at = index->receipts.count; at-- > 0;) {
         struct receipt *receipt = receipt_at(index, at);
@@ -342,6 +346,37 @@ static const struct receipt *find_sender(const struct authors_index *index,
     return rival ? rival : covering(index, record->owner, seq);
 }
 
+// Returns whether a receipt that is not trusted came from the person in another receipt.
+static bool came_from(const struct authors_index *index, const struct receipt *receipt,
+                      const struct receipt *sender)
+{
+    uint32_t seq = oplog_at(&index->rga->log, receipt->row)->seq;
+    for (uint32_t at = record_at(index, receipt->writer)->ranges; at != NONE;) {
+        const struct receipt *range = receipt_at(index, at);
+        if (range->first <= seq && seq <= range->last && same_person(index, range, sender))
+            return true;
+        at = range->next;
+    }
+    return false;
+}
+
+// Returns the earliest receipt with which the sender of an atom says that it came from somebody
+// else, or NULL. Otherwise a forgery in Ada's name would become hers if her own client passed it on.
+static const struct receipt *find_disclaimer(const struct authors_index *index,
+                                             const struct record *record, uint64_t seq,
+                                             const struct receipt *sender)
+{
+    const struct receipt *found = NULL;
+    for (uint32_t at = record->untrusted; sender && at != NONE; at = receipt_at(index, at)->next) {
+        const struct receipt *receipt = receipt_at(index, at);
+        if (receipt->first <= seq && seq <= receipt->last && !same_person(index, receipt, sender) &&
+            (!found || is_earlier(index, receipt->row, found->row)) &&
+            came_from(index, receipt, sender))
+            found = receipt;
+    }
+    return found;
+}
+
 // Returns the receipt of whoever gave a node the row that names an agent, or NULL.
 static const struct receipt *find_claimant(const struct authors_index *index,
                                            const struct record *record)
@@ -375,6 +410,11 @@ static void describe(struct weft_author *author, const struct authors_index *ind
     struct span sender_name = name_in(index, sender);
     bool is_own = owner ? same_person(index, owner, sender)
                         : sender_name.size > 0 && span_equal(name, sender_name);
+    const struct receipt *disclaimer = is_own ? find_disclaimer(index, record, atom.seq, sender) : NULL;
+    if (disclaimer) {
+        sender_name = name_in(index, disclaimer);
+        is_own = false;
+    }
     bool is_initial = rga_is_reserved(atom.agent) && name.size == 0 && !record->initial_comments;
     *author = (struct weft_author){.agent = atom.agent,
                                    .end = UINT64_MAX,
@@ -409,7 +449,8 @@ enum weft_status weft_doc_find_author(struct weft_author *author_out, const stru
     describe(author_out, index, atom, find_range(index, record, atom.seq));
     lower_end(&author_out->end, receipt_at(index, record->owner), atom.seq);
     lower_end(&author_out->end, receipt_at(index, record->rival), atom.seq);
-    lower_end(&author_out->end, receipt_at(index, record->hearsay), atom.seq);
+    for (uint32_t at = record->untrusted; at != NONE; at = receipt_at(index, at)->next)
+        lower_end(&author_out->end, receipt_at(index, at), atom.seq);
     for (uint32_t at = record->ranges; at != NONE; at = receipt_at(index, at)->next)
         lower_end(&author_out->end, receipt_at(index, at), atom.seq);
     return WEFT_OK;
@@ -422,14 +463,18 @@ static void describe_agent(struct weft_author *author, const struct authors_inde
     struct weft_author part;
     const struct receipt *shown = NULL;
     describe(author, index, (struct weft_id){agent, NONE}, NONE);
-    for (uint32_t at = record_of(index, agent)->ranges; at != NONE;) {
-        const struct receipt *range = receipt_at(index, at);
-        describe(&part, index, (struct weft_id){agent, range->first}, at);
-        if (part.passed_on && (!shown || is_earlier(index, range->row, shown->row))) {
-            *author = part;
-            shown = range;
+    const struct record *record = record_of(index, agent);
+    const uint32_t lists[] = {record->ranges, record->untrusted};
+    for (size_t i = 0; i < 2; i++) {
+        for (uint32_t at = lists[i]; at != NONE; at = receipt_at(index, at)->next) {
+            const struct receipt *receipt = receipt_at(index, at);
+            uint32_t range = i == 0 ? at : find_range(index, record, receipt->first);
+            describe(&part, index, (struct weft_id){agent, receipt->first}, range);
+            if (part.passed_on && (!shown || is_earlier(index, receipt->row, shown->row))) {
+                *author = part;
+                shown = receipt;
+            }
         }
-        at = range->next;
     }
 }
 
@@ -463,15 +508,15 @@ struct authors_identity authors_identify(const struct authors_index *index, stru
         find_sender(index, record, atom.seq, find_range(index, record, atom.seq));
     if (!sender && named)
         sender = receipt_at(index, named->passer);
+    bool disclaimed = find_disclaimer(index, record, atom.seq, sender);
     return (struct authors_identity){.author = person_in(index, named ? named : sender),
-                                     .sender = person_in(index, sender),
+                                     .sender = disclaimed ? (struct span){nobody, sizeof(nobody)} : person_in(index, sender),
                                      .claim = claim_in(index, record),
                                      .name = name_in(index, named)};
 }
 
 bool authors_is_anonymous(struct span person)
 {
-    static const uint8_t nobody[WEFT_PERSON_BYTES];
     return span_equal(person, (struct span){nobody, sizeof(nobody)});
 }
 

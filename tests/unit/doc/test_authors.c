@@ -176,6 +176,20 @@ Test(authors, edits_that_a_node_lost_keep_their_author_if_she_sends_them_again)
     expect_shown(node, second, "Ada");
 }
 
+Test(authors, a_forgery_stays_marked_if_its_victim_passes_it_on)
+{
+    struct weft_doc *lost = make(), *node = make(), *ada = make(), *eve = make();
+    struct weft_id real = type(ada, 11);
+    send_as(ADA, ada, lost);
+    pull(eve, lost);
+    struct weft_id forged = type(eve, 11);
+    send_as(EVE, eve, lost);
+    pull(ada, lost);
+    send_as(ADA, ada, node);
+    expect_shown(node, real, "Ada");
+    expect_shown(node, forged, "Ada, passed on by Eve");
+}
+
 Test(authors, naming_an_agent_without_receipts_is_marked)
 {
     struct weft_doc *node = make(), *eve = make();
