@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Finds out who wrote an operation, and writes the receipts that say so.
 //
-// An author (kind 6) is a claim: anybody may give any name. A receipt (kind 7) is written by a node,
-// and says from whom it got operations:
+// An author (kind 6) is a claim: anybody may give any name. A receipt (kind 7) is written by a
+// node, and says from whom it got operations:
 //
 //   receipt  header of names | u8 form | 16 bytes: the sender's id | a name
 //   form 0   the sender owns the agent of the first name, from that atom on
 //   form 1   the sender passed on the atoms from the first name to the second
 //
-// Clients can send receipts too, real or forged. A node answers each with a receipt of form 1, which
-// makes it hearsay. So a receipt is trusted unless a trusted one covers it. That one is always later
-// in the log, so one pass from the end decides them all.
+// Clients can send receipts too, real or forged. A node answers each with a receipt of form 1,
+// which makes it hearsay. So a receipt is trusted unless a trusted one covers it. That one is
+// always later in the log, so one pass from the end decides them all.
 //
 // docs/reference/delta-format.md is the normative text, and docs/decisions/0071 has the reasons.
 #include "doc/authors.h"
@@ -152,7 +152,7 @@ static uint32_t find_range(const struct authors_index *index, const struct recor
     return found;
 }
 
-// ------------------------------------------------------------------------------------- reading rows
+// ------------------------------------------------------------------------------------ reading rows
 
 // Returns whether a receipt of an owner takes precedence over another one, which may be NONE.
 static bool precedes(const struct authors_index *index, uint32_t at, uint32_t other_at)
@@ -326,7 +326,7 @@ enum weft_status authors_open(struct authors_index **index_out, const struct wef
     return WEFT_OK;
 }
 
-// ------------------------------------------------------------------------------------------ authors
+// ----------------------------------------------------------------------------------------- authors
 
 // Returns the receipt of an owner if it covers an atom, otherwise NULL.
 static const struct receipt *covering(const struct authors_index *index, uint32_t at, uint64_t seq)
@@ -361,7 +361,7 @@ static bool came_from(const struct authors_index *index, const struct receipt *r
 }
 
 // Returns the earliest receipt with which the sender of an atom says that it came from somebody
-// else, or NULL. Otherwise a forgery in Ada's name would become hers if her own client passed it on.
+// else, or NULL. Otherwise a forgery in Ada's name would become hers if she passed it on.
 static const struct receipt *find_disclaimer(const struct authors_index *index,
                                              const struct record *record, uint64_t seq,
                                              const struct receipt *sender)
@@ -456,7 +456,7 @@ enum weft_status weft_doc_find_author(struct weft_author *author_out, const stru
     return WEFT_OK;
 }
 
-// Describes all atoms of an agent at once. If some were passed on, it describes the earliest of them.
+// Describes all atoms of an agent at once. If some were passed on, it describes the earliest.
 static void describe_agent(struct weft_author *author, const struct authors_index *index,
                            uint64_t agent)
 {
@@ -520,7 +520,7 @@ bool authors_is_anonymous(struct span person)
     return span_equal(person, (struct span){nobody, sizeof(nobody)});
 }
 
-// --------------------------------------------------------------------------------- writing receipts
+// -------------------------------------------------------------------------------- writing receipts
 
 // Returns whether a name only says that somebody is a guest, such as "Guest" or "Guest 12345".
 static bool is_plain_guest(struct span name)
@@ -564,8 +564,8 @@ struct recording {
     struct weft_recorded recorded;
 };
 
-// Returns whether a sender may become the owner of an agent. That is so for a new agent, and for one
-// that reached the nodes only by being passed on, if what was passed on says that it is theirs.
+// Returns whether a sender may become the owner of an agent. That is so for a new agent, and for
+// one that reached the nodes only by being passed on, if what was passed on says that it is theirs.
 static bool may_own(const struct recording *recording, struct weft_id first)
 {
     const struct authors_index *index = recording->index;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The index of who wrote what. It is built from the log when somebody first asks, and reads only the
-// new rows after that. May include: base, crdt, doc/doc_impl.h, weft/labels.h.
+// The index of who wrote what. It is built from the log when somebody first asks, and reads only
+// the new rows after that. May include: base, crdt, doc/doc_impl.h, weft/labels.h.
 #ifndef WEFT_DOC_AUTHORS_H
 #define WEFT_DOC_AUTHORS_H
 

@@ -110,7 +110,7 @@ struct weft_rich_value rich_index_value(const struct rich_index *index, uint32_t
     };
 }
 
-// Returns whether JSON is a string with this text. weft escapes only quotes and backslashes in names.
+// Returns whether JSON is a string with this text. Names escape only quotes and backslashes.
 static bool is_string_of(struct span json, struct span text)
 {
     size_t at = 1;
@@ -122,8 +122,8 @@ static bool is_string_of(struct span json, struct span text)
     return at + 1 == json.size && json.data[0] == '"';
 }
 
-// Returns whether a SET comes from the person who wrote its comment. Without a receipt, names decide:
-// no node has the SET yet, or nodes have no access control.
+// Returns whether a SET comes from the person who wrote its comment. Without a receipt, names
+// decide: no node has the SET yet, or nodes have no access control.
 static bool is_by_author(struct rich_index *index, const struct rich_note *set)
 {
     uint64_t comment = set->refs[0];

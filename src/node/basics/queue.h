@@ -25,7 +25,7 @@ struct request;
 
 enum queue_kind { QUEUE_CLIENT, QUEUE_REQUEST, QUEUE_PULL };
 
-/// Whoever sent an edit (access/sender.h). It is a copy, because they may leave while the edit waits.
+/// Whoever sent an edit (access/sender.h). A copy, because they may leave while it waits.
 struct sender {
     bool recorded; // false: names are only claims, and all other fields are empty
     uint8_t person[PERSON_BYTES];

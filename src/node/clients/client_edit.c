@@ -185,8 +185,8 @@ static enum weft_status survey(struct news *news_out, struct node *node,
     return WEFT_OK;
 }
 
-/// Returns whether edits that a client passes on must wait. Usually this node is only a little behind
-/// and gets them from a member in a moment, so that they need not be marked as passed on.
+/// Returns whether edits that a client passes on must wait. Usually this node is only a little
+/// behind and gets them from a member in a moment, so that they need not be marked as passed on.
 static bool await_members(struct node *node, struct subscription *subscription)
 {
     if (!subscription || !members_any(node))

@@ -215,7 +215,7 @@ Test(authors, two_nodes_that_chose_different_owners_show_both)
     expect_shown(two, forged, "Ada, passed on by Eve");
 }
 
-// ----------------------------------------------------------------------------------------- comments
+// ---------------------------------------------------------------------------------------- comments
 
 static struct weft_rich_value body_of(const char *json)
 {
@@ -282,7 +282,7 @@ Test(authors, only_the_same_person_edits_a_comment_also_after_a_renewal)
     cr_expect_eq(edit_as(ADA, renewed, 15, "6"), '6');
 }
 
-// ------------------------------------------------------------------------------------ random attacks
+// ---------------------------------------------------------------------------------- random attacks
 
 enum { STEPS = 120, NODES = 2 };
 
