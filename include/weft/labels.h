@@ -82,8 +82,9 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_doc_set_author(struct weft_doc *doc
 /// Finds the author of an atom.
 /// @return WEFT_OK, also if there is no name, or WEFT_NO_MEMORY. Cost: O(log a + p) for a agents,
 /// if this one was passed on p times, plus the runs that have arrived since the last call.
-WEFT_API WEFT_MUST_USE enum weft_status
-weft_doc_find_author(struct weft_author *author_out, const struct weft_doc *doc, struct weft_id atom);
+WEFT_API WEFT_MUST_USE enum weft_status weft_doc_find_author(struct weft_author *author_out,
+                                                             const struct weft_doc *doc,
+                                                             struct weft_id atom);
 
 /// Visits all agents that have a name in ascending order, until `visit` returns false. If only some
 /// operations of an agent were passed on, the whole agent is described as passed on. `visit` must

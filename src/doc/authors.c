@@ -54,11 +54,11 @@ struct receipt {
 
 /// What is known about one agent. The indexes may be NONE.
 struct record {
-    uint32_t claim;   // the row that names it
-    uint32_t owner;   // the first trusted receipt of its owner
-    uint32_t rival;   // that of another owner, if two nodes chose differently
-    uint32_t hearsay; // the first receipt of its owner that is not trusted
-    uint32_t ranges;  // the head of the list of trusted ranges
+    uint32_t claim;     // the row that names it
+    uint32_t owner;     // the first trusted receipt of its owner
+    uint32_t rival;     // that of another owner, if two nodes chose differently
+    uint32_t hearsay;   // the first receipt of its owner that is not trusted
+    uint32_t ranges;    // the head of the list of trusted ranges
     uint32_t untrusted; // the same for all receipts that are not trusted
     bool named_itself;
     bool wrote_receipts;
@@ -247,7 +247,8 @@ static void read_receipt(struct authors_index *index, const struct weft_run *run
     if (receipt.form != FORM_RANGE || !names_reader_next(&names, &last))
         return;
     // Healing a fork may have cut the range in two. The second part then belongs to an heir.
-    add_receipt(index, receipt, first.agent, first.seq, last.agent == first.agent ? last.seq : NONE);
+    add_receipt(index, receipt, first.agent, first.seq,
+                last.agent == first.agent ? last.seq : NONE);
     if (last.agent != first.agent && last.agent != 0)
         add_receipt(index, receipt, last.agent, 0, last.seq);
 }
@@ -410,7 +411,8 @@ static void describe(struct weft_author *author, const struct authors_index *ind
     struct span sender_name = name_in(index, sender);
     bool is_own = owner ? same_person(index, owner, sender)
                         : sender_name.size > 0 && span_equal(name, sender_name);
-    const struct receipt *disclaimer = is_own ? find_disclaimer(index, record, atom.seq, sender) : NULL;
+    const struct receipt *disclaimer =
+        is_own ? find_disclaimer(index, record, atom.seq, sender) : NULL;
     if (disclaimer) {
         sender_name = name_in(index, disclaimer);
         is_own = false;
@@ -510,7 +512,8 @@ struct authors_identity authors_identify(const struct authors_index *index, stru
         sender = receipt_at(index, named->passer);
     bool disclaimed = find_disclaimer(index, record, atom.seq, sender);
     return (struct authors_identity){.author = person_in(index, named ? named : sender),
-                                     .sender = disclaimed ? (struct span){nobody, sizeof(nobody)} : person_in(index, sender),
+                                     .sender = disclaimed ? (struct span){nobody, sizeof(nobody)}
+                                                          : person_in(index, sender),
                                      .claim = claim_in(index, record),
                                      .name = name_in(index, named)};
 }
@@ -590,7 +593,8 @@ static enum weft_status write_receipt(struct recording *recording, struct weft_i
     struct weft_author shown = {.name_size = 0};
     if (form == FORM_OWNER) {
         struct span none = {NULL, 0};
-        name_owner(&shown, sender, record->named_itself ? claim_in(recording->index, record) : none);
+        name_owner(&shown, sender,
+                   record->named_itself ? claim_in(recording->index, record) : none);
     } else {
         append_name(&shown, (struct span){sender->name, sender->name_size});
     }

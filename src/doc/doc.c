@@ -28,7 +28,8 @@ enum weft_status weft_doc_create(struct weft_doc **doc_out, const struct weft_do
     delta_writer_init(&whole->writer, &allocator);
     whole->rich = (struct doc_rich){NULL, NULL};
     whole->authors = (struct doc_authors){NULL, NULL};
-    whole->doc = (struct weft_doc){&whole->rga, &whole->writer, &whole->memory, &whole->rich, &whole->authors};
+    whole->doc = (struct weft_doc){&whole->rga, &whole->writer, &whole->memory, &whole->rich,
+                                   &whole->authors};
     *doc_out = &whole->doc;
     return WEFT_OK;
 }

@@ -361,7 +361,7 @@ static enum weft_status run(struct copy *copy)
 enum weft_status weft_rich_copy_initial(struct weft_doc *doc, const struct weft_doc *from)
 {
     struct copy copy = {.doc = doc, .from = from};
-    struct weft_buffer *buffers[] = {&copy.text,    &copy.subjects, &copy.boxes,  &copy.needed,
+    struct weft_buffer *buffers[] = {&copy.text,   &copy.subjects, &copy.boxes,  &copy.needed,
                                      &copy.person, &copy.values,   &copy.scratch};
     for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
         weft_buffer_init(buffers[i], &doc_rga(doc)->allocator);

@@ -136,7 +136,8 @@ static bool is_by_author(struct rich_index *index, const struct rich_note *set)
     char digits[2 * WEFT_PERSON_BYTES];
     if (editor.sender.size == 0 && renewed) {
         struct span name = rich_index_json(index, comment, NOTES_AUTHOR);
-        return same_agent || (name.size > 0 ? is_string_of(name, editor.claim) : !editor.claim.size);
+        return same_agent ||
+               (name.size > 0 ? is_string_of(name, editor.claim) : !editor.claim.size);
     }
     if (editor.sender.size == 0)
         return same_agent || span_equal(editor.claim, writer.claim) ||

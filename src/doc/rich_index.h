@@ -90,18 +90,18 @@ struct rich_mark {
 struct rich_index {
     struct rga *rga;
     struct authors_index *authors; // NULL while there are no comments
-    uint32_t rows;          // of the log, that have been read
-    struct pool notes;      // struct rich_note
-    struct pool pairs;      // struct rich_pair
-    struct pool keys;       // struct rich_string
-    struct pool registers;  // struct rich_register
-    struct pool marks;      // struct rich_mark
-    struct pool comments;   // uint32_t: the notes that create comments
-    struct ordmap by_atom;  // atom -> note
-    struct ordmap by_hash;  // hash of a key -> key
-    struct ordmap subjects; // atom -> its number
-    struct ordmap by_key;   // number of the subject << 32 | key -> register
-    struct ordmap children; // box << 32 | a box that ever had it as its parent -> the latter
+    uint32_t rows;                 // of the log, that have been read
+    struct pool notes;             // struct rich_note
+    struct pool pairs;             // struct rich_pair
+    struct pool keys;              // struct rich_string
+    struct pool registers;         // struct rich_register
+    struct pool marks;             // struct rich_mark
+    struct pool comments;          // uint32_t: the notes that create comments
+    struct ordmap by_atom;         // atom -> note
+    struct ordmap by_hash;         // hash of a key -> key
+    struct ordmap subjects;        // atom -> its number
+    struct ordmap by_key;          // number of the subject << 32 | key -> register
+    struct ordmap children;        // box << 32 | a box that ever had it as its parent -> the latter
     uint32_t subject_count;
     uint32_t marks_root;
     uint32_t formatting;    // marks and values of elements that are in force

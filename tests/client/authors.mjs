@@ -27,7 +27,8 @@ function device() {
 }
 
 async function open(name, document, right, { at = device(), ...options } = {}) {
-  const doc = await at.open(document, { rich: true, author: name, token: token(name, document, right), ...options });
+  const doc = await at.open(document,
+    { rich: true, user: name, author: name, token: token(name, document, right), ...options });
   if (options.connect !== false) await synced(doc);
   return doc;
 }

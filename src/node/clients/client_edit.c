@@ -31,8 +31,9 @@
 #include "node/storage/doc_store.h"
 #include "node/storage/journal.h"
 
-#define PASSING_WAIT_MS 1000U   // for the members to deliver what a client wants to pass on
-#define PASSING_RESET_MS 10000U // after that, a client passes on edits without waiting for this long
+#define PASSING_WAIT_MS 1000U // for the members to deliver what a client wants to pass on
+#define PASSING_RESET_MS                                                                           \
+    10000U // after that, a client passes on edits without waiting for this long
 
 // ---------------------------------------------------------------------------------------- refusing
 
@@ -191,7 +192,8 @@ static bool await_members(struct node *node, struct subscription *subscription)
 {
     if (!subscription || !members_any(node))
         return false;
-    if (subscription->passing_ms == 0 || node->now_ms > subscription->passing_ms + PASSING_RESET_MS) {
+    if (subscription->passing_ms == 0 ||
+        node->now_ms > subscription->passing_ms + PASSING_RESET_MS) {
         subscription->passing_ms = node->now_ms + PASSING_WAIT_MS;
         fetch_behind(node, document_name(subscription->room->document));
     }
@@ -436,7 +438,7 @@ static uint32_t take_orphans(struct node *node, struct client_id client,
         return status == WEFT_MALFORMED ? WIRE_QUARANTINED : WIRE_INTERNAL;
     int order = weft_epoch_compare(&message->epoch, &room->head.epoch);
     if (order > 0)
-        return WIRE_BAD_REQUEST; // that epoch has not ended
+        return WIRE_BAD_REQUEST;             // that epoch has not ended
     if (order == 0 && room->cuts.size > 0) { // its branch was removed
         struct queue_item item = {.client = client,
                                   .room = room,

@@ -306,8 +306,8 @@ static void attribute(struct attribution *out, struct node *node,
         return;
     bool is_guest = sender->name_size == 0;
     bool may_name =
-        params->who && right_includes(principal_right(node, params->who, span_of_text("*")),
-                                      RIGHT_MANAGE);
+        params->who &&
+        right_includes(principal_right(node, params->who, span_of_text("*")), RIGHT_MANAGE);
     // A recovery copy has its receipts already, unless the requester adds edits to it.
     out->has_receipt =
         upgrade_is_complete(node) && (endpoint != &endpoint_restore_copy || params->body.size > 0);

@@ -55,8 +55,7 @@ void handle_list_labels(struct node *node, struct request_id id,
     struct label_list list = {.json = &json, .room = room};
     weft_buffer_init(&body, &node->allocator);
     json_raw(&json, "{\"versions\":[");
-    if (weft_doc_digest(&digest, room->doc) ||
-        weft_doc_visit_labels(room->doc, put_label, &list))
+    if (weft_doc_digest(&digest, room->doc) || weft_doc_visit_labels(room->doc, put_label, &list))
         json.failed = true;
     json_raw(&json, "]}");
     struct request_head head = request_head_of(&room->head.epoch, &digest);

@@ -57,7 +57,8 @@ static uint64_t agent_of(struct node *node, struct span name)
     return author->agent;
 }
 
-uint64_t authors_agent(struct node *node, const struct room *room, struct span name, struct span owner)
+uint64_t authors_agent(struct node *node, const struct room *room, struct span name,
+                       struct span owner)
 {
     uint8_t bytes[16];
     struct hash hash;

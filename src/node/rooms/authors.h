@@ -11,7 +11,8 @@
 /// may be restored into another epoch. Each document has other agents: whoever knows them can check
 /// guesses at deleted text against the digest.
 /// @param owner Keeps people with the same name apart; may be empty.
-uint64_t authors_agent(struct node *node, const struct room *room, struct span name, struct span owner);
+uint64_t authors_agent(struct node *node, const struct room *room, struct span name,
+                       struct span owner);
 /// Switches to new agents, because the old ones must not make different edits under the same
 /// numbers.
 void authors_forget(struct node *node);

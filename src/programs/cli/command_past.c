@@ -8,8 +8,8 @@
 
 #include <weft/history.h>
 
-#include "base/utf8.h"
 #include "base/moment.h"
+#include "base/utf8.h"
 #include "node/basics/epoch_hex.h"
 #include "programs/cli/diff_text.h"
 #include "programs/cli/ids.h"
@@ -159,13 +159,15 @@ static bool show_run(void *context, const struct weft_blame_run *run)
         (void)utf8_take(&size, blame->text, length); // the text has all that is blamed
         struct span text = {blame->text.data, (size_t)size};
         id_format(id, first);
-        time_format(time, 1000 * times_of(&blame->look->times, first.agent, first.seq + length - 1));
+        time_format(time,
+                    1000 * times_of(&blame->look->times, first.agent, first.seq + length - 1));
         json_t *row = json_pack("{s:I, s:I, s:s, s:s}", "index", (json_int_t)blame->index, "length",
                                 (json_int_t)length, "time", time, "id", id);
         json_object_update_new(row, author);
         json_object_set_new(row, "text",
-                            blame->output.format == FORMAT_TABLE ? output_excerpt(text, EXCERPT_WIDTH)
-                                                                 : output_text(text));
+                            blame->output.format == FORMAT_TABLE
+                                ? output_excerpt(text, EXCERPT_WIDTH)
+                                : output_text(text));
         output_row(&blame->output, row);
         blame->index += length;
         blame->text.data += text.size;
@@ -179,8 +181,9 @@ static int blame(const struct look *look, const struct weft_buffer *text)
     static const char *const columns[] = {"index", "length", "time", "id", "author", "text", NULL};
     struct blame blame = {.look = look, .text = span_of_buffer(text)};
     output_begin(&blame.output, look->arguments, columns);
-    enum weft_status status = weft_doc_visit_blame_at(look->doc, look->version.data, look->version.size,
-                                         WEFT_UTF8, 0, text->size, show_run, &blame);
+    enum weft_status status =
+        weft_doc_visit_blame_at(look->doc, look->version.data, look->version.size, WEFT_UTF8, 0,
+                                text->size, show_run, &blame);
     return output_end(&blame.output, print_status_error(status));
 }
 
