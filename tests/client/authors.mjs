@@ -83,11 +83,11 @@ async function theCredentialNamesTheAuthorAndOnlySheEditsHerComments() {
 
 async function anotherNameInOfflineEditsIsMarked() {
   const ada = await write("Ada", "offline", "Mine");
-  const eve = await open("Eve", "offline", "write", { author: "Ada", connect: false });
-  eve.text.insert(0, "Forged");
-  eve.comments.add({ from: 0, to: 6, body: "I agree" });
-  eve.connect();
-  await shows(ada, "Ada, passed on by Eve: I agree");
+  const mallory = await open("Mallory", "offline", "write", { author: "Ada", connect: false });
+  mallory.text.insert(0, "Forged");
+  mallory.comments.add({ from: 0, to: 6, body: "I agree" });
+  mallory.connect();
+  await shows(ada, "Ada, passed on by Mallory: I agree");
 }
 
 await run([
