@@ -247,9 +247,9 @@ def guessing_deleted_text():
         node.start()
         anna, writer, viewer = (bearer(key_of(weft("link", node.data, *what).stdout.decode()))
                                 for what in (("*", "write"), ("mine", "write"), ("door", "view")))
-        for text in ("PIN 4711", "PIN "):
-            expect(node.request("PUT", node.document("door"), body=text, headers=anna), 200, 201)
-        expect(node.request("PUT", node.document("mine"), body="x", headers=writer), 201)
+        # Edits through the control socket are the easiest to guess: they have no receipts.
+        for name, text in (("door", b"PIN 4711"), ("door", b"PIN "), ("mine", b"x")):
+            weft("put", node.data, name, stdin=text)
 
         def guess(agent):
             replica = Document("door")
