@@ -179,10 +179,10 @@ static void write_store(struct page *page, const struct admin_sample *sample)
 {
     const struct node_metrics *node = sample->node;
     const struct store_lmdb_stats *store = &sample->store;
-    head(page, "weft_commit_seconds", "histogram", "Time to write a group of edits to disk.");
+    head(page, "weft_commit_seconds", "histogram", "Time to write a batch of edits to disk.");
     histogram(page, "weft_commit_seconds", "", &node->commit_ms);
     seconds(page, "weft_commit_age_seconds", (double)node->commit_age_ms / 1000.0,
-            "Age of the oldest group of edits that is not on disk yet.");
+            "Age of the oldest batch of edits that is not on disk yet.");
     counter(page, "weft_commits_total", node->commits, "Groups of edits written to disk.");
     counter(page, "weft_commits_failed_total", node->commits_failed,
             "Groups of edits that could not be written.");
