@@ -135,6 +135,9 @@ async function visit(name, options = {}) {
   });
   await fetch(`${node.origin}/v1/docs/${name}`,
     { method: "PUT", headers: { "X-Weft-Author": "Cleo" }, body: yesterday });
+  // Nodes record times in seconds, and the history joins what different people wrote within one.
+  const nextSecond = (Math.floor(Date.now() / 1000) + 1) * 1000;
+  await until("the next second begins", () => Date.now() >= nextSecond);
   const page = await somebody(null, options), press = (selector) => page[options.hasTouch ? "tap" : "click"](selector);
   await page.addInitScript(goAhead, DAY_MS);
   await page.addInitScript(() => (navigator.clipboard.writeText = async (text) => (globalThis.copied = text)));
