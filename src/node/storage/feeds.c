@@ -202,6 +202,8 @@ void feeds_advance(struct node *node, struct feed *feed, uint64_t number)
     }
     add_to_index(node, feed, feed->prefix, number);
     feed->record_behind = true;
+    // The first entry needs the feed's record: a restart ignores entries of unknown feeds.
+    feed->record_due |= feed->prefix == 1;
     add_dirty(node, feed);
 }
 
@@ -337,7 +339,7 @@ void feeds_failed(struct node *node, const struct batch *batch)
 
 // ------------------------------------------------------------------------------------------- lists
 
-/// Sets `requested` of each feed to where the feeds that continue it start; UINT64_MAX: none does.
+/// Sets `peer_prefix` of each feed to where its successors start; UINT64_MAX if it has none.
 static void note_successors(struct node *node)
 {
     for (uint32_t i = 0; i < node->storage.feed_count; i++)

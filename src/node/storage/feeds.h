@@ -73,7 +73,7 @@ enum feeds_named {
 /// how far it is on disk.
 void feeds_put_list(struct node *node, struct pack_writer *writer, bool synced,
                     enum feeds_named named);
-/// Sets `requested` of all feeds to what a list says, including feeds that it omits.
+/// Sets `peer_prefix` of all feeds to what a list says, including feeds that it omits.
 /// @param unknown_out How many entries it names of feeds that are unknown here; may be NULL.
 void feeds_read_list(struct node *node, struct peer_list list, uint64_t *unknown_out);
 
