@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: MIT
+// Names and titles of documents. The page gives each new document a random name, and shows its title instead. So titles
+// can change and repeat, and a link never opens a newer document with the same title.
+
+const DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"; // Crockford's base 32
+const RANDOM_LENGTH = 20; // 100 bits
+const RANDOM = new RegExp(`d-[${DIGITS}]{${RANDOM_LENGTH}}$`);
+
+export const UNTITLED = "Untitled";
+
+/** Returns a name that no document has had, such as `handbook/d-3v7k0c9qhx2m5t8w1b4e`. */
+export const randomName = (prefix = "") =>
+  `${prefix}d-${Array.from(crypto.getRandomValues(new Uint8Array(RANDOM_LENGTH)), (byte) => DIGITS[byte % 32]).join("")}`;
+
+/** Whether randomName() made this name. */
+export const isRandomName = (name) => RANDOM.test(name);
+
+/** What people call a document. `title` is the value in its data, which any program may have set to anything. */
+export const titleOf = (name, title) =>
+  (typeof title === "string" && title.trim()) || (isRandomName(name) ? UNTITLED : name);
