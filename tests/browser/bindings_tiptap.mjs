@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Tiptap in a real browser, on real nodes: keys, an outage, an input method, pasting and dragging.
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import { there } from "./support/browser.mjs";
 import { Cluster, until } from "./support/cluster.mjs";
 import { BROWSER, openPage } from "./support/fixture.mjs";
 import { run } from "./support/tap.mjs";
+
+// For 200 ms after it gets the focus, ProseMirror takes a move to the start of the text for a fault of the browser.
+const AFTER_FOCUS_MS = 250;
 
 const skip = BROWSER !== "chromium" || there() ? null : "no chromium";
 const cluster = skip === null ? await Cluster.start(2) : null;
@@ -41,6 +45,7 @@ async function threePeopleWriteWhileOneIsOfflineAndANodeIsKilled() {
   await place("ada", "milk");
   await page.keyboard.press("Control+Shift+8");
   await second.kill();
+  await sleep(AFTER_FOCUS_MS);
   await page.keyboard.press("Home");
   await page.waitForFunction(() => people.ada.editor.state.selection.$head.parentOffset === 0);
   await page.keyboard.type("oat ");
@@ -56,6 +61,18 @@ async function threePeopleWriteWhileOneIsOfflineAndANodeIsKilled() {
   for (let i = 0; i < 4; i++) await page.keyboard.press("Control+z"); // at most one step for each key
   await allShow('doc(bulletList(listItem(paragraph("oat milk"))), paragraph("end"), heading("Next"), paragraph)');
   await cluster.equal("outage");
+}
+
+// The browser moves its caret at once, but reports that only in a later task.
+async function aMoveOfTheCaretSurvivesAnEditThatArrivesBeforeItIsReported() {
+  await twoPeople("moved", "<p>one</p><p>two three</p>");
+  await place("ada", "three");
+  await page.evaluate(() => {
+    getSelection().collapse(document.querySelector("#ada p:last-child").firstChild, "two".length);
+    people.ada.doc.text.insert(people.ada.doc.text.toString().indexOf("one"), "number ");
+  });
+  await page.keyboard.type(",");
+  await allShow('doc(paragraph("number one"), paragraph("two, three"))');
 }
 
 async function aCompositionSurvivesEditsOnItsLine() {
@@ -93,7 +110,8 @@ async function pastedAndDraggedContentArrives() {
   await allShow(`doc(paragraph("one "), paragraph("three!"), ${table}, paragraph("z", italic("two")))`);
 }
 
-await run([threePeopleWriteWhileOneIsOfflineAndANodeIsKilled, aCompositionSurvivesEditsOnItsLine,
+await run([threePeopleWriteWhileOneIsOfflineAndANodeIsKilled,
+  aMoveOfTheCaretSurvivesAnEditThatArrivesBeforeItIsReported, aCompositionSurvivesEditsOnItsLine,
   pastedAndDraggedContentArrives], { skip });
 await page?.close();
 await cluster?.stop();

@@ -88,8 +88,12 @@ export class Binding {
     this.#outline = new Outline(this.#notes, state.schema.topNodeType.inlineContent);
     this.#fitter = new Fitter(state.schema);
     const begin = () => this.#guard(() => this.#addContent());
-    this.#stops = [doc.on("rich", () => this.update()), doc.on("synced", begin), ...this.#overlay.listen(),
-      doc.on("access", () => this.dispatch(this.view.state.tr))];
+    const redraw = () => {
+      this.catchUp();
+      this.dispatch(this.view.state.tr);
+    };
+    this.#stops = [doc.on("rich", () => this.catchUp()), doc.on("synced", begin), doc.on("access", redraw),
+      ...this.#overlay.listen()];
     this.#guard(() => this.#refresh());
     const early = pendingChanges(state); // they count only if they were made on what the document has
     if (early.length > 0 && !this.#shadow?.node.eq(early[0].before) && takeChanges(state).some(({ wanted }) => wanted))
@@ -119,6 +123,19 @@ export class Binding {
       this.#busy = false;
     }
     if (key.getState(this.view.state).change?.taken === false) this.update(); // a listener has edited
+  }
+
+  /**
+   * Like update(), for events that do not come from the editor. The browser reports a move of its caret in a later
+   * task, and redrawing before that would put the caret back. So the view is first made to read the selection.
+   */
+  catchUp() {
+    const { view } = this;
+    if (!this.#busy && !this.showing && this.attached && !view.composing && view.dom && view.hasFocus()) {
+      const page = view.dom.ownerDocument;
+      page.dispatchEvent(new page.defaultView.Event("selectionchange"));
+    }
+    this.update();
   }
 
   /** Dispatches a transaction of ours. Plugins that answer it with repairs are refused, or every reader would write. */
@@ -217,7 +234,7 @@ export class Binding {
     if (!deletedAcross && $after.depth === $head.depth && $after.parent.eq($head.parent)) return false;
     this.#selection = null;
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.update(), COMPOSING_POLL_MS);
+    this.#timer = setTimeout(() => this.catchUp(), COMPOSING_POLL_MS);
     return true;
   }
 

@@ -68,7 +68,7 @@ export class Overlay {
   /** Places the decorations. force: dispatch even if there are none, so that the view updates. */
   draw(commentsChanged = false, force = false) {
     const binding = this.#binding, { doc, settings, view } = binding;
-    binding.update();
+    binding.catchUp();
     if (!binding.ready || !binding.attached) return;
     if (!binding.current || view.composing) return this.#drawLater();
     const positionOf = binding.positionsIn(view.state.doc);
