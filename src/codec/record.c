@@ -175,12 +175,19 @@ static const struct pack_field document_fields[] = {
     PACK_FIELD(record_document, listed, pack_kind_later_bool),
     PACK_FIELD(record_document, changed_by, pack_kind_str),
     PACK_FIELD(record_document, first_line, pack_kind_str),
+    PACK_FIELD(record_document, title, pack_kind_str),
+    PACK_FIELD(record_document, trashed, pack_kind_bool),
+    PACK_FIELD(record_document, rich, pack_kind_bool),
+    PACK_FIELD(record_document, comments, pack_kind_u32),
     {NULL, 0}};
 
 enum weft_status record_document_encode(struct weft_buffer *out,
                                         const struct record_document *document)
 {
-    return pack_encode_struct(out, document, document_fields, document->listed ? 13 : 10);
+    bool has_notes =
+        document->title.size > 0 || document->trashed || document->rich || document->comments > 0;
+    uint32_t count = !document->listed ? 10 : has_notes ? 17 : 13;
+    return pack_encode_struct(out, document, document_fields, count);
 }
 
 enum weft_status record_document_decode(struct record_document *document_out, struct span value)

@@ -116,9 +116,14 @@ struct record_document {
     struct span version;     // empty: nothing reads it
     struct weft_digest digest;
     uint64_t wall_ms;       // time of the latest edit; in older records, of the merge
-    bool listed;            // RECENT has it under `wall_ms`; otherwise the next two are not written
+    bool listed;            // RECENT has it under `wall_ms`; otherwise the rest is not written
     struct span changed_by; // name of the person who made that edit; empty: unknown
     struct span first_line; // shortened
+    // The rest is written only if one of them is set.
+    struct span title; // shortened
+    bool trashed;
+    bool rich;
+    uint32_t comments; // open threads
 };
 WEFT_MUST_USE enum weft_status record_document_encode(struct weft_buffer *out,
                                                       const struct record_document *document);

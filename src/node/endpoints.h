@@ -84,6 +84,7 @@ enum parameter_type {
     PARAMETER_AGENT,    // uint64_t: 16 hex digits
     PARAMETER_SORT,     // bool: true for "changed", the only value
     PARAMETER_FLAG,     // bool: 1 or 0
+    PARAMETER_FILTER,   // enum request_filter: 1 or 0
     PARAMETER_RIGHT,    // enum right: its name
 };
 

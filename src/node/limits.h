@@ -106,6 +106,7 @@
 // ----------------------------------------------------------------------------------------- catalog
 
 #define SUMMARY_LINE_CHARACTERS 120U  // of a document's first line, shown in lists
+#define SUMMARY_TITLE_CHARACTERS 200U // of a document's title, shown in lists
 #define SUMMARY_READ_CHARACTERS 1024U // searched for the first line
 #define CATALOG_MS 10000U             // during continuous typing, lists are updated this often
 #define CATALOG_SCAN_MAX 1000U        // documents checked in one tick after a start

@@ -123,6 +123,19 @@ enum request_check {
     CHECK_RIGHT,      // the body has not been read yet, or io/http has the handler
 };
 
+/// Which documents a list has, depending on some property.
+enum request_filter {
+    FILTER_ALL,
+    FILTER_WITH,
+    FILTER_WITHOUT,
+};
+
+/// Returns whether a filter lets a document through.
+static inline bool request_filter_allows(enum request_filter filter, bool has_property)
+{
+    return filter != (has_property ? FILTER_WITHOUT : FILTER_WITH);
+}
+
 /// An HTTP request, parsed as its row in node/endpoints.def describes. Spans are borrowed for the
 /// step.
 struct request_params {
@@ -150,15 +163,16 @@ struct request_params {
     // agent whose next seq each event includes.
     uint64_t agent;
     uint64_t seq; // with an agent: seq of the first operation; a document that has it has the edit
-    uint32_t limit;         // rows of a list, or characters of a text; 0: the default
-    uint32_t wait_level;    // 1 durable (default), n >= 2: respond after replicated:n
-    uint32_t wait_ms;       // reads: how long to wait for a commit before refusing; 0: no limit
-    enum doc_format format; // of the body of the request or of the response
-    bool rich;              // Markdown in the body creates a rich document, or converts a plain one
-    bool latest;            // a list starts with the latest change
-    bool head;              // only the size of the body is needed
-    bool trusted;           // from the control socket: may do everything
-    bool json;              // the body is a msgpack array that io made from JSON; see codec/wire.h
+    uint32_t limit;      // rows of a list, or characters of a text; 0: the default
+    uint32_t wait_level; // 1 durable (default), n >= 2: respond after replicated:n
+    uint32_t wait_ms;    // reads: how long to wait for a commit before refusing; 0: no limit
+    enum request_filter trashed; // for lists
+    enum doc_format format;      // of the body of the request or of the response
+    bool rich;    // Markdown in the body creates a rich document, or converts a plain one
+    bool latest;  // a list starts with the latest change
+    bool head;    // only the size of the body is needed
+    bool trusted; // from the control socket: may do everything
+    bool json;    // the body is a msgpack array that io made from JSON; see codec/wire.h
 };
 
 struct node_event {

@@ -59,6 +59,10 @@ static enum weft_status document(struct golden *golden, struct weft_buffer *out,
         golden_say_text(golden, "changed by", d.changed_by);
         golden_say_text(golden, "first line", d.first_line);
     }
+    if (d.title.size > 0) {
+        golden_say_text(golden, "title", d.title);
+        golden_say(golden, "trashed %d rich %d comments %u", d.trashed, d.rich, d.comments);
+    }
     return record_document_encode(out, &d);
 }
 

@@ -105,7 +105,7 @@ def commands():
         refuse(1, f'other member "{node.name}"', "cluster", "forget", url, node.name)
         refuse(REFUSED, "empty directory", "backup", data, data)
         table = weft("ls", url, "-o", "table").stdout.decode().splitlines()
-        if table[0].split() != ["document", "length", "digest"] or table[1].split()[:2] != ["known", "5"]:
+        if table[0].split() != ["document", "length", "digest", "title"] or table[1].split()[:2] != ["known", "5"]:
             raise Failed(f"ls -o table has no head: {table}")
         if weft("ls", url).stdout.decode().splitlines()[0].split("\t")[:2] != ["known", "5"]:
             raise Failed("ls in a pipe is not tab-separated")

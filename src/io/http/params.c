@@ -274,6 +274,9 @@ static const char *convert(void *field, enum parameter_type type, struct span va
     case PARAMETER_FLAG:
         *(bool *)field = span_is(value, "1");
         return span_is(value, "1") || span_is(value, "0") ? NULL : "1 or 0";
+    case PARAMETER_FILTER:
+        *(enum request_filter *)field = span_is(value, "1") ? FILTER_WITH : FILTER_WITHOUT;
+        return span_is(value, "1") || span_is(value, "0") ? NULL : "1 or 0";
     case PARAMETER_RIGHT:
         return read_right(field, value) ? NULL : "the name of a right, such as view or write";
     case PARAMETER_LABEL:

@@ -22,6 +22,7 @@
 #define AGENT(name, field) PARAMETER(name, AGENT, false, FIELD(field, uint64_t))
 #define SORT(name, field) PARAMETER(name, SORT, false, FIELD(field, bool))
 #define FLAG(name, field) PARAMETER(name, FLAG, false, FIELD(field, bool))
+#define FILTER(name, field) PARAMETER(name, FILTER, false, FIELD(field, enum request_filter))
 #define RIGHT(name, field) PARAMETER(name, RIGHT, true, FIELD(field, enum right))
 
 #define HANDLER_NODE(name) .handler.node = handle_##name

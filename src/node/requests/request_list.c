@@ -23,7 +23,7 @@
 
 #define MS_DIGITS_MAX 20U
 #define PLACE_BYTES_MAX (MS_DIGITS_MAX + 1 + RECORD_NAME_BYTES_MAX)
-#define TEXT_BYTES_MAX (4U * SUMMARY_LINE_CHARACTERS) // of what is searched; names are shorter
+#define TEXT_BYTES_MAX (4U * SUMMARY_TITLE_CHARACTERS) // of what is searched; names are shorter
 
 _Static_assert(RECORD_NAME_BYTES_MAX <= TEXT_BYTES_MAX, "names are searched, too");
 
@@ -98,23 +98,37 @@ static void put_state(struct json *json, const struct row *row)
     json_add_hex(json, "digest", digest.bytes, sizeof(digest.bytes));
 }
 
-/// Writes who changed the document last, and its first line. Uses the catalog, or the room if the
-/// catalog is not up to date yet.
-static void put_summary(struct json *json, const struct row *row, uint64_t entry_ms, bool people)
+/// Returns whether the room has to be read, because the catalog is not up to date yet.
+static bool is_ahead_of_catalog(const struct row *row)
 {
-    struct span changed_by = row->head->changed_by;
-    struct span first_line = row->head->first_line;
+    return row->room && row->room->catalog_due && room_clean(row->room);
+}
+
+static void put_summary(struct json *json, const struct row *row, uint64_t entry_ms, bool may_read)
+{
+    struct doc_store_head shown = *row->head;
     struct summary summary;
-    if (row->room && row->room->catalog_due && room_clean(row->room)) {
+    if (is_ahead_of_catalog(row)) {
         summary = summary_of(row->name, row->room->doc, &row->room->times);
-        changed_by = summary_changed_by(&summary);
-        first_line = summary_first_line(&summary);
-    } else if (!row->room && entry_ms / 1000 > row->head->wall_ms / 1000) {
-        return; // the node was killed before it updated the catalog
+        shown = (struct doc_store_head){.changed_by = summary_changed_by(&summary),
+                                        .first_line = summary_first_line(&summary),
+                                        .title = summary_title(&summary.heading),
+                                        .trashed = summary.heading.trashed,
+                                        .rich = summary.rich,
+                                        .comments = summary.comments};
+    } else if (!row->room && entry_ms / 1000 > shown.wall_ms / 1000) {
+        // The node was killed before it updated the catalog.
+        shown.changed_by = shown.first_line = (struct span){0};
     }
-    if (people)
-        json_add_optional(json, "changed_by", changed_by);
-    json_add_optional(json, "first_line", first_line);
+    json_add_string(json, "kind", span_of_text(shown.rich ? "rich" : "plain"));
+    json_add_optional(json, "title", shown.title);
+    if (shown.trashed)
+        json_raw(json, ",\"trashed\":true");
+    if (may_read && shown.comments > 0)
+        json_add_u64(json, "comments", shown.comments);
+    if (may_read)
+        json_add_optional(json, "changed_by", shown.changed_by);
+    json_add_optional(json, "first_line", shown.first_line);
 }
 
 static void put_row(struct listing *listing, const struct row *row)
@@ -153,12 +167,20 @@ static bool contains(struct span text, struct span search)
     return memmem(folded, text.size, search.data, search.size) != NULL;
 }
 
-static bool is_wanted(const struct listing *listing, struct span name,
-                      const struct doc_store_head *head)
+static bool is_wanted(const struct listing *listing, const struct row *row)
 {
-    return span_begins(name, listing->params->prefix) &&
-           (contains(name, listing->search) ||
-            (head && contains(head->first_line, listing->search)));
+    static const struct doc_store_head damaged;
+    struct doc_store_head shown = row->head ? *row->head : damaged;
+    struct summary_heading heading;
+    if (is_ahead_of_catalog(row)) {
+        summary_read_heading(&heading, row->room->doc);
+        shown.title = summary_title(&heading);
+        shown.trashed = heading.trashed;
+    }
+    return !row->empty && span_begins(row->name, listing->params->prefix) &&
+           request_filter_allows(listing->params->trashed, shown.trashed) &&
+           (contains(row->name, listing->search) || contains(shown.title, listing->search) ||
+            contains(shown.first_line, listing->search));
 }
 
 /// Writes a place as the value of `after`.
@@ -202,7 +224,7 @@ static bool list_visit(void *context, struct span name, const struct doc_store_h
         principal_right(listing->node, listing->params->who, name) < RIGHT_VIEW)
         return true;
     struct row row = row_of(listing->node, name, head);
-    bool shown = !row.empty && is_wanted(listing, name, head);
+    bool shown = is_wanted(listing, &row);
     if (listing->visited++ == LIST_SCAN_MAX || (listing->count == listing->limit && shown)) {
         listing->more = true;
         return false;
@@ -287,8 +309,9 @@ static bool gather_visit(void *context, struct span name, const struct doc_store
     struct place place = {head ? head->wall_ms : 0, name};
     if ((listing->only.size > 0 && !span_equal(name, listing->only)) || !spend(listing))
         return false;
+    struct row row = row_of(listing->node, name, head);
     if (record_name_valid(name) && compare_places(&place, &listing->passed) > 0 &&
-        is_wanted(listing, name, head)) {
+        is_wanted(listing, &row)) {
         listing->gathered_count++;
         listing->json->failed |=
             weft_buffer_append(listing->gathered, &place, sizeof(place)) != WEFT_OK ||

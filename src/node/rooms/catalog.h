@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Maintains the catalog: who changed each document last, when, and its first line. So lists need
+// Maintains the catalog: when each document was last changed, and its summary. So lists need
 // not load documents. The catalog is updated with the first edit after a pause, and again when the
 // next pause begins. Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_CATALOG_H

@@ -309,7 +309,11 @@ static bool visit_record(const struct listing *listing, struct span name,
 {
     struct doc_store_head head = {.epoch = record->epoch, // rewritten with every epoch
                                   .changed_by = record->changed_by,
-                                  .first_line = record->first_line};
+                                  .first_line = record->first_line,
+                                  .title = record->title,
+                                  .trashed = record->trashed,
+                                  .rich = record->rich,
+                                  .comments = record->comments};
     fill_head(&head, record);
     return listing->visit(listing->context, name, &head);
 }
@@ -439,6 +443,10 @@ static enum weft_status put_head(const struct doc_store *doc_store, struct span 
     if (summary) {
         record.changed_by = summary_changed_by(summary);
         record.first_line = summary_first_line(summary);
+        record.title = summary_title(&summary->heading);
+        record.trashed = summary->heading.trashed;
+        record.rich = summary->rich;
+        record.comments = summary->comments;
     }
     weft_buffer_init(&value, &doc_store->allocator);
     if (before->listed && !(head->listed && head->wall_ms == before->wall_ms))

@@ -39,12 +39,16 @@ struct doc_store_head {
     uint64_t length;
     uint64_t text_size;
     struct weft_digest digest;
-    uint64_t wall_ms; // time of the last edit, as of the last pause
-    bool listed;      // doc_store_recent() finds it under `wall_ms`
-    // Who made it; this and the next are set only while listing, and borrowed.
+    uint64_t wall_ms;        // time of the last edit, as of the last pause
+    bool listed;             // doc_store_recent() finds it under `wall_ms`
+    uint64_t replayed_bytes; // doc_store_load(): journal entries it applied
+    // The rest is set only while listing, as in struct record_document. The spans are borrowed.
     struct span changed_by;
     struct span first_line;
-    uint64_t replayed_bytes; // doc_store_load(): journal entries it applied
+    struct span title;
+    bool trashed;
+    bool rich;
+    uint32_t comments;
 };
 
 /// Reads the current epoch; the first one if nothing is recorded.

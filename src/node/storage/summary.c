@@ -4,6 +4,9 @@
 
 #include <string.h>
 
+#include <weft/rich.h>
+
+#include "base/json_scan.h"
 #include "base/spans.h"
 #include "base/utf8.h"
 
@@ -82,22 +85,83 @@ static struct span find_line(struct span text, struct span name)
     return line;
 }
 
+/// Copies the first characters of a text.
+/// @return The size of the copy.
+static size_t copy_shortened(uint8_t *out, struct span text, uint64_t characters_max)
+{
+    uint64_t size;
+    if (utf8_take(&size, text, characters_max))
+        text.size = (size_t)size;
+    if (text.size > 0)
+        memcpy(out, text.data, text.size);
+    return text.size;
+}
+
 static void read_line(struct summary *summary, struct span name, const struct weft_doc *doc)
 {
     struct beginning beginning;
     uint64_t length = weft_doc_length(doc, WEFT_SCALARS);
-    uint64_t size;
     if (length > SUMMARY_READ_CHARACTERS)
         length = SUMMARY_READ_CHARACTERS;
     beginning.size = 0;
     if (weft_doc_read(doc, WEFT_SCALARS, 0, length, read_piece, &beginning))
         return;
     struct span line = find_line((struct span){beginning.bytes, beginning.size}, name);
-    if (utf8_take(&size, line, SUMMARY_LINE_CHARACTERS))
-        line.size = (size_t)size;
-    if (line.size > 0)
-        memcpy(summary->first_line, line.data, line.size);
-    summary->first_line_size = line.size;
+    summary->first_line_size = copy_shortened(summary->first_line, line, SUMMARY_LINE_CHARACTERS);
+}
+
+// ------------------------------------------------------------------------------------------- notes
+
+/// Checked first, so that a document without notes gets no index of them.
+static bool has_notes(const struct weft_doc *doc)
+{
+    return weft_doc_stats(doc).payload_kinds & WEFT_RICH_KINDS;
+}
+
+/// Returns the JSON of a value; empty if there is none.
+static struct span find_json(const struct weft_buffer *values, const char *key)
+{
+    struct weft_rich_values all = {(const void *)values->data, values->size / sizeof(*all.all)};
+    const struct weft_rich_value *value = weft_rich_values_find(all, key);
+    if (!value || value->type != WEFT_RICH_JSON)
+        return (struct span){0};
+    return json_scan_trim((struct span){value->json, value->json_size});
+}
+
+void summary_read_heading(struct summary_heading *heading_out, const struct weft_doc *doc)
+{
+    struct weft_buffer values;
+    struct weft_buffer title;
+    heading_out->trashed = false;
+    heading_out->title_size = 0;
+    weft_buffer_init(&values, NULL);
+    weft_buffer_init(&title, NULL);
+    if (has_notes(doc) && weft_rich_get(&values, doc, WEFT_ID_ROOT) == WEFT_OK) {
+        struct span json = find_json(&values, "title");
+        heading_out->trashed = span_is(find_json(&values, "trashed"), "true");
+        if (json.size > 0 && json.data[0] == '"' && json_scan_unquote(&title, json) == WEFT_OK)
+            heading_out->title_size = copy_shortened(
+                heading_out->title, trim(span_of_buffer(&title)), SUMMARY_TITLE_CHARACTERS);
+    }
+    weft_buffer_finish(&title);
+    weft_buffer_finish(&values);
+}
+
+static bool count_open_thread(void *context, const struct weft_rich_comment *comment)
+{
+    uint32_t *count = context;
+    *count += comment->thread.agent == 0 && !comment->resolved;
+    return true;
+}
+
+static void read_notes(struct summary *summary, const struct weft_doc *doc)
+{
+    summary_read_heading(&summary->heading, doc);
+    summary->comments = 0;
+    if (!has_notes(doc) || weft_rich_is_rich(&summary->rich, doc))
+        summary->rich = false;
+    else if (weft_rich_comments(doc, WEFT_SCALARS, count_open_thread, &summary->comments))
+        summary->comments = 0;
 }
 
 struct summary summary_of(struct span name, const struct weft_doc *doc, const struct times *times)
@@ -110,5 +174,6 @@ struct summary summary_of(struct span name, const struct weft_doc *doc, const st
     if (latest.count > 0 && weft_doc_visit_authors(doc, visit_author, &latest) != WEFT_OK)
         summary.changed_by_size = 0;
     read_line(&summary, name, doc);
+    read_notes(&summary, doc);
     return summary;
 }

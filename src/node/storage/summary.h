@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Computes what a list shows about a document besides its name and time: who changed it last, and
-// its first line. May include: base/, codec/, weft/, node/limits.h.
+// Computes what a list shows about a document besides its name and time: who changed it last,
+// its first line, its title, its kind and its open comments. May include: base/, codec/, weft/, node/limits.h.
 #ifndef WEFT_NODE_SUMMARY_H
 #define WEFT_NODE_SUMMARY_H
 
@@ -14,16 +14,35 @@
 #include "codec/times.h"
 #include "node/limits.h"
 
+/// The values `title` and `trashed` of a document's root.
+struct summary_heading {
+    bool trashed;
+    size_t title_size; // 0: it has no title, or one that is not a string
+    uint8_t title[4 * SUMMARY_TITLE_CHARACTERS];
+};
+
 struct summary {
+    struct summary_heading heading;
+    bool rich;
+    uint32_t comments;      // threads that are not resolved
     size_t changed_by_size; // 0: unknown
     size_t first_line_size;
     uint8_t changed_by[WEFT_AUTHOR_BYTES_MAX];
     uint8_t first_line[4 * SUMMARY_LINE_CHARACTERS];
 };
 
-/// Summarizes a document. Cost: O(r) for r runs; reads only the first lines of the text. If memory
-/// runs out, some fields stay empty.
+/// Reads a document's heading. If memory runs out, it is empty.
+/// Cost: O(values of the root), once the notes are indexed.
+void summary_read_heading(struct summary_heading *heading_out, const struct weft_doc *doc);
+
+/// Summarizes a document. If memory runs out, some fields stay empty.
+/// Cost: O(runs + comments); reads only the first lines of the text.
 struct summary summary_of(struct span name, const struct weft_doc *doc, const struct times *times);
+
+static inline struct span summary_title(const struct summary_heading *heading)
+{
+    return (struct span){heading->title, heading->title_size};
+}
 
 static inline struct span summary_changed_by(const struct summary *summary)
 {

@@ -24,12 +24,16 @@ static void list_row(void *context, const struct source_document *document)
         row = json_pack("{s:s, s:I, s:s, s:s}", "document", document->name, "length",
                         (json_int_t)document->length, "digest", document->digest, "epoch",
                         document->epoch);
+    if (document->title[0] != '\0')
+        json_object_set_new(row, "title", json_string(document->title));
+    if (document->trashed)
+        json_object_set_new(row, "trashed", json_true());
     output_row(context, row);
 }
 
 static int run_ls(const struct arguments *arguments)
 {
-    static const char *const columns[] = {"document", "length", "digest", NULL};
+    static const char *const columns[] = {"document", "length", "digest", "title", NULL};
     const char *prefix = arguments_value(arguments, "prefix");
     struct source source;
     struct output output;
@@ -51,7 +55,7 @@ static const struct command_option ls_options[] = {
 const struct command ls_command = {
     .name = "ls",
     .arguments = "URL|DIR",
-    .summary = "List documents with their length in characters and their digest.",
+    .summary = "List documents with their length in characters, digest and title.",
     .options = ls_options,
     .examples = {"weft ls http://127.0.0.1:9338", "weft ls ./data -o ndjson"},
     .positional_min = 1,

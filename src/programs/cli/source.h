@@ -6,7 +6,7 @@
 //   source_close
 //
 // Every function returns an exit code, and has printed the reason unless that is EXIT_FINE. May
-// include: io/store/store_lmdb.h, node/formats/format.h, node/storage/doc_store.h, programs/cli.
+// include: io/store/store_lmdb.h, node/formats/format.h, node/storage/, programs/cli.
 #ifndef WEFT_PROGRAMS_CLI_SOURCE_H
 #define WEFT_PROGRAMS_CLI_SOURCE_H
 
@@ -18,6 +18,7 @@
 #include "io/store/store_lmdb.h"
 #include "node/formats/format.h"
 #include "node/storage/doc_store.h"
+#include "node/storage/summary.h"
 #include "programs/cli/command.h"
 #include "programs/cli/output.h"
 #include "programs/cli/remote.h"
@@ -33,11 +34,13 @@ struct source {
 /// A row in a list of documents.
 struct source_document {
     char name[512];
+    char title[4 * SUMMARY_TITLE_CHARACTERS + 1]; // empty: it has none
     char epoch[HEX_EPOCH_BYTES];
     char digest[HEX_DIGEST_BYTES]; // empty if damaged
     uint64_t length;
     uint64_t changed_ms; // 0: unknown
     bool damaged;
+    bool trashed;
     // In a directory: the document's journal entries, for doc_store_load(); borrowed.
     const uint64_t *numbers;
     size_t number_count;

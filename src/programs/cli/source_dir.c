@@ -153,6 +153,10 @@ static bool look_at(struct source_document *row, const struct listing *listing, 
         epoch_hex(row->epoch, &head.epoch);
         hex_format(row->digest, digest.bytes, sizeof(digest.bytes));
         row->length = weft_doc_length(doc, WEFT_SCALARS);
+        struct summary_heading heading;
+        summary_read_heading(&heading, doc);
+        memcpy(row->title, heading.title, heading.title_size);
+        row->trashed = heading.trashed;
     }
     weft_doc_destroy(doc);
     return there;

@@ -48,6 +48,8 @@ static int list_page(struct source *source, const json_t *page,
         copy_text(document.name, sizeof(document.name), json_object_get(row, "name"));
         copy_text(document.epoch, sizeof(document.epoch), json_object_get(row, "epoch"));
         copy_text(document.digest, sizeof(document.digest), json_object_get(row, "digest"));
+        copy_text(document.title, sizeof(document.title), json_object_get(row, "title"));
+        document.trashed = json_is_true(json_object_get(row, "trashed"));
         document.damaged = json_is_true(json_object_get(row, "damaged"));
         if (document.digest[0] == '\0' && !document.damaged) {
             int code = complete(source, &document);

@@ -127,6 +127,39 @@ Test(lists, searching_names_and_first_lines_ignores_case)
     cr_expect_str_eq(names(rig, (struct request_params){.prefix = rig_text("M")}), " Minutes");
 }
 
+Test(lists, titles_trash_kinds_and_open_comments_come_from_the_catalog)
+{
+    struct rig *rig = start_with_three();
+    const char *comment = "{\"from\":0,\"to\":1,\"body\":\"Why?\"}";
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_put_text,
+                                             .document = rig_text("Rich"),
+                                             .body = rig_text("**bold**"),
+                                             .format = DOC_FORMAT_MARKDOWN,
+                                             .rich = true});
+    cr_assert_eq(rig_request(rig, &endpoint_patch_data, "Minutes", "{\"title\":7}"), 200);
+    rig_wait(rig, 10);
+    cr_assert_eq(rig_request(rig, &endpoint_add_comment, "Plan", comment), 201);
+    cr_assert_eq(rig_request(rig, &endpoint_add_comment, "Plan", comment), 201);
+    cr_assert_eq(rig_request(rig, &endpoint_patch_data, "Plan",
+                             "{\"title\":\" A \\\"Budget\\\"\",\"trashed\":true}"),
+                 200);
+    for (int life = 0; life < 2; life++) { // first from the rooms, then from the catalog
+        cr_expect(says(rig, "Plan",
+                       "\"kind\":\"plain\",\"title\":\"A \\\"Budget\\\"\",\"trashed\":true,"
+                       "\"comments\":2,"),
+                  "%s", rig->response.body);
+        cr_expect(says(rig, "Rich", "\"kind\":\"rich\""));
+        cr_expect_not(says(rig, "Minutes", "title"));
+        cr_expect_str_eq(names(rig, (struct request_params){.trashed = FILTER_WITH}), " Plan");
+        cr_expect_str_eq(names(rig, (struct request_params){.trashed = FILTER_WITHOUT}),
+                         " Minutes Rich Old");
+        cr_expect_str_eq(names(rig, (struct request_params){.label = rig_text("budg")}), " Plan");
+        rig_wait(rig, 2000);
+        rig_restart(rig);
+    }
+    cr_expect_eq(rig->node->rooms.count, 0, "no document was loaded");
+}
+
 /// Makes a directory what version 0.1 would have left.
 static bool make_old(void *context, struct span name, struct span value)
 {
