@@ -172,7 +172,7 @@ def serving():
         checked(USAGE, "--join", join="127.0.0.1:9339")
         checked(USAGE, "--allow-origin", allow_origin="example.org")
         checked(USAGE, "--public-url", public_url="docs.example.org:9338")
-        checked(USAGE, "--public-url", public_url="https://docs.example.org/weft")
+        checked(USAGE, "--public-url", public_url="https://docs.example.org/weft?x;y")
         checked(USAGE, "--node", node="n" * 256)
         checked(USAGE, "heartbeat", heartbeat="2 weeks")
         checked(REFUSED, "nowhere", cluster_key=f"{cluster.folder}/nowhere")

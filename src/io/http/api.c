@@ -9,6 +9,7 @@
 #include <weft/memory.h>
 
 #include "base/quote.h"
+#include "base/spans.h"
 #include "codec/wire.h"
 #include "io/http/credential.h"
 #include "io/http/link.h"
@@ -22,6 +23,8 @@
 #include "node/node.h"
 
 #define PREFLIGHT_SECONDS 600U // how long a browser may remember the response
+
+#define STRIPPED_LOG_MS 600000U // between two warnings about a proxy that drops WebSockets
 
 #define REFUSED_ORIGINS_MAX 32U // to log, each one once
 #define ORIGIN_BYTES_MAX 128U   // of a logged one
@@ -38,6 +41,7 @@ struct http_api {
     struct http_connection *compaction; // the same for a compaction
     char refused[REFUSED_ORIGINS_MAX][ORIGIN_BYTES_MAX];
     uint32_t refused_count;
+    uint64_t stripped_logged_ms; // when a WebSocket without its Upgrade field was last logged
 };
 
 // --------------------------------------------------------------------------------------- admission
@@ -96,6 +100,33 @@ static void log_refused(struct http_api *api, struct span origin)
         strcmp(text, "null") == 0 ? "help=\"serve that page over http\"" : "see=--allow-origin";
     quote_text(quoted, sizeof(quoted), origin);
     log_printf(api->config.log, NODE_LOG_NOTICE, "origin_refused", "origin=%s %s", quoted, help);
+}
+
+/// Refuses a WebSocket handshake that has lost its Upgrade field on the way, and tells the operator.
+static void refuse_stripped(struct http_api *api, struct http_connection *connection)
+{
+    uint64_t now_ms = loop_now_ms(api->config.loop);
+    if (api->stripped_logged_ms == 0 || now_ms - api->stripped_logged_ms >= STRIPPED_LOG_MS) {
+        api->stripped_logged_ms = now_ms;
+        log_printf(api->config.log, NODE_LOG_WARNING, "websocket_blocked",
+                   "help=\"people cannot edit: make the proxy pass on the headers Upgrade and "
+                   "Connection\"");
+    }
+    http_problem(connection, 426, WIRE_UPGRADE_REQUIRED,
+                 "a proxy has removed the header Upgrade or Connection, which WebSockets need",
+                 "Upgrade: websocket\r\n");
+}
+
+static void refuse_path(const struct http_api *api, struct http_connection *connection,
+                        const struct http_head *head)
+{
+    const char *why = "no such path";
+    if (api->config.assets.count == 0 && head->path.size == 1)
+        why = "this node was built without the editor";
+    else if (span_begins(head->path, span_of_text("/v1/docs/")))
+        why = "no such path; a slash in a document's name must arrive as %2F, which some proxies "
+              "decode";
+    http_problem(connection, 404, WIRE_BAD_REQUEST, why, NULL);
 }
 
 static void handle_get_ready(struct http_api *api, struct http_connection *connection,
@@ -196,12 +227,10 @@ static void api_began(void *context, struct http_connection *connection,
         http_problem(connection, 426, WIRE_UPGRADE_REQUIRED,
                      "only WebSocket version 13 with subprotocol " WIRE_SUBPROTOCOL,
                      "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n");
+    } else if (head->fields[HTTP_WEBSOCKET_KEY].data) {
+        refuse_stripped(api, connection);
     } else if (!is_there(api, head, route.kind)) {
-        http_problem(connection, 404, WIRE_BAD_REQUEST,
-                     api->config.assets.count == 0 && head->path.size == 1
-                         ? "this node was built without the editor"
-                         : "no such path",
-                     NULL);
+        refuse_path(api, connection, head);
     } else if (allowed && is_preflight(head, route.kind)) {
         respond_preflight(connection, head);
     } else if (route.kind == HTTP_ROUTE_API ? !route.endpoint : !http_is_safe(head->method)) {
@@ -388,15 +417,14 @@ static void handle_get_login(struct http_api *api, struct http_connection *conne
 static void handle_create_pass(struct http_api *api, struct http_connection *connection,
                                const struct request_params *params)
 {
-    http_credential_exchange(connection, &api->access, params->body);
+    http_credential_exchange(connection, &api->access, api->config.prefix, params->body);
 }
 
 static void handle_delete_pass(struct http_api *api, struct http_connection *connection,
                                const struct request_params *params)
 {
-    (void)api;
     (void)params;
-    http_credential_forget(connection);
+    http_credential_forget(connection, api->config.prefix);
 }
 
 /// Calls the handler of a row of the kind HTTP, and submits all other requests to the node.
@@ -497,6 +525,7 @@ enum weft_status http_api_create(struct http_api **api_out, const struct http_ap
                                .body_bytes_max = config->body_bytes_max,
                                .held_bytes_max = config->held_bytes_max,
                                .https = config->https,
+                               .prefix = config->prefix,
                                .began = api_began,
                                .received = api_received,
                                .left = api_left,

@@ -36,7 +36,8 @@ struct http_api_config {
     /// Without access control: whether anybody who reaches the clients' port may operate the node.
     /// If not, only the control socket allows it.
     bool operable;
-    bool https; // as in http_config
+    bool https;         // as in http_config
+    struct span prefix; // as in http_config
     uint32_t connections_max;
     uint32_t name_bytes_max; // of a document's id
     uint64_t body_bytes_max;

@@ -110,7 +110,7 @@ static bool is_secure(const struct http_head *head)
 }
 
 void http_credential_exchange(struct http_connection *connection, const struct http_access *guarded,
-                              struct span body)
+                              struct span prefix, struct span body)
 {
     struct access *access = guarded->access;
     static const struct grant everything = {{(const uint8_t *)"*", 1}, RIGHT_MANAGE};
@@ -134,8 +134,9 @@ void http_credential_exchange(struct http_connection *connection, const struct h
             &(struct audit_event){.event = "pass_made", .who = &claims, .result = "done"});
         snprintf(fields, sizeof(fields),
                  "Cache-Control: no-store\r\n"
-                 "Set-Cookie: " COOKIE "=%s; Path=/; HttpOnly; SameSite=Lax; Max-Age=%u%s\r\n",
-                 access_cookie(access, cookie) ? cookie : "", ACCESS_PASS_S,
+                 "Set-Cookie: " COOKIE "=%s; Path=%.*s/; HttpOnly; SameSite=Lax; Max-Age=%u%s\r\n",
+                 access_cookie(access, cookie) ? cookie : "", (int)prefix.size,
+                 prefix.size > 0 ? (const char *)prefix.data : "", ACCESS_PASS_S,
                  is_secure(http_request_head(connection)) ? "; Secure" : "");
     }
     char *text = describe(!access ? NULL : pass, &claims, groups);
@@ -150,10 +151,11 @@ void http_credential_exchange(struct http_connection *connection, const struct h
     free(text);
 }
 
-void http_credential_forget(struct http_connection *connection)
+void http_credential_forget(struct http_connection *connection, struct span prefix)
 {
-    http_respond(connection, &(struct http_response){
-                                 .status = 204,
-                                 .fields = "Set-Cookie: " COOKIE
-                                           "=; Path=/; HttpOnly; SameSite=Lax; Max-Age=0\r\n"});
+    char fields[HTTP_FIELDS_BYTES_MAX];
+    snprintf(fields, sizeof(fields),
+             "Set-Cookie: " COOKIE "=; Path=%.*s/; HttpOnly; SameSite=Lax; Max-Age=0\r\n",
+             (int)prefix.size, prefix.size > 0 ? (const char *)prefix.data : "");
+    http_respond(connection, &(struct http_response){.status = 204, .fields = fields});
 }

@@ -47,6 +47,33 @@ bool http_origin_is_valid(const char *text)
     return strcmp(text, "*") == 0 || parse_origin(&origin, span_of_text(text));
 }
 
+/// Returns SCHEME://HOST[:PORT] of a URL.
+static struct span origin_of_url(const char *url)
+{
+    const char *host = strstr(url, "://");
+    const char *path = !host ? NULL : strchr(host + 3, '/');
+    return (struct span){(const uint8_t *)url, !path ? strlen(url) : (size_t)(path - url)};
+}
+
+struct span http_url_prefix(const char *url)
+{
+    struct span path = span_of_text(url + origin_of_url(url).size);
+    while (path.size > 0 && path.data[path.size - 1] == '/')
+        path.size--;
+    return path;
+}
+
+bool http_url_is_valid(const char *url)
+{
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~%/";
+    struct origin origin;
+    const char *path = url + origin_of_url(url).size;
+    bool is_api = strncmp(path, "/v1", 3) == 0 && (path[3] == '\0' || path[3] == '/');
+    return parse_origin(&origin, origin_of_url(url)) && path[strspn(path, allowed)] == '\0' &&
+           !strstr(path, "//") && !is_api;
+}
+
 /// Returns the address of the index-th page of the cluster, or NULL.
 static const char *page_at(const struct http_origins *origins, uint32_t index)
 {
@@ -56,7 +83,7 @@ static const char *page_at(const struct http_origins *origins, uint32_t index)
 static bool has_host(const char *text, const struct address *host)
 {
     struct origin origin;
-    return parse_origin(&origin, span_of_text(text)) &&
+    return parse_origin(&origin, origin_of_url(text)) &&
            strcasecmp(origin.address.host, host->host) == 0;
 }
 
@@ -139,7 +166,7 @@ static bool is_listed(const struct http_origins *origins, const struct origin *r
         if (parse_origin(&origin, span_of_text(origins->allowed[i])) && is_same(&origin, reader))
             return true;
     for (uint32_t i = 0; (page = page_at(origins, i)); i++)
-        if (parse_origin(&origin, span_of_text(page)) && is_same(&origin, reader))
+        if (parse_origin(&origin, origin_of_url(page)) && is_same(&origin, reader))
             return true;
     return false;
 }
@@ -162,14 +189,6 @@ bool http_origin_allowed(const struct http_origins *origins, const struct http_h
     if (address_is_loopback(&origin.address) && address_is_loopback(&host))
         return true;
     return origin.address.port == host.port && strcasecmp(origin.address.host, host.host) == 0;
-}
-
-/// Returns SCHEME://HOST[:PORT] of a URL.
-static struct span origin_of_url(const char *url)
-{
-    const char *host = strstr(url, "://");
-    const char *path = !host ? NULL : strchr(host + 3, '/');
-    return (struct span){(const uint8_t *)url, !path ? strlen(url) : (size_t)(path - url)};
 }
 
 /// Appends an origin in the form for a policy, if it fits.
@@ -205,5 +224,5 @@ void http_origin_sources(char *out, size_t size, const struct http_origins *orig
             used = add_source(out, size, used, tokens);
     }
     for (uint32_t i = 0; (page = page_at(origins, i)); i++)
-        used = add_source(out, size, used, span_of_text(page));
+        used = add_source(out, size, used, origin_of_url(page));
 }

@@ -33,6 +33,13 @@ struct http_origins {
 /// Returns whether `text` is valid in http_origins.allowed.
 bool http_origin_is_valid(const char *text);
 
+/// Returns whether `url` can be a node's address for browsers: SCHEME://HOST[:PORT][/PATH].
+bool http_url_is_valid(const char *url);
+
+/// Returns the path of such a URL without a slash at the end, so "/weft" or "". It borrows from
+/// `url`, and is the prefix of all paths that browsers request.
+struct span http_url_prefix(const char *url);
+
 /// Returns whether the requested host can be this node: a number, this machine's name, the host of
 /// an allowed origin, or the address of this node for browsers. No other name is allowed. Its owner
 /// could point it at this node, and one of their pages would then count as the node's own.

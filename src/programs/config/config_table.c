@@ -41,7 +41,7 @@ static const struct config_option table[] = {
      .secret_file = true,
      .help = "file with the key that all nodes share; needed for nodes on other machines"},
     {"public_url", CONFIG_TEXT, .offset = FIELD(public_url), .value = "URL",
-     .help = "address for browsers, SCHEME://HOST[:PORT], if it differs from --listen"},
+     .help = "address for browsers, SCHEME://HOST[:PORT][/PATH], if not --listen"},
     {"allow_origin", CONFIG_LIST, .offset = FIELD(allow_origins),
      .count_offset = FIELD(allow_origin_count), .value = "ORIGIN",
      .help = "website whose pages may use this node, SCHEME://HOST[:PORT]; may be repeated"},

@@ -132,21 +132,22 @@ static int open_clients(struct serve *serve)
     const struct serve_options *options = serve->options;
     char error[SERVE_ERROR_BYTES];
     struct http_origins origins = serve_origins(serve);
-    struct http_api_config http = {.loop = &serve->loop,
-                                   .https = serve_uses_https(serve->options),
-                                   .origins = origins,
-                                   .assets = web_assets(),
-                                   .operable = serve_is_local(options) || serve_is_guarded(options),
-                                   .connections_max = options->limits.requests_max,
-                                   .name_bytes_max = options->limits.document_name_bytes_max,
-                                   .body_bytes_max = options->limits.document_bytes_max,
-                                   .held_bytes_max =
-                                       HELD_BODIES * options->limits.document_bytes_max,
-                                   .ready = serve_ready,
-                                   .backup = serve_back_up,
-                                   .compact = serve_compact,
-                                   .context = serve,
-                                   .log = serve->log};
+    struct http_api_config http = {
+        .loop = &serve->loop,
+        .https = serve_uses_https(serve->options),
+        .origins = origins,
+        .prefix = http_url_prefix(options->public_url ? options->public_url : ""),
+        .assets = web_assets(),
+        .operable = serve_is_local(options) || serve_is_guarded(options),
+        .connections_max = options->limits.requests_max,
+        .name_bytes_max = options->limits.document_name_bytes_max,
+        .body_bytes_max = options->limits.document_bytes_max,
+        .held_bytes_max = HELD_BODIES * options->limits.document_bytes_max,
+        .ready = serve_ready,
+        .backup = serve_back_up,
+        .compact = serve_compact,
+        .context = serve,
+        .log = serve->log};
     if (http_api_create(&serve->http, &http) != WEFT_OK)
         return refuse(SERVE_REFUSED, "out of memory", "");
     struct clients_config clients = {.loop = &serve->loop,
@@ -254,10 +255,8 @@ static void find_url(char url_out[SERVE_URL_BYTES], const struct serve *serve)
     struct address gossip;
     char text[ADDRESS_TEXT_BYTES];
     const char *dialed = peers_gossip_address(serve->peers) + strlen("tcp://");
-    if (serve->options->public_url) {
-        snprintf(url_out, SERVE_URL_BYTES, "%s", serve->options->public_url);
+    if (serve_public_url(url_out, serve->options))
         return;
-    }
     if (address_is_any(&address) && address_parse(&gossip, span_of_text(dialed), -1))
         memcpy(address.host, gossip.host, sizeof(address.host));
     address_format(text, &address);

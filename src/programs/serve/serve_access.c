@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/spans.h"
 #include "io/address.h"
 #include "io/http/origin.h"
 #include "io/peers/seal.h"
@@ -21,8 +22,8 @@ static bool is_here(const char *text)
 {
     struct address address;
     const char *host = strstr(text, "://");
-    return address_parse(&address, span_of_text(!host ? text : host + 3), 0) &&
-           address_is_loopback(&address);
+    struct span rest = span_of_text(!host ? text : host + 3);
+    return address_parse(&address, span_split(&rest, '/'), 0) && address_is_loopback(&address);
 }
 
 bool serve_is_exposed(const struct serve_options *options)
@@ -40,6 +41,17 @@ bool serve_uses_https(const struct serve_options *options)
 {
     return options->tls.certificate ||
            (options->public_url && strncmp(options->public_url, "https://", 8) == 0);
+}
+
+bool serve_public_url(char url_out[SERVE_URL_BYTES], const struct serve_options *options)
+{
+    const char *url = options->public_url;
+    if (!url)
+        return false;
+    struct span prefix = http_url_prefix(url);
+    snprintf(url_out, SERVE_URL_BYTES, "%.*s", (int)((const char *)prefix.data + prefix.size - url),
+             url);
+    return true;
 }
 
 static const char *token_endpoint(void *context)
@@ -104,10 +116,8 @@ static void find_url(char url_out[SERVE_URL_BYTES], const struct serve *serve)
 {
     char text[ADDRESS_TEXT_BYTES];
     struct address address = *clients_address(serve->clients);
-    if (serve->options->public_url) {
-        snprintf(url_out, SERVE_URL_BYTES, "%s", serve->options->public_url);
+    if (serve_public_url(url_out, serve->options))
         return;
-    }
     if (address_is_any(&address))
         (void)address_of_machine(&address); // without a network the address stays unchanged
     address_format(text, &address);

@@ -122,11 +122,9 @@ int serve_read_proxies(struct ip_range *ranges_out, const struct serve_options *
 
 static int check_url(char *error, const char *url)
 {
-    if (url && (strcmp(url, "*") == 0 || strlen(url) > PEER_NAME_BYTES_MAX ||
-                !http_origin_is_valid(url))) {
-        return object(
-            error, SERVE_USAGE,
-            "--public-url must look like http://HOST[:PORT] or https://HOST[:PORT], not %s", url);
+    if (url && (strlen(url) > PEER_NAME_BYTES_MAX || !http_url_is_valid(url))) {
+        return object(error, SERVE_USAGE,
+                      "--public-url must look like http[s]://HOST[:PORT][/PATH], not %s", url);
     }
     return SERVE_DONE;
 }
