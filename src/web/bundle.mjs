@@ -62,7 +62,8 @@ const files = {
 };
 
 // The editor page names its large files with their hash, so that a second visit needs no request for them.
-const pinned = (path) => `${path}?v=${hashOf(assets.get(path))}`;
+// All addresses are relative, because a proxy may serve the node below a path.
+const pinned = (path) => `.${path}?v=${hashOf(assets.get(path))}`;
 const urlOf = (path) => JSON.stringify(pinned(path));
 const pinnedCore = { name: "pinned core", setup: ({ onResolve }) =>
   onResolve({ filter: /core_files\.js$/ }, () => ({ path: join(web, "editor/core_files.js") })) };
@@ -93,7 +94,7 @@ async function bundle(path, source, { minify = true, define = {}, plugins = [] }
     entryPoints: [join(web, source)], bundle: true, minify, format: scripts.has(path) ? "iife" : "esm",
     target: TARGET, charset: "utf8", legalComments: "none", write: false, metafile: true, absWorkingDir: web,
     logLevel: "warning", define, plugins: path === "/client.js" ? [...plugins, beside] : plugins,
-    packages: path.startsWith("/bindings/") ? "external" : "bundle", external: ["/editor.js*"],
+    packages: path.startsWith("/bindings/") ? "external" : "bundle", external: ["./editor.js*"],
   });
   for (const input of Object.keys(result.metafile.inputs))
     if (!input.startsWith("<")) inputs.add(join(web, input));
@@ -144,7 +145,7 @@ const policies = { "/cluster": policyOf("", ""), // pictures can come from anywh
 const offline = ["/", "/editor.js", "/cluster", "/cluster.js", "/cluster.css", "/icon.svg",
   "/weft.webmanifest", "/weft_core.wasm", "/weft_core_full.wasm"];
 const define = {
-  FILES: JSON.stringify(offline.map((path) => (/^\/(editor\.js|weft_core)/.test(path) ? pinned(path) : path))),
+  FILES: JSON.stringify(offline.map((path) => (/^\/(editor\.js|weft_core)/.test(path) ? pinned(path) : `.${path}`))),
   BUILD: JSON.stringify(hashOf(offline.map((path) => hashOf(assets.get(path))).join(""))),
 };
 assets.set("/sw.js", await bundle("/sw.js", "editor/sw.js", { define }));

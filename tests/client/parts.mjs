@@ -300,7 +300,7 @@ function clientsSpreadAcrossNodesAndPagesTryTheirOwnNodeFirst() {
 
 function anInvalidNodeUrlIsRefusedAtOnce() {
   const page = "https://site.example/notes/";
-  for (const [url, socket] of [["http://127.0.0.1:9338", "ws://127.0.0.1:9338/"], ["/weft", "wss://site.example/weft"],
+  for (const [url, socket] of [["http://127.0.0.1:9338", "ws://127.0.0.1:9338/"], ["/weft", "wss://site.example/weft/"],
     ["//node:9338", "wss://node:9338/"], ["wss://[::1]:9338", "wss://[::1]:9338/"]])
     assert.equal(socketUrl(url, page), socket);
   for (const url of ["127.0.0.1:9338", "localhost:9338", "[::1]:9338", "ftp://node"])

@@ -32,6 +32,7 @@ export function socketUrl(url, base) {
   if (scheme === undefined) throw new TypeError(`weft: ${url} is not a node URL like http://HOST:PORT`);
   parsed.protocol = scheme;
   parsed.hash = "";
+  parsed.pathname = parsed.pathname.replace(/\/?$/, "/"); // a path is the prefix below which a proxy serves the node
   return parsed.href;
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The cluster page. While it is visible, it polls all nodes every two seconds, and compares documents now and then.
+import { ownNode } from "../editor/address.js";
 import { authorization } from "../editor/passes.js";
 import { $, element } from "../editor/dom.js";
 import { moment, plural } from "../editor/words.js";
@@ -16,7 +17,7 @@ const BUSY = { storage: "Read-only: disk failure", space: "Read-only: disk full"
   draining: "Shutting down",
   catching_up: "Catching up" };
 
-const nodes = new Nodes(location.origin);
+const nodes = new Nodes(ownNode());
 const documents = new Documents();
 const rows = new Map(); // place of a node -> its elements
 
@@ -113,8 +114,8 @@ function stateOf({ state, nodes: names }, count) {
 
 // The base URL for links to the editor, since this page's own node may be down.
 function home() {
-  const { all } = nodes, own = all.find(({ url }) => url === location.origin);
-  return own?.state === "up" ? "" : all.find(({ state }) => state === "up")?.url ?? "";
+  const { all } = nodes, own = all.find(({ url }) => url === ownNode());
+  return own?.state === "up" ? "." : all.find(({ state }) => state === "up")?.url ?? ".";
 }
 
 function showDocuments() {

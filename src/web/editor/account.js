@@ -13,13 +13,13 @@ const GROUPS_SHOWN = 20;
 let login = false; // whether the node is known to have a login provider
 
 async function leave() {
-  const { user } = credentialsFor("");
-  const unsent = await forget(user);
+  const { user, database } = credentialsFor("");
+  const unsent = await forget(user, { database });
   if (unsent > 0) {
     if (!confirm(`Sign out and lose ${plural(unsent, "unsent change")}?`)) return;
-    await forget(user, { anyway: true });
+    await forget(user, { database, anyway: true });
   }
-  await fetch("/v1/pass", { method: "DELETE" }).catch(() => {}); // if this fails, the cookie expires anyway
+  await fetch("v1/pass", { method: "DELETE" }).catch(() => {}); // if this fails, the cookie expires anyway
   for (const key of ["passes", "listed"]) remember(key, []);
   signOut();
 }

@@ -1,8 +1,17 @@
 // SPDX-License-Identifier: MIT
 // The page's address: `/?doc=NAME` is a document, whatever its name, and `/` is the list. The node reads the address
-// too, and puts the beginning of the text into the page.
+// too, and puts the beginning of the text into the page. A proxy may serve it all below a path, such as `/weft/`.
 
-export const addressOf = (name) => (name === "" ? "/" : `/?doc=${encodeURIComponent(name)}`);
+/** The path of the list, which ends with a slash. */
+export const homePath = () => new URL(".", location.href).pathname;
+
+/** The URL of the node that served this page, without a slash at the end. */
+export const ownNode = () => location.origin + homePath().slice(0, -1);
+
+/** The name under which the browser stores things. Two clusters may share a host, each below its own path. */
+export const storageName = () => `weft${homePath().slice(0, -1)}`;
+
+export const addressOf = (name) => homePath() + (name === "" ? "" : `?doc=${encodeURIComponent(name)}`);
 
 /** The name in an address, or "" for the list. */
 export function nameOf({ search }) {
@@ -24,7 +33,7 @@ export function go(name) {
 export function followLinks() {
   addEventListener("click", (event) => {
     const link = event.target.closest("a"), { button, altKey, ctrlKey, metaKey, shiftKey } = event;
-    if (link?.origin !== location.origin || link.pathname !== "/" || link.target !== "") return;
+    if (link?.origin !== location.origin || link.pathname !== homePath() || link.target !== "") return;
     if (button !== 0 || altKey || ctrlKey || metaKey || shiftKey) return;
     event.preventDefault();
     go(nameOf(link));

@@ -86,7 +86,7 @@ export function followDocuments(changed) {
   entered.then(async () => {
     await credentialsFor("").token(); // renews the cookie, too; a pass in the address would end up in logs
     if (over) return;
-    source = new EventSource("/v1/changes?since=now");
+    source = new EventSource("v1/changes?since=now");
     source.addEventListener("changes", changed);
   });
   return () => {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Helpers to find and create elements.
+import { storageName } from "./address.js";
 
 export const $ = (id) => document.getElementById(id);
 
@@ -19,10 +20,13 @@ export function speak(text) {
   $("spoken").textContent = text;
 }
 
+/** The key of a value in localStorage. */
+export const storageKey = (key) => `${storageName()}.${key}`;
+
 /** Reads a value from localStorage; returns the default if it cannot be read. */
 export function remembered(key, otherwise) {
   try {
-    return JSON.parse(localStorage.getItem(`weft.${key}`)) ?? otherwise;
+    return JSON.parse(localStorage.getItem(storageKey(key))) ?? otherwise;
   } catch {
     return otherwise;
   }
@@ -30,7 +34,7 @@ export function remembered(key, otherwise) {
 
 export function remember(key, value) {
   try {
-    localStorage.setItem(`weft.${key}`, JSON.stringify(value));
+    localStorage.setItem(storageKey(key), JSON.stringify(value));
   } catch {
     // the page will ask again next time
   }

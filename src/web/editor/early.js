@@ -8,7 +8,7 @@ import { drawLines } from "./early_lines.js";
 import { takeKey } from "./keys.js";
 
 // bundle.mjs fills in EDITOR_URL and CORE_URL.
-const FOLLOWS = ["/v1/cluster/members", CORE_URL]; // the editor fetches these when it opens a document
+const FOLLOWS = ["v1/cluster/members", CORE_URL]; // the editor fetches these when it opens a document
 const COLUMN_PX = 704, LETTER_PX = 6; // maximum width of the text; minimum width of a letter
 const TOP_PX = 76, ROW_PX = 27, SMALL_ROW_PX = 22; // top margin; minimum row height; the same in tables and code
 const WAIT_MS = 400; // then the editor starts anyway: a background tab never paints
@@ -42,6 +42,8 @@ function draw() {
 }
 
 async function begin() {
+  const { pathname, search, hash } = location;
+  if (!pathname.endsWith("/")) history.replaceState(history.state, "", `${pathname}/${search}${hash}`); // /weft
   takeKey();
   const drawRest = draw();
   // After Back, the browser shows its cached copy of the page, even if the node is up, so newer edits would be missing.

@@ -4,6 +4,7 @@
 //   401 or a click -> signIn() -> pages of the login -> /?code=... -> `returned` -> idToken(), renewed while used
 //
 // Nodes verify the ID token directly, so they need no secret and keep no session.
+import { ownNode } from "./address.js";
 import { remember, remembered } from "./dom.js";
 import { notice } from "./notices.js";
 
@@ -14,7 +15,7 @@ const RETRIES = 10, RETRY_MS = 500;
 const encode = (bytes) => btoa(String.fromCharCode(...new Uint8Array(bytes)))
   .replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 const draw = () => encode(crypto.getRandomValues(new Uint8Array(32)));
-const home = `${location.origin}/`;
+const home = `${ownNode()}/`;
 
 let refused = false; // by the provider, or its token by the node: signing in again would loop
 let settings = null; // a promise of the node's { issuer, client, scopes }
@@ -29,7 +30,7 @@ async function fetchJson(url, body) {
 // A node responds with 503 while it fetches a new key of the login.
 async function fetchPass(id, retries = RETRIES) {
   try {
-    return await fetchJson("/v1/pass", id);
+    return await fetchJson("v1/pass", id);
   } catch (error) {
     if (error.status !== 503 || retries === 0) throw error;
     await new Promise((done) => setTimeout(done, RETRY_MS));
@@ -37,7 +38,7 @@ async function fetchPass(id, retries = RETRIES) {
   }
 }
 
-const loadSettings = () => (settings ??= fetchJson("/v1/login").catch(() => {
+const loadSettings = () => (settings ??= fetchJson("v1/login").catch(() => {
   settings = null; // the node may be down
   return {};
 }));

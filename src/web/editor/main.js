@@ -78,7 +78,7 @@ function beginTools() {
 // unavailable over plain http except on localhost, and some browsers throw on the check itself.
 async function beginWorker() {
   try {
-    await navigator.serviceWorker?.register("/sw.js");
+    await navigator.serviceWorker?.register("sw.js");
   } catch {
     // then the page needs its node
   }

@@ -6,7 +6,7 @@
 // name, so each guest has a number there. (client/who.js turns these into Guest 1, Guest 2.)
 import { colorOf, COLORS } from "./colors.js";
 import { hide, show, showBeside } from "./dialogs.js";
-import { $, element, remember, remembered } from "./dom.js";
+import { $, element, remember, remembered, storageKey } from "./dom.js";
 import { myName } from "./passes.js";
 import { peopleOf } from "./people.js";
 
@@ -93,7 +93,7 @@ function save(others) {
 export function offerMe(others, changed) {
   const card = $("me_card");
   addEventListener("storage", ({ key }) => { // another tab of this browser changed it
-    if (key !== "weft.me") return;
+    if (key !== storageKey("me")) return;
     chosen = remembered("colored", false);
     me.device = remembered("device", me.device);
     become(remembered("me", {}));

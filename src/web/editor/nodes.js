@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The cluster's nodes, starting with the one that served this page. They are remembered, so that a cached page knows
 // where to connect when its own node is down.
+import { ownNode } from "./address.js";
 import { remember, remembered } from "./dom.js";
 import { signIn } from "./login.js";
 import { authorization, entered } from "./passes.js";
@@ -13,7 +14,7 @@ let known = remembered("nodes", null); // { urls of others, count of all }
 
 async function request() {
   await entered;
-  const get = () => fetch("/v1/cluster/members", { signal: AbortSignal.timeout?.(REQUEST_MS) });
+  const get = () => fetch("v1/cluster/members", { signal: AbortSignal.timeout?.(REQUEST_MS) });
   let response = await get();
   if (response.status === 401) response = await get(); // the first was preloaded, perhaps before there was a cookie
   if (response.status === 401) await signIn();
@@ -37,7 +38,7 @@ export async function requestAny(path) {
     if (!response.ok) throw Object.assign(new Error(`${url}: ${response.status}`), { status: response.status });
     return response.json();
   };
-  return get(location.origin).catch(async (error) => {
+  return get(ownNode()).catch(async (error) => {
     if (isRefusal(error)) throw error; // other nodes would refuse it, too
     return Promise.any((await nodes()).urls.slice(1).map(get));
   });
@@ -49,5 +50,5 @@ export async function nodes() {
   const patience = isSlow ? null : new Promise((done) => setTimeout(done, PATIENCE_MS));
   await (known === null ? requested : Promise.race([requested, patience]));
   const { urls, count } = known ?? { urls: [], count: 1 };
-  return { urls: [location.origin, ...urls.filter((url) => url !== location.origin)], count };
+  return { urls: [ownNode(), ...urls.filter((url) => url !== ownNode())], count };
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What this browser may open. Each link's key is exchanged for a pass, which is renewed as long as it is in use. The
 // first pass identifies the user.
+import { storageName } from "./address.js";
 import { fitsHeader } from "../client/credentials.js";
 import { remember, remembered } from "./dom.js";
 import { idToken, returned, whoIsIn } from "./login.js";
@@ -22,7 +23,7 @@ function replace(old, now) {
 }
 
 async function exchange(entry) {
-  const response = await fetch("/v1/pass", { method: "POST", body: entry.pass,
+  const response = await fetch("v1/pass", { method: "POST", body: entry.pass,
     headers: { "Content-Type": "text/plain" },
     signal: AbortSignal.timeout?.(REQUEST_MS) });
   if (response.ok) {
@@ -47,6 +48,7 @@ const rightIn = ({ can = {} }, name) => Math.max(-1, ...Object.entries(can).map(
 export function credentialsFor(name) {
   const [first] = [whoIsIn(), ...known()].filter(Boolean), best = (a, b) => rightIn(a, name) - rightIn(b, name);
   return {
+    database: storageName(),
     user: whoIsIn() || first?.name ? first.person : "", // guests use what was saved before anyone signed in
     token: async () => {
       const id = await idToken(), all = known();
@@ -79,5 +81,5 @@ export const myName = () => [whoIsIn(), ...known()].find((each) => each?.name)?.
 /** The name of the database in which this browser saves documents. */
 export function database() {
   const { user } = credentialsFor("");
-  return user ? `weft ${user}` : "weft";
+  return user ? `${storageName()} ${user}` : storageName();
 }

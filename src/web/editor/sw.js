@@ -4,7 +4,8 @@
 // It asks the node first, so that the page is as new as the node, except for files that have a hash in their URL. A
 // page from the cache also gets its files from the cache, so that they are from the same build. bundle.mjs fills in
 // FILES and BUILD, so a change to any file makes a new worker with its own cache.
-const CACHE = `weft ${BUILD}`;
+const SCOPE = new URL(".", location.href).pathname.slice(0, -1); // empty, unless the node is served below a path
+const FAMILY = `weft${SCOPE} `, CACHE = FAMILY + BUILD;
 const RESPONSE_MS = 3000; // timeout for a network that is up but silent
 const KEPT_MS = 1000; // timeout for the browser's storage
 
@@ -17,7 +18,7 @@ async function install() {
 }
 
 async function activate() {
-  for (const name of await caches.keys()) if (name.startsWith("weft ") && name !== CACHE) await caches.delete(name);
+  for (const name of await caches.keys()) if (name.startsWith(FAMILY) && name !== CACHE) await caches.delete(name);
   await self.clients.claim();
 }
 
@@ -59,6 +60,6 @@ addEventListener("install", (event) => event.waitUntil(install()));
 addEventListener("activate", (event) => event.waitUntil(activate()));
 addEventListener("fetch", (event) => {
   const { request } = event, { origin, pathname, search } = new URL(request.url);
-  const path = FILES.find((file) => file === pathname || file === pathname + search);
+  const path = FILES.find((file) => [pathname, pathname + search].includes(SCOPE + file.slice(1)));
   if (request.method === "GET" && origin === location.origin && path) event.respondWith(responseTo(event, path));
 });

@@ -17,7 +17,7 @@ const left = new Set(); // documents
 export function shareNodes() {
   const differs = remembered("offline", false) || remembered("unsent", []).length > 0 || onlyViews();
   try {
-    document.cookie = `weft_unsent${location.port}=1; path=/; samesite=lax; max-age=${differs ? COOKIE_S : 0}`;
+    document.cookie = `weft_unsent${location.port}=1; samesite=lax; max-age=${differs ? COOKIE_S : 0}`;
   } catch {
     // a sandboxed page has no cookies
   }

@@ -32,6 +32,7 @@ function patient(context) {
   return context;
 }
 
-export const launch = async () => (await chromium.launch(options)).on("context", patient);
+export const launch = async (...more) =>
+  (await chromium.launch({ ...options, args: [...args, ...more] })).on("context", patient);
 // With a profile in a folder, which outlives the browser.
 export const launchProfile = async (folder) => patient(await chromium.launchPersistentContext(folder, options));
