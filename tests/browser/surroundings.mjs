@@ -51,7 +51,7 @@ async function enterNamespace() {
 const [, , folder] = process.argv, children = [];
 let browser, link, log = "";
 
-const weft = (args, options = {}) => execFileSync(process.env.WEFT_BINARY, args, { encoding: "utf8", ...options,
+const weft = (args, options = {}) => execFileSync(process.env.WEFT_BINARY, args, { encoding: "utf8", stdio: "pipe", ...options,
   env: { ...env, SSL_CERT_FILE: join(folder, "authority.pem"), ...(link && { WEFT_TOKEN: link }) } });
 
 function nginxConfig() {
@@ -87,8 +87,8 @@ async function start() {
     "--public-url", WEFT, "--trust-proxy", ADDRESS], { stdio: ["ignore", "ignore", "pipe"], env });
   node.stderr.on("data", (bytes) => (log += bytes));
   children.push(node, spawn("nginx", ["-p", folder, "-e", "stderr", "-c", "nginx.conf"], { stdio: "ignore" }));
-  await until("the node is ready", async () => (await fetch(`${WEFT}/v1/ready`)).ok);
-  link = weft(["link", join(folder, "data"), "*", "manage", "--name", "Ada"]).trim();
+  await until("the node is ready", async () => (await fetch(`${WEFT}/readyz`)).ok);
+  link = weft(["link", join(folder, "data")]).trim();
   const { publicKey } = new X509Certificate(readFileSync(join(folder, "site.pem")));
   const pin = createHash("sha256").update(publicKey.export({ type: "spki", format: "der" })).digest("base64");
   browser = await launch(`--ignore-certificate-errors-spki-list=${pin}`);
@@ -102,7 +102,7 @@ function commandsWorkAndLinksHaveThePath() {
   weft(["put", WEFT, "team/plan", "-"], { input: "Plan" });
   assert.equal(weft(["cat", `${WEFT}/`, "team/plan"]), "Plan");
   assert.match(weft(["ls", WEFT]), /team\/plan/);
-  assert.ok(weft(["link", WEFT, "team/plan", "read"]).startsWith(`${WEFT}/?doc=team%2Fplan#k=`));
+  assert.ok(weft(["link", WEFT, "team/plan", "read"]).startsWith(`${WEFT}/?doc=team/plan#k=`));
 }
 
 async function theClientEditsAndReadsTheHistory() {
@@ -112,7 +112,7 @@ async function theClientEditsAndReadsTheHistory() {
     doc.text.insert(0, "Client");
     await stored("team/client", "Client");
     weft(["label", WEFT, "team/client", "first"]);
-    assert.deepEqual((await doc.history.versions()).map(({ label }) => label), ["first"]);
+    assert.deepEqual((await doc.history.versions()).versions.map(({ label }) => label), ["first"]);
   } finally {
     doc.destroy();
   }

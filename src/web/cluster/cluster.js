@@ -17,6 +17,8 @@ const BUSY = { storage: "Read-only: disk failure", space: "Read-only: disk full"
   draining: "Shutting down",
   catching_up: "Catching up" };
 
+const REFUSED = "Only operators can see this page. Open the link that “weft link DIR” prints, then come back.";
+
 const nodes = new Nodes(ownNode());
 const documents = new Documents();
 const rows = new Map(); // place of a node -> its elements
@@ -166,8 +168,9 @@ async function look() {
       compared = performance.now();
       await compareDocuments();
     }
-  } catch {
-    setText($("verdict"), "The node isn't responding. Trying again…", "bad");
+  } catch ({ status }) {
+    const refused = status === 401 || status === 403;
+    setText($("verdict"), refused ? REFUSED : "The node isn't responding. Trying again…", "bad");
   }
   const pause = Math.max(LOOK_MS, 100 * nodes.all.length);
   await new Promise((done) => setTimeout(done, pause));

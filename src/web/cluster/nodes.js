@@ -17,7 +17,7 @@ export async function request(url, path) {
   const late = new AbortController(), timer = setTimeout(() => late.abort(), RESPONSE_MS);
   try {
     const response = await fetch(url + path, { headers, signal: late.signal, cache: "no-store" });
-    if (!response.ok) throw new Error(`${path}: ${response.status}`);
+    if (!response.ok) throw Object.assign(new Error(`${path}: ${response.status}`), { status: response.status });
     return await response.json();
   } finally {
     clearTimeout(timer);
