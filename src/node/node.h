@@ -224,6 +224,10 @@ const char *node_page_url(const struct node *node, uint32_t index);
 /// @param document A name, or a pattern to ask for a right to all documents that match it.
 enum right node_right(struct node *node, struct span credential, struct span document);
 
+/// Finds a pattern under which a credential may create documents, such as `handbook/*`.
+/// @param out Empty. It stays empty if there is no such pattern, or memory runs out.
+void node_writable(struct weft_buffer *out, struct node *node, struct span credential);
+
 /// Returns until when a credential gives a right to a document or pattern: Unix time in
 /// milliseconds; UINT64_MAX if the right is not temporary; 0 if it does not give that right.
 /// Grants to anyone do not count, so that no link keeps a document open after they have ended.

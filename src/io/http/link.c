@@ -8,6 +8,7 @@
 
 #include <weft/labels.h>
 
+#include "base/spans.h"
 #include "codec/wire.h"
 #include "io/http/credential.h"
 #include "io/http/problem.h"
@@ -90,7 +91,15 @@ void http_link_respond_right(struct http_connection *connection, const struct ht
     enum right right = !access->access || http_is_trusted(connection)
                            ? RIGHT_MANAGE
                            : access->right(access->context, credential, document);
-    respond(connection, json_pack("{s:s}", "right", right_name(right)));
+    json_t *json = json_pack("{s:s}", "right", right_name(right));
+    struct weft_buffer pattern;
+    weft_buffer_init(&pattern, NULL);
+    if (span_is(document, "*") && !right_includes(right, RIGHT_WRITE))
+        access->writable(access->context, &pattern, credential);
+    if (pattern.size > 0)
+        json_object_set_new(json, "writable", json_stringn((char *)pattern.data, pattern.size));
+    weft_buffer_finish(&pattern);
+    respond(connection, json);
 }
 
 void http_link_respond_login(struct http_connection *connection, const struct http_access *access)

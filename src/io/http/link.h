@@ -24,8 +24,11 @@ struct http_access {
     const char *issuer;    // where the page lets people sign in; NULL: nowhere
     const char *client;    // the name by which the issuer knows weft
     const char *scopes;    // that the page asks the issuer for
-                           /// Like node_right().
+
+    /// Like node_right().
     enum right (*right)(void *context, struct span credential, struct span document);
+    /// Like node_writable().
+    void (*writable)(void *context, struct weft_buffer *out, struct span credential);
     /// Like node_right_until().
     uint64_t (*right_until)(void *context, struct span *by_out, struct span credential,
                             struct grant needed);
@@ -34,12 +37,13 @@ struct http_access {
     void *context;
 };
 
-/// Answers with the right that the credential gives to a document.
+/// Answers with the right that the credential gives to a document. For `*`, it also names a pattern
+/// under which the credential may write, if it may not write everywhere.
 void http_link_respond_right(struct http_connection *connection, const struct http_access *access,
                              struct span credential, struct span document);
 /// Answers with the address at which people sign in.
 void http_link_respond_login(struct http_connection *connection, const struct http_access *access);
-/// Creates a link and responses with its address.
+/// Creates a link and responds with its address.
 /// @param body Its properties, as JSON.
 void http_link_make(struct http_connection *connection, const struct http_access *access,
                     struct span credential, struct span body);

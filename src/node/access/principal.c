@@ -536,3 +536,44 @@ bool principal_next(const struct node *node, const struct principal *principal, 
     *pattern_out = search.pattern;
     return search.found;
 }
+
+#define WRITABLE_STEPS_MAX 256 // patterns that principal_writable() looks at
+
+/// A search for a pattern under which somebody may create documents.
+struct writable_search {
+    struct span after;
+    struct span next;    // the first stem after `after`; empty: there is none
+    struct span pattern; // the shortest one so far
+};
+
+static void consider_writable(void *context, struct grant grant, uint64_t until_ms, struct span by)
+{
+    (void)until_ms;
+    (void)by;
+    struct writable_search *search = context;
+    struct span stem = pattern_stem(grant.pattern);
+    if (span_compare(stem, search->after) > 0 &&
+        (search->next.size == 0 || span_compare(stem, search->next) < 0))
+        search->next = stem;
+    if (pattern_is_open(grant.pattern) && right_includes(grant.right, RIGHT_WRITE) &&
+        (search->pattern.size == 0 || grant.pattern.size < search->pattern.size))
+        search->pattern = grant.pattern;
+}
+
+struct span principal_writable(const struct node *node, const struct principal *principal)
+{
+    struct writable_search search = {.next = span_of_text("")};
+    for (uint32_t i = 0; i < WRITABLE_STEPS_MAX; i++) {
+        search = (struct writable_search){.after = search.next};
+        walk_grants(&(struct walk){.node = node,
+                                   .kind = RULE_GRANT,
+                                   .name = search.after,
+                                   .ahead = true,
+                                   .visit = consider_writable,
+                                   .context = &search},
+                    principal);
+        if (search.pattern.size > 0 || search.next.size == 0)
+            break;
+    }
+    return search.pattern;
+}

@@ -81,6 +81,10 @@ bool principal_operates(const struct node *node, const struct principal *princip
 /// @return false if there is none.
 bool principal_next(const struct node *node, const struct principal *principal, struct span after,
                     struct span *pattern_out);
+/// Finds a pattern that ends in a star, and under which somebody may write.
+/// @return Borrowed from the principal or the list; empty if there is none among their first
+/// patterns.
+struct span principal_writable(const struct node *node, const struct principal *principal);
 /// Returns whether all credentials have expired, however recently.
 bool principal_lapsed(const struct node *node, const struct principal *principal);
 /// Returns whether all credentials expired more than PRINCIPAL_GRACE_MS ago.

@@ -157,6 +157,17 @@ enum right node_right(struct node *node, struct span credential, struct span doc
     return right;
 }
 
+void node_writable(struct weft_buffer *out, struct node *node, struct span credential)
+{
+    if (!spread_ready(node))
+        return;
+    struct principal *principal = verify(node, credential);
+    struct span pattern = principal_writable(node, principal);
+    if (weft_buffer_append(out, pattern.data, pattern.size))
+        out->size = 0;
+    principal_release(node, principal);
+}
+
 uint64_t node_right_until(struct span *by_out, struct node *node, struct span credential,
                           struct grant needed)
 {

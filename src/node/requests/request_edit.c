@@ -10,9 +10,11 @@
 
 #include <weft/rich.h>
 
+#include "node/access/list.h"
 #include "node/access/principal.h"
 #include "node/access/sender.h"
 #include "node/cluster/members.h"
+#include "node/cluster/spread.h"
 #include "node/cluster/upgrade.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
@@ -181,16 +183,50 @@ enum weft_status handle_create_document(struct node *node, const struct request_
 
 // ----------------------------------------------------------------------------------- DELETE, RENEW
 
+/// Revokes the links to a document, so that they do not open a later one with the same name. The
+/// revocation comes before the deletion in this node's feed, and is in the same batch.
+static enum weft_status revoke_links(struct node *node, struct span name)
+{
+    static const struct span none;
+    struct room *list = node->access.list;
+    if (!node->guard || pattern_is_open(name))
+        return WEFT_OK; // in a link, such a name is a pattern for other documents
+    if (!list || !list->doc)
+        return WEFT_NO_MEMORY;
+    if (heal_is_cut(list, authors_agent(node, list, none, none)))
+        authors_forget(node);
+    uint64_t before = weft_doc_stats(list->doc).atoms;
+    struct access_change change = {.verb = ACCESS_REVOKE, .pattern = name};
+    enum weft_status status =
+        access_list_edit(node, &change, authors_agent(node, list, none, none));
+    if (weft_doc_stats(list->doc).atoms == before)
+        return status;
+    if (status)
+        journal_fail(node); // part of it was done: undo it with its batch
+    edit_stage_new(node, list, EDIT_MADE_HERE, 0);
+    spread_changed(node);
+    return status;
+}
+
+/// Ends a document's links and its epoch.
+static enum weft_status end_document(struct node *node, struct room *room, bool erases)
+{
+    struct weft_epoch next = epoch_next(node, room, erases);
+    enum weft_status status = revoke_links(node, document_name(room->document));
+    if (status)
+        return status;
+    return epoch_begin(node, room, &next, true, (struct span){0});
+}
+
 /// Starts the next epoch. The content moves to a recovery copy.
 enum weft_status handle_delete_document(struct node *node, const struct request_params *params,
                                         struct room *room, uint64_t agent)
 {
     (void)params;
     (void)agent;
-    struct weft_epoch next = epoch_next(node, room, false);
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
-    return epoch_begin(node, room, &next, true, (struct span){0});
+    return end_document(node, room, false);
 }
 
 /// Also accepts a deleted document, which may have recovery copies.
@@ -199,8 +235,7 @@ enum weft_status handle_erase_document(struct node *node, const struct request_p
 {
     (void)params;
     (void)agent;
-    struct weft_epoch next = epoch_next(node, room, true);
-    return epoch_begin(node, room, &next, true, (struct span){0});
+    return end_document(node, room, true);
 }
 
 /// Appends the delta with which an epoch begins if it continues the room's document: its text,

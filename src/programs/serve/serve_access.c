@@ -91,6 +91,12 @@ static enum right right_of(void *context, struct span credential, struct span do
     return node_right(serve->node, credential, document);
 }
 
+static void writable(void *context, struct weft_buffer *out, struct span credential)
+{
+    struct serve *serve = context;
+    node_writable(out, serve->node, credential);
+}
+
 static uint64_t right_until(void *context, struct span *by_out, struct span credential,
                             struct grant needed)
 {
@@ -160,6 +166,7 @@ enum weft_status serve_open_access(struct serve *serve, char *error)
                                                                         ? options->auth_scopes
                                                                         : "openid profile email",
                                                           .right = right_of,
+.writable = writable,
                                                           .right_until = right_until,
                                                           .audit = serve_audit_http,
                                                           .context = serve});

@@ -111,6 +111,57 @@ Test(revocations, links_end_and_begin_whatever_the_clocks_say)
     cr_expect_eq(rig->node->access.rules.line_count, 2, "superseded lines are dropped");
 }
 
+static uint16_t edit_notes(struct rig *rig, const struct endpoint *endpoint)
+{
+    return submit_as(rig, MANAGER,
+                     (struct request_params){.endpoint = endpoint,
+                                             .document = rig_text("team/notes"),
+                                             .body = rig_text("text")});
+}
+
+Test(revocations, a_link_to_a_deleted_document_does_not_open_the_next_one_with_that_name)
+{
+    const struct endpoint *const ends[] = {&endpoint_delete_document, &endpoint_erase_document};
+    struct rig *rig = rig_start_guarded("a", NULL);
+    char link[128], team[128];
+    make_link(team, rig, "17", "team/*", "a");
+    for (size_t i = 0; i < 2; i++) {
+        make_link(link, rig, "17", "team/notes", "b");
+        cr_assert_lt(edit_notes(rig, &endpoint_put_text), 300);
+        cr_assert_eq(edit_notes(rig, &endpoint_renew_document), 200);
+        cr_expect_eq(right_of(rig, link, "team/notes"), RIGHT_READ, "it is the same document");
+        cr_assert_eq(edit_notes(rig, ends[i]), 200);
+        cr_expect_eq(right_of(rig, link, "team/notes"), RIGHT_NONE);
+        cr_assert_eq(edit_notes(rig, &endpoint_put_text), 201);
+        rig_restart(rig);
+        cr_expect_eq(right_of(rig, link, "team/notes"), RIGHT_NONE);
+        cr_expect_eq(right_of(rig, team, "team/notes"), RIGHT_READ);
+    }
+    cr_expect_eq(rig->node->access.rules.line_count, 1);
+}
+
+static bool is_writable(struct rig *rig, const char *credential, const char *pattern)
+{
+    struct weft_buffer found;
+    weft_buffer_init(&found, NULL);
+    node_writable(&found, rig->node, rig_text(credential));
+    bool equal = span_equal(span_of_buffer(&found), rig_text(pattern));
+    weft_buffer_finish(&found);
+    return equal;
+}
+
+Test(revocations, the_node_finds_a_prefix_under_which_somebody_may_write)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    cr_assert_eq(grant(rig, "group:docs", RIGHT_READ, "*"), 200);
+    cr_assert_eq(grant(rig, "group:docs", RIGHT_WRITE, "agenda"), 200);
+    cr_assert_eq(grant(rig, "group:docs", RIGHT_COMMENT, "drafts/*"), 200);
+    cr_assert_eq(grant(rig, "group:docs", RIGHT_WRITE, "handbook/*"), 200);
+    cr_expect(is_writable(rig, "c3 group:docs", "handbook/*"));
+    cr_expect(is_writable(rig, "c4 manage:own/*", "own/*"));
+    cr_expect(is_writable(rig, "c5 write:one read:*", ""));
+}
+
 Test(revocations, one_link_ends_with_those_made_from_it_and_no_others)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
