@@ -322,8 +322,8 @@ async function thePageIsAccessible() {
     await look(`documents, ${colorScheme}`);
   }
   await page.click("#create");
+  await page.waitForSelector("#title_field:focus");
   await look("new document");
-  await page.keyboard.press("Escape");
   expect(faults.length === 0, faults.join("\n"));
   await page.emulateMedia({ colorScheme: null });
   await leave(page);

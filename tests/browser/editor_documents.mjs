@@ -79,13 +79,6 @@ async function documentsAreFoundByNameOrFirstLineAndOpenUnderAnyName() {
   await ben.hover("#list h1");
   await ben.waitForSelector("#documents li:first-child >> text=Latest");
   await leave(ben);
-  await page.click("#create");
-  await page.keyboard.type("Plan");
-  await page.keyboard.press("Enter");
-  await page.waitForSelector("#creation_wrong >> text=“Plan” already exists");
-  await page.click("text=Open it");
-  await page.waitForSelector(CONTENT);
-  expect(await page.textContent("#name") === "Plan", "another one is open");
   await page.goto(`${node.origin}/?doc=${"long".repeat(65)}`);
   await page.waitForSelector("#list_wrong >> text=too long");
   await leave(page);
@@ -96,10 +89,11 @@ async function aDocumentIsDeletedForEveryoneAfterConfirmation() {
   await ada.keyboard.type("Not wanted");
   await showing(ben, "Not wanted");
   const ask = async () => {
-    await ada.click("#menu");
     await ada.click("#delete");
-    await ada.waitForSelector("#deletion >> text=Delete “to go”?");
+    await ada.waitForSelector("#deletion >> text=Delete “to go” forever?");
   };
+  await ada.click("#menu");
+  await ada.click("#trash");
   await ask();
   const versions = `${node.origin}/v1/docs/to%20go/versions`;
   expect((await fetch(`${versions}?label=first`, { method: "POST" })).ok, "its version has no name");
@@ -271,10 +265,10 @@ async function theOfflineEditorPromisesOnlyWhatItCanDo() {
   const page = await come(0), [node] = cluster.nodes;
   await node.put("far-away", "Some text");
   await open(page, node, "far-away");
-  const ask = async () => {
-    await page.click("#menu");
-    await page.click("#delete");
-  };
+  await page.click("#menu");
+  await page.click("#trash");
+  await until("the node knows", async () => (await (await node.get("/v1/docs/far-away/data")).json()).trashed);
+  const ask = () => page.click("#delete");
   const keep = async () => {
     await page.keyboard.press("Enter");
     await page.waitForSelector("#deletion", { state: "hidden" });
@@ -581,7 +575,7 @@ async function aLinkGrantsItsRightsAndIsRemovedFromTheAddressBar() {
   await reader.waitForSelector(CHOSEN);
   for (const pass of Object.keys(rights)) delete rights[pass];
   at.allow(NONE);
-  for (const each of [page, reader]) await each.waitForSelector("text=You need a link to open this document");
+  for (const each of [page, reader]) await each.waitForSelector("text=This link no longer works.");
   for (const each of [page, reader])
     await until("the text is gone from the page", async () => !/Tuesday/.test(await textOf(each)));
   await leave(page, reader);

@@ -166,7 +166,7 @@ enum weft_status serve_open_access(struct serve *serve, char *error)
                                                                         ? options->auth_scopes
                                                                         : "openid profile email",
                                                           .right = right_of,
-.writable = writable,
+                                                          .writable = writable,
                                                           .right_until = right_until,
                                                           .audit = serve_audit_http,
                                                           .context = serve});

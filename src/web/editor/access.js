@@ -19,7 +19,6 @@ export function showAccess(access, shut, foreign) {
   $("share").hidden = !mayWrite(access);
   // Viewers have the whole text in the page, so the browser's own search works.
   for (const id of ["mode", "menu_read", "search"]) $(id).hidden = access === "view";
-  $("delete").hidden = access !== "manage";
   $("past_bar").classList.toggle("reading", !writes);
   if (shut && !wasShut) showAccount().then(() => speak($("shut_title").textContent));
 }

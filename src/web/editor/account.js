@@ -2,10 +2,11 @@
 // Shows who is signed in, and lets people sign in and out. After signing out, this browser forgets the user and
 // everything that it saved for them.
 import { forget } from "../client/index.js";
+import { nameOf } from "./address.js";
 import { $, remember } from "./dom.js";
 import { hasLogin, signIn, signOut, whoIsIn } from "./login.js";
 import { notice } from "./notices.js";
-import { credentialsFor, entered, hasPasses, myName } from "./passes.js";
+import { credentialsFor, entered, hadLinkTo, hasPasses, myName } from "./passes.js";
 import { plural } from "./words.js";
 
 const GROUPS_SHOWN = 20;
@@ -20,7 +21,8 @@ async function leave() {
     await forget(user, { database, anyway: true });
   }
   await fetch("v1/pass", { method: "DELETE" }).catch(() => {}); // if this fails, the cookie expires anyway
-  for (const key of ["passes", "listed"]) remember(key, []);
+  for (const key of ["passes", "listed", "linked"]) remember(key, []);
+  remember("writable", null);
   signOut();
 }
 
@@ -47,6 +49,9 @@ export async function showAccount() {
       : login ? "Sign in to open this document" : "You need a link to open this document";
     $("shut_text").textContent = explainAccount() ??
       (login ? "If you have no account, ask for a link." : "Ask the person who shared it with you.");
+    if (!hadLinkTo(nameOf(location))) return;
+    $("shut_title").textContent = "This link no longer works.";
+    $("shut_text").textContent = "Ask the person who shared it for a new one.";
   };
   show(); // at once, because the node may be down
   await entered;

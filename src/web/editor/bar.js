@@ -25,7 +25,9 @@ function beginMenu(sheet) {
 /** sheet(): the open document, or null. */
 export function beginBar(sheet) {
   // Keep the focus in the text, so that a phone keeps its keyboard open.
-  document.querySelector(".bar").addEventListener("mousedown", (event) => event.preventDefault());
+  document.querySelector(".bar").addEventListener("mousedown", (event) => {
+    if (event.target !== $("title_field")) event.preventDefault();
+  });
   $("paper").addEventListener("scroll", ({ target }) => $("sheet").classList.toggle("scrolled", target.scrollTop > 0),
     { capture: true, passive: true });
   for (const [id, card] of [["state", "saved_card"], ["crowd", "people_card"], ["menu", "menu_card"]])

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Deletes a document for everyone, after explaining what that means.
 import { go } from "./address.js";
-import { hide, show } from "./dialogs.js";
+import { show } from "./dialogs.js";
 import { $ } from "./dom.js";
 import { notice, unnotice } from "./notices.js";
 
@@ -35,8 +35,8 @@ async function remove(doc) {
 }
 
 // The list doesn't have the document any more. Opening it offers to restore it.
-function offerReturn(name) {
-  notice("deleted", `“${name}” was deleted.`, { actions: { "Restore…": () => go(name) } });
+function offerReturn(name, title) {
+  notice("deleted", `“${title}” was deleted.`, { actions: { "Restore…": () => go(name) } });
   addEventListener("popstate", () => unnotice("deleted"), { once: true });
 }
 
@@ -45,19 +45,18 @@ export function offerDeletion(current) {
   let stop = () => {};
   $("delete").addEventListener("click", () => {
     const doc = current();
-    hide($("menu_card"));
     const updateStatus = () => {
       $("deletion_do").disabled = doc.status !== "connected";
       $("deletion_wrong").textContent = $("deletion_do").disabled ? NO_NODE : "";
     };
-    $("deletion_title").textContent = `Delete “${doc.name}”?`;
+    $("deletion_title").textContent = `Delete “${$("name").textContent}” forever?`;
     stop = doc.on("status", updateStatus);
     updateStatus();
     show($("deletion"));
   });
   $("deletion").addEventListener("close", () => stop());
   $("deletion_do").addEventListener("click", async () => {
-    const doc = current();
+    const doc = current(), title = $("name").textContent;
     stop(); // from here on, the dialog shows the result
     $("deletion_do").disabled = true;
     const wrong = await remove(doc);
@@ -67,6 +66,6 @@ export function offerDeletion(current) {
     $("deletion").close();
     if (current() !== doc) return;
     go("");
-    offerReturn(doc.name);
+    offerReturn(doc.name, title);
   });
 }

@@ -6,6 +6,7 @@ import { nameOf } from "./address.js";
 import { $, element } from "./dom.js";
 import { drawLines } from "./early_lines.js";
 import { takeKey } from "./keys.js";
+import { isRandomName } from "./titles.js";
 
 // bundle.mjs fills in EDITOR_URL and CORE_URL.
 const FOLLOWS = ["v1/cluster/members", CORE_URL]; // the editor fetches these when it opens a document
@@ -60,7 +61,7 @@ async function begin() {
     drawRest();
   }
   for (const part of document.querySelectorAll("[type='text/html']")) part.outerHTML = part.textContent;
-  $("name").textContent = name;
+  $("name").textContent = isRandomName(name) ? "" : name; // its title is not known yet
   import(EDITOR_URL);
   for (const href of name === "" ? [] : FOLLOWS)
     document.head.append(element("link", { rel: "preload", as: "fetch", crossOrigin: "anonymous", href }));

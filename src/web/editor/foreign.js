@@ -17,8 +17,9 @@ export class Foreign {
   #loading = false;
 
   // view() returns the document's editor, or null while there is none. changed(): `reason` has changed.
-  constructor(doc, view, changed) {
-    Object.assign(this, { doc, view, changed });
+  // isTrashed(): whether the document is in the trash, which also makes it read-only.
+  constructor(doc, view, changed, isTrashed) {
+    Object.assign(this, { doc, view, changed, isTrashed });
     this.stop = doc.on("rich", () => this.update());
   }
 
@@ -33,11 +34,12 @@ export class Foreign {
     const { doc } = this;
     if (doc.destroyed || this.stop === null) return;
     this.#look();
-    const reason = doc.name.endsWith(".yjs") ? YJS : doc.richLoaded && doc.rich.isRich ? RICH : null;
+    const reason = doc.name.endsWith(".yjs") ? YJS : doc.richLoaded && doc.rich.isRich ? RICH
+      : this.isTrashed() ? "" : null;
     if (reason === this.reason) return;
     this.reason = reason;
     this.view()?.dispatch({ effects: this.#lock.reconfigure(reason === null ? [] : READ_ONLY) });
-    if (reason === null) unnotice("foreign");
+    if (!reason) unnotice("foreign");
     else notice("foreign", reason);
     this.changed();
   }

@@ -2,9 +2,9 @@
 // The list of documents, most recently changed first. Search matches any part of a name or first line.
 import { explainAccount, showAccount } from "./account.js";
 import { addressOf, go } from "./address.js";
-import { askForName, offerCreation } from "./creation.js";
 import { findDocuments, followDocuments, isStranger } from "./documents.js";
 import { $, element, remembered } from "./dom.js";
+import { newDocument } from "./new_document.js";
 import { disc, personOf } from "./people.js";
 import { ago, wrongWithName } from "./words.js";
 
@@ -205,15 +205,14 @@ export function hideList() {
 }
 
 export function beginList() {
-  offerCreation();
   $("wanted").addEventListener("input", () => {
     limit = SHOWN;
     $("list_wrong").textContent = "";
     loading = load(true);
   });
   $("find").addEventListener("submit", open);
-  $("create").addEventListener("click", askForName);
-  $("none_do").addEventListener("click", () => (found.search === "" ? askForName() : create(found.search)));
+  $("create").addEventListener("click", newDocument);
+  $("none_do").addEventListener("click", () => (found.search === "" ? newDocument() : create(found.search)));
   $("list_online").addEventListener("click", () => $("offline").click());
   $("offline").addEventListener("change", () => renew());
   $("more").addEventListener("click", () => {

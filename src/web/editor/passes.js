@@ -72,6 +72,14 @@ export function onlyViews() {
   return !whoIsIn() && myName() === null && rights.length > 0 && rights.every((right) => right === "view");
 }
 
+/** The widest pattern ending in `*` under which this browser's links allow writing, or null. */
+export const writablePattern = () => known().flatMap(({ can = {} }) => Object.entries(can))
+  .filter(([pattern, right]) => pattern.endsWith("*") && RIGHTS.indexOf(right) >= RIGHTS.indexOf("write"))
+  .map(([pattern]) => pattern).sort((a, b) => a.length - b.length)[0] ?? null;
+
+/** Whether the user came to this document with a link. It may have ended since. */
+export const hadLinkTo = (name) => remembered("linked", []).includes(name);
+
 /** Whether this browser has opened any links. */
 export const hasPasses = () => known().length > 0;
 

@@ -1,32 +1,84 @@
 // SPDX-License-Identifier: MIT
-// The Share dialog: one link for editing, one for viewing the latest text, and a way to revoke all links.
+// The Share dialog: links for editing, commenting and viewing, and a way to revoke all links.
 import { addressOf } from "./address.js";
 import { hide, show } from "./dialogs.js";
-import { $ } from "./dom.js";
+import { $, element, speak } from "./dom.js";
 import { notice } from "./notices.js";
 
 const COPIED_MS = 2000;
-const LINK_S = 30 * 86400;
-const RIGHTS = ["write", "view"];
+const EARLY_S = 3600; // a link that ends this much earlier than requested was cut short by the node
+const RIGHTS = {
+  write: ["Can edit", "Read, write, see the history"],
+  comment: ["Can comment", "Read, comment, see the history"],
+  view: ["Can view", "Read the latest text"],
+};
+
+let requests = 0; // only the links of the latest request are shown
+
+const date = (seconds) => new Date(seconds * 1000).toLocaleDateString([], { dateStyle: "long" });
 
 const post = (doc, path, fields) =>
   doc.http(path, { method: "POST", body: JSON.stringify(fields), headers: { "Content-Type": "application/json" } });
 
-// 400 means that this node has no access control, so the plain address is enough.
-async function linkTo(doc, right) {
-  const response = await post(doc, "/v1/links", { document: doc.name, right, for: LINK_S });
+// Resolves to { url, expires }. 400 means that this node has no access control, so the plain address is enough.
+async function linkTo(doc, right, seconds) {
+  const response = await post(doc, "/v1/links", { document: doc.name, right, for: seconds });
   if (response.status === 400) return null;
   if (!response.ok) throw new Error(String(response.status));
-  return (await response.json()).url;
+  return response.json();
 }
 
-async function copy(link, button) {
-  try {
-    await navigator.clipboard.writeText(link);
-    button.textContent = "Copied";
-    setTimeout(() => (button.textContent = "Copy link"), COPIED_MS);
-  } catch { // only https pages may use the clipboard
-    prompt("Copy this link:", link);
+async function copy(field, button) {
+  field.select();
+  // Only https pages have navigator.clipboard.
+  const isCopied = await navigator.clipboard?.writeText(field.value).then(() => true, () => false) ||
+    document.execCommand("copy");
+  if (!isCopied) return; // the link stays selected
+  speak(button.textContent = "Copied");
+  setTimeout(() => (button.textContent = "Copy link"), COPIED_MS);
+}
+
+function createRow(right, [name, meaning]) {
+  const canSend = matchMedia("(pointer: coarse)").matches && navigator.share !== undefined;
+  const field = element("input", { id: `link_${right}`, readOnly: true, onfocus: () => field.select() });
+  const send = () => navigator.share({ title: $("name").textContent, url: field.value }).catch(() => {}); // cancelled
+  const button = (text, properties) =>
+    element("button", { type: "button", "aria-describedby": `label_${right}`, ...properties }, text);
+  return element("li", {},
+    element("label", { id: `label_${right}`, htmlFor: field.id }, name, " ", element("small", {}, meaning)), field,
+    button("Send", { hidden: !canSend, onclick: send }),
+    button("Copy link", { id: `share_${right}`, onclick: ({ target }) => copy(field, target) }));
+}
+
+// links: one for each right, in order; the rows of the others are hidden. null: there are no links yet.
+function showLinks(links) {
+  [...$("share_links").children].forEach((row, index) => {
+    row.hidden = links !== null && index >= links.length;
+    row.querySelector("input").value = links?.[index]?.url ?? "";
+    for (const control of row.querySelectorAll("input, button")) control.disabled = links === null;
+  });
+}
+
+async function makeLinks(doc) {
+  const mine = ++requests, seconds = Number($("share_for").value) || undefined;
+  $("share_wrong").textContent = "";
+  showLinks(null);
+  const links = await Promise.all(Object.keys(RIGHTS).map((right) => linkTo(doc, right, seconds))).catch(() => null);
+  if (mine !== requests) return;
+  if (links === null) $("share_wrong").textContent = "Couldn't make a link. Try again when you're online.";
+  else if (links[0] === null) {
+    $("share_text").textContent = "Anyone who can reach this server can open and edit this document.";
+    showLinks([{ url: new URL(addressOf(doc.name), location).href }]);
+  } else if (doc.name.endsWith("*")) {
+    $("share_wrong").textContent = "You can't share a document whose name ends in an asterisk (*). " +
+      "In a link, * is a wildcard, so the link would also give access to other documents.";
+  } else {
+    const { expires } = links[0], isShort = expires < Date.now() / 1000 + (seconds ?? Infinity) - EARLY_S;
+    const end = isShort ? ` These links end with your own access, on ${date(expires)}.` : "";
+    $("share_text").textContent = `Anyone with a link can open this document. They don't need an account.${end}`;
+    $("share_lasting").hidden = false;
+    $("share_stop").hidden = doc.access !== "manage";
+    showLinks(links);
   }
 }
 
@@ -47,38 +99,16 @@ function offerEnd(current) {
 
 /** current() returns the open document. */
 export function offerShare(current) {
-  const links = {};
-  const canSend = matchMedia("(pointer: coarse)").matches && navigator.share !== undefined;
-  $("share").addEventListener("click", async () => {
-    const doc = current();
-    $("share_title").textContent = `Share “${doc.name}”`;
-    $("share_wrong").textContent = "";
-    $("share_stop").hidden = true;
-    for (const right of RIGHTS) $(`share_${right}`).disabled = $(`send_${right}`).disabled = true;
+  $("share_links").append(...Object.entries(RIGHTS).map(([right, words]) => createRow(right, words)));
+  $("share").addEventListener("click", () => {
+    const doc = current(), forever = $("share_for").lastElementChild;
+    $("share_title").textContent = `Share “${$("name").textContent}”`;
+    $("share_stop").hidden = $("share_lasting").hidden = true;
+    $("share_for").selectedIndex = 0;
+    forever.hidden = forever.disabled = doc.access !== "manage";
     show($("sharing"));
-    try {
-      for (const right of RIGHTS) links[right] = await linkTo(doc, right);
-      const open = links.write === null;
-      if (!open && doc.name.endsWith("*")) { // in a link, that is a pattern
-        $("share_wrong").textContent = "You can't share a document whose name ends in an asterisk (*). " +
-          "In a link, * is a wildcard, so the link would also give access to other documents.";
-        return;
-      }
-      if (open) links.write = location.origin + addressOf(doc.name);
-      $("share_text").textContent = open ? "Anyone who can reach this server can open and edit this document."
-        : "Anyone with a link can open this document. They don't need an account. Links work for 30 days.";
-      $("share_viewing").hidden = open;
-      $("share_stop").hidden = open || doc.access !== "manage";
-      for (const right of RIGHTS) $(`share_${right}`).disabled = $(`send_${right}`).disabled = false;
-    } catch {
-      $("share_wrong").textContent = "Couldn't make a link. Try again when you're online.";
-    }
+    makeLinks(doc);
   });
-  for (const right of RIGHTS) {
-    $(`send_${right}`).hidden = !canSend;
-    $(`share_${right}`).addEventListener("click", ({ target }) => copy(links[right], target));
-    $(`send_${right}`).addEventListener("click", () =>
-      navigator.share({ title: current().name, url: links[right] }).catch(() => {})); // they changed their mind
-  }
+  $("share_for").addEventListener("change", () => makeLinks(current()));
   offerEnd(current);
 }

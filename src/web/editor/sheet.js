@@ -12,6 +12,7 @@ import { $, element, speak } from "./dom.js";
 import { download } from "./download.js";
 import { caughtUp, endEarly } from "./early_text.js";
 import { Foreign } from "./foreign.js";
+import { Heading } from "./heading.js";
 import { askName, me, postponeQuestion, takeFreeColor } from "./me.js";
 import { showMerged } from "./merged.js";
 import { Mode } from "./mode.js";
@@ -25,6 +26,7 @@ import { Recovery } from "./recovery.js";
 import { Restored } from "./restored.js";
 import { Saving } from "./saving.js";
 import { toolbar } from "./toolbar.js";
+import { setTrashed } from "./trash.js";
 import { isUnsafe, letGo } from "./unsent.js";
 import { editorView } from "./view.js";
 import { Viewer } from "./viewer.js";
@@ -44,7 +46,8 @@ export class Sheet {
       stranger: false, shut: false, viewer: null, views: null, expectsView: onlyViews(), caret: Infinity });
     this.saving = new Saving(doc, count);
     this.mode = new Mode(doc, () => this.view);
-    this.foreign = new Foreign(doc, () => this.view, () => this.updateAccess());
+    this.heading = new Heading(doc, { changed: () => this.foreign.update(), done: () => this.focus() });
+    this.foreign = new Foreign(doc, () => this.view, () => this.updateAccess(), () => this.heading.trashed);
     this.restored = new Restored(doc, () => this.past === null && this.switchPast());
     this.recovery = new Recovery(doc, {
       begin: () => this.begin(),
@@ -83,9 +86,7 @@ export class Sheet {
   }
 
   async open() {
-    const { doc, name } = this;
-    $("name").textContent = $("name").title = name;
-    document.title = `${name} · weft`;
+    const { doc } = this;
     this.updatePeople();
     this.updateAccess();
     await doc.ready;
@@ -111,7 +112,7 @@ export class Sheet {
       EditorView.domEventObservers({ click: () => this.askName() }),
     ], place);
     this.foreign.update();
-    if (matchMedia("(pointer: fine)").matches) this.view.focus();
+    if (matchMedia("(pointer: fine)").matches && !this.heading.hasFocus) this.view.focus();
     return this.view;
   }
 
@@ -125,7 +126,7 @@ export class Sheet {
   }
 
   async close() {
-    for (const part of [this.saving, this.mode, this.foreign, this.restored, this.recovery]) part.close();
+    for (const part of [this.saving, this.heading, this.mode, this.foreign, this.restored, this.recovery]) part.close();
     for (const stop of this.listening) stop();
     endEarly();
     this.viewer?.close();
@@ -183,6 +184,7 @@ export class Sheet {
     if (view !== null && this.past === null) view.dom.hidden = shut || this.mode.reading !== null;
     const isViewer = shut || (this.expectsView && isEmpty); // even before the node says so
     showAccess(isViewer ? "view" : access, shut && views === false, this.foreign.reason !== null);
+    this.heading.update(shut);
     this.saving.refresh();
   }
 
@@ -230,6 +232,12 @@ export class Sheet {
 
   // ------------------------------------------------------------------------------------------------------------ doing
 
+  /** Moves the focus to the text, as soon as there is an editor. */
+  async focus() {
+    if (this.view === null) await this.opened;
+    this.view?.focus();
+  }
+
   /** Moves the caret to a position in the document. */
   goTo(position) {
     if (this.view === null) return;
@@ -247,7 +255,9 @@ export class Sheet {
   // caret: its position when that text was last shown. Default: the end of the text.
   async restoreCopy(copy, caret = Infinity) {
     const place = Math.min(new LineEnds(copy.text).toDocument(caret), copy.text.length);
-    this.goTo(await restoreCopy(this.doc, copy) + place);
+    const start = await restoreCopy(this.doc, copy);
+    if (this.heading.trashed) setTrashed(this.doc, false); // it was deleted from the trash
+    this.goTo(start + place);
   }
 
   /** The text on screen. In the history, that is the selected version. */
@@ -257,7 +267,8 @@ export class Sheet {
 
   download() {
     const { shown } = this.past ?? {};
-    download(shown ? `${this.name}, ${shown.when}` : this.name, this.text);
+    const { title } = this.heading;
+    download(shown ? `${title}, ${shown.when}` : title, this.text);
   }
 
   search() {

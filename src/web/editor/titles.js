@@ -9,8 +9,10 @@ const RANDOM = new RegExp(`d-[${DIGITS}]{${RANDOM_LENGTH}}$`);
 export const UNTITLED = "Untitled";
 
 /** Returns a name that no document has had, such as `handbook/d-3v7k0c9qhx2m5t8w1b4e`. */
-export const randomName = (prefix = "") =>
-  `${prefix}d-${Array.from(crypto.getRandomValues(new Uint8Array(RANDOM_LENGTH)), (byte) => DIGITS[byte % 32]).join("")}`;
+export function randomName(prefix = "") {
+  const bytes = crypto.getRandomValues(new Uint8Array(RANDOM_LENGTH));
+  return `${prefix}d-${Array.from(bytes, (byte) => DIGITS[byte % DIGITS.length]).join("")}`;
+}
 
 /** Whether randomName() made this name. */
 export const isRandomName = (name) => RANDOM.test(name);

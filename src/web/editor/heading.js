@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: MIT
+// What the page shows of the open document's data: its title, in the bar and the window, and whether it is in the trash.
+import { mayWrite } from "./access.js";
+import { hide } from "./dialogs.js";
+import { $, speak } from "./dom.js";
+import { takeStarted } from "./new_document.js";
+import { unnotice } from "./notices.js";
+import { isRandomName, titleOf, UNTITLED } from "./titles.js";
+import { announceTrashed, setTrashed } from "./trash.js";
+
+const POLL_MS = 2000; // for viewers, who have no replica
+
+export class Heading {
+  #data = {};
+  #typed = null; // a title that was typed before the document was ready for it
+  #before = ""; // the title when the field got the focus
+  #timer = null; // while polling
+  #closed = new AbortController();
+
+  // changed(): the document was moved to the trash, or restored. done(): the user wants to go on in the text.
+  constructor(doc, { changed, done }) {
+    Object.assign(this, { doc, changed, done });
+    const field = $("title_field"), { signal } = this.#closed;
+    const listen = (target, event, listener) => target.addEventListener(event, listener, { signal });
+    signal.addEventListener("abort", doc.on("data", () => this.#read()));
+    listen(field, "focus", () => (this.#before = field.value));
+    listen(field, "input", () => this.#rename(field.value));
+    listen(field, "blur", () => this.#show());
+    listen(field, "keydown", (event) => this.#onKey(event));
+    listen($("trash"), "click", () => this.#trash());
+    listen($("untrash"), "click", () => this.#restore());
+    field.blur();
+    this.#show();
+    if (takeStarted(doc.name)) field.focus();
+    this.#load();
+  }
+
+  /** What people call the document. */
+  get title() {
+    return titleOf(this.doc.name, this.#typed ?? this.#data.title);
+  }
+
+  get trashed() {
+    return this.#data.trashed === true;
+  }
+
+  /** Whether the caret is in the title. */
+  get hasFocus() {
+    return document.activeElement === $("title_field");
+  }
+
+  /** Call this when the user's right changes. isViewer: they cannot open the document, but may be able to view it. */
+  update(isViewer) {
+    if (isViewer && this.#timer === null) this.#poll();
+    if (!isViewer) this.#stopPolling();
+    this.#show();
+  }
+
+  close() {
+    this.#closed.abort();
+    this.#stopPolling();
+  }
+
+  async #load() {
+    const isLoaded = await this.doc.loadRich().then(() => true, () => false);
+    if (this.#closed.signal.aborted) return;
+    if (!isLoaded) addEventListener("online", () => this.#load(), { once: true, signal: this.#closed.signal });
+    else if (this.#typed !== null) this.#rename(this.#typed);
+    else this.#read();
+  }
+
+  #read() {
+    if (this.#timer === null) this.#take(this.doc.data.toJSON());
+  }
+
+  async #poll() {
+    this.#timer = setTimeout(() => this.#poll(), POLL_MS);
+    if (document.hidden) return;
+    const data = await this.doc.http("data").then((response) => (response.ok ? response.json() : {})).catch(() => null);
+    if (data !== null && this.#timer !== null) this.#take(data);
+  }
+
+  #stopPolling() {
+    clearTimeout(this.#timer);
+    this.#timer = null;
+  }
+
+  #take(data) {
+    const { trashed } = this;
+    this.#data = data;
+    this.#show();
+    if (trashed === this.trashed) return;
+    if (this.trashed) speak($("trashed_text").textContent);
+    else unnotice("trashed");
+    this.changed();
+  }
+
+  #show() {
+    const { doc, title, trashed } = this, field = $("title_field"), writes = mayWrite(doc.access) && this.#timer === null;
+    const isUntitled = title === UNTITLED && isRandomName(doc.name) && !(this.#typed ?? this.#data.title);
+    if (!this.hasFocus || !writes) field.value = isUntitled ? "" : title;
+    field.placeholder = titleOf(doc.name);
+    field.hidden = !writes || trashed;
+    $("name").textContent = field.title = title;
+    document.title = `${title} · weft`;
+    $("trashed").hidden = !trashed;
+    $("untrash").hidden = !writes;
+    $("trash").hidden = !writes || trashed;
+    $("delete").hidden = !trashed || doc.access !== "manage";
+  }
+
+  #rename(title) {
+    const { doc } = this;
+    this.#typed = doc.richLoaded ? null : title;
+    if (doc.richLoaded && mayWrite(doc.access))
+      doc.undo.ignore(() => doc.data.set("title", title.trim() === doc.name ? undefined : title.trim() || undefined));
+    this.#show();
+  }
+
+  #onKey(event) {
+    if (event.isComposing || !["Enter", "Escape"].includes(event.key)) return;
+    event.preventDefault();
+    if (event.key === "Escape") this.#rename(event.target.value = this.#before);
+    this.done();
+  }
+
+  async #trash() {
+    hide($("menu_card"), { elsewhere: true });
+    await this.doc.loadRich();
+    setTrashed(this.doc, true);
+    announceTrashed(this.title, () => this.#restore());
+    $("untrash").focus();
+  }
+
+  #restore() {
+    setTrashed(this.doc, false);
+    speak("Restored.");
+    if (matchMedia("(pointer: fine)").matches) this.done(); // a phone would show its keyboard
+  }
+}

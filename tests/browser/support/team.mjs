@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: MIT
+// A team on a node with access control. Each person has a browser of their own, and signs in with a link.
+import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { launch, there } from "./browser.mjs";
+import { Cluster, env, until } from "./cluster.mjs";
+import { expect, run } from "./tap.mjs";
+
+const { source: AXE } = createRequire(new URL("../../../src/web/package.json", import.meta.url))("axe-core");
+
+export const TEXT = "#paper [contenteditable]";
+export const PHONE = { viewport: { width: 390, height: 800 }, isMobile: true, hasTouch: true };
+export let node;
+let browser;
+
+/** Runs a command on the node's data directory. */
+export const weft = (command, ...words) =>
+  execFileSync(process.env.WEFT_BINARY, [...command.split(" "), node.data, ...words], { env }).toString().trim();
+
+/** Sends a request about a document, as a manager. */
+export function request(name, path = "", { headers, ...options } = {}) {
+  node.key ??= weft("link", "*", "manage").split("#k=")[1];
+  return fetch(`${node.origin}/v1/docs/${encodeURIComponent(name)}${path}`,
+    { ...options, headers: { ...headers, Authorization: `Bearer ${node.key}` } });
+}
+
+/** Opens a link in a new browser. */
+export async function visit(link, options = {}) {
+  const context = await browser.newContext({ locale: "en-GB", viewport: { width: 1280, height: 820 }, ...options });
+  const page = Object.assign(await context.newPage(), { errors: [] });
+  page.on("pageerror", (error) => page.errors.push(error.stack));
+  await page.goto(link);
+  return page;
+}
+
+/** Someone with a right to all documents, who has opened one of them, or the list. */
+export function colleague(name, right, document = "", options = {}) {
+  const [, key] = weft("link", "*", right, "--name", name).split("#k=");
+  return visit(`${node.origin}/${document && `?doc=${encodeURIComponent(document)}`}#k=${key}`, options);
+}
+
+export async function leave(...pages) {
+  for (const page of pages) {
+    expect(page.errors.length === 0, page.errors.join("\n"));
+    await page.context().close();
+  }
+}
+
+/** Waits until read() returns the wanted value. */
+export const becomes = (read, wanted) => until(`it is ${JSON.stringify(wanted)}`, async () => {
+  const now = JSON.stringify(await read());
+  if (now !== JSON.stringify(wanted)) throw new Error(now);
+  return true;
+});
+
+/** Checks the page with axe-core, in light and dark. With WEFT_SCREENSHOTS, it saves pictures in that folder. */
+export async function inspect(page, view) {
+  await page.evaluate(AXE);
+  for (const [colorScheme, options] of [["dark", { runOnly: "color-contrast" }], ["light", {}]]) {
+    await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
+    const { violations } = await page.evaluate((rules) =>
+      axe.run(document.querySelector("dialog:modal") ?? document, rules), options);
+    const folder = process.env.WEFT_SCREENSHOTS;
+    if (folder) await page.screenshot({ path: join(folder, `${view}-${colorScheme}.png`) });
+    const faults = violations.flatMap(({ help, nodes }) =>
+      nodes.map(({ target, any }) => `${view}, ${colorScheme}: ${help}: ${target} ${any[0]?.message ?? ""}`));
+    expect(faults.length === 0, faults.join("\n"));
+  }
+}
+
+export async function runWithTeam(tests) {
+  if (!there()) return run(tests, { skip: "no chromium" });
+  const folder = mkdtempSync(join(tmpdir(), "weft-team-")), secret = join(folder, "secret");
+  writeFileSync(secret, randomBytes(32).toString("hex"), { mode: 0o600 });
+  const cluster = await Cluster.start(1, { options: ["--auth-secret", secret] });
+  try {
+    [node] = cluster.nodes;
+    browser = await launch();
+    await run(tests);
+  } finally {
+    await Promise.all([browser?.close(), cluster.stop()]);
+    rmSync(folder, { recursive: true });
+  }
+}
