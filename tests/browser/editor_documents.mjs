@@ -279,7 +279,7 @@ async function theOfflineEditorPromisesOnlyWhatItCanDo() {
   expect(await page.isDisabled("#deletion_do"), "it can be confirmed");
   await keep();
   await offline(page, false);
-  await saying(page, /latest version/);
+  await saying(page, /^Saved/);
   await ask();
   expect(await page.isEnabled("#deletion_do") && await page.textContent("#deletion_wrong") === "", "it is refused");
   await keep();
