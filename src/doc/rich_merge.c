@@ -9,6 +9,7 @@
 // `wanted` are *edits*. The result has the edits, and everything that was lost and not edited. The
 // texts are merged as in diff3; values and marks key by key. New text gets the lost marks of the
 // text that it replaces or continues.
+#include "base/utf8.h"
 #include "doc/rich_tree.h"
 #include "doc/rich_values.h"
 
@@ -130,6 +131,34 @@ static enum weft_status copy_typed_text(struct weft_buffer *out, const struct we
     return WEFT_OK;
 }
 
+// Returns the size of the whole characters that two texts have in common at one end, in one line.
+// @param step 1: `a` and `b` are their starts. -1: their ends.
+static size_t count_common(const uint8_t *a, const uint8_t *b, size_t size_max, int step)
+{
+    size_t whole = 0;
+    for (size_t size = 0; size < size_max; size++) {
+        ptrdiff_t at = step > 0 ? (ptrdiff_t)size : -1 - (ptrdiff_t)size;
+        if (a[at] != b[at] || a[at] < ' ')
+            break;
+        if (step > 0 ? size + 1 == whole + utf8_lead_size(a[whole]) : (a[at] & 0xc0) != 0x80)
+            whole = size + 1;
+    }
+    return whole;
+}
+
+// Shrinks an edit from whole words to what really differs. The label of a mention forms one word
+// with the letters beside it, and must not count as edited when only they are.
+static struct diff_words_edit shrink(struct diff_words_edit edit)
+{
+    size_t old_size = (size_t)(edit.old_end - edit.old_start);
+    size_t new_size = (size_t)(edit.new_end - edit.new_start);
+    size_t size = old_size < new_size ? old_size : new_size;
+    size_t start = count_common(edit.old_start, edit.new_start, size, 1);
+    size_t end = count_common(edit.old_end, edit.new_end, size - start, -1);
+    return (struct diff_words_edit){edit.old_start + start, edit.old_end - end,
+                                    edit.new_start + start, edit.new_end - end};
+}
+
 // Finds the edits from the text of `base` to that of another tree.
 static enum weft_status compare(struct weft_buffer *edits, const struct weft_rich_tree *base,
                                 const struct weft_rich_tree *other, uint8_t empty)
@@ -142,11 +171,13 @@ static enum weft_status compare(struct weft_buffer *edits, const struct weft_ric
         copy_typed_text(&texts[1], other, empty) == WEFT_OK)
         status = rich_tree_diff(edits, span_of_buffer(&texts[0]), span_of_buffer(&texts[1]));
     struct diff_words_edit *all = (void *)edits->data;
-    for (size_t i = 0; status == WEFT_OK && i < edits->size / sizeof(*all); i++)
+    for (size_t i = 0; status == WEFT_OK && i < edits->size / sizeof(*all); i++) {
+        all[i] = shrink(all[i]);
         all[i] = (struct diff_words_edit){base->text.data + (all[i].old_start - texts[0].data),
                                           base->text.data + (all[i].old_end - texts[0].data),
                                           other->text.data + (all[i].new_start - texts[1].data),
                                           other->text.data + (all[i].new_end - texts[1].data)};
+    }
     weft_buffer_finish(&texts[1]);
     weft_buffer_finish(&texts[0]);
     return status;
