@@ -7,6 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <errno.h>
+#include <sched.h>
+#include <sys/mount.h>
 #include <unistd.h>
 
 char store_error[STORE_LMDB_ERROR_BYTES];
@@ -93,4 +96,12 @@ void write_filler(const char *name, size_t size)
     cr_assert_geq(fd, 0);
     cr_assert_eq(posix_fallocate(fd, 0, (off_t)size), 0);
     close(fd);
+}
+
+bool mount_small(const char *path, const char *options)
+{
+    int flags = CLONE_NEWNS | (geteuid() == 0 ? 0 : CLONE_NEWUSER);
+    return unshare(flags) == 0 &&
+           (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0 || errno == EINVAL) &&
+           mount("tmpfs", path, "tmpfs", 0, options) == 0;
 }

@@ -24,5 +24,8 @@ bool has_numbered(struct store *port, uint64_t number, size_t size);
 /// Checks the data file as `weft check` does.
 void expect_sound(const char *path);
 void write_filler(const char *name, size_t size);
+/// Mounts a small file system that only this process sees.
+/// @return false if that is not allowed here.
+bool mount_small(const char *path, const char *options);
 
 #endif

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Compacting the LMDB store while it is written to and read.
 #include <criterion/criterion.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "io/system/clock.h"
 #include "lmdb_fixture.h"
 
 enum { MAP_BYTES = 1 << 28, RECORD_BYTES = 3000, RECORDS = 4000, WAIT_MS = 120000 };
@@ -66,22 +69,33 @@ static bool file_has_secret(void)
     return found;
 }
 
-static struct store_lmdb_compacted wait_for_compaction(void)
+static struct store_lmdb_compacted wait_for_result(void)
 {
     struct store_lmdb_compacted result;
     for (int waited_ms = 0; !store_lmdb_next_compacted(store, &result); waited_ms += 5) {
         cr_assert_lt(waited_ms, WAIT_MS);
         usleep(5000);
     }
+    return result;
+}
+
+static struct store_lmdb_compacted wait_for_compaction(void)
+{
+    struct store_lmdb_compacted result = wait_for_result();
     cr_assert_eq(result.status, WEFT_OK, "%s", result.problem);
     return result;
 }
 
-static void fill(void)
+static void fill_from(uint64_t first)
 {
-    for (uint64_t number = 1; number <= RECORDS; number++)
+    for (uint64_t number = first; number < first + RECORDS; number++)
         stage_numbered(port, number, RECORD_BYTES);
     cr_assert_eq(commit(store), WEFT_OK);
+}
+
+static void fill(void)
+{
+    fill_from(1);
 }
 
 /// Writes the secret and removes it again. It stays readable in a free page.
@@ -213,4 +227,82 @@ Test(store_compact, a_reader_in_another_process_keeps_the_old_state)
     cr_assert_eq(write(go[1], &byte, 1), 1);
     cr_assert_eq(waitpid(child, &code, 0), child);
     cr_assert_eq(code, 0);
+}
+
+Test(store_compact, the_pause_before_the_next_erasure_grows_with_the_file)
+{
+    fill();
+    fill_from(RECORDS + 1);
+    uint64_t began_ms = clock_monotonic_ms();
+    store_lmdb_compact(store);
+    wait_for_compaction();
+    cr_assert_geq(store->compaction.due_ms - began_ms, 2 * RECORDS * RECORD_BYTES / 1000);
+}
+
+static void expect_all_records(void)
+{
+    for (uint64_t number = 1; number <= RECORDS; number++)
+        cr_assert(has_numbered(port, number, RECORD_BYTES));
+    port->release(port);
+}
+
+Test(store_compact, a_process_that_is_killed_while_it_copies_loses_nothing)
+{
+    fill();
+    erase_secret();
+    port->release(port);
+    store_lmdb_close(store);
+    for (int round = 0; round < 4; round++) {
+        int lock_fd = store_lmdb_dir_share(path); // the child cannot finish
+        pid_t child = fork();
+        if (child == 0) {
+            open_store();
+            store_lmdb_compact(store);
+            struct stat copy;
+            while (stat(file_name("compact.mdb"), &copy) != 0 || copy.st_size < round * (3 << 20))
+                usleep(100);
+            raise(SIGKILL);
+        }
+        int state;
+        cr_assert(waitpid(child, &state, 0) == child && WTERMSIG(state) == SIGKILL);
+        close(lock_fd);
+        expect_sound(path);
+    }
+    open_store();
+    cr_assert_neq(access(file_name("compact.mdb"), F_OK), 0);
+    cr_assert(is_erasure_pending());
+    expect_all_records();
+    store_lmdb_compact(store);
+    wait_for_compaction();
+    cr_assert_not(is_erasure_pending() || file_has_secret());
+    expect_all_records();
+}
+
+Test(store_compact, without_room_for_the_copy_the_store_keeps_working_and_remembers_the_erasure)
+{
+    store_lmdb_close(store);
+    bool mounted = mount_small(path, "size=64m");
+    open_store();
+    if (!mounted)
+        cr_skip_test("no right to mount a small file system");
+    fill();
+    write_filler(file_name("filler"), 24 << 20);
+    erase_secret();
+    store_lmdb_compact(store);
+    struct store_lmdb_compacted result = wait_for_result();
+    cr_assert_not_null(strstr(result.problem, "no room"), "%s", result.problem);
+    cr_assert_neq(access(file_name("compact.mdb"), F_OK), 0);
+    cr_assert(is_erasure_pending());
+    store_put(port, STORE_TEXTS, "later", "works");
+    cr_assert_eq(commit(store), WEFT_OK);
+    expect_all_records();
+
+    cr_assert_eq(unlink(file_name("filler")), 0);
+    store_lmdb_compact(store);
+    wait_for_compaction();
+    cr_assert_not(is_erasure_pending() || file_has_secret());
+    expect_all_records();
+    store_lmdb_close(store);
+    cr_assert_eq(umount2(path, MNT_DETACH), 0);
+    open_store();
 }

@@ -2,7 +2,6 @@
 // The store on LMDB: its map grows, its disk fills up or hangs, memory runs out.
 #include <criterion/criterion.h>
 #include <errno.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -157,17 +156,6 @@ Test(store_lmdb, a_completely_full_map_still_accepts_deletions)
     store_lmdb_close(store);
     expect_sound(path);
     remove_directory(path);
-}
-
-/// A small file system of its own, seen by this process only. A chroot's root is no mount, and what
-/// it is in decides who sees it.
-/// @return false: not allowed here.
-static bool mount_small(const char *path, const char *options)
-{
-    int flags = CLONE_NEWNS | (geteuid() == 0 ? 0 : CLONE_NEWUSER);
-    return unshare(flags) == 0 &&
-           (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0 || errno == EINVAL) &&
-           mount("tmpfs", path, "tmpfs", 0, options) == 0;
 }
 
 Test(store_lmdb, a_full_disk_refuses_groups_until_there_is_room)

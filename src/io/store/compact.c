@@ -35,6 +35,7 @@ enum {
     ERASURE_DELAY_MS = 3000,    // lets the node remove the journal's entries first
     PAUSE_FACTOR = 9,           // so compactions for erasures take at most a tenth of the time
     PAUSE_MS_MIN = 10 * 1000,
+    PAUSE_BYTES_PER_MS = 1000, // so erasing again and again writes at most 1 MB a second
     RETRY_MS = 60 * 1000,
     BUSY_RETRY_MS = 200, // while a backup runs, or another process opens the files
     // The last process died while it was compacting. If a damaged page killed it, trying again at
@@ -132,9 +133,11 @@ static void end(struct store_lmdb *store, int code, uint64_t bytes_before)
     uint64_t now = clock_monotonic_ms();
     uint64_t pause_ms = PAUSE_FACTOR * (now - compaction->began_ms);
     uint64_t least_ms = code == 0 ? PAUSE_MS_MIN : RETRY_MS;
-    compaction->due_ms = now + (pause_ms > least_ms ? pause_ms : least_ms);
 
     pthread_mutex_lock(&store->mutex);
+    if (code == 0 && store->stats.used_bytes / PAUSE_BYTES_PER_MS > least_ms)
+        least_ms = store->stats.used_bytes / PAUSE_BYTES_PER_MS;
+    compaction->due_ms = now + (pause_ms > least_ms ? pause_ms : least_ms);
     struct store_lmdb_compacted *result = &compaction->result;
     *result = (struct store_lmdb_compacted){.status = code == 0 ? WEFT_OK : WEFT_STORAGE,
                                             .bytes_before = bytes_before,
