@@ -33,6 +33,8 @@ metadata:
 spec:
   serviceName: weft-nodes
   replicas: 3
+  # New nodes start a cluster only when all nodes in WEFT_JOIN have answered, so these must start together.
+  podManagementPolicy: Parallel
   selector:
     matchLabels: {app: weft}
   template:

@@ -176,7 +176,7 @@
 #define DIGEST_QUIET_MS 2000U
 #define DIGEST_RECENT_MAX 256U
 #define UNSURE_PATIENCE_MS 30000U // a node that lost an entry waits so long for one that has it
-#define CATCHING_UP_MS 5000U      // a node that reaches no other one becomes ready after this
+#define CATCHING_UP_MS 5000U      // a returning node that gets nothing becomes ready after this
 // Wait for a member that knows the cluster's id, before clients are told an id.
 #define CLUSTER_WAIT_MS 5000U
 // After a start, wait for a member that has the access list; after a change, for members to confirm
@@ -188,6 +188,9 @@
 // they manage. So no one person can keep the others from sharing.
 #define ACCESS_SHARE_BYTES (512U << 10)
 #define ACCESS_SHARED_ATOMS_MAX (128U << 20) // the same with deleted lines, for all of them
+// Deleted lines stay in the list's history. So such a person may add only this much at one node,
+// and regains one byte a second.
+#define ACCESS_ALLOWANCE_BYTES (2U << 20)
 #define CLOCK_COMPARE_MS 60000U
 #define CLOCK_SKEW_WARNING_MS 5000U // between this node's clock and a member's
 #define REPLICATED_WAIT_MS 10000U   // the longest that an HTTP request waits for replicas

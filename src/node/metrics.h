@@ -44,7 +44,7 @@ struct node_metrics {
     uint64_t watchers;
     uint64_t peers; // members with a connection
     uint64_t members;
-    bool alone;           // it should join a cluster but has reached no member
+    bool alone;           // it should join a cluster but has not reached it
     bool name_taken;      // another running member has the same name
     uint64_t feeds;       // in memory
     uint64_t lag_entries; // known to exist, but not here yet

@@ -3,13 +3,13 @@
 #include "lmdb_fixture.h"
 
 #include <criterion/criterion.h>
+#include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <errno.h>
-#include <sched.h>
 #include <sys/mount.h>
+#include <time.h>
 #include <unistd.h>
 
 char store_error[STORE_LMDB_ERROR_BYTES];

@@ -6,8 +6,6 @@
 
 #include "cluster.h"
 #include "node/endpoints.h"
-#include "node/limits.h"
-#include "node/metrics.h"
 #include "node/storage/doc_store.h"
 #include "sim_disk.h"
 #include "sim_node.h"
@@ -61,26 +59,6 @@ void sim_join_begin(struct sim_node *node)
             join->everywhere[document] &=
                 read_replica(&replicas[document], cluster->nodes[i], document);
     }
-}
-
-void sim_join_starts(struct sim_node *node)
-{
-    struct store *store = sim_disk_port(node->disk);
-    struct span key;
-    if (!node->join.promised)
-        return;
-    node->join.started_us = node->cluster->world.now_us;
-    node->join.heard = store->last(store, &key, STORE_DOCUMENTS) == WEFT_OK;
-    store->release(store);
-}
-
-void sim_join_steps(struct sim_node *node)
-{
-    struct sim_join *join = &node->join;
-    uint64_t patience_us = (CATCHING_UP_MS - 100) * UINT64_C(1000); // its clock counts whole ms
-    join->heard |= node_metrics(node->node)->gossip_heartbeats_received > 0;
-    if (!join->heard && node->cluster->world.now_us - join->started_us >= patience_us)
-        join->promised = false;
 }
 
 static bool is_promised(const struct sim_node *node, uint32_t document)

@@ -6,8 +6,7 @@
 // synced must have at least what one of them had. More cannot be asked: the node may catch up from
 // any member, and that one may be cut off from the rest.
 //
-// The promise is void if another disk is lost or copied meanwhile, or if the node hears nobody for
-// so long that it starts a cluster of its own.
+// The promise is void if another disk is lost or copied meanwhile.
 //
 // May include: node/, weft/.
 #ifndef WEFT_SIM_JOIN_H
@@ -29,9 +28,7 @@ struct join_replica {
 
 struct sim_join {
     bool promised;
-    bool heard;          // the node must know by now that it has a cluster
     uint64_t began_us;   // when it lost its directory
-    uint64_t started_us; // of its process
     uint32_t loss_count; // of the ledger, at the beginning
     uint32_t node_count; // the same
     bool everywhere[SIM_DOCUMENTS_MAX];
@@ -42,10 +39,6 @@ struct sim_join {
 /// Begins the promise for a node that has just lost its directory.
 void sim_join_begin(struct sim_node *node);
 void sim_join_finish(struct sim_join *join);
-/// Notes that the node's process is about to start.
-void sim_join_starts(struct sim_node *node);
-/// Notes that the node's process is about to handle an event.
-void sim_join_steps(struct sim_node *node);
 
 /// Fails the world if the node may not give this response.
 void sim_join_check_response(struct sim_node *node, const struct request_params *params,

@@ -248,7 +248,6 @@ void sim_node_start(struct sim_node *node)
     node->turn_pending = false;
     node->draining = false;
     sim_entropy_init(&node->entropy, world_random(world, UINT64_MAX));
-    sim_join_starts(node);
     enum weft_status status = create(node);
     if (status != WEFT_OK) {
         node->node = NULL;
@@ -406,7 +405,6 @@ void sim_node_step(struct sim_node *node, const struct node_event *event)
     world_trace(world, node->slot << 8 | event->kind, event->bytes.data, event->bytes.size);
     node->stepping = true;
     uint64_t before = work_done();
-    sim_join_steps(node);
     node_step(node->node, event);
     node->work += work_done() - before;
     node->stepping = false;

@@ -71,6 +71,8 @@ static bool write_ready(struct json *json, const struct admin_sample *sample)
     const char *problem = store->problem;
     if (problem[0] == '\0' && (unready & NODE_UNREADY_HANGING) != 0)
         problem = "the disk takes seconds to finish a write, or does not finish it: edits wait";
+    if (problem[0] == '\0' && (unready & NODE_UNREADY_CATCHING_UP) != 0 && sample->node->alone)
+        problem = "this node has not reached the cluster that --join names";
     json_add_optional(json, "problem", span_of_text(problem));
     json_raw(json, "}\n");
     return ready;

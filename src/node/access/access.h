@@ -27,6 +27,13 @@ struct recent_event {
 };
 #define AUDIT_RECENT_COUNT 4096U
 
+/// How much of their allowance somebody has used (ACCESS_ALLOWANCE_BYTES).
+struct allowance {
+    uint64_t payer;   // the hash of their name
+    uint64_t whole_s; // when all of it is available again, on the node's own clock
+};
+#define ALLOWANCES_COUNT 256U
+
 struct access {
     struct room *list; // pinned; NULL: not opened yet, or no guard
     bool readable;     // if false, only the control socket may do anything
@@ -40,6 +47,7 @@ struct access {
     struct writer *writers; // see writers.c; NULL: nobody wrote
     // AUDIT_RECENT_COUNT things that the audit log need not hear again for a while.
     struct recent_event *recent_event;
+    struct allowance allowances[ALLOWANCES_COUNT];
 };
 
 #endif

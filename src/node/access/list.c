@@ -10,6 +10,7 @@
 #include "base/spans.h"
 #include "node/basics/basics.h"
 #include "node/rooms/room.h"
+#include "node/storage/documents.h"
 
 // After this many lines have changed between two refreshes, reading the whole list is cheaper.
 #define SPLICED_LINES_MAX 512U
@@ -18,6 +19,8 @@
 #define CLOCK_SKEW_MS_MAX 86400000U
 // Each check of a temporary grant looks up the names of all who passed the right on.
 #define INHERITED_BYTES_MAX 2048U
+#define ALLOWANCE_FORGIVEN_BYTES                                                                   \
+    4096U // somebody who has used less gives up their place in the table
 
 // ----------------------------------------------------------------------------------------- reading
 
@@ -378,6 +381,25 @@ static enum weft_status check_change(const struct access *access,
     return WEFT_OK;
 }
 
+/// Charges the new lines of a change to its payer's allowance.
+/// @return false if they exceed it.
+static bool charge(struct node *node, const struct access_change *change, size_t size)
+{
+    if (change->payer.size == 0 || size == 0)
+        return true;
+    uint64_t payer = documents_hash(node, change->payer);
+    struct allowance *allowance = &node->access.allowances[payer % ALLOWANCES_COUNT];
+    uint64_t now_s = node->now_ms / 1000;
+    uint64_t used = allowance->whole_s > now_s ? allowance->whole_s - now_s : 0;
+    if (allowance->payer != payer && used > ALLOWANCE_FORGIVEN_BYTES)
+        return true; // nobody is refused for what somebody else did
+    used = allowance->payer == payer ? used + size : size;
+    if (used > (change->verb == ACCESS_GRANT ? ACCESS_ALLOWANCE_BYTES / 2 : ACCESS_ALLOWANCE_BYTES))
+        return false;
+    *allowance = (struct allowance){payer, now_s + used};
+    return true;
+}
+
 /// Appends the new lines first, so that no node ever lacks both a revocation and its replacement.
 /// Then deletes the doomed lines, from the last one to the first.
 static enum weft_status apply(struct access *access, const struct list_edit *edit, uint64_t agent)
@@ -432,9 +454,10 @@ enum weft_status access_list_edit(struct node *node, const struct access_change 
         revoke(&edit, &access->rules, change->who, wall_ms);
     else
         revoke_links(&edit, &access->rules, change->pattern, wall_ms);
-    status = apply(access, &edit, agent);
+    status = charge(node, change, edit.text.size) ? apply(access, &edit, agent) : WEFT_LIMIT;
     weft_buffer_finish(&edit.text);
-    access->stale |= status != WEFT_OK; // some rules may still be doomed
+    for (uint32_t i = 0; status && edit.doomed > 0 && i < access->rules.line_count; i++)
+        access->rules.lines[i].rule->doomed = false;
     access->edits += status == WEFT_OK;
     return status;
 }

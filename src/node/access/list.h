@@ -47,9 +47,11 @@ struct access_change {
     struct span inherited;   // names whose revocation ends that person's right, one per line
     // The widest pattern that the person who grants manages; empty: there are no limits for them.
     struct span scope;
+    struct span payer; // whose allowance the new lines use up; empty: nobody's
 };
 
-/// Applies a change to the list, as `agent`. Only a grant that adds a right can exceed a limit.
+/// Applies a change to the list, as `agent`. A grant that adds a right can exceed a limit. A
+/// revocation can only exceed its payer's allowance, half of which grants cannot use.
 /// @return WEFT_OK, even if nothing had to change; WEFT_MALFORMED; WEFT_LIMIT; WEFT_NO_MEMORY;
 /// WEFT_CONFLICT: `who` is locked out, and the person who grants may not admit them.
 WEFT_MUST_USE enum weft_status access_list_edit(struct node *node,

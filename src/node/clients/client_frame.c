@@ -304,7 +304,7 @@ static void join(struct node *node, struct client_id id, const struct wire_messa
         return;
     }
     if (!catch_up_knows(node, message->name)) {
-        refuse_join(node, id, message->ref, WIRE_BEHIND, CATCH_UP_DETAIL);
+        refuse_join(node, id, message->ref, WIRE_BEHIND, catch_up_detail(node));
         return;
     }
     switch (room_open_for_client(node, message->name, &room)) {
@@ -417,7 +417,10 @@ static void take_frame(struct node *node, struct client_id id, struct span bytes
     if (client->state == CLIENT_GREETING &&
         (!node->cluster.identity.ready || !spread_ready(node))) {
         // HELLO needs the cluster's id, and nobody may use a right that was revoked.
-        defer(node, id, bytes);
+        if (node->metrics.alone && !catch_up_is_done(node))
+            client_close(node, id, WIRE_BEHIND); // the wait may be long, so it tries another node
+        else
+            defer(node, id, bytes);
         return;
     }
     if (wire_decode(&message, bytes)) {

@@ -10,6 +10,7 @@
 
 #include "base/spans.h"
 #include "node/basics/basics.h"
+#include "node/cluster/cluster_id.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/fetch.h"
 #include "node/cluster/members.h"
@@ -85,6 +86,13 @@ bool catch_up_knows(struct node *node, struct span name)
     if (catch_up->stage == CATCH_UP_SERVING)
         return !is_unreadable(catch_up, name) || has_document(node, name);
     return catch_up->stage == CATCH_UP_RETURNING && has_document(node, name);
+}
+
+const char *catch_up_detail(const struct node *node)
+{
+    if (cluster_id_is_awaited(node))
+        return "this node is new, and has not reached its cluster (--join); retry on another node";
+    return CATCH_UP_DETAIL;
 }
 
 bool catch_up_add_unreadable(struct node *node, struct span name)
@@ -396,6 +404,8 @@ void catch_up_run(struct node *node)
         stage_record(node);
     } else if (is_complete(node)) {
         start_serving(node);
+    } else if (cluster_id_is_awaited(node)) {
+        catch_up->progress_ms = catch_up->logged_ms = node->now_ms;
     } else if (node->now_ms - catch_up->progress_ms >= CATCHING_UP_MS) {
         catch_up->gave_up = catch_up->stage == CATCH_UP_NEW;
         start_serving(node); // it is alone or cut off, and serves the documents that it has

@@ -3,12 +3,13 @@
 //
 //                     a member has more                       it has what a complete member had,
 //   empty directory ─> NEW ───────────> COPYING ───────────── and the recovery copies ──┐
-//                       └── there is nothing to copy, or nobody answers for 5 s ────────┤
+//                       └── there is nothing to copy ───────────────────────────────────┤
 //   other directory ─> RETURNING ── it has what a member had, or gets nothing for 5 s ──┴─> SERVING
 //
-// COPYING is stored, so a restart does not end it, and it never times out. A node that is SERVING
-// stays so through any partition. The exception is a node that never had a cluster to catch up
-// with: it starts COPYING when it meets an older one. See docs/decisions/0040-catching-up.md.
+// NEW times out only if the node has been in a cluster without documents (cluster_id.h). COPYING is
+// stored, so a restart does not end it, and it never times out. A node that is SERVING stays so
+// through any partition. The exception is a node that never had a cluster to catch up with: it
+// starts COPYING when it meets an older one. See docs/decisions/0040-catching-up.md.
 //
 // Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_CATCH_UP_H
@@ -39,6 +40,8 @@ static inline bool catch_up_is_copying(const struct node *node)
 /// Returns whether this node may answer for a document. If not, the document may exist elsewhere
 /// although it is missing here, or only its beginning may have arrived.
 bool catch_up_knows(struct node *node, struct span name);
+/// Returns why a request has to wait, as the detail of its error; static.
+const char *catch_up_detail(const struct node *node);
 /// Returns the flags of enum peer_heartbeat_flag that describe the stage.
 uint32_t catch_up_flags(const struct node *node);
 /// Returns whether a member has enough for this node to catch up from it.

@@ -77,6 +77,7 @@ struct cluster_identity {
     bool ready;             // clients may be told
     bool joining;           // two clusters are joining; some members may not know both ids yet
     bool seeking;           // `ids` are unknown, and some members have not been heard yet
+    bool is_new;            // the directory was empty, and --new-cluster was not given
     bool renewing;       // --new-cluster takes effect now: the stored id belongs to another cluster
     bool renewed;        // --new-cluster took effect, now or in an earlier run
     bool due;            // `ids` must be staged
@@ -184,7 +185,7 @@ enum catch_up_stage { CATCH_UP_NEW, CATCH_UP_COPYING, CATCH_UP_RETURNING, CATCH_
 /// How far this node is from having what its cluster has (catch_up.h).
 struct catch_up {
     enum catch_up_stage stage;
-    bool gave_up;       // it was new, and began to serve because nobody answered
+    bool gave_up;       // it had no documents, and began to serve because nobody answered
     bool commit_failed; // the last one did
     bool record_due;    // RECORD_META_COPYING must be staged
     uint64_t source;    // incarnation of the member that `target` is from; 0: there is no target

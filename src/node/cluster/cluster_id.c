@@ -53,6 +53,7 @@ void cluster_id_load(struct node *node, const struct node_config *config)
     }
     cluster->changed_ms = node->now_ms;
     cluster->renewed = stored.renewed;
+    cluster->is_new = status == WEFT_NOT_FOUND && !has_documents(node) && !config->new_cluster;
     if (config->new_cluster && stored.renewed && !config->store_copied) {
         node_log(node, NODE_LOG_NOTICE, "new_cluster_done",
                  "reason=\"--new-cluster acted at an earlier start; this one keeps the id\"");
@@ -105,20 +106,19 @@ static bool is_seen(const struct node *node, const char *address)
     return false;
 }
 
-/// Returns whether some members that this node knows or has to join have not been heard yet.
-static bool is_seeking(const struct node *node)
+const char *cluster_id_find_unanswered(const struct node *node)
 {
     if (!node->gossip_address[0])
-        return false; // this node is not in a cluster
+        return NULL; // this node is not in a cluster
     for (uint32_t i = 0; i < node->cluster.seed_count; i++) {
         const char *address = node->cluster.seeds[i].address;
         if (strcmp(address, node->gossip_address) != 0 && !is_seen(node, address))
-            return true;
+            return address;
     }
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
         if (node->cluster.members[i]->state == MEMBER_HERE && !node->cluster.members[i]->met)
-            return true;
-    return false;
+            return node->cluster.members[i]->gossip_address;
+    return NULL;
 }
 
 /// Returns whether this node chooses the id. If no member knows one, as when a cluster starts for
@@ -193,10 +193,10 @@ void cluster_id_check(struct node *node)
     if (cluster->ready)
         return;
     if (cluster->ids.count == 0) {
-        bool seeking = is_seeking(node);
+        bool seeking = cluster_id_find_unanswered(node) != NULL;
         node->cluster.beat_soon |= cluster->seeking && !seeking;
         cluster->seeking = seeking;
-        if (!patient || (!seeking && is_founder(node)))
+        if ((!patient && !cluster_id_is_awaited(node)) || (!seeking && is_founder(node)))
             pick(node);
         return;
     }

@@ -3,12 +3,13 @@
 //
 //   no ids --a member tells them--> ids --stored, and all members agree--> clients are told
 //      |                             ^
-//      +--nobody to ask, or 5 s passed: the stored id, else a new one
+//      +--everybody has answered, and nobody knows one: the stored id, else a new one
 //
 // Browsers keep text under the id of its cluster and never send it to another one. If a node told
 // them a wrong id, even once, each of them would set its text aside. So the response to HELLO waits
 // while a node with an empty disk asks its members, and while two clusters that join tell each
-// other their ids; CLUSTER_WAIT_MS at most. May include: node/state.h.
+// other their ids. A node that has been in a cluster before waits CLUSTER_WAIT_MS at most. A new
+// one waits until it has an answer. May include: node/state.h.
 #ifndef WEFT_NODE_CLUSTER_ID_H
 #define WEFT_NODE_CLUSTER_ID_H
 
@@ -18,6 +19,18 @@
 /// its members and uses the stored ids only if none answers. With `config->new_cluster` the node
 /// drops the stored ids and members, once.
 void cluster_id_load(struct node *node, const struct node_config *config);
+/// Returns whether this node is new, and has neither reached its cluster nor started one. Whoever
+/// has not answered yet may have documents, so this state has no timeout.
+static inline bool cluster_id_is_awaited(const struct node *node)
+{
+    const struct cluster_identity *identity = &node->cluster.identity;
+    return identity->is_new && identity->ids.count == 0 &&
+           node->cluster.catch_up.stage == CATCH_UP_NEW;
+}
+
+/// Finds the address of a seed or member that has not been heard yet.
+/// @return Borrowed until the members change; NULL if there is none.
+const char *cluster_id_find_unanswered(const struct node *node);
 /// Adopts the ids in a member's heartbeat.
 void cluster_id_received(struct node *node, struct member *member, const struct cluster_ids *ids);
 /// Chooses an id if nobody else can, and decides whether clients may be told. Called every tick and

@@ -7,6 +7,7 @@
 
 #include "node/basics/basics.h"
 #include "node/cluster/catch_up.h"
+#include "node/cluster/cluster_id.h"
 #include "node/cluster/compare_checkpoint.h"
 #include "node/cluster/members_dial.h"
 #include "node/storage/feeds.h"
@@ -471,7 +472,9 @@ void members_tick(struct node *node)
             members_dial(node, member);
     }
     note_namesake(node);
-    if (node->cluster.members_dirty && node->opened && !node->storage.pending->failed)
+    // Stored members become seeds, which would keep a new node waiting even without --join.
+    if (node->cluster.members_dirty && node->opened && !node->storage.pending->failed &&
+        !cluster_id_is_awaited(node))
         save_members(node);
 }
 

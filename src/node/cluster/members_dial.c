@@ -5,10 +5,11 @@
 #include <string.h>
 
 #include "node/basics/basics.h"
+#include "node/cluster/cluster_id.h"
 #include "node/cluster/members.h"
 
 #define REDIAL_SEEDS_MS 5000U // for seeds that are not connected
-#define ALONE_MS 10000U       // without any member at the addresses to join, before this is logged
+#define ALONE_MS 5000U        // without any member at the addresses to join, before this is logged
 
 // ----------------------------------------------------------------------------------------- dialing
 
@@ -79,20 +80,21 @@ static void dial_seeds(struct node *node)
             dial(node, node->cluster.seeds[i].address);
 }
 
-/// Logs once that this node should join others but has never met any.
+/// Logs once that this node should join a cluster, but has not reached it.
 static void note_alone(struct node *node)
 {
-    const char *requested = NULL;
-    for (uint32_t i = 0; i < node->cluster.seed_count && !requested; i++) {
-        bool own = strcmp(node->cluster.seeds[i].address, node->gossip_address) == 0;
-        requested = own ? NULL : node->cluster.seeds[i].address;
-    }
-    bool alone =
-        requested && node->cluster.member_count == 0 && node->now_ms - node->started_ms >= ALONE_MS;
-    if (alone && !node->metrics.alone) {
+    bool waits = cluster_id_is_awaited(node);
+    const char *address =
+        waits || node->cluster.member_count == 0 ? cluster_id_find_unanswered(node) : NULL;
+    bool alone = (waits || address) && node->now_ms - node->started_ms >= ALONE_MS;
+    if (alone && !node->metrics.alone && !address) {
         node_log(node, NODE_LOG_WARNING, "join_unanswered",
-                 "address=%s reason=\"nobody of this cluster was met there; it is tried again\"",
-                 requested);
+                 "reason=\"the members are new too, and one of them waits for its --join\"");
+    } else if (alone && !node->metrics.alone) {
+        node_log(node, NODE_LOG_WARNING, "join_unanswered", "address=%s reason=\"%s\"", address,
+                 waits ? "this node is new, and serves nothing until it reaches its cluster; start "
+                         "the first node of a new cluster without --join"
+                       : "no member has answered there; this node keeps trying");
     }
     node->metrics.alone = alone;
 }

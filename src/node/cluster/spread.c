@@ -4,6 +4,8 @@
 
 #include "node/access/list.h"
 #include "node/basics/basics.h"
+#include "node/cluster/catch_up.h"
+#include "node/cluster/cluster_id.h"
 #include "node/cluster/members.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/room.h"
@@ -14,6 +16,12 @@ bool spread_reaches(const struct node *node, const struct member *member)
         node->cluster.spread_ms && node->now_ms - node->cluster.spread_ms < ACCESS_WAIT_MS;
     return member->state == MEMBER_HERE && member->pull_address[0] &&
            (recent || (member->near && member->pipe_count > 0));
+}
+
+/// Returns whether this node has had the whole list at some time.
+static bool was_complete(const struct node *node)
+{
+    return !cluster_id_is_awaited(node) && !catch_up_is_copying(node);
 }
 
 void spread_changed(struct node *node)
@@ -85,7 +93,9 @@ void spread_reply(struct node *node, struct member *member, const struct peer_me
         spread_failed(node, member);
         return;
     }
-    node->cluster.access_ready |= !message->more;
+    // A member that is catching up may lack the list too.
+    node->cluster.access_ready |=
+        !message->more && (was_complete(node) || (member && !(member->flags & PEER_CATCHING_UP)));
     node->pending_flags |= NODE_REPLICATED; // somebody may be waiting for this
     if (!member)
         return;
@@ -107,7 +117,7 @@ bool spread_ready(const struct node *node)
 {
     bool alone = node->cluster.seed_count == 0 && members_count(node) == 0;
     return !node->guard || node->cluster.access_ready || alone ||
-           node->now_ms - node->started_ms >= ACCESS_WAIT_MS;
+           (was_complete(node) && node->now_ms - node->started_ms >= ACCESS_WAIT_MS);
 }
 
 uint32_t spread_count(const struct node *node, uint64_t edits, bool skip_old)

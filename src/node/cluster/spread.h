@@ -20,7 +20,7 @@ void spread_run(struct node *node);
 /// Notes that the list was changed here, so that all members must be told.
 void spread_changed(struct node *node);
 /// Returns whether this node knows who lost which rights while it was away, as far as it can find
-/// out.
+/// out. A node that has never had the list waits for it without a timeout.
 bool spread_ready(const struct node *node);
 /// Returns how many members, including this node, have confirmed this many edits of the list.
 /// @param skip_old Leaves out members that run weft 0.9, because they cannot enforce the edit.

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/access/list.h"
 #include "node/access/principal.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
@@ -460,7 +459,7 @@ static void dispatch(struct node *node, struct request_id id, const struct reque
     bool writes = is_write(params->endpoint);
     bool ready = node->opened || (params->endpoint->flags & ENDPOINT_OPERATION);
     if (comes_too_early(node, params)) {
-        request_refuse(node, id, WIRE_BEHIND, NULL);
+        request_refuse(node, id, WIRE_BEHIND, catch_up_detail(node));
         return;
     }
     if (!writes && ready && run_read(node, id, params))
@@ -592,21 +591,16 @@ void request_closed(struct node *node, struct request_id id)
 
 /// Returns whether a stream must end. It ends with its credential, even if anyone may view its
 /// documents: otherwise it would silently leave out what only that credential may view.
-static bool must_end(const struct node *node, const struct request *request, bool changed)
+static bool must_end(struct node *node, const struct request *request, bool changed)
 {
     const struct request_params *params = &request->params;
-    bool follows = request->state == REQUEST_FOLLOWING;
-    if (!follows && request->state != REQUEST_WATCHING && request->state != REQUEST_DOWNLOADING)
+    if (request->state != REQUEST_FOLLOWING && request->state != REQUEST_WATCHING &&
+        request->state != REQUEST_DOWNLOADING)
         return false;
     if (params->who && principal_lapsed(node, params->who))
         return true;
-    if (!changed)
-        return false;
-    if (principal_revoked_ms(node, params->who))
-        return true;
-    if (follows)
-        return !params->who && !access_list_admits_anyone(node, RIGHT_VIEW);
-    return principal_right(node, params->who, params->document) < RIGHT_VIEW;
+    return changed &&
+           (principal_revoked_ms(node, params->who) || !request_is_allowed(node, params));
 }
 
 void request_review(struct node *node, bool changed)

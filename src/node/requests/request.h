@@ -166,7 +166,9 @@ void request_refuse_recovery(struct node *node, struct request_id id, enum weft_
 /// Finds out who sent a request, and refuses bad credentials. The node must have a guard.
 /// @return false if the request was refused. Otherwise the caller owns params->who.
 bool request_authenticate(struct node *node, struct request_id id, struct request_params *params);
-/// Checks that params->who has the right that the request needs.
+/// Returns whether params->who has the right that the request needs.
+bool request_is_allowed(struct node *node, const struct request_params *params);
+/// Checks that right.
 /// @return false if the request was refused.
 bool request_authorize(struct node *node, struct request_id id,
                        const struct request_params *params);

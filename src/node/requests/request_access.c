@@ -9,6 +9,7 @@
 #include "node/access/principal.h"
 #include "node/access/writers.h"
 #include "node/basics/json.h"
+#include "node/cluster/catch_up.h"
 #include "node/cluster/members.h"
 #include "node/cluster/spread.h"
 #include "node/requests/request.h"
@@ -53,7 +54,7 @@ struct grant request_revoke_needs(struct node *node, const struct request_params
     return needed;
 }
 
-static bool is_allowed(struct node *node, const struct request_params *params)
+bool request_is_allowed(struct node *node, const struct request_params *params)
 {
     const struct endpoint *endpoint = params->endpoint;
     if ((endpoint->flags & ENDPOINT_ANY_DOCUMENT) && params->who)
@@ -87,13 +88,21 @@ static void refuse(struct node *node, struct request_id id, const struct request
 bool request_authenticate(struct node *node, struct request_id id, struct request_params *params)
 {
     assert(node->guard && !params->who);
+    bool uses_list = (params->endpoint->flags & ENDPOINT_ACCESS_LIST) ||
+                     params->endpoint == &endpoint_create_link;
+    if (params->trusted && uses_list && !spread_ready(node)) {
+        // A revocation would miss the lines that have not arrived, and a link would soon end.
+        request_refuse(node, id, WIRE_BEHIND, catch_up_detail(node));
+        return false;
+    }
     if (params->trusted) {
         params->who = principal_trusted();
         return true;
     }
     // Without the list, a list of documents would be empty instead of unknown.
     if (!spread_ready(node) || !node->access.readable) {
-        request_refuse(node, id, WIRE_AUTH_UNAVAILABLE, NULL);
+        request_refuse(node, id, WIRE_AUTH_UNAVAILABLE,
+                       catch_up_is_done(node) ? NULL : catch_up_detail(node));
         return false;
     }
     bool missing = params->credential.size == 0;
@@ -121,7 +130,7 @@ bool request_authenticate(struct node *node, struct request_id id, struct reques
 bool request_authorize(struct node *node, struct request_id id, const struct request_params *params)
 {
     const struct endpoint *endpoint = params->endpoint;
-    if (!is_allowed(node, params)) {
+    if (!request_is_allowed(node, params)) {
         refuse(node, id, params, params->who ? WIRE_FORBIDDEN : WIRE_UNAUTHORIZED, NULL);
         return false;
     }
@@ -227,6 +236,15 @@ bool request_edits_list(const struct request_params *params)
            params->endpoint->kind == ENDPOINT_EDIT;
 }
 
+/// Returns whose allowance pays for a change. Links cost nothing to make, so their creator pays.
+static struct span payer_of(const struct claims *by)
+{
+    struct span creators = by->creator;
+    if (by->link && creators.size > 0)
+        return span_split(&creators, '\n');
+    return by->subject.size > 0 ? by->subject : by->link_name;
+}
+
 enum weft_status handle_grant(struct node *node, const struct request_params *params,
                               struct room *room, uint64_t agent)
 {
@@ -244,8 +262,10 @@ enum weft_status handle_grant(struct node *node, const struct request_params *pa
     struct claims by = params->who ? principal_claims(params->who) : (struct claims){0};
     change.by = &by;
     change.inherited = source.by;
-    if (!span_is(source.scope, "*") && params->right != RIGHT_OPERATE)
+    if (!span_is(source.scope, "*") && params->right != RIGHT_OPERATE) {
         change.scope = source.scope;
+        change.payer = payer_of(&by);
+    }
     return access_list_edit(node, &change, agent);
 }
 
@@ -259,9 +279,9 @@ void request_refuse_grant(struct node *node, struct request_id id, enum weft_sta
             "only someone who manages all documents, with no end date, can admit a person "
             "who is locked out");
     else if (status == WEFT_LIMIT)
-        request_refuse(
-            node, id, WIRE_TOO_LARGE,
-            "the access list, or your share of it, is full; take back some grants, or use groups");
+        request_refuse(node, id, WIRE_TOO_LARGE,
+                       "the access list or your share of it is full, or you have changed it too "
+                       "often; take back some grants, or use groups");
     else
         request_refuse_edit(node, id, status);
 }
@@ -280,6 +300,9 @@ enum weft_status handle_revoke(struct node *node, const struct request_params *p
             return WEFT_INVALID;
         change.who = link.link_name;
     }
+    struct claims by = params->who ? principal_claims(params->who) : (struct claims){0};
+    if (principal_right(node, params->who, span_of_text("*")) != RIGHT_MANAGE)
+        change.payer = payer_of(&by);
     return access_list_edit(node, &change, agent);
 }
 
@@ -292,6 +315,10 @@ void request_refuse_revoke(struct node *node, struct request_id id, enum weft_st
     else if (status == WEFT_INVALID)
         request_refuse(node, id, WIRE_BAD_REQUEST,
                        "this is not a link of this cluster, or it has expired");
+    else if (status == WEFT_LIMIT)
+        request_refuse(node, id, WIRE_TOO_MANY,
+                       "you have changed the access list too often; retry in a few minutes, or ask "
+                       "someone who manages all documents");
     else
         request_refuse_edit(node, id, status);
 }
@@ -343,6 +370,25 @@ void request_spread(struct node *node, struct request *request)
     spread_changed(node);
 }
 
+/// Returns when a request's grant ends: Unix time, or RULE_FOREVER, also for all other requests.
+static uint64_t grant_end_ms(struct node *node, const struct request_params *params)
+{
+    if (params->endpoint != &endpoint_grant || params->right == RIGHT_NONE)
+        return RULE_FOREVER;
+    return principal_right_until(NULL, node, params->who, request_grant_needs(node, params));
+}
+
+/// Returns whether weft 0.9 stores a change without enforcing it. It cannot end one link or lock a
+/// person out, and it knows neither temporary grants nor the right to comment.
+static bool is_new_kind(struct node *node, const struct request_params *params)
+{
+    if (params->endpoint != &endpoint_revoke)
+        return params->right == RIGHT_COMMENT || grant_end_ms(node, params) != RULE_FOREVER;
+    return params->link_key.size > 0 ||
+           (params->grantee.size > 0 &&
+            rule_key_of(params->grantee, RULE_REVOKE).whom == WHOM_PERSON);
+}
+
 bool request_respond_spread(struct node *node, struct request *request)
 {
     bool waits = spread_waits(node, request->list_edits) || node->now_ms < request->earliest_ms;
@@ -353,14 +399,11 @@ bool request_respond_spread(struct node *node, struct request *request)
     struct json json = {&body, false};
     json_raw(&json, "{");
     json_add_u64(&json, "in_force",
-                 spread_count(node, request->list_edits, request->params.link_key.size > 0));
+                 spread_count(node, request->list_edits, is_new_kind(node, &request->params)));
     json_add_u64(&json, "of", members_count(node) + 1);
-    if (request->params.endpoint == &endpoint_grant && request->params.right != RIGHT_NONE) {
-        uint64_t until_ms = principal_right_until(NULL, node, request->params.who,
-                                                  request_grant_needs(node, &request->params));
-        if (until_ms != 0 && until_ms != RULE_FOREVER)
-            json_add_u64(&json, "expires", until_ms / 1000);
-    }
+    uint64_t until_ms = grant_end_ms(node, &request->params);
+    if (until_ms != 0 && until_ms != RULE_FOREVER)
+        json_add_u64(&json, "expires", until_ms / 1000);
     json_raw(&json, "}");
     if (request->gone)
         weft_buffer_finish(&body);

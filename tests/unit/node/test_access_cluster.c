@@ -2,6 +2,7 @@
 // Access rights in a cluster: how the access list spreads, and what erasing removes.
 #include <criterion/criterion.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "node/state.h"
@@ -141,6 +142,96 @@ Test(access_cluster, a_node_is_not_ready_while_it_waits_for_the_access_list)
     rig_mesh(600);
     cr_expect_eq(call_as(b, MANAGER, &endpoint_get_text, document), 200);
     cr_expect_eq(node_unready(b->node), 0);
+}
+
+Test(access_cluster, a_new_node_judges_nobody_until_it_has_the_list_of_a_complete_member)
+{
+    struct rig *a = rig_start_guarded("a", NULL);
+    revoke(a, "17");
+    struct rig *b = rig_start_guarded("b", "a");
+    rig_start_guarded("c", "b");
+    apart(a, b, 4 * ACCESS_WAIT_MS);
+    cr_expect_eq(call_as(b, "17 operate", &endpoint_get_status, ""), 503);
+    rig_mesh(8000);
+    cr_expect_eq(call_as(b, "17 operate", &endpoint_get_status, ""), 403);
+}
+
+Test(access_cluster, the_control_socket_waits_for_the_list_too)
+{
+    static const struct endpoint *const waiting[] = {&endpoint_list_access, &endpoint_revoke,
+                                                     &endpoint_create_link};
+    struct rig *a = rig_start_guarded("a", NULL);
+    struct rig *b = rig_start_guarded("b", "a");
+    struct request_params params = {.trusted = true, .grantee = rig_text("group:docs")};
+    cr_assert_eq(grant(a, "group:docs", RIGHT_READ, "*"), 200);
+    for (size_t i = 0; i < sizeof(waiting) / sizeof(*waiting); i++) {
+        params.endpoint = waiting[i];
+        cr_expect_eq(submit_as(b, "", params), 503, "%s", waiting[i]->name);
+    }
+    params.endpoint = &endpoint_list_members;
+    cr_expect_eq(submit_as(b, "", params), 200);
+    rig_mesh(1000);
+    params.endpoint = &endpoint_list_access;
+    cr_expect_eq(submit_as(b, "", params), 200);
+    cr_expect_not_null(strstr(b->response.body, "group:docs"));
+}
+
+Test(access_cluster, nodes_of_weft_0_9_count_only_for_changes_that_they_enforce)
+{
+    static const struct {
+        const struct endpoint *endpoint;
+        const char *credential;
+        const char *who;
+        enum right right;
+        int in_force;
+    } changes[] = {
+        {&endpoint_revoke, MANAGER, "17", RIGHT_NONE, 1},
+        {&endpoint_revoke, MANAGER, "group:docs", RIGHT_NONE, 2},
+        {&endpoint_grant, MANAGER, "18", RIGHT_READ, 2},
+        {&endpoint_grant, MANAGER, "18", RIGHT_COMMENT, 1},
+        {&endpoint_grant, "bob manage:notes temporary expires:9999999999", "19", RIGHT_READ, 1},
+        {&endpoint_grant, "bob manage:notes temporary expires:9999999999", "19", RIGHT_NONE, 2},
+    };
+    struct rig *a = rig_start_guarded("a", NULL);
+    rig_start_guarded("b", "a");
+    rig_mesh(1000);
+    // b has confirmed everything, in the way of weft 0.9.
+    a->spread_fails = true;
+    a->node->cluster.members[0]->access_old = true;
+    a->node->cluster.members[0]->access_edits = UINT64_MAX;
+    for (size_t i = 0; i < sizeof(changes) / sizeof(*changes); i++) {
+        char expected[32];
+        bool grants = changes[i].endpoint == &endpoint_grant;
+        submit_as(a, changes[i].credential,
+                  (struct request_params){.endpoint = changes[i].endpoint,
+                                          .grantee = rig_text(changes[i].who),
+                                          .right = changes[i].right,
+                                          .prefix = rig_text(grants ? "notes" : "")});
+        rig_mesh(1500);
+        snprintf(expected, sizeof(expected), "\"in_force\":%d,", changes[i].in_force);
+        cr_expect_not_null(strstr(a->response.body, expected), "%zu: %s", i, a->response.body);
+    }
+}
+
+static uint64_t wall_ms_ahead(struct clock *clock)
+{
+    return 3600000 + 1000000 + ((struct rig *)clock)->now_ms;
+}
+
+Test(access_cluster, nodes_report_clocks_that_differ_until_they_are_set)
+{
+    struct rig *a = rig_start_guarded("a", NULL);
+    struct rig *b = rig_start_guarded("b", "a");
+    rig_mesh(1000);
+    cr_expect_eq(node_metrics(a->node)->clock_skew_ms, 0);
+    b->clock.wall_ms = wall_ms_ahead;
+    rig_mesh(CLOCK_COMPARE_MS + 1000);
+    uint64_t skew_ms = b->clock.wall_ms(&b->clock) - a->clock.wall_ms(&a->clock);
+    for (struct rig *rig = a; rig; rig = rig == a ? b : NULL)
+        cr_expect_lt(llabs((long long)(node_metrics(rig->node)->clock_skew_ms - skew_ms)), 200);
+    b->clock.wall_ms = a->clock.wall_ms;
+    rig_mesh(CLOCK_COMPARE_MS + 1000);
+    cr_expect_eq(node_metrics(a->node)->clock_skew_ms, 0);
 }
 
 Test(access_cluster, lists_changed_on_both_sides_of_a_partition_merge)

@@ -142,14 +142,61 @@ Test(catch_up, the_only_complete_node_cannot_leave_while_another_copies_from_it)
     cr_assert_eq(rig_request(a, &endpoint_leave_cluster, "", ""), 200);
 }
 
+Test(catch_up, new_nodes_wait_however_long_their_cluster_takes_to_answer)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    rig_put(a, document, "text");
+    struct rig *b = rig_start("b", NULL, "a");
+    struct rig *c = rig_start("c", NULL, "b"); // it reaches somebody, but only a node that waits
+    partition(a, b, true);
+    for (int life = 0; life < 2; life++) {
+        rig_mesh(3 * CATCHING_UP_MS);
+        for (struct rig *rig = b; rig; rig = rig == b ? c : NULL) {
+            assert_says_not_yet(rig, document);
+            cr_assert_not_null(strstr(rig->response.body, "--join"), "%s", rig->response.body);
+            cr_assert(node_metrics(rig->node)->alone);
+            rig_sign_in(rig, 0, NULL);
+            cr_assert_eq(rig->closed[0], WIRE_BEHIND);
+        }
+        b->seed = "a";
+        rig_cut(b, c);
+        rig_restart(b);
+    }
+    partition(a, b, false);
+    rig_mesh(8000);
+    cr_assert(rig_shows(b, document, "text") && rig_shows(c, document, "text"));
+    cr_assert(node_unready(c->node) == 0 && !node_metrics(c->node)->alone);
+}
+
+Test(catch_up, new_nodes_start_a_cluster_once_all_that_they_name_have_answered)
+{
+    struct rig *own = rig_start("own", NULL, "own");
+    struct rig *a = rig_start("a", NULL, "b");
+    rig_mesh(3 * CATCHING_UP_MS);
+    cr_assert_eq(node_unready(own->node), 0);
+    assert_says_not_yet(a, document);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_mesh(1000);
+    cr_assert(node_unready(a->node) == 0 && node_unready(b->node) == 0);
+}
+
+Test(catch_up, a_waiting_node_starts_a_cluster_when_it_is_restarted_without_join)
+{
+    struct rig *a = rig_start("a", NULL, "gone");
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_mesh(3 * CATCHING_UP_MS);
+    rig_cut(a, b);
+    rig_restart(a);
+    rig_mesh(2 * CATCHING_UP_MS);
+    cr_assert(node_unready(a->node) == 0 && node_unready(b->node) == 0);
+}
+
 Test(catch_up, a_node_that_began_alone_copies_when_it_meets_its_cluster)
 {
     struct rig *a = rig_start("a", &no_journal, NULL);
     rig_put(a, document, "text");
     prune(a);
-    struct rig *b = rig_start("b", NULL, "a");
-    partition(a, b, true);
-    rig_mesh(CATCHING_UP_MS + 500);
+    struct rig *b = rig_start("b", NULL, NULL);
     rig_put(b, "own", "text");
     rig_greet(b, 0, 0);
     rig_join(b, 0, document);

@@ -75,23 +75,17 @@ Test(cluster_id, a_node_that_joins_with_an_empty_disk_waits_for_the_id_from_a_me
     expect(a, &ids);
 }
 
-Test(cluster_id, a_node_that_reaches_nobody_eventually_forms_its_own_cluster)
+Test(cluster_id, a_new_node_that_reaches_nobody_does_not_make_up_an_id)
 {
     struct rig *b = rig_start("b", NULL, "a");
-    rig_wait(b, CLUSTER_WAIT_MS - 1);
+    rig_wait(b, 2 * CLUSTER_WAIT_MS);
     cr_assert_eq(ask(b).count, 0);
-    cr_assert_neq(node_unready(b->node) & NODE_UNREADY_CATCHING_UP, 0);
-    rig_wait(b, 1);
-    const struct cluster_ids own = ask(b);
-    cr_assert_eq(own.count, 1);
-    cr_assert_eq(node_unready(b->node), 0);
     struct rig *a = rig_start("a", NULL, NULL);
-    struct cluster_ids both = ask(a);
-    cr_assert_eq(both.count, 1);
-    cr_assert(cluster_ids_merge(&both, &own));
+    const struct cluster_ids ids = ask(a);
+    cr_assert_eq(ids.count, 1);
     rig_mesh(8000);
-    expect(a, &both);
-    expect(b, &both);
+    expect(a, &ids);
+    expect(b, &ids);
 }
 
 Test(cluster_id, nodes_that_start_together_agree_on_an_id_at_once)

@@ -238,8 +238,8 @@ Test(damage, pending_edits_from_a_dropped_branch_go_to_a_recovery_copy)
     author_init(&here, document, 7);
     author_init(&there, document, 7);
     author_init(&third, document, 7);
-    rig_wait(b, CLUSTER_WAIT_MS); // and nobody answers yet
-    rig_wait(c, CLUSTER_WAIT_MS);
+    rig_mesh(1000);
+    only(NULL, NULL, 100);
     rig_greet(a, 0, 0);
     rig_greet(b, 0, 0);
     rig_greet(c, 0, 0);

@@ -86,7 +86,7 @@ Test(members, a_node_reports_being_alone_until_it_meets_a_peer)
     struct rig *seed = rig_start("a", NULL, NULL);
     switch_off(seed);
     struct rig *b = rig_start("b", NULL, "a");
-    rig_wait(b, 5000);
+    rig_wait(b, 4000);
     cr_assert_not(node_metrics(b->node)->alone, "others may start a little later");
     rig_wait(b, 10000);
     cr_assert(node_metrics(b->node)->alone);

@@ -292,6 +292,49 @@ Test(revocations, streams_end_with_their_credential_even_if_anyone_may_view)
     }
 }
 
+Test(revocations, a_stream_ends_when_the_right_that_its_request_needed_is_lowered)
+{
+    struct rig *rig = rig_start_guarded("a", NULL);
+    struct request_params params = {
+        .endpoint = &endpoint_watch_document, .document = rig_text(document), .agent = 7};
+    cr_assert_eq(grant(rig, "17", RIGHT_READ, "notes"), 200);
+    cr_assert_eq(submit_as(rig, "17 view:x", params), 200);
+    uint64_t stream = rig->next_request;
+    cr_assert_eq(grant(rig, "17", RIGHT_VIEW, "notes"), 200);
+    cr_expect_eq(rig->ended, stream);
+}
+
+Test(revocations, an_owner_cannot_grow_the_list_without_end)
+{
+    static const char eve[] = "eve manage:e/*";
+    static char name[100001];
+    char pattern[RECORD_NAME_BYTES_MAX];
+    struct rig *rig = rig_start_guarded("a", NULL);
+    int count = 0;
+    memset(name, 'n', sizeof(name) - 1);
+    for (; count < 20 && grant_as(rig, eve, name, RIGHT_READ, "e/1") == 200; count++)
+        cr_assert_eq(grant_as(rig, eve, name, RIGHT_NONE, "e/1"), 200);
+    cr_assert(count > 5 && count < 20 && rig->response.status == 413, "%d", count);
+    count = 0;
+    do // she can still take access away, for a long time
+        snprintf(pattern, sizeof(pattern), "e/%0250d", count++);
+    while (count < 9000 && revoke_links(rig, eve, pattern) == 200);
+    cr_assert(count > 3000 && count < 9000 && rig->response.status == 503, "%d", count);
+    char link[160];
+    struct grant right = {rig_text("e/1"), RIGHT_MANAGE};
+    struct claims claims = {
+        .link = true, .creator = rig_text("eve"), .grants = &right, .grant_count = 1};
+    snprintf(link, sizeof(link), "- manage:e/1 by:eve link:b stamp:%llu",
+             (unsigned long long)node_link_stamp(rig->node, &claims));
+    cr_expect_eq(revoke_links(rig, link, "e/1"), 503, "her links count as she does");
+
+    cr_expect_eq(grant_as(rig, "bob manage:e/*", "17", RIGHT_READ, "e/1"), 200);
+    cr_expect_eq(grant_as(rig, eve, "17", RIGHT_NONE, "e/1"), 200);
+    cr_expect_eq(revoke_links(rig, "bob manage:e/*", "e/2"), 200);
+    rig_wait(rig, 600000);
+    cr_expect_eq(revoke_links(rig, eve, "e/*"), 200);
+}
+
 Test(revocations, operate_and_manage_are_granted_apart)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
