@@ -36,7 +36,6 @@ const policyOf = (scripts, images) => `default-src 'none'; script-src 'self' 'wa
 // Modules and styles, each bundled with its imports; bindings leave out their editor, which the page provides. Then
 // files that are served as they are.
 const modules = {
-  "/editor.js": "editor/main.js",
   "/early.js": "editor/early.js", // after the files whose hashes it contains
   "/early.css": "editor/early.css",
   "/editor.css": "editor/editor.css",
@@ -68,16 +67,13 @@ const urlOf = (path) => JSON.stringify(pinned(path));
 const pinnedCore = { name: "pinned core", setup: ({ onResolve }) =>
   onResolve({ filter: /core_files\.js$/ }, () => ({ path: join(web, "editor/core_files.js") })) };
 const options = {
-  // CodeMirror creates a segmenter for commands that the editor doesn't use, which costs 20 ms on every page load.
-  "/editor.js": () => ({ plugins: [pinnedCore], define: { "Intl.Segmenter": "undefined",
-    CORE_URL: urlOf("/weft_core.wasm"), FULL_CORE_URL: urlOf("/weft_core_full.wasm") } }),
-  "/early.js": () => ({ define: { EDITOR_URL: urlOf("/editor.js"), CORE_URL: urlOf("/weft_core.wasm") } }),
+  "/early.js": () => ({ define: { MODULES: JSON.stringify(editorModules), CORE_URL: urlOf("/weft_core_full.wasm") } }),
 };
 
 // Other people's pages load these, so they have a size limit. A second or two of work makes each 4 % smaller.
 const SMALLER = new Set(["/client.js", "/weft_core.wasm"]);
 
-// The client loads its modules for history and rich text on first use. The editor page has them bundled in.
+// The client loads its modules for history and rich text on first use.
 const beside = { name: "modules beside", setup: ({ onResolve }) =>
   onResolve({ filter: /\/(past|rich)\.js$/, namespace: "file" }, ({ kind, path }) =>
     (kind === "dynamic-import" ? { path: path.replace("past", "history"), external: true } : undefined)) };
@@ -94,13 +90,34 @@ async function bundle(path, source, { minify = true, define = {}, plugins = [] }
     entryPoints: [join(web, source)], bundle: true, minify, format: scripts.has(path) ? "iife" : "esm",
     target: TARGET, charset: "utf8", legalComments: "none", write: false, metafile: true, absWorkingDir: web,
     logLevel: "warning", define, plugins: path === "/client.js" ? [...plugins, beside] : plugins,
-    packages: path.startsWith("/bindings/") ? "external" : "bundle", external: ["./editor.js*"],
+    packages: path.startsWith("/bindings/") ? "external" : "bundle",
   });
   for (const input of Object.keys(result.metafile.inputs))
     if (!input.startsWith("<")) inputs.add(join(web, input));
   const [{ contents, text }] = result.outputFiles;
   if (!minify || !SMALLER.has(path)) return Buffer.from(contents);
   return Buffer.from((await minifyAgain(text, { module: true, ecma: 2021, compress: { passes: 2 } })).code);
+}
+
+// Bundles the editor page's modules into /editor/, in parts that are loaded when needed. Each has a hash in its name.
+// Returns the URLs of what the page needs to start, and of what each kind of editor adds to that.
+async function bundleEditor() {
+  const { outputFiles, metafile } = await build({
+    entryPoints: ["editor/main.js"], bundle: true, splitting: true, minify: true, format: "esm", target: TARGET,
+    outdir: "editor", entryNames: "[name]-[hash]", charset: "utf8", legalComments: "none", write: false, metafile: true,
+    absWorkingDir: web, logLevel: "warning", loader: { ".svg": "text" }, plugins: [pinnedCore],
+    // CodeMirror creates a segmenter for commands that the editor doesn't use, which costs 20 ms on every page load.
+    define: { "Intl.Segmenter": "undefined", CORE_URL: urlOf("/weft_core_full.wasm") },
+  });
+  for (const input of Object.keys(metafile.inputs)) if (!input.startsWith("<")) inputs.add(join(web, input));
+  for (const { path, contents } of outputFiles) assets.set(`/${relative(web, path)}`, Buffer.from(contents));
+  const withImports = (path) => [`./${path}`, ...metafile.outputs[path].imports
+    .filter(({ kind }) => kind === "import-statement").flatMap((each) => withImports(each.path))];
+  const urlsOf = (...sources) => [...new Set(sources.flatMap((source) =>
+    withImports(Object.keys(metafile.outputs).find((path) => metafile.outputs[path].entryPoint === source))))];
+  const main = urlsOf("editor/main.js", "client/rich.js");
+  const beyondMain = (source) => urlsOf(source).filter((url) => !main.includes(url));
+  return { main, rich: beyondMain("editor/rich/editor.js"), plain: beyondMain("editor/plain.js") };
 }
 
 // Tries zlib with several block sizes, since each block has its own codes, and keeps the smallest result.
@@ -123,6 +140,7 @@ for (const [path, source] of Object.entries(files)) {
   inputs.add(source);
   assets.set(path, readFileSync(source));
 }
+const editorModules = await bundleEditor();
 for (const [path, source] of Object.entries(modules))
   if (existsSync(join(web, source))) assets.set(path, await bundle(path, source, options[path]?.()));
 
@@ -138,14 +156,14 @@ assets.set("/", Buffer.from(assets.get("/").toString()
   .replace(/<link rel="stylesheet" href="(.*)">/g, (_, path) => `<style>${taken(path)}</style>`)));
 const page = assets.get("/"), textAt = page.indexOf(TEXT);
 assets.set("/", Buffer.concat([page.subarray(0, textAt), page.subarray(textAt + TEXT.length)]));
-const policies = { "/cluster": policyOf("", ""), // pictures can come from anywhere: see editor/drawn.js
+const policies = { "/cluster": policyOf("", ""), // pictures can come from anywhere
   "/": policyOf(` 'sha256-${createHash("sha256").update(begin).digest("base64")}'`, " https:") };
 
 // The files that the pages need offline. A change to any of them changes the service worker.
-const offline = ["/", "/editor.js", "/cluster", "/cluster.js", "/cluster.css", "/icon.svg",
-  "/weft.webmanifest", "/weft_core.wasm", "/weft_core_full.wasm"];
+const offline = ["/", "/cluster", "/cluster.js", "/cluster.css", "/icon.svg", "/weft.webmanifest", "/weft_core_full.wasm",
+  ...[...assets.keys()].filter((path) => path.startsWith("/editor/"))];
 const define = {
-  FILES: JSON.stringify(offline.map((path) => (/^\/(editor\.js|weft_core)/.test(path) ? pinned(path) : `.${path}`))),
+  FILES: JSON.stringify(offline.map((path) => (path.endsWith(".wasm") ? pinned(path) : `.${path}`))),
   BUILD: JSON.stringify(hashOf(offline.map((path) => hashOf(assets.get(path))).join(""))),
 };
 assets.set("/sw.js", await bundle("/sw.js", "editor/sw.js", { define }));

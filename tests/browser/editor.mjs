@@ -322,7 +322,7 @@ async function thePageIsAccessible() {
     await look(`documents, ${colorScheme}`);
   }
   await page.click("#create");
-  await page.waitForSelector("#title_field:focus");
+  await page.waitForSelector("#headline_field:focus");
   await look("new document");
   expect(faults.length === 0, faults.join("\n"));
   await page.emulateMedia({ colorScheme: null });

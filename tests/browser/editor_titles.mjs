@@ -11,7 +11,7 @@ const nameOf = (page) => new URL(page.url()).searchParams.get("doc");
 async function startDocument(page) {
   await page.waitForSelector("#documents a, #none_title:has-text('No documents')");
   await page.getByRole("button", { name: "New document" }).first().click();
-  await page.waitForSelector("#title_field:focus");
+  await page.waitForSelector("#headline_field:focus");
   await page.waitForSelector(EDITABLE);
   return nameOf(page);
 }
@@ -21,7 +21,7 @@ async function aNewDocumentHasARandomNameAndIsStoredOnceSomethingIsTyped() {
   const page = await colleague("Berta", "read"), name = await startDocument(page);
   expect(/^handbook\/d-\w{20}$/.test(name), name);
   expect(await page.title() === "Untitled · weft", await page.title());
-  expect(await page.isVisible("#title_field:focus"), "the editor took the caret");
+  expect(await page.isVisible("#headline_field:focus"), "the editor took the caret");
   await page.click("#sheet header a");
   const second = await startDocument(page);
   await page.keyboard.type("Notes");

@@ -10,7 +10,7 @@ if web_found and chromium.found()
   }
   browser_first_tier = ['client', 'bindings_codemirror', 'editor_tools']
   foreach name : ['editor', 'editor_tools', 'editor_offline', 'editor_documents', 'client', 'cluster',
-      'bindings_textarea', 'bindings_monaco', 'bindings_codemirror', 'bindings_tiptap', 'markdown', 'login', 'random',
+      'bindings_textarea', 'bindings_monaco', 'bindings_codemirror', 'bindings_tiptap', 'login', 'random',
       'surroundings', 'editor_titles']
     suites = ['browser']
     suites += name.startswith('bindings') or name == 'random' ? ['bindings'] : []

@@ -246,20 +246,25 @@ static void api_began(void *context, struct http_connection *connection,
 
 // ---------------------------------------------------------------------------------------- requests
 
-static void serve_page(struct http_api *api, struct http_connection *connection, struct span text)
+static void serve_page(struct http_api *api, struct http_connection *connection, struct span text,
+                       bool is_html)
 {
     char sources[HTTP_ASSET_SOURCES_MAX];
     const struct http_head *head = http_request_head(connection);
     http_origin_sources(sources, sizeof(sources), &api->config.origins);
     http_page_serve(http_asset_find(&api->config.assets, head->path), connection, head, sources,
-                    text, api->requests.secret);
+                    text, is_html, api->requests.secret);
 }
 
 /// Answers with a page. If there is a problem with the document, the page itself will report it.
 static void respond_page(void *context, struct http_connection *connection,
                          const struct node_response *response)
 {
-    serve_page(context, connection, response->status == 200 ? response->body : (struct span){0});
+    if (response->status == 200)
+        serve_page(context, connection, response->body,
+                   span_begins(span_of_text(response->content_type), span_of_text("text/html")));
+    else
+        serve_page(context, connection, (struct span){0}, false);
 }
 
 /// Returns the document with whose text a page begins; empty: none.
@@ -281,7 +286,7 @@ static void serve_asset(struct http_api *api, struct http_connection *connection
     struct http_params_reader reader = reader_of(api, connection);
     http_params_read_document(&reader, name);
     if (reader.params.document.size == 0 || reader.status != 0) {
-        serve_page(api, connection, (struct span){0});
+        serve_page(api, connection, (struct span){0}, false);
         return;
     }
     reader.params.endpoint = &endpoint_get_text;

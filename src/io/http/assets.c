@@ -96,9 +96,12 @@ static void write_policy(char *out, size_t size, const struct http_asset *asset,
 }
 
 /// Returns whether the query names exactly this content, as `v=HASH`. During an upgrade, a page may
-/// ask a node of another version; that answer must not be cached for good.
+/// ask a node of another version; that answer must not be cached for good. The editor's modules
+/// have a hash in their names instead.
 static bool is_pinned(const struct http_asset *asset, struct span query)
 {
+    if (span_begins(span_of_text(asset->path), span_of_text("/editor/")))
+        return true;
     return !asset->policy && span_is(span_split(&query, '='), "v") && span_is(query, asset->hash);
 }
 

@@ -80,14 +80,15 @@ static bool compose(struct weft_buffer *out, const struct http_asset *page,
 
 void http_page_serve(const struct http_asset *page, struct http_connection *connection,
                      const struct http_head *head, const char *sources, struct span text,
-                     bool secret)
+                     bool is_html, bool secret)
 {
     struct weft_buffer escaped;
     struct weft_buffer body;
     bool gzip = http_takes_gzip(head->fields[HTTP_ACCEPT_ENCODING]);
     weft_buffer_init(&escaped, NULL);
     weft_buffer_init(&body, NULL);
-    if (text.size > 0 && put_text(&escaped, text) && compose(&body, page, &escaped, gzip))
+    if (text.size > 0 && (is_html ? append(&escaped, text) : put_text(&escaped, text)) &&
+        compose(&body, page, &escaped, gzip))
         http_asset_serve_once(page, connection, sources, span_of_buffer(&body), gzip, secret);
     else
         http_asset_serve(page, connection, head, sources);

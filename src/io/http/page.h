@@ -26,9 +26,10 @@
 /// @param head The request's.
 /// @param sources As for http_asset_serve().
 /// @param text Valid UTF-8; where there is none, or no memory, the file is served as it is.
+/// @param is_html The text is HTML that the node wrote, and is not escaped.
 /// @param secret The browser keeps no copy.
 void http_page_serve(const struct http_asset *page, struct http_connection *connection,
                      const struct http_head *head, const char *sources, struct span text,
-                     bool secret);
+                     bool is_html, bool secret);
 
 #endif

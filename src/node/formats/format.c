@@ -30,6 +30,13 @@ enum weft_status format_write(struct weft_buffer *out, const struct weft_doc *do
     return rich ? markdown_write(&sink, doc) : weft_doc_text(out, doc);
 }
 
+enum weft_status format_write_beginning(struct weft_buffer *out, const struct weft_doc *doc,
+                                        uint64_t length, size_t size_max)
+{
+    return html_write_beginning(&(struct sink){.out = out, .end = out->size + size_max}, doc,
+                                length);
+}
+
 /// Converts a rich document to Markdown and back. Comparing new Markdown with the result shows what
 /// its author changed, as opposed to what Markdown cannot express.
 static enum weft_status read_base(struct format_content *content, const struct weft_doc *doc,

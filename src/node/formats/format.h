@@ -32,6 +32,13 @@ extern const struct format_names format_names[DOC_FORMAT_COUNT];
 WEFT_MUST_USE enum weft_status format_write(struct weft_buffer *out, const struct weft_doc *doc,
                                             enum doc_format format, size_t size_max);
 
+/// Appends HTML for the editor page's first frame: the title in an <h1>, which may be empty, and
+/// about `length` characters of the text. It ends early at anything that the editor draws otherwise.
+/// @return As format_write().
+WEFT_MUST_USE enum weft_status format_write_beginning(struct weft_buffer *out,
+                                                      const struct weft_doc *doc, uint64_t length,
+                                                      size_t size_max);
+
 /// New content for a document: the arguments of weft_rich_replace().
 struct format_content {
     struct weft_rich_tree *tree; // owned

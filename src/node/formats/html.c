@@ -12,6 +12,10 @@ struct writer {
     struct sink *sink;
     struct weft_buffer scratch;
     bool in_code; // a line end is text here, and not a <br>
+    // For html_write_beginning().
+    uint64_t end;     // the index at which it stops
+    bool stopped;     // nothing more is written, except end tags
+    uint32_t skipped; // open blocks whose start tags were not written
 };
 
 static const char *const node_tags[] = {
@@ -226,6 +230,63 @@ enum weft_status html_write(struct sink *sink, const struct weft_doc *doc)
     weft_buffer_init(&writer.scratch, &sink->out->allocator);
     enum weft_status status = weft_rich_visit(doc, WEFT_UTF8, 0, UINT64_MAX,
                                               &(struct weft_rich_visitor){enter, leave, &writer});
+    weft_buffer_finish(&writer.scratch);
+    return status;
+}
+
+// --------------------------------------------------------------------------------------- beginning
+
+/// Returns whether the editor page draws a node just as this file does. An image may be from
+/// another server, and an unknown mark may be a suggestion, which not every reader may see.
+static bool looks_the_same(const struct weft_rich_node *node)
+{
+    for (size_t i = 0; i < node->marks.count; i++)
+        if (vocabulary_mark(&node->marks.all[i]) == MARK_OTHER &&
+            !span_is(vocabulary_mark_name(&node->marks.all[i]), "highlight"))
+            return false;
+    if (node->kind == WEFT_NODE_TEXT)
+        return true;
+    enum node_type type = vocabulary_type(node);
+    return type != TYPE_OTHER && type != TYPE_IMAGE &&
+           vocabulary_attribute(node, "$marks").size == 0 &&
+           !span_begins(vocabulary_attribute(node, "colwidth"), span_of_text("["));
+}
+
+static enum weft_status enter_beginning(void *context, const struct weft_rich_node *node)
+{
+    struct writer *writer = context;
+    if (node->kind == WEFT_NODE_ROOT) {
+        sink_print(writer->sink, "<h1>");
+        put_escaped(writer->sink, text_of(writer, node, "title"), " ");
+        sink_print(writer->sink, "</h1>");
+        return writer->sink->status;
+    }
+    writer->stopped |=
+        (node->kind != WEFT_NODE_BOX && node->index > writer->end) || !looks_the_same(node);
+    if (!writer->stopped)
+        return enter(writer, node);
+    writer->skipped += node->kind == WEFT_NODE_BOX || node->kind == WEFT_NODE_LINE;
+    return WEFT_OK;
+}
+
+static enum weft_status leave_beginning(void *context, const struct weft_rich_node *node)
+{
+    struct writer *writer = context;
+    if (writer->skipped == 0)
+        return leave(writer, node);
+    writer->skipped--;
+    return WEFT_OK;
+}
+
+enum weft_status html_write_beginning(struct sink *sink, const struct weft_doc *doc,
+                                      uint64_t length)
+{
+    struct writer writer = {.sink = sink, .end = length};
+    uint64_t all = weft_doc_length(doc, WEFT_SCALARS);
+    weft_buffer_init(&writer.scratch, &sink->out->allocator);
+    enum weft_status status =
+        weft_rich_visit(doc, WEFT_SCALARS, 0, length < all ? length : all,
+                        &(struct weft_rich_visitor){enter_beginning, leave_beginning, &writer});
     weft_buffer_finish(&writer.scratch);
     return status;
 }

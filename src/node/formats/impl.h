@@ -102,6 +102,8 @@ static inline bool tree_is_too_large(const struct weft_rich_tree *tree)
 }
 
 WEFT_MUST_USE enum weft_status html_write(struct sink *sink, const struct weft_doc *doc);
+WEFT_MUST_USE enum weft_status html_write_beginning(struct sink *sink, const struct weft_doc *doc,
+                                                    uint64_t length);
 WEFT_MUST_USE enum weft_status markdown_write(struct sink *sink, const struct weft_doc *doc);
 /// Fills a tree without nodes from GitHub Flavored Markdown.
 /// @param problem_out Set to a static sentence with WEFT_LIMIT.

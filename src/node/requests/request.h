@@ -147,6 +147,12 @@ WEFT_MUST_USE enum weft_status request_check_includes(struct node *node, const s
 void request_respond_format(struct node *node, struct request_id id, const struct weft_doc *doc,
                             enum doc_format format, const struct request_head *head,
                             const char *durability);
+
+/// Responds with the beginning of a rich document as HTML, for the editor page's first frame.
+/// @param length In characters.
+/// @return false, without responding, if the document is plain.
+bool request_respond_beginning(struct node *node, struct request_id id, const struct weft_doc *doc,
+                               uint32_t length, const struct request_head *head);
 /// Returns whether a request's body is rich text, as opposed to the plain text itself.
 bool request_has_rich_body(const struct request_params *params, const struct room *room);
 /// Makes the document equal to such a body.

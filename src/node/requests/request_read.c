@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/spans.h"
 #include "base/utf8.h"
 #include "node/basics/json.h"
 #include "node/requests/download.h"
@@ -93,6 +94,8 @@ bool request_read_stored_text(struct node *node, struct request_id id,
         return true;
     if (doc_store_text(&text, &node->storage.doc_store, &head, params->document))
         return false;
+    if (params->limit > 0 && span_begins(text, span_of_text("\n")))
+        return false; // it may be rich, and then its beginning needs the formatting
     uint64_t size;
     if (params->limit > 0 && utf8_take(&size, text, params->limit))
         text.size = (size_t)size;
@@ -153,6 +156,8 @@ void handle_get_text(struct node *node, struct request_id id, const struct reque
         respond_format(node, id, params, room, head, durability);
         return;
     }
+    if (params->limit > 0 && request_respond_beginning(node, id, room->doc, params->limit, &head))
+        return;
     uint64_t text_size = weft_doc_length(room->doc, WEFT_UTF8);
     if (respond_without_text(node, id, params, text_size, &head, durability))
         return;

@@ -23,6 +23,9 @@
 #define FORMAT_TEXT_BYTES_MAX (8U << 20)
 #define FORMAT_LINES_MAX 200000U       // lines and embeds
 #define RESPONSE_BYTES_MAX (32U << 20) // a few notes can repeat a long value many times
+// Finding the beginning of a rich text takes time for all of it, and the page works without.
+#define BEGINNING_TEXT_BYTES_MAX (1U << 20)
+#define BEGINNING_BYTES_MAX (256U << 10)
 #define TOO_COMPLEX "the content is too complex, or its tables have too many missing cells"
 #define TOO_LARGE_FOR_FORMATS                                                                      \
     "formats are limited to 8 MiB of text and 200,000 lines; use text/plain"
@@ -79,6 +82,22 @@ void request_respond_format(struct node *node, struct request_id id, const struc
     else
         request_respond_large(node, id, format_names[format].content_type, &body, head, durability);
     weft_buffer_finish(&body);
+}
+
+bool request_respond_beginning(struct node *node, struct request_id id, const struct weft_doc *doc,
+                               uint32_t length, const struct request_head *head)
+{
+    if (!is_rich(doc))
+        return false;
+    struct weft_buffer body;
+    weft_buffer_init(&body, &node->allocator);
+    if (weft_doc_length(doc, WEFT_UTF8) > BEGINNING_TEXT_BYTES_MAX ||
+        !fits_format(doc, DOC_FORMAT_HTML) ||
+        format_write_beginning(&body, doc, length, BEGINNING_BYTES_MAX))
+        body.size = 0;
+    request_respond_large(node, id, format_names[DOC_FORMAT_HTML].content_type, &body, head, NULL);
+    weft_buffer_finish(&body);
+    return true;
 }
 
 bool request_has_rich_body(const struct request_params *params, const struct room *room)

@@ -25,6 +25,9 @@ export function addComment(body: string): Command;
 /** The threads of doc.comments.list(), with the editor's positions. */
 export function comments(state: EditorState): Thread[];
 
+/** Returns a function from an index of the document's text to a position in the editor, or to null if it is hidden. */
+export function positions(state: EditorState): (index: number) => number | null;
+
 /** Shows the edits that are held back, unless an input method is composing on their line. */
 export function catchUp(view: EditorView): void;
 

@@ -120,6 +120,9 @@ export function comments(state) {
   });
 }
 
+/** Returns a function from an index of the document's text to a position in the editor, or to null if it is hidden. */
+export const positions = (state) => bindingOf(state)?.positionsIn(state.doc) ?? (() => null);
+
 /** Shows the edits that are held back, unless an input method is composing on their line. */
 export function catchUp(view) {
   bindingOf(view.state)?.update();

@@ -17,8 +17,6 @@ export function showAccess(access, shut, foreign) {
   $("sheet").dataset.access = access; // bar.css shows or hides parts of the bar by this
   $("reading").hidden = writes || shut;
   $("share").hidden = !mayWrite(access);
-  // Viewers have the whole text in the page, so the browser's own search works.
-  for (const id of ["mode", "menu_read", "search"]) $(id).hidden = access === "view";
   $("past_bar").classList.toggle("reading", !writes);
   if (shut && !wasShut) showAccount().then(() => speak($("shut_title").textContent));
 }

@@ -23,6 +23,16 @@ export function nameOf({ search }) {
   }
 }
 
+/** The URL of a link in a text, or null if it must not be opened. */
+export function urlOf(address) {
+  try {
+    const url = new URL(address, location.href);
+    return address && /^(https?|mailto):$/.test(url.protocol) ? url : null;
+  } catch {
+    return null;
+  }
+}
+
 /** Opens a document, or the list, in this page. */
 export function go(name) {
   history.pushState(null, "", addressOf(name));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The bar above an open document, and its menu.
+import { wordCount } from "./count.js";
 import { hide, show } from "./dialogs.js";
 import { $ } from "./dom.js";
 import { named, showKeys } from "./keys_help.js";
@@ -7,7 +8,7 @@ import { named, showKeys } from "./keys_help.js";
 // The menu's actions. Each closes the menu first, and some take the focus.
 function beginMenu(sheet) {
   const rows = {
-    menu_read: { act: () => sheet().mode.read(), elsewhere: true },
+    menu_outline: { act: () => sheet().editor.outline.openMenu() },
     menu_history: { act: () => sheet().switchPast() },
     search: { act: () => sheet().search(), elsewhere: true },
     download: { act: () => sheet().download() },
@@ -22,6 +23,17 @@ function beginMenu(sheet) {
     });
 }
 
+// Keys that work wherever the focus is in an open document.
+function onKey(event, sheet) {
+  const { key, altKey, ctrlKey, metaKey, shiftKey, target } = event, isMod = (ctrlKey || metaKey) && !altKey && !shiftKey;
+  if (event.defaultPrevented || !sheet?.visible || target.closest("dialog")) return;
+  if (isMod && key === "f") sheet.search();
+  else if (isMod && key === "s") sheet.saving.speak();
+  else if (altKey && key === "F10") sheet.visible.toolbar?.focus();
+  else return;
+  event.preventDefault();
+}
+
 /** sheet(): the open document, or null. */
 export function beginBar(sheet) {
   // Keep the focus in the text, so that a phone keeps its keyboard open.
@@ -32,7 +44,11 @@ export function beginBar(sheet) {
     { capture: true, passive: true });
   for (const [id, card] of [["state", "saved_card"], ["crowd", "people_card"], ["menu", "menu_card"]])
     $(id).addEventListener("click", () => show($(card), $(id)));
-  $("menu").addEventListener("click", () => ($("menu_history").disabled = $("history").disabled));
+  $("menu").addEventListener("click", () => {
+    $("menu_history").disabled = $("history").disabled;
+    $("menu_count").textContent = sheet()?.visible ? wordCount(sheet().text, sheet().editor?.selectedText ?? "") : "";
+  });
+  addEventListener("keydown", (event) => onKey(event, sheet()));
   $("history").addEventListener("click", () => sheet()?.switchPast());
   $("saved_download").addEventListener("click", () => sheet()?.download());
   $("saved_connect").addEventListener("click", () => $("offline").click());

@@ -1,33 +1,31 @@
 // SPDX-License-Identifier: MIT
 // All of the page's dialogs work alike. They open below their button, in the middle if they ask a question (class
 // "asks"), and from the bottom on phones. A click outside closes a dialog, and the caret returns to where it was.
-import { EditorView } from "@codemirror/view";
-import { refocus } from "./view.js";
 
 const GAP = 4; // pixels between a button and its dialog
 const EDGE = 8; // and between a dialog and the edge of the page
 
 const known = new WeakSet();
-let writing = null; // the editor that had the focus when the first of these dialogs was opened
+const editors = new WeakMap(); // the element of a text -> a function that gives it the focus, with its selection
+let writing = null; // the text that had the focus when the first of these dialogs was opened
 
-// The editor that has the focus.
-function focused() {
-  const view = EditorView.findFromDOM(document.activeElement);
-  return view?.hasFocus ? view : null;
-}
+/** Makes dialogs return the focus to an editor's element by calling refocus(). */
+export const returnFocusWith = (text, refocus) => editors.set(text, refocus);
+
+// The text that has the focus.
+const focused = () => (editors.has(document.activeElement) ? document.activeElement : null);
 
 // When a browser restores the focus itself, it moves the caret to the start of the text.
 function leaveText() {
-  const view = focused();
-  if (view === null) return;
-  writing = view;
-  document.activeElement.blur();
+  if (focused() === null) return;
+  writing = focused();
+  writing.blur();
 }
 
 // Called when dialogs were opened or closed. The "close" event comes too late: a key typed before it would be lost.
 const changed = new MutationObserver(([{ target }]) => {
   if (target.open || document.querySelector("dialog[open]:not(.beside)") !== null) return; // one opened the next
-  if (writing?.dom.isConnected && target.returnValue !== "elsewhere") refocus(writing);
+  if (writing?.isConnected && target.returnValue !== "elsewhere") editors.get(writing)();
   writing = null;
 });
 

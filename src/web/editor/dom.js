@@ -15,6 +15,16 @@ export function element(name, properties = {}, ...children) {
   return made;
 }
 
+/** Creates an icon from the source of one of Lucide's files. */
+export function icon(svg) {
+  const made = element("template", { innerHTML: svg }).content.firstElementChild;
+  made.setAttribute("aria-hidden", "true");
+  return made;
+}
+
+/** Describes both editors to screen readers. */
+export const LEAVING = "To leave the text, press Escape, then Tab.";
+
 /** Says something to screen readers, once. */
 export function speak(text) {
   $("spoken").textContent = text;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// What the page shows of the open document's data: its title, in the bar and the window, and whether it is in the trash.
+// What the page shows of the open document's data: its title, and whether it is in the trash. The title is in the bar
+// and in the window, and above a rich text.
 import { mayWrite } from "./access.js";
 import { hide } from "./dialogs.js";
 import { $, speak } from "./dom.js";
@@ -9,6 +10,8 @@ import { isRandomName, titleOf, UNTITLED } from "./titles.js";
 import { announceTrashed, setTrashed } from "./trash.js";
 
 const POLL_MS = 2000; // for viewers, who have no replica
+
+const fields = () => [$("title_field"), $("headline_field")];
 
 export class Heading {
   #data = {};
@@ -20,18 +23,20 @@ export class Heading {
   // changed(): the document was moved to the trash, or restored. done(): the user wants to go on in the text.
   constructor(doc, { changed, done }) {
     Object.assign(this, { doc, changed, done });
-    const field = $("title_field"), { signal } = this.#closed;
+    const { signal } = this.#closed;
     const listen = (target, event, listener) => target.addEventListener(event, listener, { signal });
     signal.addEventListener("abort", doc.on("data", () => this.#read()));
-    listen(field, "focus", () => (this.#before = field.value));
-    listen(field, "input", () => this.#rename(field.value));
-    listen(field, "blur", () => this.#show());
-    listen(field, "keydown", (event) => this.#onKey(event));
+    for (const field of fields()) {
+      listen(field, "focus", () => (this.#before = field.value));
+      listen(field, "input", () => this.#rename(field.value.replaceAll("\n", " ")));
+      listen(field, "blur", () => this.#show());
+      listen(field, "keydown", (event) => this.#onKey(event));
+      field.blur();
+    }
     listen($("trash"), "click", () => this.#trash());
     listen($("untrash"), "click", () => this.#restore());
-    field.blur();
     this.#show();
-    if (takeStarted(doc.name)) field.focus();
+    if (takeStarted(doc.name)) $("headline_field").focus();
     this.#load();
   }
 
@@ -46,7 +51,7 @@ export class Heading {
 
   /** Whether the caret is in the title. */
   get hasFocus() {
-    return document.activeElement === $("title_field");
+    return fields().includes(document.activeElement);
   }
 
   /** Call this when the user's right changes. isViewer: they cannot open the document, but may be able to view it. */
@@ -96,12 +101,16 @@ export class Heading {
   }
 
   #show() {
-    const { doc, title, trashed } = this, field = $("title_field"), writes = mayWrite(doc.access) && this.#timer === null;
+    if ($("early") !== null && !("title" in this.#data) && $("headline").firstElementChild.textContent) return; // loading
+    const { doc, title, trashed } = this, writes = mayWrite(doc.access) && this.#timer === null;
     const isUntitled = title === UNTITLED && isRandomName(doc.name) && !(this.#typed ?? this.#data.title);
-    if (!this.hasFocus || !writes) field.value = isUntitled ? "" : title;
-    field.placeholder = titleOf(doc.name);
-    field.hidden = !writes || trashed;
-    $("name").textContent = field.title = title;
+    for (const field of fields()) {
+      if (field !== document.activeElement || !writes) field.value = isUntitled ? "" : title;
+      field.hidden = !writes || trashed;
+    }
+    Object.assign($("title_field"), { title, placeholder: titleOf(doc.name) });
+    $("headline").firstElementChild.textContent = $("headline_field").value;
+    $("name").textContent = title;
     document.title = `${title} · weft`;
     $("trashed").hidden = !trashed;
     $("untrash").hidden = !writes;

@@ -1,34 +1,38 @@
 // SPDX-License-Identifier: MIT
-// Help on keyboard shortcuts and Markdown: the names of keys on this platform, and the table that lists them.
+// Help on keyboard shortcuts: the names of keys on this platform, and the table that lists them.
 import { show } from "./dialogs.js";
 import { $, element } from "./dom.js";
 
 const isMac = /Mac|iP(hone|ad|od)/.test(navigator.platform);
 
-/** Turns a CodeMirror key into its name on this platform: Ctrl+Alt+1, or ⌘⌥1. */
+/** Turns a key into its name on this platform: Ctrl+Alt+1, or ⌘⌥1. */
 export const named = (key) => (isMac
   ? key.replace("Mod-", "⌘").replace("Alt-", "⌥").replace("Shift-", "⇧").replace("Enter", "↩")
   : key.replace("Mod", "Ctrl").replaceAll("-", "+")).replace(/\b[a-z]$/, (letter) => letter.toUpperCase());
 
-const ROWS = [ // what, Markdown, keys
+const ROWS = [ // what, what to type, keys
+  ["Insert a block", "/", []],
   ["Heading", "# Heading", ["Mod-Alt-1", "2", "3"]],
   ["Bold", "**bold**", ["Mod-b"]],
   ["Italic", "*italic*", ["Mod-i"]],
-  ["Link", "[text](address)", ["Mod-k"]],
+  ["Link", "", ["Mod-k"]],
+  ["Open the link at the caret", "", ["Alt-Enter"]],
   ["Code", "`code`", ["Mod-e"]],
-  ["List", "- item", []],
-  ["Numbered list", "1. item", []],
-  ["Task", "[] task", []],
+  ["List", "- item", ["Mod-Shift-8"]],
+  ["Numbered list", "1. item", ["Mod-Shift-7"]],
+  ["Task", "[] task", ["Mod-Shift-9"]],
   ["Tick a task", "", ["Mod-Enter"]],
   ["Quote", "> quote", []],
-  ["Horizontal line", "---", []],
+  ["Code block", "```", []],
+  ["Divider", "---", []],
+  ["Paste as plain text", "", ["Mod-Shift-v"]],
   ["Undo, redo", "", ["Mod-z", "Mod-Shift-z"]],
   ["Find and replace", "", ["Mod-f"]],
   ["Print", "", ["Mod-p"]],
-  ["Go to the formatting buttons", "", ["Alt-F10"]],
+  ["Go to the toolbar", "", ["Alt-F10"]],
   ["Hear the save status (screen readers)", "", ["Mod-s"]],
   ["Move the focus out of the editor", "", ["Escape", "Tab"]],
-  ["Shortcuts and Markdown", "", ["Mod-/"]],
+  ["Shortcuts", "", ["Mod-/"]],
 ];
 
 const rowOf = ([what, typed, keys]) => element("tr", { className: typed ? "" : "untyped" },
@@ -40,7 +44,7 @@ const rowOf = ([what, typed, keys]) => element("tr", { className: typed ? "" : "
 /** Shows the table in a dialog. */
 export function showKeys() {
   const dialog = element("dialog", { id: "keys", className: "asks" },
-    element("h2", { id: "keys_title", tabIndex: -1, autofocus: true }, "Shortcuts and Markdown"),
+    element("h2", { id: "keys_title", tabIndex: -1, autofocus: true }, "Shortcuts"),
     element("table", {}, element("tbody", {}, ...ROWS.map(rowOf))),
     element("form", { method: "dialog", className: "row" }, element("button", {}, "Close")));
   dialog.setAttribute("aria-labelledby", "keys_title");
@@ -49,7 +53,7 @@ export function showKeys() {
   show(dialog);
 }
 
-/** Ctrl+/ shows keys and Markdown. */
+/** Ctrl+/ shows the table. */
 export function offerKeys() {
   addEventListener("keydown", (event) => {
     if (event.key !== "/" || !(event.ctrlKey || event.metaKey)) return;

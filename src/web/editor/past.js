@@ -1,15 +1,11 @@
 // SPDX-License-Identifier: MIT
 // The history of a document: a list of its versions beside the text, which shows what each of them changed.
-import { openSearchPanel } from "@codemirror/search";
-import { EditorView } from "@codemirror/view";
-import { LineEnds, shown } from "../bindings/line_ends.js";
-import { difference } from "../client/difference.js";
 import { changesOf } from "./changes.js";
 import { colorsOf } from "./colors.js";
 import { $, element } from "./dom.js";
+import { loadKind } from "./kinds.js";
 import { askName } from "./naming.js";
 import { PastList } from "./past_list.js";
-import { markRanges, readerView } from "./view.js";
 import { clock, day, moment } from "./words.js";
 
 const PAUSE_MS = 30 * 60 * 1000; // edits by the same people with shorter pauses form one version
@@ -24,17 +20,17 @@ const leaves = ({ key, target, defaultPrevented }) =>
 const whenOf = ({ time, label }) => (time === null ? label ?? "earlier" : moment(time));
 
 export class Past {
-  // doc: the client's document. here: the people present, { name, color }. restored(when, changed): called after a
-  // version was restored; changed says whether the text is different now.
-  constructor(doc, { here, restored, closed }) {
-    Object.assign(this, { doc, here, closed, restored, shown: null, pieces: [], wanted: 0, view: null });
+  // doc: the client's document. kind: see kinds.js. here: the people present, { name, color }. restored(when, changed):
+  // called after a version was restored; changed says whether the text is different now.
+  constructor(doc, { kind, here, restored, closed }) {
+    Object.assign(this, { doc, kind, here, closed, restored, shown: null, pieces: [], wanted: 0, reader: null });
     this.before = new Map(); // version -> the one before it
     this.place = new Map(); // part -> its position within its version
     this.latest = null;
     this.stop = new AbortController();
     const { signal } = this.stop;
     // Listen on the window, since the history has no focus until its list has loaded.
-    addEventListener("keydown", (event) => this.onKey(event), { signal });
+    addEventListener("keydown", (event) => leaves(event) && this.close(), { signal });
     const listen = (id, call) => $(id).addEventListener("click", call, { signal });
     listen("past_close", () => this.close());
     listen("past_restore", () => this.restore());
@@ -42,22 +38,17 @@ export class Past {
     this.list = new PastList((version) => this.show(version), signal);
   }
 
-  onKey(event) {
-    if (leaves(event)) this.close();
-    if (event.key !== "f" || !(event.ctrlKey || event.metaKey) || event.defaultPrevented) return;
-    event.preventDefault(); // the browser would search only the lines near the screen
-    openSearchPanel(this.view);
-  }
-
   async open() {
     const { doc } = this, loading = setTimeout(() => this.showNote("Loading history…"), LOADING_MS);
-    this.view = readerView($("paper"), "Text of this version");
-    this.view.dispatch({ changes: { from: 0, insert: shown(doc.text.toString()) } });
     this.list.show([]);
     this.appear(true);
     this.showTitle(null);
     this.showNote("");
     try {
+      const { Reader } = await loadKind(this.kind);
+      if (this.stop.signal.aborted) return;
+      this.reader = new Reader("Text of this version");
+      this.reader.show({ text: doc.text.toString(), json: this.kind === "rich" ? doc.rich.toJSON() : null });
       await this.load();
     } catch (error) {
       if (doc.status === "connected") throw error;
@@ -71,7 +62,7 @@ export class Past {
   async load(name = null) {
     const { history } = this.doc, versions = await history.moments({ pauseMs: PAUSE_MS });
     this.who = await history.authors();
-    if (this.view === null) return;
+    if (this.reader === null) return;
     this.colors = colorsOf(this.who.values(), this.here);
     this.showNote(versions.length === 0 ? "No history yet. Versions appear here as people write."
       : versions.every(({ time }) => time === null) ? "You're offline, so versions are shown without dates." : "");
@@ -94,10 +85,10 @@ export class Past {
   }
 
   close() {
-    if (this.view === null) return;
+    if (this.stop.signal.aborted) return;
     this.stop.abort();
-    this.view.destroy();
-    this.view = null;
+    this.reader?.destroy();
+    this.reader = null;
     this.appear(false);
     this.closed();
   }
@@ -152,30 +143,30 @@ export class Past {
     this.showTitle(version);
     await new Promise((done) => setTimeout(done)); // a held key repeats faster than a long text is drawn
     if (mine !== this.wanted) return;
-    const spans = await history.diff(this.before.get(version)?.version ?? NOTHING, version.version);
-    if (mine !== this.wanted || this.view === null) return;
-    const { text, pieces } = changesOf(spans), ends = new LineEnds(text);
+    const before = this.before.get(version)?.version, spans = await history.diff(before ?? NOTHING, version.version);
+    const jsonAt = (at) => (this.kind === "rich" && at ? history.jsonAt(at) : null);
+    const [json, jsonBefore] = await Promise.all([version.version, before].map(jsonAt));
+    if (mine !== this.wanted || this.reader === null) return;
+    const { text, pieces } = changesOf(spans);
     const kept = spans.filter(({ kind }) => kind !== "deleted").map((span) => span.text).join("");
-    this.shown = { when: whenOf(version), text: kept };
-    this.pieces = pieces.map((piece) => ({ ...piece, ...ends.rangeToShown(piece) }));
-    this.view.dispatch({ changes: difference(this.view.state.doc.toString(), shown(text)).map((change) =>
-      ({ from: change.index, to: change.index + change.deleted, insert: change.text })) });
+    this.shown = { when: whenOf(version), text: kept, json };
+    this.pieces = pieces;
+    this.reader.show({ text, json, before: jsonBefore });
     this.mark();
     if (this.isLatest(version)) this.showAuthors(this.authors);
-    const first = this.pieces.find(({ kind }) => kind !== "kept");
-    const yMargin = this.view.scrollDOM.clientHeight / 4;
-    if (first !== undefined) this.view.dispatch({ effects: EditorView.scrollIntoView(first.index, { yMargin }) });
+    this.reader.reveal();
   }
 
   // Marks inserted and deleted text, and everything by the named author.
   mark(name = null) {
     const color = this.colors.get(name), isFirst = this.pieces.every(({ kind }) => kind === "inserted");
-    this.view.dispatch({ effects: markRanges(this.pieces.map(({ index, length, kind, agent }) => {
+    this.reader.mark(this.pieces.map(({ index, length, kind, agent }) => {
       const isTheirs = kind !== "deleted" && name !== null && this.who.get(agent) === name;
       const changed = isFirst || kind === "kept" ? "" : kind; // the first version would be all marked
-      const className = isTheirs ? `${changed} written` : changed;
-      return { index, length, className, ...(isTheirs ? { color, name } : {}) };
-    }).filter(({ className }) => className !== "")) });
+      const attributes = isTheirs ? { class: `${changed} written`, title: name, style: `--color: ${color}` }
+        : { class: changed };
+      return { index, length, kind, attributes };
+    }).filter(({ attributes }) => attributes.class !== ""));
   }
 
   async restore() {

@@ -102,7 +102,7 @@ export class Recovery {
       },
       startOver: () => {
         this.endOffer();
-        this.comeBack().focus(); // the user chose to write, so open a phone's keyboard too
+        this.comeBack().then((editor) => editor?.focus()); // the user chose to write, so open a phone's keyboard too
       },
     });
   }

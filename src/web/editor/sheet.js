@@ -1,38 +1,33 @@
 // SPDX-License-Identifier: MIT
 // The document that is open in the page: its text, who is here, and everything else that lives as long as it is open.
-import { openSearchPanel } from "@codemirror/search";
-import { EditorView, keymap } from "@codemirror/view";
-import { catchUp, shownAt, weft } from "../bindings/codemirror.js";
 import { LineEnds, shown } from "../bindings/line_ends.js";
 import { connect } from "../client/index.js";
 import { readVersion } from "../client/versions.js";
 import { mayWrite, showAccess } from "./access.js";
-import { wordCount } from "./count.js";
-import { $, element, speak } from "./dom.js";
+import { $, element } from "./dom.js";
 import { download } from "./download.js";
 import { caughtUp, endEarly } from "./early_text.js";
-import { Foreign } from "./foreign.js";
 import { Heading } from "./heading.js";
+import { kindOf, loadKind } from "./kinds.js";
 import { askName, me, postponeQuestion, takeFreeColor } from "./me.js";
 import { showMerged } from "./merged.js";
-import { Mode } from "./mode.js";
 import { clearNotices, notice, unnotice } from "./notices.js";
 import { Past } from "./past.js";
 import { credentialsFor, dropInvalidPasses, onlyViews } from "./passes.js";
 import { personOf, showPeople } from "./people.js";
 import { restoreCopy } from "./restore_copy.js";
-import { readable } from "./reading.js";
 import { Recovery } from "./recovery.js";
 import { Restored } from "./restored.js";
 import { Saving } from "./saving.js";
-import { toolbar } from "./toolbar.js";
+import { isRandomName } from "./titles.js";
 import { setTrashed } from "./trash.js";
 import { isUnsafe, letGo } from "./unsent.js";
-import { editorView } from "./view.js";
 import { Viewer } from "./viewer.js";
 import { adviceOn, isDangerous, remedyFor } from "./words.js";
 
 const ARRIVAL_MS = 3000; // after syncing; people who appear within this time were here first, and keep their colour
+
+const YJS = "This document belongs to an app that uses Yjs. Open it there to read or edit it.";
 
 /** The state of a browser history entry that shows the document's history. */
 export const PAST = "past";
@@ -42,12 +37,13 @@ export class Sheet {
   constructor(name, { urls, count, offline }) {
     const doc = connect(urls, name,
       { replicas: count, author: me.author, connect: !offline, ...credentialsFor(name) });
-    Object.assign(this, { name, doc, view: null, past: null, who: "", arrived: Infinity, looked: false,
-      stranger: false, shut: false, viewer: null, views: null, expectsView: onlyViews(), caret: Infinity });
+    Object.assign(this, { name, doc, editor: null, begun: null, turn: 0, past: null, who: "", arrived: Infinity,
+      looked: false, stranger: false, shut: false, viewer: null, views: null, expectsView: onlyViews(),
+      caret: Infinity });
+    if ($("early") === null) $("sheet").dataset.kind = isRandomName(name) ? "rich" : ""; // a guess, for now
     this.saving = new Saving(doc, count);
-    this.mode = new Mode(doc, () => this.view);
-    this.heading = new Heading(doc, { changed: () => this.foreign.update(), done: () => this.focus() });
-    this.foreign = new Foreign(doc, () => this.view, () => this.updateAccess(), () => this.heading.trashed);
+    this.heading = new Heading(doc, { changed: () => this.updateAccess(), done: () => this.focus() });
+    this.foreign = name.endsWith(".yjs"); // typing would damage it
     this.restored = new Restored(doc, () => this.past === null && this.switchPast());
     this.recovery = new Recovery(doc, {
       begin: () => this.begin(),
@@ -59,9 +55,10 @@ export class Sheet {
       },
     });
     this.listening = [
-      doc.on("change", () => { // runs before the view updates, so the caret is still where it was before a deletion
-        if (doc.text.length === 0 && this.view !== null) this.caret = this.view.state.selection.main.head;
+      doc.on("change", () => { // runs before the editor updates, so the caret is still where it was before a deletion
+        if (doc.text.length === 0 && this.editor !== null) this.caret = this.editor.caret;
       }),
+      doc.on("rich", () => this.editor !== null && this.editor.kind !== kindOf(doc) && this.begin()),
       doc.on("change", ({ origin }) => origin === "local" && this.askName()),
       doc.on("access", () => this.updateAccess()),
       doc.on("loading", () => this.updateKnown()),
@@ -79,7 +76,8 @@ export class Sheet {
       doc.on("error", (error) => this.onError(error)),
       doc.on("merged", async (merged) => {
         await this.opened;
-        if (this.view !== null) showMerged(this.view, merged, (position) => this.select(position));
+        await this.begun;
+        if (this.editor !== null) showMerged(this.editor, merged);
       }),
     ];
     this.opened = this.open();
@@ -93,8 +91,10 @@ export class Sheet {
     await caughtUp(doc);
     await this.recovery.lookBack();
     if (doc.destroyed) return;
-    const place = endEarly();
-    if (this.recovery.gone === null) this.begin(place);
+    if (this.recovery.gone === null) await this.begin();
+    if (doc.destroyed || this.listening === null) return;
+    endEarly();
+    if (this.foreign) notice("foreign", YJS);
     this.publishMe();
     this.updateAccess();
     this.recovery.showCopies();
@@ -102,40 +102,55 @@ export class Sheet {
     this.showPast(history.state === PAST); // after a reload
   }
 
-  // Creates the editor.
-  begin(place = null) {
-    const { doc, name } = this;
-    this.view = editorView($("paper"), doc.text.toString(), `Text of ${name}`, [
-      weft(doc, { names: "beside", failed: () => notice("edit", "Something went wrong. Your change was undone.") }),
-      this.foreign.extension, toolbar(doc), wordCount,
-      keymap.of([{ key: "Mod-s", run: () => this.saving.speak() }]),
-      EditorView.domEventObservers({ click: () => this.askName() }),
-    ], place);
-    this.foreign.update();
-    if (matchMedia("(pointer: fine)").matches && !this.heading.hasFocus) this.view.focus();
-    return this.view;
+  // Creates the editor for the document's kind, which replaces one for the other kind. Resolves to it, or to null.
+  begin() {
+    return this.begun = this.createEditor(++this.turn);
+  }
+
+  async createEditor(turn) {
+    const kind = kindOf(this.doc), { Editor } = await loadKind(kind);
+    if (turn !== this.turn || this.doc.destroyed) return null;
+    if (kind !== kindOf(this.doc)) return this.begin();
+    const place = endEarly(), hadFocus = this.editor?.dom.contains(document.activeElement);
+    this.showPast(false);
+    this.editor?.destroy();
+    const editor = this.editor = new Editor(this);
+    editor.dom.addEventListener("click", () => this.askName());
+    $("sheet").dataset.kind = kind;
+    this.updateAccess();
+    await null; // the rich editor fills itself in a microtask
+    if (place !== null) editor.scrollTo(place);
+    if (hadFocus || (matchMedia("(pointer: fine)").matches && !this.heading.hasFocus)) editor.focus();
+    return editor;
   }
 
   // Removes the editor. Returns where the caret was.
   end() {
-    const { view, caret } = this;
-    this.mode.read(false);
-    this.view = null;
-    queueMicrotask(() => view?.destroy()); // other listeners still update it
+    const { editor, caret } = this;
+    this.turn++;
+    this.editor = null;
+    queueMicrotask(() => editor?.destroy()); // other listeners still update it
     return caret;
   }
 
   async close() {
-    for (const part of [this.saving, this.heading, this.mode, this.foreign, this.restored, this.recovery]) part.close();
+    for (const part of [this.saving, this.heading, this.restored, this.recovery]) part.close();
     for (const stop of this.listening) stop();
+    this.listening = null;
+    this.turn++;
     endEarly();
     this.viewer?.close();
     const { past } = this;
     this.past = null; // the user did not close it, so keep its browser history entry
     past?.close();
-    this.view?.destroy();
+    this.editor?.destroy();
     clearNotices();
     await letGo(this.doc);
+  }
+
+  /** Whether the text cannot be changed here. */
+  get locked() {
+    return !mayWrite(this.doc.access) || this.foreign || this.heading.trashed;
   }
 
   /** Whether closing the page now would lose something. Queued edits are written to the device as it closes. */
@@ -154,7 +169,7 @@ export class Sheet {
 
   // Readers are never asked. While the history is shown, there is no room for the question.
   askName() {
-    if (mayWrite(this.doc.access) && this.foreign.reason === null && this.past === null) askName();
+    if (!this.locked && this.past === null) askName();
   }
 
   // Cursors move many times a second, so redraw only when the people change.
@@ -171,19 +186,18 @@ export class Sheet {
 
   // Without a valid pass, the user can still work on what this device has saved.
   updateAccess() {
-    const { doc, view, stranger, views } = this, { access } = doc;
-    const isEmpty = view === null || doc.text.length === 0, shut = access === "none" || (stranger && isEmpty);
+    const { doc, editor, stranger, views } = this, { access } = doc;
+    const isEmpty = editor === null || doc.text.length === 0, shut = access === "none" || (stranger && isEmpty);
     if (shut !== this.shut) this.look(shut);
     this.shut = shut;
     if (shut) {
       unnotice("unseen");
       postponeQuestion();
       this.showPast(false);
-      this.mode.end(); // the viewer has a page of its own
     }
-    if (view !== null && this.past === null) view.dom.hidden = shut || this.mode.reading !== null;
+    if (editor !== null) Object.assign(editor, { hidden: shut || this.past !== null, locked: this.locked });
     const isViewer = shut || (this.expectsView && isEmpty); // even before the node says so
-    showAccess(isViewer ? "view" : access, shut && views === false, this.foreign.reason !== null);
+    showAccess(isViewer ? "view" : access, shut && views === false, this.foreign || this.heading.trashed);
     this.heading.update(shut);
     this.saving.refresh();
   }
@@ -200,10 +214,10 @@ export class Sheet {
 
   // Without a node, a text that is empty here may have content that others wrote.
   updateKnown() {
-    const { doc, looked, view } = this, { status } = doc;
+    const { doc, looked, editor } = this, { status } = doc;
     $("paper").classList.toggle("known", status !== "connecting" && !doc.loading); // an empty text is really empty
     if (status === "connected") unnotice("unseen");
-    if (status === "connecting" || looked || view === null || this.shut) return;
+    if (status === "connecting" || looked || editor === null || this.shut) return;
     this.looked = true;
     if (status !== "connected" && readVersion(doc.version()).size === 0)
       notice("unseen", "This document's text isn't on this device yet. You'll see it once you're online.");
@@ -212,6 +226,10 @@ export class Sheet {
   onPresence(others) {
     if (Date.now() - this.arrived < ARRIVAL_MS && takeFreeColor(others)) this.publishMe();
     else this.updatePeople(others);
+  }
+
+  onEditFailed() {
+    notice("edit", "Something went wrong. Your change was undone.");
   }
 
   onError(error) {
@@ -232,24 +250,15 @@ export class Sheet {
 
   // ------------------------------------------------------------------------------------------------------------ doing
 
+  /** Moves the caret to an index of the document's text. */
+  goTo(index) {
+    this.editor?.goTo(index);
+  }
+
   /** Moves the focus to the text, as soon as there is an editor. */
   async focus() {
-    if (this.view === null) await this.opened;
-    this.view?.focus();
-  }
-
-  /** Moves the caret to a position in the document. */
-  goTo(position) {
-    if (this.view === null) return;
-    catchUp(this.view);
-    this.select(shownAt(this.view, position));
-  }
-
-  // The same, for a position in the view.
-  select(anchor) {
-    this.mode.read(false);
-    this.view.dispatch({ selection: { anchor }, scrollIntoView: true });
-    this.view.focus();
+    if (this.editor === null) await this.opened;
+    this.editor?.focus();
   }
 
   // caret: its position when that text was last shown. Default: the end of the text.
@@ -257,6 +266,7 @@ export class Sheet {
     const place = Math.min(new LineEnds(copy.text).toDocument(caret), copy.text.length);
     const start = await restoreCopy(this.doc, copy);
     if (this.heading.trashed) setTrashed(this.doc, false); // it was deleted from the trash
+    await this.begun;
     this.goTo(start + place);
   }
 
@@ -271,15 +281,20 @@ export class Sheet {
     download(shown ? `${title}, ${shown.when}` : title, this.text);
   }
 
-  search() {
-    this.mode.read(false);
-    const view = this.past?.view ?? this.view;
-    if (view !== null) openSearchPanel(view);
+  /** What shows the text right now, or null. */
+  get visible() {
+    return this.past?.reader ?? this.viewer?.reader ?? (this.shut ? null : this.editor);
   }
 
-  /** Renders the whole text for printing, because the editor has only the lines near the screen. */
+  search() {
+    this.visible?.search();
+  }
+
+  /** Renders all of a plain text for printing, because its editor has only the lines near the screen. */
   layOut() {
-    document.body.append(element("div", { id: "printed" }, readable(shown(this.text))));
+    if (this.visible?.kind !== "plain" || $("printed") !== null) return;
+    $("paper").append(element("div", { id: "printed" },
+      ...shown(this.text).split("\n").map((line) => element("p", {}, line || " "))));
   }
 
   setOffline(offline) {
@@ -288,28 +303,27 @@ export class Sheet {
   }
 
   switchPast() {
-    if (this.view === null) return;
+    if (this.editor === null) return;
     if (this.past === null) history.pushState(PAST, ""); // so that Back closes it
     this.showPast(this.past === null);
   }
 
   showPast(wanted) {
-    if (this.view === null || wanted === (this.past !== null)) return;
+    if (this.editor === null || wanted === (this.past !== null)) return;
     if (!wanted) {
       this.past.close();
       return;
     }
-    this.mode.read(false);
-    this.view.dom.hidden = true;
+    this.editor.hidden = true;
     postponeQuestion();
     this.past = new Past(this.doc, {
+      kind: this.editor.kind,
       here: [me, ...this.doc.presence.others].map(personOf),
       closed: () => {
         if (this.past === null) return;
         this.past = null;
-        this.view.dom.hidden = false;
-        this.view.requestMeasure();
-        if (matchMedia("(pointer: fine)").matches) this.view.focus(); // a phone would show its keyboard
+        this.editor.hidden = this.shut;
+        if (matchMedia("(pointer: fine)").matches) this.focus(); // a phone would show its keyboard
         if (history.state === PAST) history.back();
       },
       restored: (when, changed) => this.restored.announce(when, changed),

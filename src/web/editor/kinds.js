@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: MIT
+// A document is rich or plain, and each kind has an editor of its own, which is loaded when it is needed.
+import { isRandomName } from "./titles.js";
+
+/** A document with plain text is never edited as a rich one, because a program may depend on every byte. */
+export const kindOf = (doc) =>
+  (doc.rich.isRich || (doc.text.length === 0 && isRandomName(doc.name)) ? "rich" : "plain");
+
+/** Resolves to { Editor, Reader }. Both kinds have the same methods; plain.js describes them. */
+export const loadKind = (kind) => (kind === "rich" ? import("./rich/editor.js") : import("./plain.js"));

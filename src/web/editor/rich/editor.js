@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: MIT
+// The editor for rich documents: Tiptap, bound to the document by weft's own binding. It is loaded only for those.
+// ../plain.js has the same two classes for plain documents, and describes their methods.
+import { Editor as Tiptap, Extension, rewriteUnknownContent } from "@tiptap/core";
+import { Placeholder } from "@tiptap/extensions";
+import { Plugin, PluginKey, Selection } from "@tiptap/pm/state";
+import { Decoration, DecorationSet } from "@tiptap/pm/view";
+import { Names } from "../../bindings/caret_names.js";
+import { positions } from "../../bindings/prosemirror.js";
+import { Weft } from "../../bindings/tiptap.js";
+import { returnFocusWith } from "../dialogs.js";
+import { $, element, LEAVING } from "../dom.js";
+import { Find, Search } from "./find.js";
+import { Keys, Ticking } from "./keys.js";
+import { Links } from "./links.js";
+import { Outline } from "./outline.js";
+import { Paste } from "./paste.js";
+import { extensions } from "./schema.js";
+import { Slash } from "./slash.js";
+import { TableHandles } from "./tables.js";
+import { Toolbar } from "./toolbar.js";
+import { MODES } from "./tools.js";
+import { decorationsOf, reformatted } from "./versions.js";
+
+const EMPTY = "Start writing, or type / to insert something.";
+const AROUND_PX = 64; // kept visible above and below the caret
+
+// The extensions that only writing needs.
+const behaviourOf = ({ doc, sheet }) => [
+  Weft.configure({ document: doc, failed: (error) => sheet.onEditFailed(error) }),
+  Placeholder.configure({ placeholder: EMPTY }), Paste.configure({ doc }), Keys, Ticking, Slash, Links, TableHandles,
+];
+
+// Marked ranges that move with the text.
+const marks = new PluginKey("marks");
+const Marks = Extension.create({
+  name: "marks",
+  addProseMirrorPlugins: () => [new Plugin({
+    key: marks,
+    state: { init: () => DecorationSet.empty, apply: (tr, old) => tr.getMeta(marks) ?? old.map(tr.mapping, tr.doc) },
+    props: { decorations: (state) => marks.getState(state) },
+  })],
+});
+
+class Text {
+  kind = "rich";
+
+  // Creates the column in #paper, and the editor in it.
+  mount(label, more, editable) {
+    const parent = element("div"), attributes = { class: "text", "aria-label": label, lang: "", tabindex: "0",
+      ...(editable ? { role: "textbox", "aria-multiline": "true", "aria-description": LEAVING } : { role: "document" }) };
+    this.dom = $("paper").appendChild(element("div", { className: "page" }, parent));
+    this.editor = new Tiptap({
+      element: parent, extensions: [...extensions, Marks, Search, ...more], injectCSS: false, enablePasteRules: ["link"],
+      editorProps: { scrollMargin: AROUND_PX, scrollThreshold: AROUND_PX / 2, attributes },
+      editable,
+    });
+    this.find = new Find(this.editor);
+    returnFocusWith(this.editor.view.dom, () => this.focus());
+  }
+
+  setMarks(decorations) {
+    const { state, view } = this.editor;
+    view.dispatch(state.tr.setMeta(marks, DecorationSet.create(state.doc, decorations)));
+  }
+
+  scrollTo({ top }) {
+    $("paper").scrollTop = top;
+  }
+
+  focus() {
+    const { view } = this.editor;
+    if (!view.editable) view.dom.focus({ preventScroll: true }); // ProseMirror only restores the selection then
+    view.focus();
+  }
+
+  search(text) {
+    this.find.open(text);
+  }
+
+  destroy() {
+    this.find.close();
+    this.editor.destroy();
+    this.dom.remove();
+  }
+}
+
+export class Editor extends Text {
+  #mode = "editing";
+  #locked = false;
+  #top = 0; // the scroll position while the editor is hidden
+  #frame = 0;
+
+  constructor(sheet) {
+    super();
+    Object.assign(this, { sheet, doc: sheet.doc });
+    this.mount("Text", behaviourOf(this), true);
+    this.toolbar = new Toolbar(this);
+    this.outline = new Outline(this.editor);
+    this.names = new Names(this.dom.appendChild(element("div", { className: "weft-names", "aria-hidden": "true" })));
+    this.sizes = new ResizeObserver(() => this.#drawNames());
+    this.sizes.observe($("paper"));
+    this.editor.on("transaction", () => (this.#frame ||= requestAnimationFrame(() => this.#drawNames())));
+    this.dom.addEventListener("mousedown", (event) => this.#onMouseDown(event));
+  }
+
+  /** A key of MODES. */
+  get mode() {
+    return this.#mode;
+  }
+
+  set mode(mode) {
+    this.#mode = mode;
+    this.locked = this.#locked;
+  }
+
+  get locked() {
+    return this.#locked;
+  }
+
+  set locked(locked) {
+    const editable = !locked && !MODES[this.#mode].locks;
+    this.#locked = locked;
+    if (editable !== this.editor.options.editable) this.editor.setEditable(editable, false);
+    this.toolbar.update();
+  }
+
+  set hidden(hidden) {
+    if (hidden === this.dom.hidden) return;
+    if (hidden) this.#top = $("paper").scrollTop;
+    this.find.close();
+    this.dom.hidden = this.toolbar.element.hidden = hidden;
+    if (!hidden) this.scrollTo({ top: this.#top });
+  }
+
+  get caret() {
+    return this.editor.state.selection.head;
+  }
+
+  get selectedText() {
+    const { doc, selection: { from, to } } = this.editor.state;
+    return doc.textBetween(from, to, "\n");
+  }
+
+  goTo(index) {
+    this.#select(positions(this.editor.state)(index) ?? 0);
+  }
+
+  highlight(ranges) {
+    const positionOf = positions(this.editor.state);
+    this.setMarks(ranges.map(({ index, length }) => [positionOf(index), positionOf(index + length)])
+      .filter(([from, to]) => from !== null && from < to).map(([from, to]) => Decoration.inline(from, to, { class: "merged" })));
+  }
+
+  goToHighlight(number) {
+    const starts = marks.getState(this.editor.state).find().map(({ from }) => from).sort((a, b) => a - b);
+    if (starts.length > 0) this.#select(starts[number % starts.length]);
+  }
+
+  #select(pos) {
+    const { state, view } = this.editor;
+    this.focus();
+    view.dispatch(state.tr.setSelection(Selection.near(state.doc.resolve(pos))).scrollIntoView());
+  }
+
+  // A click below the text continues it. If it ends with a table or code, that takes a new paragraph.
+  #onMouseDown(event) {
+    const { editor } = this, { doc } = editor.state;
+    if (event.target !== this.dom || event.clientY < editor.view.dom.getBoundingClientRect().bottom) return;
+    event.preventDefault();
+    if (editor.isEditable && ["table", "codeBlock", "horizontalRule"].includes(doc.lastChild.type.name))
+      editor.commands.insertContentAt(doc.content.size, { type: "paragraph" });
+    this.#select(editor.state.doc.content.size);
+  }
+
+  // Shows other people's names in the margin, level with their carets.
+  #drawNames() {
+    const carets = [...this.dom.getElementsByClassName("weft-caret")];
+    this.#frame = 0;
+    if (carets.length === 0) return this.names.draw([], 0);
+    const origin = this.dom.getBoundingClientRect();
+    this.names.draw(carets.map((caret) => {
+      const { top, height } = caret.getBoundingClientRect(), color = caret.style.getPropertyValue("--weft-color");
+      return { who: { name: caret.textContent, color }, caret: { top: top - origin.top, height } };
+    }), this.names.room);
+  }
+
+  destroy() {
+    cancelAnimationFrame(this.#frame);
+    this.sizes.disconnect();
+    super.destroy();
+    this.toolbar.destroy();
+    this.outline.destroy();
+  }
+}
+
+export class Reader extends Text {
+  #text = "";
+  #reformatted = [];
+
+  constructor(label) {
+    super();
+    this.mount(label, [], false);
+  }
+
+  // Another program may have written blocks and marks that this page does not know.
+  #parse(json) {
+    const { schema } = this.editor, known = rewriteUnknownContent(structuredClone(json), schema).json;
+    return known.content?.length > 0 ? schema.nodeFromJSON(known) : schema.topNodeType.createAndFill();
+  }
+
+  /** content: { text, json }, and optionally `before`, the JSON of an earlier version, to compare the formatting. */
+  show({ text, json, before }) {
+    const { state, view } = this.editor, doc = this.#parse(json);
+    this.#text = text;
+    this.#reformatted = before ? reformatted(this.#parse(before), doc) : [];
+    view.updateState(state.apply(state.tr.replaceWith(0, state.doc.content.size, doc.content)));
+  }
+
+  mark(pieces) {
+    this.setMarks([...decorationsOf(pieces, this.#text, this.editor.state.doc), ...this.#reformatted]);
+  }
+
+  reveal() {
+    this.dom.querySelector(".inserted, .deleted, .reformatted")?.scrollIntoView({ block: "nearest" });
+  }
+}

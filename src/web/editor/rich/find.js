@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: MIT
+// Find and replace in a rich text: one row above it, and a second one for replacing.
+import { Extension } from "@tiptap/core";
+import { TextSelection } from "@tiptap/pm/state";
+import chevronDown from "lucide-static/icons/chevron-down.svg";
+import chevronUp from "lucide-static/icons/chevron-up.svg";
+import x from "lucide-static/icons/x.svg";
+import { findNext, findPrev, getMatchHighlights, replaceAll, replaceNext, search, SearchQuery, setSearchState }
+  from "prosemirror-search";
+import { $, element, icon } from "../dom.js";
+
+export const Search = Extension.create({ name: "search", addProseMirrorPlugins: () => [search()] });
+
+const field = (label, properties) => element("input", { placeholder: label, "aria-label": label, autocomplete: "off",
+  dir: "auto", ...properties });
+const button = (label, onclick) => element("button", { type: "button", onclick }, label);
+const iconButton = (label, svg, onclick) =>
+  element("button", { type: "button", className: "icon", "aria-label": label, title: label, onclick }, icon(svg));
+const onEnter = (run) => (event) => event.key === "Enter" && !event.isComposing && run(event);
+
+export class Find {
+  // editor: a Tiptap editor with the extension Search.
+  constructor(editor) {
+    this.editor = editor;
+    this.wanted = field("Find", { enterKeyHint: "search", oninput: () => this.#look(),
+      onkeydown: onEnter(({ shiftKey }) => this.#run(shiftKey ? findPrev : findNext)) });
+    this.replacement = field("Replace with", { oninput: () => this.#setQuery(),
+      onkeydown: onEnter(() => this.#run(replaceNext)) });
+    this.count = element("span", { role: "status", className: "small quiet" });
+    this.more = button("Replace", () => this.#showReplace(this.second.hidden));
+    this.second = element("div", {}, this.replacement, button("Replace this", () => this.#run(replaceNext)),
+      button("Replace all", () => this.#run(replaceAll)));
+    this.element = element("div", { className: "finder", role: "search", onkeydown: (event) => this.#onKey(event) },
+      element("div", {}, this.wanted, this.count, iconButton("Previous", chevronUp, () => this.#run(findPrev)),
+        iconButton("Next", chevronDown, () => this.#run(findNext)), this.more,
+        iconButton("Close", x, () => this.#leave())), this.second);
+    editor.on("transaction", () => this.element.isConnected && this.#update());
+  }
+
+  /** Shows the row, and goes to the first match of `text`. Default: the selected text, or the last search. */
+  open(text = null) {
+    const { doc, selection: { $from, $to, from, to } } = this.editor.state;
+    this.wanted.value = text ?? (($from.sameParent($to) && doc.textBetween(from, to)) || this.wanted.value);
+    if (!this.element.isConnected) this.#showReplace(false);
+    $("paper").before(this.element);
+    this.wanted.focus();
+    this.wanted.select();
+    this.#look();
+  }
+
+  close() {
+    if (!this.element.isConnected) return;
+    this.element.remove();
+    this.#setQuery("");
+  }
+
+  #leave() {
+    this.close();
+    this.editor.view.focus();
+  }
+
+  #onKey(event) {
+    if (event.key !== "Escape") return;
+    event.preventDefault(); // it does not close the history, too
+    this.#leave();
+  }
+
+  #showReplace(shown) {
+    this.second.hidden = !shown;
+    this.more.setAttribute("aria-expanded", shown);
+    if (shown) this.replacement.focus();
+  }
+
+  #setQuery(search = this.wanted.value) {
+    // In a replacement, "$&" would stand for the match.
+    const query = new SearchQuery({ search, literal: true, replace: this.replacement.value.replaceAll("$", "$$$$") });
+    this.editor.view.dispatch(setSearchState(this.editor.state.tr, query));
+  }
+
+  // Selects the first match from where the current one begins, so that typing on stays with it.
+  #look() {
+    this.#setQuery();
+    const { state, view } = this.editor, matches = getMatchHighlights(state).find().sort((a, b) => a.from - b.from);
+    const match = matches.find(({ from }) => from >= state.selection.from) ?? matches[0];
+    if (match) view.dispatch(state.tr.setSelection(TextSelection.create(state.doc, match.from, match.to)));
+    this.#reveal();
+  }
+
+  #run(command) {
+    command(this.editor.state, this.editor.view.dispatch);
+    this.#reveal();
+  }
+
+  // ProseMirror scrolls to its selection only while it has the focus.
+  #reveal() {
+    this.editor.view.dom.querySelector(".ProseMirror-active-search-match")?.scrollIntoView({ block: "nearest" });
+  }
+
+  #update() {
+    const { state, isEditable } = this.editor, { from, to } = state.selection;
+    const matches = getMatchHighlights(state).find(), isAt = matches.some((each) => each.from === from && each.to === to);
+    const number = matches.filter((each) => each.from <= from).length;
+    const text = this.wanted.value === "" ? "" : matches.length === 0 ? "No results"
+      : isAt ? `${number} of ${matches.length}` : `${matches.length} found`;
+    if (this.count.textContent !== text) this.count.textContent = text;
+    this.more.hidden = !isEditable;
+    this.second.hidden ||= !isEditable;
+  }
+}

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: MIT
+// Keys that Tiptap does not handle as people expect.
+import { Extension } from "@tiptap/core";
+import { Plugin } from "@tiptap/pm/state";
+
+const KEEP_TAB = ["listItem", "taskItem", "table", "codeBlock"];
+const MODIFIERS = ["Shift", "Control", "Alt", "Meta"];
+
+export const Keys = Extension.create({
+  name: "keys",
+  priority: 50, // after all others
+  addKeyboardShortcuts() {
+    // Tab does not leave a list, even if the item cannot be nested any further.
+    const stays = ({ editor }) => KEEP_TAB.some((name) => editor.isActive(name));
+    return { Tab: stays, "Shift-Tab": stays };
+  },
+  addProseMirrorPlugins() {
+    let escaped = false;
+    // Returning true leaves a key to the browser.
+    const keydown = (view, event) => {
+      const { key, ctrlKey } = event, leaves = escaped && key === "Tab";
+      if (!MODIFIERS.includes(key)) escaped = key === "Escape";
+      return leaves || (ctrlKey && event.getModifierState("AltGraph")); // Windows reports AltGr as Ctrl+Alt
+    };
+    return [new Plugin({ props: { handleDOMEvents: { keydown, blur: () => (escaped = false) } } })];
+  },
+});
+
+export const Ticking = Extension.create({
+  name: "ticking",
+  priority: 200, // before the line break, which has the same key
+  addKeyboardShortcuts: () => ({
+    "Mod-Enter": ({ editor }) => editor.isActive("taskItem") &&
+      editor.commands.updateAttributes("taskItem", { checked: !editor.getAttributes("taskItem").checked }),
+  }),
+});

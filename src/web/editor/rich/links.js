@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: MIT
+// Links in a rich text: the dialog that asks for an address or a document, and the card at the link with the caret.
+import { Extension, getMarkRange, posToDOMRect } from "@tiptap/core";
+import { Plugin } from "@tiptap/pm/state";
+import { addressOf, urlOf } from "../address.js";
+import { hide, show } from "../dialogs.js";
+import { findDocuments } from "../documents.js";
+import { $, element } from "../dom.js";
+import { titleOf } from "../titles.js";
+import { Choices } from "./choices.js";
+import { placeBeside } from "./popup.js";
+
+const OFFERED = 5; // documents
+
+const selectionOf = ({ view }) => ({ contextElement: view.dom,
+  getBoundingClientRect: () => posToDOMRect(view, view.state.selection.from, view.state.selection.to) });
+
+// Completes what people type, such as example.org. Returns null if that is no address that may be opened.
+function addressFrom(text) {
+  if (/^[^\s@:/]+@[^\s@/]+\.\w+$/.test(text)) return `mailto:${text}`;
+  if (/^[^\s/:?]+(\.[^\s/:.]+|:\d+)+([/?#]\S*)?$/.test(text)) return `https://${text}`;
+  return /^([a-z]+:|\.?[/?])\S/i.test(text) && urlOf(text) !== null ? text : null;
+}
+
+// Without a selection, the label is inserted as the link's text.
+function setLink(editor, href, label) {
+  const chain = editor.chain().focus().extendMarkRange("link");
+  if (!editor.state.selection.empty || editor.isActive("link")) chain.setLink({ href }).run();
+  else chain.insertContent({ type: "text", text: label, marks: [{ type: "link", attrs: { href } }] }).run();
+}
+
+/** Asks where the selection, or the link at the caret, should lead. */
+export function askLink(editor) {
+  const finish = ({ href, label }) => {
+    hide(dialog);
+    setLink(editor, href, label);
+  };
+  const field = element("input", { value: editor.getAttributes("link").href ?? "", placeholder: "Link or document",
+    "aria-label": "Link or document", autocomplete: "off", autocapitalize: "off", spellcheck: false, enterKeyHint: "done",
+    onkeydown: (event) => choices.onKey(event) && event.preventDefault(),
+    async oninput() {
+      const text = field.value.trim(), isAddress = addressFrom(text) !== null;
+      wrong.textContent = "";
+      choices.show([], -1);
+      const { rows } = text === "" ? { rows: [] } : await findDocuments(text, OFFERED);
+      if (text !== field.value.trim()) return;
+      choices.show(rows.filter(({ trashed }) => !trashed).map(({ name, title }) =>
+        ({ label: titleOf(name, title), href: addressOf(name).replace(/^[^?]*/, "") })), isAddress ? -1 : 0);
+    } });
+  const choices = new Choices("Documents", field, finish), wrong = element("p", { className: "bad small", role: "alert" });
+  const form = element("form", { onsubmit(event) {
+    const label = field.value.trim(), href = addressFrom(label);
+    event.preventDefault();
+    if (href !== null) finish({ href, label });
+    else wrong.textContent = "Enter a web or email address, or choose a document.";
+  } }, field, element("button", { className: "main" }, "Apply"));
+  const dialog = element("dialog", { className: "popup linking", "aria-label": "Link", onclose() {
+    stop();
+    dialog.remove();
+  } }, form, wrong, choices.element);
+  document.body.append(dialog);
+  show(dialog);
+  field.select();
+  const stop = placeBeside(dialog, selectionOf(editor));
+  return true;
+}
+
+function cardOf(editor, url) {
+  const button = (label, onclick) => element("button", { type: "button", onclick }, label);
+  return element("div", { className: "popup link-card", role: "group", "aria-label": "Link",
+    onmousedown: (event) => event.preventDefault() },
+  element("span", { className: "quiet" }, url.href.replace(/^(https:\/\/|mailto:)|\/$/g, "")),
+  element("a", { className: "button", href: url.href, target: "_blank", rel: "noopener noreferrer" }, "Open"),
+  button("Edit", () => askLink(editor)), button("Remove", () => editor.chain().focus().unsetLink().run()));
+}
+
+// The address of the link that the caret is in, or null. Its ends don't count, so that typing on shows no card.
+function addressAtCaret({ selection: { empty, $from }, schema }) {
+  const range = empty && getMarkRange($from, schema.marks.link);
+  return range && range.from < $from.pos && $from.pos < range.to
+    ? urlOf(schema.marks.link.isInSet($from.nodeAfter.marks).attrs.href) : null;
+}
+
+function showCards(editor) {
+  let shown = null, remove = null;
+  const update = (view) => {
+    const url = view.editable && view.hasFocus() ? addressAtCaret(view.state) : null;
+    if (url?.href === shown?.href) return;
+    remove?.();
+    shown = url;
+    if (url === null) return;
+    const card = $("paper").appendChild(cardOf(editor, url)), stop = placeBeside(card, selectionOf(editor));
+    remove = () => {
+      stop();
+      card.remove();
+    };
+  };
+  return { update, destroy: () => remove?.() };
+}
+
+function open(url) {
+  if (url !== null) window.open(url, "_blank", "noopener,noreferrer");
+  return url !== null;
+}
+
+export const Links = Extension.create({
+  name: "links",
+  addKeyboardShortcuts: () => ({
+    "Mod-k": ({ editor }) => askLink(editor),
+    "Alt-Enter": ({ editor }) => editor.isActive("link") && open(urlOf(editor.getAttributes("link").href)),
+  }),
+  addProseMirrorPlugins() {
+    const handleClick = (view, pos, { target, ctrlKey, metaKey }) =>
+      view.editable && (ctrlKey || metaKey) && open(urlOf(target.closest("a")?.href));
+    return [new Plugin({ view: () => showCards(this.editor), props: { handleClick } })];
+  },
+});

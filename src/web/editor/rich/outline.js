@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: MIT
+// The outline: a document's title and headings, in the left margin. Without room there, the menu offers it.
+import { $, element } from "../dom.js";
+import { openMenu } from "./popup.js";
+import { perBlock } from "./schema.js";
+
+const HEADINGS_MIN = 3;
+const REST_MS = 200; // between a change and the next drawing
+const READING_PX = 96; // a heading this close to the top of the paper is the current one
+
+const headingsOf = perBlock((block) => block.type.name === "heading" && block.textContent.trim());
+
+export class Outline {
+  #entries = []; // { label, level, target }
+  #timer = 0;
+  #stop = new AbortController();
+
+  constructor(editor) {
+    const { signal } = this.#stop;
+    this.editor = editor;
+    this.element = element("nav", { id: "outline", "aria-label": "Outline", hidden: true });
+    $("paper").prepend(this.element);
+    $("paper").addEventListener("scroll", () => this.#showCurrent(), { signal, passive: true });
+    $("sheet").addEventListener("input", () => this.update(), { signal }); // of the title
+    editor.on("update", () => this.update());
+  }
+
+  update() {
+    this.#timer ||= setTimeout(() => this.#draw(), REST_MS);
+  }
+
+  #draw() {
+    const { state, view } = this.editor, headings = headingsOf(state.doc), title = $("headline");
+    const before = this.#entries, isSame = (entry, index) => ["label", "target"].every((key) => entry[key] === before[index][key]);
+    this.#timer = 0;
+    this.#entries = [{ label: title.firstElementChild.textContent, level: 1, target: title }, ...headings.map(({ block, pos, found }) =>
+      ({ label: found, level: block.attrs.level, target: view.nodeDOM(pos) }))].filter(({ label }) => label !== "");
+    this.element.hidden = $("menu_outline").hidden = headings.length < HEADINGS_MIN;
+    if (before.length === this.#entries.length && this.#entries.every(isSame)) return;
+    const top = Math.min(...headings.map(({ block }) => block.attrs.level));
+    this.element.replaceChildren(...this.#entries.map((entry) => element("button", { type: "button", dir: "auto",
+      style: `--depth: ${Math.max(entry.level - top, 0)}`, onclick: () => this.#goTo(entry) }, entry.label)));
+    this.#showCurrent();
+  }
+
+  #showCurrent() {
+    if (this.element.offsetWidth === 0) return;
+    const line = $("paper").getBoundingClientRect().top + READING_PX, rows = [...this.element.children];
+    const next = this.#entries.findIndex(({ target }) => target.getBoundingClientRect().top > line);
+    const current = rows.at(next < 0 ? -1 : Math.max(next - 1, 0));
+    for (const row of rows) row.setAttribute("aria-current", row === current);
+  }
+
+  #goTo({ target }) {
+    const { view, commands } = this.editor;
+    if (view.dom.contains(target)) commands.setTextSelection(view.posAtDOM(target, 0));
+    if (matchMedia("(pointer: fine)").matches) view.focus(); // a phone would show its keyboard
+    target.scrollIntoView();
+  }
+
+  openMenu() {
+    openMenu($("menu"), this.#entries.map((entry) => ({ label: entry.label, run: () => this.#goTo(entry) })));
+  }
+
+  destroy() {
+    clearTimeout(this.#timer);
+    this.#stop.abort();
+    this.element.remove();
+    $("menu_outline").hidden = true;
+  }
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: MIT
+// The toolbar of the rich editor. It is one tab stop, and the arrow keys move within it.
+import chevronDown from "lucide-static/icons/chevron-down.svg";
+import { $, element, icon } from "../dom.js";
+import { named } from "../keys_help.js";
+import { isEnabled, openMenu, openTools } from "./popup.js";
+import { MODES, PHONE_TOOLBAR, TOOLBAR, TOOLS } from "./tools.js";
+
+const PHONE = "(pointer: coarse) and (max-width: 44rem)"; // text.css and tools.css have the same
+const STEPS = { ArrowLeft: -1, ArrowRight: 1 };
+
+// Setting an attribute to the value that it has would still make the browser recalculate styles.
+function setAttribute(target, name, value) {
+  if (target.getAttribute(name) !== String(value)) target.setAttribute(name, value);
+}
+
+export class Toolbar {
+  #buttons = new Map(); // tool -> its button
+  #frame = 0;
+  #phone = matchMedia(PHONE);
+
+  // rich: the page's Editor.
+  constructor(rich) {
+    Object.assign(this, { rich, editor: rich.editor });
+    this.mode = element("button", { type: "button", id: "mode", tabIndex: -1, "aria-haspopup": "dialog",
+      onclick: () => this.#chooseMode() });
+    this.element = element("section", { id: "toolbar", "aria-label": "Tools",
+      onmousedown: (event) => event.preventDefault(), // the text keeps the focus, and a phone its keyboard
+      onkeydown: (event) => this.#onKey(event) });
+    this.#phone.onchange = () => this.#build();
+    this.#build();
+    $("paper").before(this.element);
+    this.editor.on("transaction", () => this.update());
+    this.stop = rich.doc.on("undo", () => this.update());
+  }
+
+  #build() {
+    this.#buttons.clear();
+    const groups = (this.#phone.matches ? PHONE_TOOLBAR : TOOLBAR).map((group) =>
+      group.map((id) => this.#buttonOf(id, TOOLS[id])));
+    this.element.replaceChildren(element("div", { role: "toolbar", "aria-label": "Formatting" },
+      ...[...groups, [this.mode]].map((buttons) => element("div", {}, ...buttons))));
+    this.#makeTabStop(this.element.querySelector("button"));
+    this.#draw();
+  }
+
+  #buttonOf(name, tool) {
+    const { editor } = this, button = element("button", {
+      type: "button", name, tabIndex: -1, className: tool.icon ? "icon" : "", "aria-label": tool.label,
+      ...(tool.run ? {} : { "aria-haspopup": "dialog" }),
+      onclick() {
+        if (!isEnabled(tool, editor)) return;
+        const tools = tool.menu?.(editor);
+        if (tools) openTools(button, editor, tools);
+        else tool.run(editor);
+      },
+    }, ...(tool.icon ? [icon(tool.icon)] : [element("span"), icon(chevronDown)]));
+    this.#buttons.set(tool, button);
+    return button;
+  }
+
+  /** Shows the state of the selection, before the next frame. */
+  update() {
+    this.#frame ||= requestAnimationFrame(() => this.#draw());
+  }
+
+  // Disabled buttons can still have the focus, as screen readers expect in a toolbar.
+  #draw() {
+    const { editor, rich } = this, id = rich.locked ? "viewing" : rich.mode, { label, icon: svg } = MODES[id];
+    this.#frame = 0;
+    for (const [tool, button] of this.#buttons) {
+      setAttribute(button, "aria-disabled", !isEnabled(tool, editor));
+      setAttribute(button, "title", tool.key ? `${tool.label} (${named(tool.key)})` : tool.label);
+      if (tool.active) setAttribute(button, "aria-pressed", tool.active(editor));
+      if (!tool.shown || button.textContent.trim() === tool.shown(editor)) continue;
+      button.firstChild.textContent = tool.shown(editor);
+      button.setAttribute("aria-label", `${tool.label}: ${tool.shown(editor)}`);
+    }
+    if (this.mode.value === id) return;
+    this.mode.value = id;
+    this.mode.setAttribute("aria-label", `Mode: ${label}`);
+    this.mode.replaceChildren(icon(svg), label, icon(chevronDown));
+  }
+
+  #chooseMode() {
+    const { rich } = this;
+    openMenu(this.mode, Object.entries(MODES).map(([id, mode]) =>
+      ({ ...mode, pressed: id === this.mode.value, disabled: rich.locked && !mode.locks, run: () => (rich.mode = id) })));
+  }
+
+  #makeTabStop(button) {
+    for (const each of this.element.querySelectorAll("button")) each.tabIndex = each === button ? 0 : -1;
+  }
+
+  focus() {
+    this.element.querySelector("[tabindex='0']").focus();
+  }
+
+  #onKey(event) {
+    const { key, target } = event, buttons = [...this.element.querySelectorAll("button")];
+    const index = { Home: 0, End: -1 }[key] ?? (buttons.indexOf(target) + STEPS[key]) % buttons.length;
+    if (key === "Escape") this.rich.focus();
+    if (Number.isNaN(index)) return;
+    event.preventDefault();
+    this.#makeTabStop(buttons.at(index));
+    this.focus();
+  }
+
+  destroy() {
+    cancelAnimationFrame(this.#frame);
+    this.stop();
+    this.#phone.onchange = null;
+    this.element.remove();
+  }
+}
