@@ -109,6 +109,32 @@ groups:
       runbook: >-
         Restart the node with a higher max_data_bytes, or remove old recovery copies with
         `weft recovery rm DIR --before DATE`.
+  - alert: WeftDiskNearlyFull
+    expr: weft_disk_free_bytes / weft_disk_size_bytes < 0.1 or weft_disk_free_bytes < weft_lmdb_used_bytes
+    for: 10m
+    labels: {severity: ticket}
+    annotations:
+      summary: "The disk of {{ $labels.instance }} is nearly full, or has no room for a second copy of the data"
+      runbook: >-
+        Free some space, or enlarge the disk. Erasing, compacting and downloading a backup each need room for a copy
+        of the data. When the disk is full, the node stops accepting edits.
+  - alert: WeftNoBackup
+    expr: time() - max by (job) (weft_backup_timestamp_seconds) > 36 * 3600
+    for: 1h
+    labels: {severity: ticket}
+    annotations:
+      summary: "No node has been backed up for 36 hours"
+      runbook: >-
+        Look at the job that runs `weft backup`, or set one up. A backup of one node is enough. Snapshots of the disk
+        do not count here; if you rely on them, remove this alert.
+  - alert: WeftCertificateExpires
+    expr: (weft_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400
+    for: 10m
+    labels: {severity: ticket}
+    annotations:
+      summary: "The certificate of {{ $labels.instance }} expires within two weeks, or has expired"
+      runbook: >-
+        Renew it. The node loads the new files by itself; if it cannot use them, its log says `certificate_refused`.
   - alert: WeftAuditLost
     expr: increase(weft_audit_lost_total[1h]) > 0
     labels: {severity: ticket}

@@ -27,7 +27,7 @@ def main(out, weft):
             words.setdefault(first + " ", []).append(second)
     for command in commands:
         options = Help(say(weft, "help", *command.split(" "))).options
-        words[command + " "] = ["--" + name for _, name, _, _ in options]
+        words.setdefault(command + " ", ["--" + name for _, name, _, _ in options])
     # The longest first: "cluster members " before "cluster ".
     cases = [f'    "{begin}"*) words="{" ".join(words[begin])}" ;;' for begin in sorted(words, key=len, reverse=True)]
     with open(out, "w", encoding="utf-8") as file:

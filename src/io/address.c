@@ -3,6 +3,7 @@
 #include "io/address.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
@@ -116,6 +117,26 @@ bool address_of_machine(struct address *address)
     }
     freeifaddrs(all);
     return found;
+}
+
+int address_open_socket(struct sockaddr_storage *address, socklen_t *size)
+{
+    const int type = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC;
+    struct sockaddr_in6 six;
+    memcpy(&six, address, sizeof(six));
+    int fd = socket(address->ss_family, type, 0);
+    if (address->ss_family != AF_INET6 || !IN6_IS_ADDR_UNSPECIFIED(&six.sin6_addr))
+        return fd;
+    if (fd >= 0) {
+        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
+        return fd;
+    }
+    if (errno != EAFNOSUPPORT)
+        return -1;
+    struct sockaddr_in four = {.sin_family = AF_INET, .sin_port = six.sin6_port};
+    memcpy(address, &four, sizeof(four));
+    *size = sizeof(four);
+    return socket(AF_INET, type, 0);
 }
 
 bool address_of_socket(struct address *address_out, int fd)

@@ -36,6 +36,10 @@ void address_format(char *text_out, const struct address *address);
 /// Sets the host to the first address at which others may reach this machine.
 /// @return false if it has no network.
 bool address_of_machine(struct address *address);
+/// Opens a non-blocking TCP socket, for listening on `address`. For [::], it accepts IPv4 as well.
+/// If the system has no IPv6, this changes [::] to 0.0.0.0.
+/// @return -1 with errno on failure.
+int address_open_socket(struct sockaddr_storage *address, socklen_t *size);
 /// Reads the address that a socket is bound to.
 /// @return false if it is not an internet address.
 bool address_of_socket(struct address *address_out, int fd);

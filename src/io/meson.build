@@ -31,6 +31,7 @@ io_sources = files(
   'http/api.c',
   'http/params.c',
   'http/assets.c',
+  'http/backup.c',
   'http/chunks.c',
   'http/credential.c',
   'http/gzip.c',

@@ -670,20 +670,26 @@ Test(store_damage, a_file_that_is_not_a_weft_store_is_refused)
     remove_directory(path);
 }
 
-Test(store_damage, an_interrupted_creation_starts_over)
+Test(store_damage, only_an_interrupted_creation_starts_over)
 {
     char path[64];
     char name[96];
     char mark[96];
+    char creating[96];
     temporary_directory(path);
     snprintf(name, sizeof(name), "%s/data.mdb", path);
     snprintf(mark, sizeof(mark), "%s/weft.used", path);
+    snprintf(creating, sizeof(creating), "%s/weft.new", path);
     static const size_t sizes[] = {0, 4096, 8192};
     for (unsigned i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
         int fd = open(name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
         cr_assert_eq(ftruncate(fd, (off_t)sizes[i]), 0);
         close(fd);
         struct store_lmdb *store;
+        // Without weft.new, somebody else has put the file here, however often it is tried.
+        for (unsigned attempt = 0; attempt < 2; attempt++)
+            cr_expect_eq(open_store(&store, path, false), WEFT_MALFORMED, "%s", store_error);
+        cr_assert_eq(close(creat(creating, 0600)), 0);
         cr_expect_eq(open_store(&store, path, true), WEFT_NOT_FOUND, "%s", store_error);
         store = open_bounded(path, MAP_BYTES_MAX);
         store_put(store_lmdb_port(store), STORE_META, "k", "v");
@@ -691,6 +697,7 @@ Test(store_damage, an_interrupted_creation_starts_over)
         store_lmdb_close(store);
         struct content content;
         cr_expect_eq(verify(path, &content), WEFT_OK, "%s", store_error);
+        cr_expect_neq(access(creating, F_OK), 0);
         cr_assert_eq(unlink(mark), 0);
     }
     remove_directory(path);

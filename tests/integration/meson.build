@@ -7,6 +7,10 @@ weft_recorder = shared_module('weft_recorder', 'recorder/recorder.c',
   dependencies: threads,
   link_args: shared,
   override_options: ['b_sanitize=none', 'b_lundef=false'])
+weft_other_system = shared_module('weft_other_system', 'recorder/other_system.c',
+  c_args: '-U_FILE_OFFSET_BITS',
+  link_args: shared,
+  override_options: ['b_sanitize=none', 'b_lundef=false'])
 committer = executable('committer', 'recorder/committer.c',
   include_directories: root_inc,
   dependencies: io_dep)
@@ -27,6 +31,7 @@ scenario_env = {
   'WEFT_BINARY': weft_binary.full_path(),
   'WEFT_LIBRARY': libweft.full_path(),
   'WEFT_RECORDER': weft_recorder.full_path(),
+  'WEFT_OTHER_SYSTEM': weft_other_system.full_path(),
   'WEFT_SOURCE': meson.project_source_root(),
   'WEFT_SLOW': sanitized ? '3' : '1',
   'WEFT_PRELOAD': asan_runtime,
@@ -39,6 +44,7 @@ scenarios = [
   ['kills', 'kills.py', {'WEFT_BUS_LOSS': '0.5'}, {'WEFT_BUS_LOSS': '0.5', 'WEFT_ROUNDS': '400', 'WEFT_EDGES': '1'}],
   ['power_loss_node', 'power_loss_node.py', {}, {'WEFT_ROUNDS': '400'}],
   ['sick_disk', 'sick_disk.py', {}, {}],
+  ['backups', 'backups.py', {}, {}],
   ['cold_and_live', 'cold_and_live.py', {}, {}],
   ['surroundings', 'surroundings.py', {}, {}],
   ['tls', 'tls.py', {}, {}],
@@ -62,7 +68,7 @@ scenarios = [
 long_scenarios = ['kills']
 foreach scenario : scenarios
   test(scenario[0], python, args: files(scenario[1]), env: scenario_env + scenario[2],
-    depends: [weft_binary, libweft, weft_recorder],
+    depends: [weft_binary, libweft, weft_recorder, weft_other_system],
     suite: scenario[0] in long_scenarios ? ['integration', 'full'] : 'integration',
     timeout: 300, protocol: 'tap', priority: 5)
   if scenario[3] != {}

@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: MIT
 """Nodes and commands in a company's surroundings: its HTTP clients, cookies, certificates and networks."""
 import os
+import socket
+import ssl
 import subprocess
 
-from support.cluster import Cluster, Failed, wait_until, weft
+from support.cluster import Cluster, Failed, environment, wait_until, weft
 from support.network import enter_or_skip
 from support.tap import Skip, run
 
@@ -29,7 +31,7 @@ def usual_requests():
 
 
 def own_certificate_authority():
-    """commands trust the certificate in SSL_CERT_FILE, and no other"""
+    """commands trust the certificate in SSL_CERT_FILE, and no other; the metrics say when it expires"""
     with Cluster(1) as cluster:
         node, certificate, key = cluster[0], f"{cluster.folder}/node.pem", f"{cluster.folder}/node.key"
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
@@ -39,6 +41,11 @@ def own_certificate_authority():
         node.start()
         url = f"https://{node.listen}"
         weft("put", url, "notes", stdin=b"text", env={"SSL_CERT_FILE": certificate})
+        end = subprocess.run(["openssl", "x509", "-in", certificate, "-noout", "-enddate"], check=True,
+                             capture_output=True, text=True).stdout.strip().removeprefix("notAfter=")
+        metric = f"\nweft_certificate_expiry_timestamp_seconds {ssl.cert_time_to_seconds(end)}\n"
+        if metric not in node.get("/metrics", port=9340).body.decode():
+            raise Failed(f"the metrics lack {metric.strip()}")
         if weft("cat", url, "notes", check=False).returncode == 0:
             raise Failed("an unknown certificate was accepted")
 
@@ -69,4 +76,32 @@ def ipv6_only():
             raise Failed("the second node has another text")
 
 
-run(usual_requests, own_certificate_authority, ipv6_only)
+def every_address():
+    """on [::], a node is reached over IPv4 and IPv6; without IPv6 it still starts; on NFS it warns"""
+    if NO_NAMESPACE:
+        raise NO_NAMESPACE
+    subprocess.run(["sysctl", "-qw", "net.ipv6.bindv6only=1"], check=False, capture_output=True)
+    for other_system in (False, True):
+        with Cluster(1) as cluster:
+            node, key = cluster[0], f"{cluster.folder}/cluster.key"
+            with open(os.open(key, os.O_WRONLY | os.O_CREAT, 0o600), "w", encoding="ascii") as file:
+                file.write(os.urandom(32).hex())
+            node.options = ["--cluster-key", key, "--announce", node.gossip]
+            node.listen, node.gossip, node.admin = "[::]:9338", "tcp://[::]:9339", "[::]:9340"
+            if other_system:
+                node.env = {"LD_PRELOAD": os.environ["WEFT_OTHER_SYSTEM"],
+                            "ASAN_OPTIONS": environment().get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+            node.start()
+            for host in ["127.0.0.1"] if other_system or not has_ipv6() else ["127.0.0.1", "::1"]:
+                for port in (9338, 9339, 9340):
+                    socket.create_connection((host, port), timeout=20).close()
+            wait_until(lambda node=node: "node_opened" in node.tail(50), 20, node.tail)
+            if other_system and "network_file_system type=nfs" not in node.tail(50):
+                raise Failed(f"no warning about NFS: {node.tail(50)}")
+
+
+def has_ipv6():
+    return b"::1" in subprocess.run(["ip", "address", "show", "lo"], check=True, capture_output=True).stdout
+
+
+run(every_address, usual_requests, own_certificate_authority, ipv6_only)

@@ -169,6 +169,9 @@ static void copy_image(const struct machine *machine, const char *to)
     close(in);
     close(out);
     close(lock);
+    // A store that was never synced still has this file, because the recorder does not model names.
+    snprintf(name, sizeof(name), "%s/weft.new", to);
+    cr_assert_eq(close(creat(name, 0600)), 0);
 }
 
 /// The last record of the store, or 0. Fails the test if one before it is missing or wrong.

@@ -66,8 +66,10 @@ def prometheus():
 
             empty = []
             wait_until(all_shown, 30, lambda: f"the dashboard shows something for {empty}")
-            if firing():
-                raise Failed(f"{firing()} in a healthy cluster")
+            wait_until(lambda: "WeftNoBackup" in firing(), 30, firing)
+            weft("backup", cluster[0].url, "-")
+            # The disk of the machine that runs this test may really be nearly full.
+            wait_until(lambda: firing() <= {"WeftDiskNearlyFull"}, 30, lambda: f"{firing()} in a healthy cluster")
             cluster[2].kill()
             wait_until(lambda: "WeftDown" in firing(), 30, firing)
         finally:

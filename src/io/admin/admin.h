@@ -38,6 +38,8 @@ struct admin_sample {
     struct http_counts http;
     uint64_t log_dropped;
     uint64_t audit_lost;
+    uint64_t certificate_end_s; // in seconds since 1970; 0 without TLS
+    const char *data_path;
     const char *version;
 };
 

@@ -214,6 +214,18 @@ static void write_store(struct page *page, const struct admin_sample *sample)
             "How long the oldest reader has kept old pages from being reused.");
 }
 
+static void write_upkeep(struct page *page, const struct admin_sample *sample)
+{
+    struct store_lmdb_disk disk = store_lmdb_disk(sample->data_path);
+    gauge(page, "weft_disk_free_bytes", disk.free_bytes,
+          "Free space on the data directory's disk.");
+    gauge(page, "weft_disk_size_bytes", disk.total_bytes, "Size of that disk.");
+    gauge(page, "weft_backup_timestamp_seconds", disk.backup_s,
+          "When the last backup of this node ended, in seconds since 1970; 0 if there was none.");
+    gauge(page, "weft_certificate_expiry_timestamp_seconds", sample->certificate_end_s,
+          "When the node's TLS certificate expires, in seconds since 1970; 0 without one.");
+}
+
 static void write_cluster(struct page *page, const struct admin_sample *sample)
 {
     const struct node_metrics *node = sample->node;
@@ -358,6 +370,7 @@ enum weft_status admin_metrics_write(struct weft_buffer *out, const struct admin
     write_clients(&page, sample);
     write_documents(&page, sample);
     write_store(&page, sample);
+    write_upkeep(&page, sample);
     write_cluster(&page, sample);
     write_process(&page, sample, delays);
     return page.status;

@@ -120,7 +120,10 @@ static int listen_on(const struct addrinfo *info, const struct listener_config *
     int one = 1;
     int defer_seconds = DEFER_SECONDS;
     int unsent_bytes = UNSENT_BYTES;
-    int fd = socket(info->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    struct sockaddr_storage address = {0};
+    socklen_t size = info->ai_addrlen;
+    memcpy(&address, info->ai_addr, size);
+    int fd = address_open_socket(&address, &size);
     if (fd < 0)
         return -1;
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
@@ -130,7 +133,7 @@ static int listen_on(const struct addrinfo *info, const struct listener_config *
         setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &one, sizeof(one));
     if (config->defer)
         setsockopt(fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, &defer_seconds, sizeof(defer_seconds));
-    if (bind(fd, info->ai_addr, info->ai_addrlen) != 0 || listen(fd, LISTENER_BACKLOG) != 0) {
+    if (bind(fd, (struct sockaddr *)&address, size) != 0 || listen(fd, LISTENER_BACKLOG) != 0) {
         int error = errno;
         close(fd);
         errno = error;

@@ -37,8 +37,8 @@ struct http_api {
     bool draining;
     struct http_params_buffers buffers; // for the current request
     struct http_removal removal;
-    struct http_connection *backup;     // waits for the current backup; NULL if it has left
-    struct http_connection *compaction; // the same for a compaction
+    struct http_backup backup;
+    struct http_connection *compaction; // waits for the current compaction; NULL if it has left
     char refused[REFUSED_ORIGINS_MAX][ORIGIN_BYTES_MAX];
     uint32_t refused_count;
     uint64_t stripped_logged_ms; // when a WebSocket without its Upgrade field was last logged
@@ -147,7 +147,9 @@ static const char *find_obstacle(const struct http_api *api,
         return NULL;
     if (!api->config.operable && !api->access.access)
         return "only its own machine may operate this node: give the command its data directory";
-    return head->fields[HTTP_ORIGIN].data ? "web pages may not operate a node" : NULL;
+    // A link or an image sends no Origin, but browsers say which site it is on.
+    bool from_page = head->fields[HTTP_ORIGIN].data || head->fields[HTTP_FETCH_SITE].data;
+    return from_page ? "web pages may not operate a node" : NULL;
 }
 
 static struct http_params_reader reader_of(struct http_api *api,
@@ -312,7 +314,6 @@ static void begin_backup(void *context, struct http_connection *connection,
 {
     struct http_api *api = context;
     char path[HTTP_HEAD_BYTES_MAX];
-    char error[HTTP_API_ERROR_BYTES];
     struct http_params_reader reader = reader_of(api, connection);
     http_params_read(&reader, (struct span){NULL, 0});
     if (reader.status != 0 || response->status >= 400) {
@@ -321,31 +322,32 @@ static void begin_backup(void *context, struct http_connection *connection,
     }
     snprintf(path, sizeof(path), "%.*s", (int)reader.params.target.size,
              (const char *)reader.params.target.data);
-    enum weft_status status = api->config.backup(api->config.context, path, error);
-    if (status == WEFT_OK) {
-        api->backup = connection;
-        return;
-    }
-    bool refused = status == WEFT_CONFLICT;
-    http_problem(connection, refused ? 409 : 500, refused ? WIRE_BAD_REQUEST : WIRE_INTERNAL, error,
-                 NULL);
+    http_backup_begin(&api->backup, connection, path);
 }
 
 void http_api_backed_up(struct http_api *api, enum weft_status status, const char *text)
 {
-    static const char done[] = "{\"done\":true}\n";
-    struct http_connection *connection = api->backup;
-    api->backup = NULL;
-    if (!connection)
-        return;
-    if (status != WEFT_OK) {
-        http_problem(connection, 500, WIRE_INTERNAL, text, NULL);
-        return;
-    }
-    http_respond(connection,
-                 &(struct http_response){.status = 200,
-                                         .content_type = "application/json",
-                                         .body = {(const uint8_t *)done, sizeof(done) - 1}});
+    http_backup_written(&api->backup, status, text);
+}
+
+/// Starts a backup for a download, if the node said that the client may operate it.
+static void begin_download(void *context, struct http_connection *connection,
+                           const struct node_response *response)
+{
+    struct http_api *api = context;
+    if (response->status >= 400)
+        pass_refusal(connection, response);
+    else
+        http_backup_begin(&api->backup, connection, NULL);
+}
+
+static void handle_get_backup(struct http_api *api, struct http_connection *connection,
+                              const struct request_params *params)
+{
+    if (http_request_head(connection)->method == HTTP_HEAD)
+        http_problem(connection, 405, WIRE_BAD_REQUEST, "use GET", "Allow: GET, POST\r\n");
+    else
+        http_requests_submit_with(&api->requests, connection, params, begin_download, api);
 }
 
 static void handle_start_backup(struct http_api *api, struct http_connection *connection,
@@ -474,10 +476,10 @@ static void api_received(void *context, struct http_connection *connection,
 static void api_left(void *context, struct http_connection *connection)
 {
     struct http_api *api = context;
-    if (connection == api->backup)
-        api->backup = NULL; // continues without its client
+    if (connection == api->backup.connection)
+        http_backup_release(&api->backup);
     else if (connection == api->compaction)
-        api->compaction = NULL; // the same
+        api->compaction = NULL; // continues without its client
     else if (connection == api->removal.connection)
         api->removal.connection = NULL; // the same
     else
@@ -487,7 +489,10 @@ static void api_left(void *context, struct http_connection *connection)
 static void api_writable(void *context, struct http_connection *connection)
 {
     struct http_api *api = context;
-    http_requests_writable(&api->requests, connection);
+    if (connection == api->backup.connection)
+        http_backup_writable(&api->backup);
+    else
+        http_requests_writable(&api->requests, connection);
 }
 
 void http_api_respond(struct http_api *api, struct request_id request,
@@ -525,6 +530,7 @@ enum weft_status http_api_create(struct http_api **api_out, const struct http_ap
     if (!api)
         return WEFT_NO_MEMORY;
     api->config = *config;
+    api->backup.source = config->backups;
     struct http_config http = {.loop = config->loop,
                                .connections_max = config->connections_max,
                                .body_bytes_max = config->body_bytes_max,
@@ -553,6 +559,7 @@ void http_api_destroy(struct http_api *api)
     if (!api)
         return;
     http_destroy(api->http);
+    http_backup_release(&api->backup);
     weft_buffer_finish(&api->buffers.names);
     weft_buffer_finish(&api->buffers.patch);
     http_requests_finish(&api->requests);

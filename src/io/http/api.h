@@ -6,7 +6,7 @@
 // path outside /v1 is a file; see io/http/assets.h. The API owns its HTTP server, and whoever
 // listens hands over the sockets.
 //
-// May include: node/, io/http/http.h, io/http/link.h,
+// May include: node/, io/http/http.h, io/http/link.h, io/http/backup.h,
 // io/http/assets.h, io/http/origin.h, io/loop.h.
 #ifndef WEFT_IO_HTTP_API_H
 #define WEFT_IO_HTTP_API_H
@@ -18,13 +18,12 @@
 #include <weft/status.h>
 
 #include "io/http/assets.h"
+#include "io/http/backup.h"
 #include "io/http/http.h"
 #include "io/http/link.h"
 #include "io/http/origin.h"
 #include "io/loop.h"
 #include "node/ports.h"
-
-#define HTTP_API_ERROR_BYTES 512
 
 struct http_api;
 struct log;
@@ -43,9 +42,7 @@ struct http_api_config {
     uint64_t body_bytes_max;
     uint64_t held_bytes_max;
     bool (*ready)(void *context);
-    /// Starts a backup into a new directory. After WEFT_OK, http_api_backed_up() follows.
-    /// @param error HTTP_API_ERROR_BYTES; one line on failure.
-    enum weft_status (*backup)(void *context, const char *path, char *error);
+    struct http_backup_source backups; // each backup ends with http_api_backed_up()
     /// Starts to compact the store. http_api_compacted() follows.
     void (*compact)(void *context);
     void *context;

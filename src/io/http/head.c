@@ -28,6 +28,7 @@ static const char *const field_names[HTTP_FIELD_COUNT] = {
     [HTTP_CONTENT_TYPE] = "content-type",
     [HTTP_COOKIE] = "cookie",
     [HTTP_EXPECT] = "expect",
+    [HTTP_FETCH_SITE] = "sec-fetch-site",
     [HTTP_FORWARDED] = "forwarded",
     [HTTP_FORWARDED_FOR] = "x-forwarded-for",
     [HTTP_HOST] = "host",

@@ -46,6 +46,7 @@ enum http_field {
     HTTP_CONTENT_TYPE,
     HTTP_COOKIE,
     HTTP_EXPECT,
+    HTTP_FETCH_SITE,
     HTTP_FORWARDED,
     HTTP_FORWARDED_FOR, // its last line, which comes from the nearest proxy
     HTTP_HOST,

@@ -14,6 +14,7 @@
 
 #include <uv.h>
 
+#include "io/address.h"
 #include "io/peers/base.h"
 #include "io/peers/relay_conn.h"
 #include "io/peers/relay_connect.h"
@@ -87,13 +88,14 @@ static int errno_of(int error)
 static int make_gate(struct relay_gate **gate_out, const struct sockaddr *address, socklen_t size)
 {
     int one = 1;
-    struct sockaddr_storage bound;
+    struct sockaddr_storage bound = {0};
     socklen_t bound_size = sizeof(bound);
-    int fd = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    memcpy(&bound, address, size);
+    int fd = address_open_socket(&bound, &size);
     if (fd < 0)
         return errno_of(errno);
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
-    if (bind(fd, address, size) != 0 || listen(fd, BACKLOG) != 0 ||
+    if (bind(fd, (struct sockaddr *)&bound, size) != 0 || listen(fd, BACKLOG) != 0 ||
         getsockname(fd, (struct sockaddr *)&bound, &bound_size) != 0) {
         int error = errno;
         close(fd);

@@ -1,45 +1,223 @@
 // SPDX-License-Identifier: MIT
-// Creates copies of a running LMDB store; see store_lmdb.h.
+// Makes backups of a running LMDB store, and restores them; see store_lmdb.h.
+//
+// A backup is a compacted copy of data.mdb: in a directory, or as a gzip stream. Neither looks
+// complete before it is. In a directory, the file is written as weft.partial/data.mdb and moved up
+// at the end. A stream gets gzip's checksum only after LMDB has reported success.
 #include "io/store/store_lmdb.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <zlib.h>
+
 #include "io/store/impl.h"
 
-/// Syncs the copy, because LMDB does not.
-static int file_sync(const char *name)
+#define PIECE_BYTES (64U << 10)
+#define GZIP_WINDOW_BITS (15 + 16)      // zlib's largest window, with gzip's header and trailer
+#define SPOOL_RESERVE_BYTES (64U << 20) // stay free for edits while a backup is on the node's disk
+
+/// @return 0 or an errno.
+static int write_fully(int fd, const uint8_t *bytes, size_t size)
 {
-    int fd = open(name, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
+    while (size > 0) {
+        ssize_t written = write(fd, bytes, size);
+        if (written < 0 && errno != EINTR)
+            return errno;
+        if (written > 0) {
+            bytes += written;
+            size -= (size_t)written;
+        }
+    }
+    return 0;
+}
+
+// ------------------------------------------------------------------------------------- directories
+
+/// Returns whether a directory has no entries, apart from those of a new file system and of a
+/// backup that was interrupted.
+static bool is_vacant(const char *path)
+{
+    static const char *const harmless[] = {".", "..", "lost+found", STORE_LMDB_PARTIAL};
+    DIR *directory = opendir(path);
+    bool vacant = directory != NULL;
+    for (struct dirent *entry; vacant && (entry = readdir(directory));) {
+        vacant = false;
+        for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++)
+            vacant |= strcmp(entry->d_name, harmless[i]) == 0;
+    }
+    if (directory)
+        closedir(directory);
+    return vacant;
+}
+
+/// Creates weft.partial/data.mdb, unless another process is writing it.
+/// @return 0 or an errno.
+static int target_create_file(struct store_lmdb_target *target)
+{
+    if (mkdir(target->partial, 0700) != 0 && errno != EEXIST)
         return errno;
-    int code = fsync(fd) == 0 ? 0 : errno;
-    close(fd);
+    target->partial_fd = open(target->partial, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (target->partial_fd < 0)
+        return errno;
+    // Some network file systems cannot lock a directory, so other errors are ignored.
+    if (flock(target->partial_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        return EBUSY;
+    unlinkat(target->partial_fd, "data.mdb", 0);
+    target->fd =
+        openat(target->partial_fd, "data.mdb", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    return target->fd < 0 ? errno : 0;
+}
+
+static enum weft_status target_open(struct store_lmdb_target *target, const char *path, char *error)
+{
+    *target = (struct store_lmdb_target){.partial_fd = -1, .fd = -1};
+    int code = ENAMETOOLONG;
+    if ((size_t)snprintf(target->partial, sizeof(target->partial), "%s/" STORE_LMDB_PARTIAL, path) <
+        sizeof(target->partial)) {
+        memcpy(target->path, path, strlen(path) + 1);
+        target->created = mkdir(path, 0700) == 0;
+        code = target->created || errno == EEXIST ? 0 : errno;
+    }
+    if (code == 0 && access(path, R_OK) != 0)
+        code = errno;
+    if (code == 0)
+        code = is_vacant(path) ? target_create_file(target) : ENOTEMPTY;
+    if (code == 0)
+        return WEFT_OK;
+    if (target->partial_fd >= 0)
+        close(target->partial_fd);
+    snprintf(error, STORE_LMDB_ERROR_BYTES, "cannot write to %.300s: %s", path,
+             code == ENOTEMPTY ? "it is not an empty directory"
+             : code == EBUSY   ? "another backup is being written there"
+                               : strerror(code));
+    return code == ENOTEMPTY || code == EBUSY ? WEFT_CONFLICT : WEFT_STORAGE;
+}
+
+/// Syncs the file, and gives it its final name.
+/// @return 0 or an errno.
+static int target_publish(struct store_lmdb_target *target)
+{
+    if (fsync(target->fd) != 0 ||
+        renameat(target->partial_fd, "data.mdb", target->partial_fd, "../data.mdb") != 0)
+        return errno;
+    rmdir(target->partial);
+    int code = store_lmdb_dir_sync(target->path);
+    return code == 0 && target->created ? store_lmdb_dir_sync_parent(target->path) : code;
+}
+
+/// Closes the target, and removes a file that was not published. In a directory that existed
+/// before, the empty weft.partial then remains, so that no node starts a new cluster there.
+static void target_close(struct store_lmdb_target *target)
+{
+    close(target->fd);
+    if (unlinkat(target->partial_fd, "data.mdb", 0) == 0 && target->created) {
+        rmdir(target->partial);
+        rmdir(target->path);
+    }
+    close(target->partial_fd);
+}
+
+// ----------------------------------------------------------------------------------------- copying
+
+/// A copy of the store's environment on its way into a file or a pipe.
+struct copy {
+    MDB_env *env;
+    int fd;
+    int code; // 0, or an error of LMDB or the system
+};
+
+static void copy_run(struct copy *copy)
+{
+    MDB_txn *txn = NULL;
+    copy->code = store_lmdb_space_read(copy->env, &txn); // adapts to the map of another process
+    if (copy->code != 0)
+        return;
+    mdb_txn_abort(txn);
+    copy->code = mdb_env_copyfd2(copy->env, copy->fd, MDB_CP_COMPACT);
+}
+
+static void *copy_into_pipe(void *context)
+{
+    struct copy *copy = context;
+    copy_run(copy);
+    close(copy->fd);
+    return NULL;
+}
+
+/// Compresses all of zlib's input into `fd`.
+/// @return 0 or an errno.
+static int deflate_into(int fd, z_stream *zlib, int flush)
+{
+    uint8_t piece[PIECE_BYTES];
+    int code = 0;
+    do {
+        zlib->next_out = piece;
+        zlib->avail_out = sizeof(piece);
+        deflate(zlib, flush);
+        code = write_fully(fd, piece, sizeof(piece) - zlib->avail_out);
+    } while (code == 0 && zlib->avail_out == 0);
     return code;
 }
 
-static int copy(struct store_lmdb *store, const char *path, const char *name)
+/// Writes a compressed copy. LMDB only copies to descriptors, so it gets a pipe and a thread.
+/// @return 0, or an error of LMDB or the system.
+static int copy_compressed(MDB_env *env, int fd, z_stream *zlib)
 {
-    MDB_txn *txn = NULL;
-    int code = store_lmdb_space_read(store->env, &txn); // adapts to the map of another process
-    if (code == 0) {
-        mdb_txn_abort(txn);
-        code = mdb_env_copy2(store->env, path, MDB_CP_COMPACT);
+    uint8_t piece[PIECE_BYTES];
+    int ends[2];
+    pthread_t thread;
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return errno;
+    struct copy copy = {.env = env, .fd = ends[1]};
+    int code = pthread_create(&thread, NULL, copy_into_pipe, &copy);
+    if (code != 0) {
+        close(ends[0]);
+        close(ends[1]);
+        return code;
     }
-    if (code == 0)
-        code = file_sync(name);
-    if (code == 0)
-        code = store_lmdb_dir_sync(path);
-    if (code == 0)
-        code = store_lmdb_dir_sync_parent(path);
+    for (ssize_t size; code == 0 && (size = read(ends[0], piece, sizeof(piece))) != 0;) {
+        zlib->next_in = piece;
+        zlib->avail_in = (uInt)size;
+        code = size < 0 ? errno : deflate_into(fd, zlib, Z_NO_FLUSH);
+    }
+    close(ends[0]); // ends a copy that is still writing
+    pthread_join(thread, NULL);
+    if (code != 0)
+        return code;
+    return copy.code != 0 ? copy.code : deflate_into(fd, zlib, Z_FINISH);
+}
+
+static int copy_to_stream(struct store_lmdb *store)
+{
+    z_stream zlib = {0};
+    if (deflateInit2(&zlib, Z_BEST_SPEED, Z_DEFLATED, GZIP_WINDOW_BITS, MAX_MEM_LEVEL,
+                     Z_DEFAULT_STRATEGY) != Z_OK)
+        return ENOMEM;
+    int code = copy_compressed(store->env, store->backup.stream_fd, &zlib);
+    deflateEnd(&zlib);
     return code;
 }
+
+static int copy_to_directory(struct store_lmdb *store)
+{
+    struct copy copy = {.env = store->env, .fd = store->backup.target.fd};
+    copy_run(&copy);
+    int code = copy.code != 0 ? copy.code : target_publish(&store->backup.target);
+    if (code == 0)
+        store_lmdb_record_backup(store);
+    return code;
+}
+
+// ----------------------------------------------------------------------------- the backup's thread
 
 static void wait_for_new_file(struct store_lmdb *store)
 {
@@ -49,27 +227,30 @@ static void wait_for_new_file(struct store_lmdb *store)
     pthread_mutex_unlock(&store->mutex);
 }
 
+static void backup_close(struct store_lmdb_backup *backup)
+{
+    if (backup->stream_fd >= 0)
+        close(backup->stream_fd);
+    else
+        target_close(&backup->target);
+}
+
 static void *backup_run(void *context)
 {
     struct store_lmdb *store = context;
     struct store_lmdb_backup *backup = &store->backup;
-    char name[4096];
     char text[STORE_LMDB_ERROR_BYTES] = "";
-    int code = ENAMETOOLONG;
-    if ((size_t)snprintf(name, sizeof(name), "%s/data.mdb", backup->path) < sizeof(name)) {
-        wait_for_new_file(store);
-        store_lmdb_view_enter(store);
-        code = copy(store, backup->path, name);
-        store_lmdb_view_leave(store);
-    }
-    if (code != 0) {
-        snprintf(text, sizeof(text), "cannot copy to %.300s: %s", backup->path, mdb_strerror(code));
-        if (code != ENAMETOOLONG)
-            unlink(name);
-        rmdir(backup->path);
-    }
+    bool stream = backup->stream_fd >= 0;
+    wait_for_new_file(store);
+    store_lmdb_view_enter(store);
+    int code = stream ? copy_to_stream(store) : copy_to_directory(store);
+    store_lmdb_view_leave(store);
+    backup_close(backup);
+    if (code != 0)
+        snprintf(text, sizeof(text), "cannot write %.300s: %s",
+                 stream ? "the backup" : backup->target.path, mdb_strerror(code));
     // From here on, the loop may join this thread and start another one.
-    void (*done)(void *, enum weft_status, const char *) = backup->done;
+    store_lmdb_backup_done *done = backup->done;
     void *done_context = backup->context;
     pthread_mutex_lock(&store->mutex);
     backup->running = false;
@@ -81,76 +262,156 @@ static void *backup_run(void *context)
 
 void store_lmdb_backup_join(struct store_lmdb *store)
 {
-    struct store_lmdb_backup *backup = &store->backup;
-    if (!backup->started)
-        return;
-    pthread_join(backup->thread, NULL);
-    backup->started = false;
-    free(backup->path);
-    backup->path = NULL;
+    if (store->backup.started)
+        pthread_join(store->backup.thread, NULL);
+    store->backup.started = false;
 }
 
-/// Creates the directory, or checks that it is empty (rmdir refuses otherwise).
-static enum weft_status target_create(const char *path, char *error)
-{
-    int code = rmdir(path) == 0 || errno == ENOENT ? 0 : errno;
-    if (code == 0 && mkdir(path, 0700) != 0)
-        code = errno;
-    if (code == 0)
-        return WEFT_OK;
-    bool taken = code == ENOTEMPTY || code == EEXIST || code == ENOTDIR;
-    snprintf(error, STORE_LMDB_ERROR_BYTES, "cannot back up to %.300s: %s", path,
-             taken ? "it is not an empty directory" : strerror(code));
-    return taken ? WEFT_CONFLICT : WEFT_STORAGE;
-}
-
-static bool backup_running(struct store_lmdb *store)
+/// Prepares for the next backup.
+/// @return false if one is still running.
+static bool backup_claim(struct store_lmdb *store, char *error)
 {
     pthread_mutex_lock(&store->mutex);
     bool running = store->backup.running;
     pthread_mutex_unlock(&store->mutex);
-    return running;
+    if (running)
+        snprintf(error, STORE_LMDB_ERROR_BYTES, "another backup is running");
+    else
+        store_lmdb_backup_join(store);
+    return !running;
 }
 
-static int backup_start(struct store_lmdb *store)
+static enum weft_status start_failed(int code, char *error)
+{
+    snprintf(error, STORE_LMDB_ERROR_BYTES, "cannot start a backup: %s", strerror(code));
+    return WEFT_STORAGE;
+}
+
+/// Starts the thread, which closes the backup's target or stream.
+static enum weft_status backup_start(struct store_lmdb *store, store_lmdb_backup_done *done,
+                                     void *context, char *error)
 {
     struct store_lmdb_backup *backup = &store->backup;
     sigset_t all;
     sigset_t before;
+    backup->done = done;
+    backup->context = context;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
+    pthread_mutex_lock(&store->mutex);
     int code = pthread_create(&backup->thread, NULL, backup_run, store);
+    backup->started = backup->running = code == 0;
+    pthread_mutex_unlock(&store->mutex);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return code;
+    if (code == 0)
+        return WEFT_OK;
+    backup_close(backup);
+    return start_failed(code, error);
 }
 
 enum weft_status store_lmdb_backup(struct store_lmdb *store, const char *path,
-                                   void (*done)(void *context, enum weft_status status,
-                                                const char *text),
-                                   void *context, char *error)
+                                   store_lmdb_backup_done *done, void *context, char *error)
 {
-    if (backup_running(store)) {
-        snprintf(error, STORE_LMDB_ERROR_BYTES, "another backup is running");
+    if (!backup_claim(store, error))
         return WEFT_CONFLICT;
+    store->backup.stream_fd = -1;
+    enum weft_status status = target_open(&store->backup.target, path, error);
+    return status == WEFT_OK ? backup_start(store, done, context, error) : status;
+}
+
+enum weft_status store_lmdb_backup_stream(struct store_lmdb *store, int fd,
+                                          store_lmdb_backup_done *done, void *context, char *error)
+{
+    if (!backup_claim(store, error))
+        return WEFT_CONFLICT;
+    store->backup.stream_fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    return store->backup.stream_fd < 0 ? start_failed(errno, error)
+                                       : backup_start(store, done, context, error);
+}
+
+enum weft_status store_lmdb_open_spool(int *fd_out, struct store_lmdb *store, char *error)
+{
+    char name[PATH_MAX];
+    struct store_lmdb_stats stats;
+    store_lmdb_stats(store, &stats);
+    if (store_lmdb_disk(store->path).free_bytes < stats.used_bytes + SPOOL_RESERVE_BYTES) {
+        snprintf(error, STORE_LMDB_ERROR_BYTES,
+                 "the node's disk has no room for a temporary copy of its data; "
+                 "`weft backup DIR -` on its machine needs none");
+        return WEFT_STORAGE;
     }
-    store_lmdb_backup_join(store);
-    enum weft_status status = target_create(path, error);
-    if (status != WEFT_OK)
-        return status;
-    struct store_lmdb_backup *backup = &store->backup;
-    backup->path = strdup(path);
-    backup->done = done;
-    backup->context = context;
-    pthread_mutex_lock(&store->mutex);
-    int code = backup->path ? backup_start(store) : ENOMEM;
-    backup->started = code == 0;
-    backup->running = code == 0;
-    pthread_mutex_unlock(&store->mutex);
-    if (code == 0)
+    snprintf(name, sizeof(name), "%s/weft.spool-XXXXXX", store->path);
+    int fd = mkostemp(name, O_CLOEXEC);
+    if (fd < 0)
+        return start_failed(errno, error);
+    unlink(name);
+    *fd_out = fd;
+    return WEFT_OK;
+}
+
+// --------------------------------------------------------------------------------------- restoring
+
+/// Decompresses a whole stream into the target's file.
+static enum weft_status inflate_into(struct store_lmdb_target *target, gzFile stream, char *error)
+{
+    uint8_t piece[PIECE_BYTES];
+    int code = 0;
+    int zlib_code = Z_OK;
+    bool compressed = !gzdirect(stream);
+    for (int size; compressed && code == 0 && (size = gzread(stream, piece, sizeof(piece))) > 0;)
+        code = write_fully(target->fd, piece, (size_t)size);
+    gzerror(stream, &zlib_code);
+    if (code != 0 || zlib_code == Z_ERRNO) {
+        snprintf(error, STORE_LMDB_ERROR_BYTES, "cannot copy the backup to %.300s: %s",
+                 target->path, strerror(code != 0 ? code : errno));
+        return WEFT_STORAGE;
+    }
+    if (compressed && zlib_code == Z_OK)
         return WEFT_OK;
-    free(backup->path);
-    backup->path = NULL;
-    rmdir(path);
-    snprintf(error, STORE_LMDB_ERROR_BYTES, "cannot start a backup: %s", strerror(code));
-    return WEFT_STORAGE;
+    snprintf(error, STORE_LMDB_ERROR_BYTES, "%s",
+             !compressed                ? "the input is empty, or not a backup"
+             : zlib_code == Z_BUF_ERROR ? "the backup is incomplete: it ends too early"
+                                        : "the backup is damaged");
+    return WEFT_MALFORMED;
+}
+
+/// Checks that the target's file is a store. Damaged records do not count, because the stream's
+/// checksum has shown that the original had them too.
+static enum weft_status check_restored(struct store_lmdb_target *target,
+                                       struct store_lmdb_report *report_out, char *error)
+{
+    enum weft_status status = store_lmdb_verify(target->partial, NULL, report_out, error);
+    if (status == WEFT_MALFORMED && report_out->damages == 0 && report_out->records_bad > 0)
+        return WEFT_OK;
+    if (status != WEFT_MALFORMED && status != WEFT_NOT_FOUND)
+        return status;
+    snprintf(error, STORE_LMDB_ERROR_BYTES, "the input does not contain an intact weft data file");
+    return WEFT_MALFORMED;
+}
+
+enum weft_status store_lmdb_restore(const char *path, int fd, struct store_lmdb_report *report_out,
+                                    char *error)
+{
+    struct store_lmdb_target target;
+    gzFile stream = gzdopen(fd, "rb");
+    if (!stream) {
+        close(fd);
+        snprintf(error, STORE_LMDB_ERROR_BYTES, "out of memory");
+        return WEFT_NO_MEMORY;
+    }
+    enum weft_status status = target_open(&target, path, error);
+    if (status != WEFT_OK)
+        goto out;
+    status = inflate_into(&target, stream, error);
+    if (status == WEFT_OK)
+        status = check_restored(&target, report_out, error);
+    int code = status == WEFT_OK ? target_publish(&target) : 0;
+    if (code != 0) {
+        snprintf(error, STORE_LMDB_ERROR_BYTES, "cannot write %.300s: %s", path, strerror(code));
+        status = WEFT_STORAGE;
+    }
+    target_close(&target);
+out:
+    gzclose(stream);
+    return status;
 }

@@ -9,14 +9,15 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include "io/store/file.h"
 #include "io/store/impl.h"
 
 /// The files that weft and LMDB create in a data directory.
-static const char *const file_names[] = {"data.mdb",  "lock.mdb",   "weft.lock",
-                                         "weft.used", "weft.probe", "compact.mdb"};
+static const char *const file_names[] = {"data.mdb", "lock.mdb",   "weft.lock",  "weft.used",
+                                         "weft.new", "weft.probe", "compact.mdb"};
 
 /// A lock of the open file. It is not shared with other descriptors, and ends with the process.
 static const struct flock whole_file = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
@@ -185,27 +186,100 @@ static enum weft_status check_short_file(const struct store_lmdb_file *file,
     return status;
 }
 
-static bool mark_name(char *name, size_t size, const char *path)
+/// Writes the path of a directory's entry. If it is too long, the result is empty, which names no
+/// file.
+static const char *entry_path(char name[PATH_MAX], const char *path, const char *entry)
 {
-    return (size_t)snprintf(name, size, "%s/weft.used", path) < size;
+    if ((size_t)snprintf(name, PATH_MAX, "%s/%s", path, entry) >= PATH_MAX)
+        name[0] = '\0';
+    return name;
 }
 
-bool store_lmdb_dir_is_marked(const char *path)
+static bool has_entry(const char *path, const char *entry)
 {
-    char name[4096];
-    return mark_name(name, sizeof(name), path) && access(name, F_OK) == 0;
+    char name[PATH_MAX];
+    return access(entry_path(name, path, entry), F_OK) == 0;
 }
 
-int store_lmdb_dir_mark(const char *path)
+/// Creates an empty file and syncs the directory, unless the file exists.
+/// @return 0 or an errno.
+static int create_entry(const char *path, const char *entry)
 {
-    char name[4096];
-    if (!mark_name(name, sizeof(name), path))
-        return ENAMETOOLONG;
-    int fd = open(name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    char name[PATH_MAX];
+    int fd = open(entry_path(name, path, entry), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     if (fd < 0)
         return errno == EEXIST ? 0 : errno;
     close(fd);
     return store_lmdb_dir_sync(path);
+}
+
+/// @return 0 or an errno. A missing file is no error.
+static int remove_entry(const char *path, const char *entry)
+{
+    char name[PATH_MAX];
+    return unlink(entry_path(name, path, entry)) == 0 || errno == ENOENT ? 0 : errno;
+}
+
+bool store_lmdb_dir_is_marked(const char *path)
+{
+    return has_entry(path, "weft.used");
+}
+
+int store_lmdb_dir_mark(const char *path)
+{
+    int code = create_entry(path, "weft.used");
+    return code == 0 ? remove_entry(path, "weft.new") : code;
+}
+
+const char *store_lmdb_dir_why_not_new(const char *path)
+{
+    if (store_lmdb_dir_is_marked(path))
+        return "data.mdb is missing or empty, but there was data before";
+    if (has_entry(path, STORE_LMDB_PARTIAL))
+        return "a backup or restore into this directory did not finish; run it again";
+    if (has_entry(path, "data.mdb") && !has_entry(path, "weft.new"))
+        return "data.mdb is empty; restore a backup, or delete the file to start without data";
+    return NULL;
+}
+
+void store_lmdb_record_backup(struct store_lmdb *store)
+{
+    // The file is replaced, because the last backup may have been made by another user.
+    if (store_lmdb_dir_is_marked(store->path) && remove_entry(store->path, "weft.backup") == 0)
+        (void)create_entry(store->path, "weft.backup");
+}
+
+/// Returns the name of a network file system, given its number in statfs(2); otherwise NULL.
+static const char *network_name(uint32_t type)
+{
+    static const struct {
+        uint32_t type;
+        const char *name;
+    } systems[] = {
+        {0x6969, "nfs"},     {0x517b, "smb"},        {0xff534d42, "cifs"},
+        {0xfe534d42, "smb"}, {0x00c36400, "ceph"},   {0x01021997, "9p"},
+        {0x5346414f, "afs"}, {0x0bd00bd0, "lustre"}, {0x65735546, "fuse"}, // sshfs, GlusterFS, S3
+    };
+    for (size_t i = 0; i < sizeof(systems) / sizeof(systems[0]); i++)
+        if (systems[i].type == type)
+            return systems[i].name;
+    return NULL;
+}
+
+struct store_lmdb_disk store_lmdb_disk(const char *path)
+{
+    char name[PATH_MAX];
+    struct store_lmdb_disk disk = {0};
+    struct statfs system;
+    struct stat record;
+    if (statfs(path, &system) == 0) {
+        disk.free_bytes = (uint64_t)system.f_bavail * (uint64_t)system.f_frsize;
+        disk.total_bytes = (uint64_t)system.f_blocks * (uint64_t)system.f_frsize;
+        disk.network = network_name((uint32_t)system.f_type);
+    }
+    if (stat(entry_path(name, path, "weft.backup"), &record) == 0)
+        disk.backup_s = (uint64_t)record.st_mtime;
+    return disk;
 }
 
 enum weft_status store_lmdb_dir_check(bool *fresh_out, uint64_t *map_bytes_out, const char *path,
@@ -214,9 +288,9 @@ enum weft_status store_lmdb_dir_check(bool *fresh_out, uint64_t *map_bytes_out, 
     struct store_lmdb_file file;
     char problem[STORE_LMDB_ERROR_BYTES];
     enum weft_status status = store_lmdb_file_open(&file, path, problem);
-    if (status == WEFT_NOT_FOUND && store_lmdb_dir_is_marked(path)) {
-        snprintf(problem, sizeof(problem),
-                 "data.mdb is missing or empty, but there was data before");
+    const char *loss = status == WEFT_NOT_FOUND ? store_lmdb_dir_why_not_new(path) : NULL;
+    if (loss) {
+        snprintf(problem, sizeof(problem), "%s", loss);
         status = WEFT_MALFORMED;
     }
     if (status == WEFT_NOT_FOUND && !read_only) {
@@ -251,10 +325,11 @@ enum weft_status store_lmdb_dir_check(bool *fresh_out, uint64_t *map_bytes_out, 
 
 enum weft_status store_lmdb_dir_clear(const char *path, char *error)
 {
-    char name[4096];
-    if ((size_t)snprintf(name, sizeof(name), "%s/data.mdb", path) < sizeof(name) &&
-        (unlink(name) == 0 || errno == ENOENT))
+    int code = create_entry(path, "weft.new");
+    if (code == 0)
+        code = remove_entry(path, "data.mdb");
+    if (code == 0)
         return WEFT_OK;
-    snprintf(error, STORE_LMDB_ERROR_BYTES, "cannot write to %.300s: %s", path, strerror(errno));
+    snprintf(error, STORE_LMDB_ERROR_BYTES, "cannot write to %.300s: %s", path, strerror(code));
     return WEFT_STORAGE;
 }

@@ -11,6 +11,7 @@
 #ifndef WEFT_IO_STORE_IMPL_H
 #define WEFT_IO_STORE_IMPL_H
 
+#include <limits.h>
 #include <lmdb.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -35,12 +36,25 @@ struct store_lmdb_completion {
     bool first; // failed itself, not because of an earlier one
 };
 
+/// The subdirectory in which a backup's data.mdb is written.
+#define STORE_LMDB_PARTIAL "weft.partial"
+
+/// A directory that receives a data file, from a backup or a restore.
+struct store_lmdb_target {
+    char path[PATH_MAX];
+    char partial[PATH_MAX]; // the path of its STORE_LMDB_PARTIAL
+    int partial_fd;         // that directory, locked
+    int fd;                 // the file in it
+    bool created;           // `path` did not exist before
+};
+
 struct store_lmdb_backup {
     pthread_t thread;
-    bool started; // loop thread: must be joined
-    bool running; // protected by the store's mutex
-    char *path;   // owned
-    void (*done)(void *context, enum weft_status status, const char *text);
+    bool started;  // loop thread: must be joined
+    bool running;  // protected by the store's mutex
+    int stream_fd; // owned; -1 if the backup goes to `target`
+    struct store_lmdb_target target;
+    store_lmdb_backup_done *done;
     void *context;
 };
 
@@ -222,11 +236,14 @@ int store_lmdb_dir_share(const char *path);
 bool store_lmdb_dir_has_writer(const char *path);
 /// Creates the directory if necessary.
 WEFT_MUST_USE enum weft_status store_lmdb_dir_create(const char *path, char *error);
-/// Creates weft.used, once. From then on, a missing or empty data file counts as damage and not as
-/// a new store.
+/// Creates weft.used, once, and removes weft.new. From then on, a missing or empty data file counts
+/// as damage and not as a new store.
 /// @return 0 or an errno.
 int store_lmdb_dir_mark(const char *path);
 bool store_lmdb_dir_is_marked(const char *path);
+/// Returns why it is an error that a directory has no usable data file. Static.
+/// @return NULL if a new store may be created there.
+const char *store_lmdb_dir_why_not_new(const char *path);
 /// Syncs the directory's entries to disk.
 /// @return 0 or an errno.
 int store_lmdb_dir_sync(const char *path);
@@ -236,7 +253,8 @@ int store_lmdb_dir_sync_parent(const char *path);
 WEFT_MUST_USE enum weft_status store_lmdb_dir_check(bool *fresh_out, uint64_t *map_bytes_out,
                                                     const char *path, bool read_only, char *error);
 
-/// Removes the remains of a store whose creation was interrupted. The directory must be locked.
+/// Prepares for a new store: creates weft.new, and removes the remains of an interrupted creation.
+/// The directory must be locked.
 WEFT_MUST_USE enum weft_status store_lmdb_dir_clear(const char *path, char *error);
 
 // format.c: the format record.

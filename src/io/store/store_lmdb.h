@@ -25,6 +25,7 @@
 #include "node/ports.h"
 
 struct store_lmdb;
+struct store_lmdb_report;
 
 /// Enough for every error text of this module, including the terminating NUL.
 #define STORE_LMDB_ERROR_BYTES STORE_PROBLEM_BYTES
@@ -103,20 +104,63 @@ struct store_lmdb_stats {
 /// committed.
 void store_lmdb_stats(struct store_lmdb *store, struct store_lmdb_stats *stats_out);
 
-/// Copies the committed state, compacted, into a new directory, and syncs it. Uses a thread of its
-/// own.
+/// What the file system knows about a data directory.
+struct store_lmdb_disk {
+    uint64_t free_bytes;  // that this process may use; 0 if unknown
+    uint64_t total_bytes; // 0 if unknown
+    uint64_t backup_s;    // the end of the last backup, in seconds since 1970; 0: never
+    const char *network;  // the name of the file system if it is a network one, or NULL; static
+};
+
+/// Looks at a data directory's disk. Any thread.
+struct store_lmdb_disk store_lmdb_disk(const char *path);
+
+/// Called on the backup's thread with WEFT_OK or WEFT_STORAGE, and one line of text that is empty
+/// on success.
+typedef void store_lmdb_backup_done(void *context, enum weft_status status, const char *text);
+
+/// Copies the committed state, compacted, into a directory, and syncs it. Uses a thread of its own.
+/// The directory has no data.mdb until the copy is complete.
 ///
 /// Commits continue in the meantime. Only a batch that needs a larger map waits for the end. One
 /// backup at a time.
-/// @param path Must not exist, or be an empty directory. Copied.
-/// @param done Called on the backup's thread with WEFT_OK or WEFT_STORAGE and one line of text
-/// (empty on success). The remains of a failed copy have been removed by then.
+/// @param path Must not exist, or be an empty directory, such as a new volume. Copied.
 /// @return WEFT_OK, WEFT_CONFLICT (a backup is in progress, or `path` is not empty) or
 /// WEFT_STORAGE; in these cases `done` is not called, and `error` says why.
+WEFT_MUST_USE enum weft_status store_lmdb_backup(struct store_lmdb *store, const char *path,
+                                                 store_lmdb_backup_done *done, void *context,
+                                                 char *error);
+
+/// Like store_lmdb_backup(), but writes the copy as a gzip stream. Once the stream has reached its
+/// destination, call store_lmdb_record_backup().
+/// @param fd A blocking file or pipe; borrowed for this call only.
+WEFT_MUST_USE enum weft_status store_lmdb_backup_stream(struct store_lmdb *store, int fd,
+                                                        store_lmdb_backup_done *done, void *context,
+                                                        char *error);
+
+/// Opens a temporary file for a stream in the data directory, if the disk has room for it.
+/// @param fd_out Owned by the caller. The file disappears when it is closed.
+/// @return WEFT_OK or WEFT_STORAGE.
+WEFT_MUST_USE enum weft_status store_lmdb_open_spool(int *fd_out, struct store_lmdb *store,
+                                                     char *error);
+
+/// Sets store_lmdb_disk.backup_s to the current time, if this process may write to the directory.
+void store_lmdb_record_backup(struct store_lmdb *store);
+
+/// What everybody who restores a backup needs to know.
+#define STORE_LMDB_RESTORE_WARNING                                                                 \
+    "access that was revoked and documents that were erased after this backup are back, unless "   \
+    "this node joins one that knows about it; revoke and erase them again"
+
+/// Reads a stream of store_lmdb_backup_stream() to its end, checks it, and makes a data directory
+/// of it. After a failure, the directory has no data.mdb.
+/// @param path As for store_lmdb_backup().
+/// @param fd Taken.
+/// @param report_out The result of checking the restored file.
+/// @return WEFT_OK, WEFT_MALFORMED (incomplete, damaged or not a backup), WEFT_CONFLICT (`path` is
+/// not empty), WEFT_UNSUPPORTED, WEFT_STORAGE or WEFT_NO_MEMORY; `error` says why.
 WEFT_MUST_USE enum weft_status
-store_lmdb_backup(struct store_lmdb *store, const char *path,
-                  void (*done)(void *context, enum weft_status status, const char *text),
-                  void *context, char *error);
+store_lmdb_restore(const char *path, int fd, struct store_lmdb_report *report_out, char *error);
 
 /// Starts to rewrite the data file without its free pages, unless that is in progress. Commits and
 /// reads continue. The disk needs room for a second copy. The store also does this by itself after

@@ -218,8 +218,9 @@ enum weft_status store_lmdb_verify(const char *path,
     v.error = text;
     int share_fd = store_lmdb_dir_share(path);
     v.status = store_lmdb_file_open(&v.file, path, text);
-    if (v.status == WEFT_NOT_FOUND && store_lmdb_dir_is_marked(path)) {
-        snprintf(text, sizeof(text), "data.mdb is missing or empty, but there was data before");
+    const char *loss = v.status == WEFT_NOT_FOUND ? store_lmdb_dir_why_not_new(path) : NULL;
+    if (loss) {
+        snprintf(text, sizeof(text), "%s", loss);
         v.status = WEFT_MALFORMED;
     } else if (v.status == WEFT_NOT_FOUND) {
         snprintf(text, sizeof(text), "%.300s is not a weft data directory", path);

@@ -83,13 +83,11 @@ SSL_CTX *tls_keys_load(const struct tls_files *files, char *error, size_t error_
     return keys;
 }
 
-bool tls_keys_end(char text_out[21], SSL_CTX *keys)
+time_t tls_keys_end(SSL_CTX *keys)
 {
     struct tm end = {.tm_year = 0};
-    const ASN1_TIME *time = X509_get0_notAfter(SSL_CTX_get0_certificate(keys));
-    ASN1_TIME_to_tm(time, &end);
-    strftime(text_out, 21, "%Y-%m-%dT%H:%M:%SZ", &end);
-    return X509_cmp_current_time(time) > 0;
+    ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(keys)), &end);
+    return timegm(&end);
 }
 
 struct tls_stamp tls_keys_stamp(const struct tls_files *files)

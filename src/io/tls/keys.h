@@ -27,9 +27,8 @@ struct tls_stamp {
 /// @param error Receives one line about a failure.
 /// @return NULL on failure.
 SSL_CTX *tls_keys_load(const struct tls_files *files, char *error, size_t error_size);
-/// Writes when the certificate expires, as "2027-03-01T12:00:00Z".
-/// @return whether it is still valid.
-bool tls_keys_end(char text_out[21], SSL_CTX *keys);
+/// Returns when the certificate expires.
+time_t tls_keys_end(SSL_CTX *keys);
 struct tls_stamp tls_keys_stamp(const struct tls_files *files);
 
 #endif

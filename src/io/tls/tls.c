@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "io/log.h"
@@ -42,8 +43,9 @@ struct tls {
     pthread_t thread;
     atomic_bool stop;
     atomic_bool reload;
-    bool accepting; // there may be more connections to accept
-    bool starved;   // no connection could be accepted, because there are too many
+    _Atomic uint64_t end_s; // when the current certificate expires
+    bool accepting;         // there may be more connections to accept
+    bool starved;           // no connection could be accepted, because there are too many
     struct tls_stamp loaded;
     struct tls_stamp seen; // when last checked
     uint64_t scan_ms;
@@ -66,7 +68,10 @@ static void load(struct tls *tls)
     }
     SSL_CTX_free(tls->owner.keys); // existing connections keep it
     tls->owner.keys = keys;
-    bool valid = tls_keys_end(end, keys);
+    time_t end_s = tls_keys_end(keys);
+    bool valid = end_s > time(NULL);
+    atomic_store(&tls->end_s, (uint64_t)end_s);
+    strftime(end, sizeof(end), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&end_s, &(struct tm){0}));
     log_printf(tls->config.log, valid ? NODE_LOG_NOTICE : NODE_LOG_WARNING,
                valid ? "certificate_loaded" : "certificate_expired", "until=%s", end);
 }
@@ -307,6 +312,7 @@ enum weft_status tls_create(struct tls **tls_out, const struct tls_config *confi
         free(tls);
         return WEFT_NOT_FOUND;
     }
+    atomic_store(&tls->end_s, (uint64_t)tls_keys_end(tls->owner.keys));
     tls->owner.hand_over = hand_over;
     tls->owner.context = tls;
     quota_init(&tls->waiting, TLS_WAITING_MAX);
@@ -348,6 +354,11 @@ int tls_accept(int queue)
     if (size == 0)
         errno = EAGAIN;
     return size == sizeof(fd) ? fd : -1;
+}
+
+uint64_t tls_certificate_end_s(struct tls *tls)
+{
+    return tls ? atomic_load(&tls->end_s) : 0;
 }
 
 void tls_reload(struct tls *tls)

@@ -55,6 +55,8 @@ int tls_listen(struct tls *tls, int fd);
 /// Accepts the plain end of a connection from such a descriptor, non-blocking. Like accept4().
 int tls_accept(int queue);
 
+/// Returns when the certificate in use expires, in seconds since 1970; 0 for NULL. Any thread.
+uint64_t tls_certificate_end_s(struct tls *tls);
 /// Loads the files again. Any thread.
 void tls_reload(struct tls *tls);
 

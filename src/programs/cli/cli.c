@@ -109,18 +109,23 @@ int cli_run(int argc, char **argv)
         argv++;
         argc--;
     }
+    // The longest name wins: "backup restore" is not "backup".
+    const struct command *command = NULL;
+    int words = 0;
     for (size_t i = 0; commands[i]; i++) {
-        const struct command *command = commands[i];
-        int words = command_match(command, argc, argv);
-        if (words == 0)
-            continue;
-        if (wants_help) {
-            arguments_help(command);
-            return EXIT_FINE;
+        int matched = command_match(commands[i], argc, argv);
+        if (matched > words) {
+            command = commands[i];
+            words = matched;
         }
-        if (!command->run)
-            return exec_bench(command, argv);
-        return command_run(command, argc - words, argv + words);
     }
-    return print_no_command(argc, argv, wants_help);
+    if (!command)
+        return print_no_command(argc, argv, wants_help);
+    if (wants_help) {
+        arguments_help(command);
+        return EXIT_FINE;
+    }
+    if (!command->run)
+        return exec_bench(command, argv);
+    return command_run(command, argc - words, argv + words);
 }

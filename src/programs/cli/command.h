@@ -97,6 +97,7 @@ extern const struct command token_make_command;
 extern const struct command token_read_command;
 extern const struct command check_command;
 extern const struct command backup_command;
+extern const struct command backup_restore_command;
 extern const struct command compact_command;
 extern const struct command members_command;
 extern const struct command leave_command;

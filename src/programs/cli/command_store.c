@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: MIT
-// weft check, weft backup, weft compact: check, copy and shrink whole data directories.
-#include <errno.h>
+// weft check, weft compact: check and shrink whole data directories.
 #include <inttypes.h>
-#include <limits.h>
-#include <pthread.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <weft/fork.h>
 
@@ -136,88 +131,6 @@ const struct command check_command = {
     .run = run_check,
 };
 
-// ------------------------------------------------------------------------------------------ backup
-
-/// The result of a backup. A thread of the store sets it.
-struct backup_end {
-    pthread_mutex_t mutex;
-    pthread_cond_t changed;
-    bool done;
-    enum weft_status status;
-    char text[STORE_LMDB_ERROR_BYTES];
-};
-
-static void backup_done(void *context, enum weft_status status, const char *text)
-{
-    struct backup_end *end = context;
-    pthread_mutex_lock(&end->mutex);
-    end->done = true;
-    end->status = status;
-    snprintf(end->text, sizeof(end->text), "%s", text);
-    pthread_cond_signal(&end->changed);
-    pthread_mutex_unlock(&end->mutex);
-}
-
-static int backup_directory(const char *from, const char *to)
-{
-    struct backup_end end = {PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER, false, WEFT_OK,
-                             ""};
-    struct source source;
-    char error[STORE_LMDB_ERROR_BYTES] = "";
-    int code = source_open(&source, from);
-    if (code == EXIT_FINE) {
-        enum weft_status status = store_lmdb_backup(source.store, to, backup_done, &end, error);
-        if (status == WEFT_OK) {
-            pthread_mutex_lock(&end.mutex);
-            while (!end.done)
-                pthread_cond_wait(&end.changed, &end.mutex);
-            pthread_mutex_unlock(&end.mutex);
-            status = end.status;
-            snprintf(error, sizeof(error), "%s", end.text);
-        }
-        if (status != WEFT_OK)
-            code = print_error(EXIT_REFUSED, "%s", error);
-    }
-    source_close(&source);
-    return code;
-}
-
-/// Asks the node to write the copy itself, on its own machine.
-static int backup_node(const char *url, const char *to)
-{
-    char here[PATH_MAX] = "";
-    char whole[2 * PATH_MAX];
-    if (to[0] != '/' && !getcwd(here, sizeof(here)))
-        return print_error(EXIT_REFUSED, "%s", strerror(errno));
-    snprintf(whole, sizeof(whole), "%s%s%s", here, here[0] != '\0' ? "/" : "", to);
-    struct remote_request request = {
-        .method = "POST", .path = {"/v1/backup?to=", whole}, .subject = "backup"};
-    return remote_once(url, &request, NULL);
-}
-
-static int run_backup(const struct arguments *arguments)
-{
-    const char *from = arguments_word(arguments, 0);
-    const char *to = arguments_word(arguments, 1);
-    int code = source_is_url(from) ? backup_node(from, to) : backup_directory(from, to);
-    if (code == EXIT_FINE)
-        remark("%s is a copy of %s; check it with weft check", to, from);
-    return code;
-}
-
-const struct command backup_command = {
-    .name = "backup",
-    .arguments = "DIR|URL TO",
-    .summary = "Copy a data directory into a new one. The node may be running.",
-    .details = "With a URL, the node writes the copy on its own machine. A node that starts from "
-               "the copy is a node of its own.",
-    .examples = {"weft backup ./data /backup/monday",
-                 "weft backup http://127.0.0.1:9338 /backup/monday"},
-    .positional_min = 2,
-    .positional_max = 2,
-    .run = run_backup,
-};
-
 // ----------------------------------------------------------------------------------------- compact
 
 static int run_compact(const struct arguments *arguments)
@@ -225,7 +138,7 @@ static int run_compact(const struct arguments *arguments)
     const double mebibyte = 1 << 20;
     json_t *sizes = NULL;
     struct remote_request request = {
-        .method = "POST", .path = {"/v1/compact"}, .subject = "compact"};
+        .method = "POST", .path = {"/v1/compact"}, .subject = "compact", .slow = true};
     int code = remote_once(arguments_word(arguments, 0), &request, &sizes);
     if (code == EXIT_FINE)
         remark("the data file had %.1f MiB, and now has %.1f MiB",

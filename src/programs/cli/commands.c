@@ -53,6 +53,7 @@ const struct command *const commands[] = {
     // nodes and their directories
     &check_command,
     &backup_command,
+    &backup_restore_command,
     &compact_command,
     &members_command,
     &leave_command,

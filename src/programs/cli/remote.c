@@ -65,6 +65,9 @@ static size_t take_body(char *data, size_t size, size_t count, void *context)
 {
     struct remote *remote = context;
     size_t bytes = size * count;
+    curl_easy_getinfo(remote->curl, CURLINFO_RESPONSE_CODE, &remote->status);
+    if (remote->file && remote->status == 200)
+        return fwrite(data, 1, bytes, remote->file);
     if (remote->body.size + bytes > REMOTE_BODY_BYTES_MAX ||
         weft_buffer_append(&remote->body, data, bytes) != WEFT_OK)
         return 0;
@@ -154,7 +157,8 @@ static void set_options(struct remote *remote, const struct remote_request *para
     curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_head);
     curl_easy_setopt(curl, CURLOPT_HEADERDATA, remote);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, CONNECT_S);
-    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, params->slow ? 0L : 1L);
+    curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
     curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, REMOTE_STALL_S);
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_trust_environment(curl);
@@ -203,6 +207,7 @@ static CURLcode perform(struct remote *remote, const struct remote_request *requ
         return CURLE_OUT_OF_MEMORY;
     }
     struct curl_slist *fields = make_fields(request);
+    remote->file = request->file;
     remote->body.size = 0;
     remote->etag[0] = remote->epoch[0] = remote->durability[0] = error_out[0] = '\0';
     set_options(remote, request, (const char *)url.data);
@@ -232,6 +237,8 @@ static int report_failure(const struct remote *remote, CURLcode code, const char
     if (code == CURLE_URL_MALFORMAT)
         return print_error(EXIT_USAGE, "%s: must look like http://HOST:PORT (%s)", remote->base,
                            why);
+    if (code == CURLE_WRITE_ERROR && remote->file)
+        return print_error(EXIT_REFUSED, "cannot write the output; is its disk full?");
     if (code == CURLE_WRITE_ERROR)
         return print_error(EXIT_REFUSED,
                            "%s: the answer is too large for the memory of this machine",

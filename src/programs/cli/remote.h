@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include <curl/curl.h>
 #include <jansson.h>
@@ -28,6 +29,7 @@ struct remote {
     char socket[LOCAL_PATH_BYTES]; // for a directory; otherwise empty
     int directory_fd;              // keeps `socket` valid
     struct remote_stream *stream;  // during remote_follow()
+    FILE *file;                    // of the current request
     // From the last answer:
     long status;
     struct weft_buffer body;
@@ -54,6 +56,8 @@ struct remote_request {
     uint64_t replicas;     // wait until this many disks have it; 0: one is enough
     const char *fields[3]; // more header lines; ends with NULL
     struct span body;      // for POST and PUT
+    bool slow;             // the node may work for a long time before it responds
+    FILE *file;            // receives the body of a 200 response instead of remote.body; NULL: none
 };
 
 /// Prepares requests.

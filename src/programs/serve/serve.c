@@ -93,6 +93,20 @@ static bool open_loop(struct serve *serve)
     return ok;
 }
 
+/// Warns about a data directory that works, but not as the operator may expect.
+static void warn_about_store(struct serve *serve)
+{
+    const char *network = store_lmdb_disk(serve->options->data_path).network;
+    if (network)
+        log_printf(serve->log, NODE_LOG_WARNING, "network_file_system",
+                   "type=%s help=\"locks and syncs may not work there, which can damage the data; "
+                   "use a local disk or block storage\"",
+                   network);
+    if (store_lmdb_is_copy(serve->store))
+        log_write(serve->log, NODE_LOG_WARNING, "restored_from_backup",
+                  "help=\"" STORE_LMDB_RESTORE_WARNING "\"");
+}
+
 static int open_store(struct serve *serve)
 {
     char error[STORE_LMDB_ERROR_BYTES];
@@ -101,8 +115,10 @@ static int open_store(struct serve *serve)
                                          .completed = serve_store_completed,
                                          .context = serve};
     enum weft_status status = store_lmdb_open(&serve->store, &options, error);
-    if (status == WEFT_OK)
+    if (status == WEFT_OK) {
+        warn_about_store(serve);
         return SERVE_DONE;
+    }
     bool damaged = status == WEFT_MALFORMED || status == WEFT_UNSUPPORTED;
     return refuse(damaged ? SERVE_DAMAGED : SERVE_REFUSED, error, "");
 }
@@ -144,7 +160,7 @@ static int open_clients(struct serve *serve)
         .body_bytes_max = options->limits.document_bytes_max,
         .held_bytes_max = HELD_BODIES * options->limits.document_bytes_max,
         .ready = serve_ready,
-        .backup = serve_back_up,
+        .backups = {serve_back_up, serve_backup_sent, serve},
         .compact = serve_compact,
         .context = serve,
         .log = serve->log};

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 // ---------------------------------------------------------------------------------- links, clients
 
@@ -193,6 +194,8 @@ void serve_sample(void *context, struct admin_sample *sample_out)
                                         .http = http_api_count(serve->http),
                                         .log_dropped = log_dropped(serve->log),
                                         .audit_lost = audit_lost(serve->audit),
+                                        .certificate_end_s = tls_certificate_end_s(serve->tls),
+                                        .data_path = serve->options->data_path,
                                         .version = serve->options->version};
     store_lmdb_stats(serve->store, &sample_out->store);
 }
@@ -215,10 +218,24 @@ static void backup_done(void *context, enum weft_status status, const char *text
     uv_async_send(&serve->backup_wake);
 }
 
-enum weft_status serve_back_up(void *context, const char *path, char *error)
+enum weft_status serve_back_up(void *context, const char *path, int *fd_out, char *error)
 {
     struct serve *serve = context;
-    return store_lmdb_backup(serve->store, path, backup_done, serve, error);
+    if (path)
+        return store_lmdb_backup(serve->store, path, backup_done, serve, error);
+    enum weft_status status = store_lmdb_open_spool(fd_out, serve->store, error);
+    if (status != WEFT_OK)
+        return status;
+    status = store_lmdb_backup_stream(serve->store, *fd_out, backup_done, serve, error);
+    if (status != WEFT_OK)
+        close(*fd_out);
+    return status;
+}
+
+void serve_backup_sent(void *context)
+{
+    struct serve *serve = context;
+    store_lmdb_record_backup(serve->store);
 }
 
 void serve_compact(void *context)

@@ -322,6 +322,7 @@ static void sample(void *context, struct admin_sample *sample_out)
 {
     struct fake_node *fake = context;
     memset(sample_out, 0, sizeof(*sample_out));
+    sample_out->data_path = ".";
     sample_out->node = &fake->metrics;
     sample_out->unready = fake->drain ? NODE_UNREADY_DRAINING : 0;
     sample_out->clients = clients_count(fake->clients);
@@ -341,11 +342,12 @@ static void compact(void *context)
     http_api_compacted(fake->api, "", 2, 1);
 }
 
-static enum weft_status backup(void *context, const char *path, char *error)
+static enum weft_status backup(void *context, const char *path, int *fd_out, char *error)
 {
     struct fake_node *fake = context;
+    (void)fd_out;
     if (strcmp(path, "/taken") == 0) {
-        snprintf(error, HTTP_API_ERROR_BYTES, "%s: is \"taken\"", path);
+        snprintf(error, HTTP_BACKUP_ERROR_BYTES, "%s: is \"taken\"", path);
         return WEFT_CONFLICT;
     }
     uv_async_send(&fake->order);
@@ -427,7 +429,7 @@ struct fake_node *fake_node_start(void)
                                   .assets = {fake_assets, 2},
                                   .operable = true,
                                   .ready = ready,
-                                  .backup = backup,
+                                  .backups = {.start = backup, .context = fake},
                                   .compact = compact,
                                   .context = fake,
                                   .connections_max = 128,

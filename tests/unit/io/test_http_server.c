@@ -653,7 +653,8 @@ static void a_node_is_operated_by_programs_and_not_by_pages(void)
         {ASK("POST /v1/compact", "", ""), "{\"bytes_before\":2,\"bytes_after\":1}", NULL},
         {ASK("POST /v1/backup?to=/taken", "", ""), "409", "is \\\"taken\\\""},
         {ASK("POST /v1/backup?to=relative", "", ""), "400", "absolute"},
-        {ASK("GET /v1/backup?to=/tmp/x", "", ""), "405", "Allow: POST"},
+        {ASK("GET /v1/compact", "", ""), "405", "Allow: POST"},
+        {ASK("GET /v1/backup", "Sec-Fetch-Site: cross-site\r\n", ""), "403", "web pages"},
         {ASK("POST /v1/cluster/leave", "Origin: http://localhost\r\n", ""), "403", "web pages"},
     };
     check_exchanges(fake_node_port(fake), exchanges, sizeof(exchanges) / sizeof(exchanges[0]));

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: MIT
+// A library to preload that makes this machine look like another one: its kernel has no IPv6, and
+// all its files are on NFS. Includes nothing of weft. Linux.
+#include <errno.h>
+#include <sys/socket.h>
+#include <sys/statfs.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define NFS_MAGIC 0x6969
+
+int socket(int family, int type, int protocol)
+{
+    if (family != AF_INET6)
+        return (int)syscall(SYS_socket, family, type, protocol);
+    errno = EAFNOSUPPORT;
+    return -1;
+}
+
+int statfs64(const char *path, struct statfs64 *system)
+{
+    int result = (int)syscall(SYS_statfs, path, system);
+    system->f_type = NFS_MAGIC;
+    return result;
+}
