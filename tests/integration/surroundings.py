@@ -104,4 +104,4 @@ def has_ipv6():
     return b"::1" in subprocess.run(["ip", "address", "show", "lo"], check=True, capture_output=True).stdout
 
 
-run(every_address, usual_requests, own_certificate_authority, ipv6_only)
+run(usual_requests, own_certificate_authority, ipv6_only, every_address)

@@ -42,11 +42,12 @@ static int write_fully(int fd, const uint8_t *bytes, size_t size)
 
 // ------------------------------------------------------------------------------------- directories
 
-/// Returns whether a directory has no entries, apart from those of a new file system and of a
-/// backup that was interrupted.
+/// Returns whether a directory has no entries, apart from those of a new file system, of a
+/// backup that was interrupted, and of a node that refused to start there.
 static bool is_vacant(const char *path)
 {
-    static const char *const harmless[] = {".", "..", "lost+found", STORE_LMDB_PARTIAL};
+    static const char *const harmless[] = {".", "..", "lost+found", "weft.lock",
+                                           STORE_LMDB_PARTIAL};
     DIR *directory = opendir(path);
     bool vacant = directory != NULL;
     for (struct dirent *entry; vacant && (entry = readdir(directory));) {
@@ -71,6 +72,7 @@ static int target_create_file(struct store_lmdb_target *target)
     // Some network file systems cannot lock a directory, so other errors are ignored.
     if (flock(target->partial_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
         return EBUSY;
+    flock(target->partial_fd, LOCK_SH); // store_lmdb_verify() takes a shared lock, too
     unlinkat(target->partial_fd, "data.mdb", 0);
     target->fd =
         openat(target->partial_fd, "data.mdb", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);

@@ -249,7 +249,10 @@ static json_t *read_grants(const struct arguments *arguments)
             json_decref(grants);
             return NULL;
         }
-        json_object_setn_new(grants, word, (size_t)(equals - word), json_string(equals + 1));
+        if (right == RIGHT_OPERATE) // it is about nodes, so a token has it without a pattern
+            json_object_set_new(grants, "operate", json_true());
+        else
+            json_object_setn_new(grants, word, (size_t)(equals - word), json_string(equals + 1));
     }
     return grants;
 }
@@ -307,7 +310,7 @@ const struct command token_make_command = {
     .summary = "Make a token, as your backend would.",
     .options = make_options,
     .examples = {"weft token make --secret jwt.secret --sub 17 --name Ada notes/7=write",
-                 "weft token make --secret jwt.secret --sub backup --for 1d '*=read' > token"},
+                 "weft token make --secret jwt.secret --sub backup --for 365d '*=operate' > token"},
     .positional_max = 64,
     .run = run_make,
 };
