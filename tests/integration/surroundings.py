@@ -80,7 +80,6 @@ def every_address():
     """on [::], a node is reached over IPv4 and IPv6; without IPv6 it still starts; on NFS it warns"""
     if NO_NAMESPACE:
         raise NO_NAMESPACE
-    subprocess.run(["sysctl", "-qw", "net.ipv6.bindv6only=1"], check=False, capture_output=True)
     for other_system in (False, True):
         with Cluster(1) as cluster:
             node, key = cluster[0], f"{cluster.folder}/cluster.key"
@@ -104,4 +103,4 @@ def has_ipv6():
     return b"::1" in subprocess.run(["ip", "address", "show", "lo"], check=True, capture_output=True).stdout
 
 
-run(usual_requests, own_certificate_authority, ipv6_only, every_address)
+run(usual_requests, own_certificate_authority, every_address, ipv6_only)
