@@ -139,6 +139,14 @@ weft_doc_replace_text(struct weft_doc *doc, const uint8_t *text, size_t text_siz
 WEFT_API WEFT_MUST_USE enum weft_status
 weft_doc_insert_initial(struct weft_doc *doc, const uint8_t *text, size_t text_size);
 
+/// An initial text is stored in runs of at most this size.
+#define WEFT_INITIAL_RUN_BYTES 16384U
+/// Continues an initial text, so that a large one can be added in pieces. For ASCII in pieces that
+/// are multiples of WEFT_INITIAL_RUN_BYTES, the operations are those of weft_doc_insert_initial().
+/// @return WEFT_OK; WEFT_CONFLICT if the document has been edited; otherwise as weft_doc_insert().
+WEFT_API WEFT_MUST_USE enum weft_status
+weft_doc_append_initial(struct weft_doc *doc, const uint8_t *text, size_t text_size);
+
 // ---------------------------------------------------------------------------------------- reading
 
 /// Returns the length of the visible text. Cost: O(1) for scalars, otherwise O(log n).

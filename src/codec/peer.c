@@ -33,7 +33,7 @@ static const struct pack_kind name = {read_name, write_str};
 static void read_document(struct pack_reader *reader, void *value)
 {
     struct span document = pack_read_str(reader);
-    reader->failed |= !record_name_valid(document);
+    reader->failed |= !record_stored_name_valid(document);
     *(struct span *)value = document;
 }
 
@@ -42,7 +42,7 @@ static const struct pack_kind document = {read_document, write_str};
 static void read_document_or_empty(struct pack_reader *reader, void *value)
 {
     struct span text = pack_read_str(reader);
-    reader->failed |= text.size > 0 && !record_name_valid(text);
+    reader->failed |= text.size > 0 && !record_stored_name_valid(text);
     *(struct span *)value = text;
 }
 

@@ -40,6 +40,46 @@ static void key_append_u64(struct record_key *key, uint64_t number)
     key_append(key, bytes, sizeof(bytes));
 }
 
+bool record_hash_valid(struct span hash)
+{
+    for (size_t i = 0; i < hash.size; i++)
+        if (!memchr("0123456789abcdef", hash.data[i], 16))
+            return false;
+    return hash.size == RECORD_HASH_DIGITS;
+}
+
+struct record_key record_key_file(struct span document, struct span hash)
+{
+    struct record_key key;
+    key.size = 0;
+    key_append(&key, document.data, document.size);
+    key_append(&key, RECORD_FILE_SEPARATOR, 1);
+    key_append(&key, hash.data, hash.size);
+    return key;
+}
+
+bool record_file_split(struct span *document_out, struct span *hash_out, struct span name)
+{
+    if (name.size <= RECORD_HASH_DIGITS || name.size > RECORD_NAME_BYTES_MAX)
+        return false;
+    *document_out = (struct span){name.data, name.size - RECORD_HASH_DIGITS - 1};
+    *hash_out = (struct span){name.data + document_out->size + 1, RECORD_HASH_DIGITS};
+    return name.data[document_out->size] == RECORD_FILE_SEPARATOR[0] &&
+           record_hash_valid(*hash_out) && record_name_valid(*document_out);
+}
+
+bool record_is_file(struct span name)
+{
+    struct span document;
+    struct span hash;
+    return record_file_split(&document, &hash, name);
+}
+
+bool record_stored_name_valid(struct span name)
+{
+    return record_name_valid(name) || record_is_file(name);
+}
+
 struct record_key record_key_u64(uint64_t number)
 {
     struct record_key key;
@@ -153,7 +193,8 @@ enum weft_status record_entry_encode(struct weft_buffer *out, const struct recor
 enum weft_status record_entry_decode(struct record_entry *entry_out, struct span value)
 {
     struct record_entry entry = {0};
-    if (pack_decode_struct(&entry, value, entry_fields, 6) || !record_name_valid(entry.document))
+    if (pack_decode_struct(&entry, value, entry_fields, 6) ||
+        !record_stored_name_valid(entry.document))
         return WEFT_MALFORMED;
     if (entry.kind < RECORD_DELTA || entry.kind > RECORD_TIMES)
         return WEFT_UNSUPPORTED;

@@ -51,6 +51,21 @@ static inline struct span record_key_span(const struct record_key *key)
 /// without control characters.
 bool record_name_valid(struct span name);
 
+// A file is stored under its document's name, U+0001 and its hash in lower-case hex. That is not a
+// valid name of a document, so no client can open it, and lists leave it out.
+#define RECORD_FILE_SEPARATOR "\x01"
+#define RECORD_HASH_DIGITS 64U
+bool record_hash_valid(struct span hash);
+/// Returns the name of a file; with an empty hash, what the names of all files of a document begin
+/// with. The document's name must be valid.
+struct record_key record_key_file(struct span document, struct span hash);
+/// Takes the name of a file apart.
+/// @return false if it is not one. The spans borrow from `name`.
+bool record_file_split(struct span *document_out, struct span *hash_out, struct span name);
+bool record_is_file(struct span name);
+/// Returns whether bytes are the name of a document or of a file.
+bool record_stored_name_valid(struct span name);
+
 struct record_key record_key_u64(uint64_t number);
 struct record_key record_key_change(uint64_t number, struct span document);
 struct record_key record_key_recovery(struct span document, const struct weft_epoch *epoch,

@@ -3,6 +3,8 @@
 #include "base/utf8.h"
 #include "doc/doc_impl.h"
 
+_Static_assert(RGA_INITIAL_SIZE_MAX == WEFT_INITIAL_RUN_BYTES, "the public header names it");
+
 // Returns the longest start of `text` that fits into one run: whole characters, at most
 // RGA_INITIAL_SIZE_MAX bytes.
 static struct span first_block(struct span text)
@@ -15,19 +17,19 @@ static struct span first_block(struct span text)
     return (struct span){text.data, size};
 }
 
-static enum weft_status reserve(struct rga *rga, struct span text)
+static enum weft_status reserve(struct rga *rga, uint64_t atoms, struct span text)
 {
     struct utf8_counts counts;
     if (!utf8_count(&counts, text))
         return WEFT_MALFORMED;
-    if (rga->log.atoms > 0)
+    if (rga->log.atoms != atoms)
         return WEFT_CONFLICT;
     uint64_t blocks = 0;
     for (struct span rest = text; rest.size > 0; blocks++) {
         size_t size = first_block(rest).size;
         rest = (struct span){rest.data + size, rest.size - size};
     }
-    if (counts.scalars > rga->limits.elements_max ||
+    if (atoms + counts.scalars > rga->limits.elements_max ||
         blocks > rga->limits.agents_max - rga->agents.pool.count)
         return WEFT_LIMIT;
     struct rga_need need = {
@@ -40,15 +42,15 @@ static enum weft_status reserve(struct rga *rga, struct span text)
     return rga_reserve(rga, &need) ? WEFT_OK : WEFT_NO_MEMORY;
 }
 
-enum weft_status weft_doc_insert_initial(struct weft_doc *doc, const uint8_t *text,
-                                         size_t text_size)
+// Adds initial text after the element `last`. The document must have exactly `length` operations.
+static enum weft_status add(struct weft_doc *doc, struct weft_id last, uint64_t length,
+                            struct span rest)
 {
     struct rga *rga = doc_rga(doc);
-    struct span rest = {text, text_size};
-    enum weft_status status = reserve(rga, rest);
+    enum weft_status status = reserve(rga, length, rest);
     if (status != WEFT_OK)
         return status;
-    struct weft_run run = {.kind = WEFT_RUN_INSERT, .lamport = 1, .target = WEFT_ID_ROOT};
+    struct weft_run run = {.kind = WEFT_RUN_INSERT, .lamport = length + 1, .target = last};
     while (rest.size > 0) {
         struct span block = first_block(rest);
         struct utf8_counts counts;
@@ -70,4 +72,21 @@ enum weft_status weft_doc_insert_initial(struct weft_doc *doc, const uint8_t *te
     struct weft_apply_result result = {0};
     doc_unpark(doc, &result);
     return WEFT_OK;
+}
+
+enum weft_status weft_doc_insert_initial(struct weft_doc *doc, const uint8_t *text,
+                                         size_t text_size)
+{
+    return add(doc, WEFT_ID_ROOT, 0, (struct span){text, text_size});
+}
+
+enum weft_status weft_doc_append_initial(struct weft_doc *doc, const uint8_t *text,
+                                         size_t text_size)
+{
+    uint64_t length = weft_doc_length(doc, WEFT_SCALARS);
+    struct weft_id last = WEFT_ID_ROOT;
+    if (length > 0 && (weft_doc_id_at(&last, doc, WEFT_SCALARS, length - 1) != WEFT_OK ||
+                       !(last.agent & WEFT_AGENT_RESERVED_BIT)))
+        return WEFT_CONFLICT;
+    return add(doc, last, length, (struct span){text, text_size});
 }

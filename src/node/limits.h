@@ -100,6 +100,10 @@
 // Whole documents are stored in parts of this size, each in a row of pages.
 #define RECOVERY_PART_BYTES (512U << 10)
 
+#define FILE_BYTES_MAX (10U << 20)
+#define FILE_SLICE_BYTES (384U << 10) // added with one commit, which takes a few milliseconds
+#define FILE_SAVE_BYTES (4U << 20)    // once a batch has this much of snapshots, files wait
+
 #define DOWNLOAD_BYTES_MIN (1U << 20) // a larger text is sent over HTTP in pieces
 #define DOWNLOAD_PIECE_BYTES (128U << 10)
 

@@ -58,8 +58,10 @@ static void set_limits(struct node *node, const struct node_limits *requested)
 #undef DEFAULT
     if (limits->frame_bytes_max < LIMIT_FRAME_BYTES_MIN)
         limits->frame_bytes_max = LIMIT_FRAME_BYTES_MIN;
-    if (limits->document_name_bytes_max > RECORD_NAME_BYTES_MAX)
-        limits->document_name_bytes_max = RECORD_NAME_BYTES_MAX;
+    uint32_t name_bytes_max =
+        RECORD_NAME_BYTES_MAX - 1 - RECORD_HASH_DIGITS; // leaves room for files
+    if (limits->document_name_bytes_max > name_bytes_max)
+        limits->document_name_bytes_max = name_bytes_max;
     if (limits->client_gather_bytes_max < limits->frame_bytes_max)
         limits->client_gather_bytes_max = limits->frame_bytes_max;
 }

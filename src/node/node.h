@@ -148,6 +148,7 @@ struct request_params {
 
     // A request that has to wait copies all spans from `document` to `has`.
     struct span document;
+    struct span file;     // the hash of one of its files, in hex
     struct span prefix;   // of names, or a pattern
     struct span after;    // where a list or stream continues; a version; a recovery copy's epoch
     struct span label;    // of a version, or the text that a list searches for

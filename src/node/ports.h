@@ -169,6 +169,7 @@ struct node_response {
     struct span epoch;      // of the document, 24 bytes in hex, or empty
     const char *durability; // "durable", "replicated:2", or NULL; static or borrowed for the call
     bool stream;         // the body is only the beginning: stream() adds to it until stream_end()
+    bool file;           // the body was uploaded by somebody, so a browser must not run it
     uint64_t length;     // of a stream's whole body, which then starts empty; 0: not known
     uint64_t held_bytes; // memory that the node needs for such a stream until it ends
 };

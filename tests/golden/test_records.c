@@ -6,6 +6,7 @@
 
 #include "codec/record.h"
 #include "codec/times.h"
+#include "node/storage/file.h"
 #include "tests/golden/golden.h"
 
 typedef unsigned long long number;
@@ -203,4 +204,59 @@ Test(golden, store_records)
         cr_expect(seen[i], "no vector of %s", tables[i].name);
     golden_close(&golden, 9);
     weft_buffer_finish(&encoded);
+}
+
+Test(golden, files)
+{
+    struct golden golden;
+    struct weft_buffer text;
+    struct weft_buffer decoded;
+    weft_buffer_init(&text, NULL);
+    weft_buffer_init(&decoded, NULL);
+    golden_open(&golden, "files.txt");
+    while (golden_next(&golden)) {
+        struct span bytes = golden_bytes(&golden, "bytes");
+        struct span document;
+        struct span hash;
+        struct weft_doc *doc;
+        cr_assert(record_file_split(&document, &hash, golden_bytes(&golden, "name")));
+        cr_assert(file_has_hash(bytes, hash));
+        golden_check_bytes(&golden, "document", document);
+        struct record_key name = record_key_file(document, hash);
+        golden_check_bytes(&golden, "name", record_key_span(&name));
+        cr_assert_eq(weft_doc_create(&doc, NULL), WEFT_OK);
+        cr_assert_eq(file_append_slice(doc, bytes, &text), WEFT_OK);
+        text.size = decoded.size = 0;
+        cr_assert_eq(weft_doc_text(&text, doc), WEFT_OK);
+        golden_check_bytes(&golden, "text", span_of_buffer(&text));
+        cr_assert_eq(file_decode(&decoded, span_of_buffer(&text)), WEFT_OK);
+        golden_check_bytes(&golden, "bytes", span_of_buffer(&decoded));
+        golden_say(&golden, "%s", file_type(bytes));
+        golden_check_said(&golden);
+        weft_doc_destroy(doc);
+    }
+    golden_close(&golden, 3);
+    weft_buffer_finish(&text);
+    weft_buffer_finish(&decoded);
+}
+
+Test(golden, an_initial_text_in_pieces_has_the_same_operations)
+{
+    static uint8_t text[3 * WEFT_INITIAL_RUN_BYTES + 5];
+    struct weft_doc *docs[2];
+    struct weft_digest digests[2];
+    memset(text, 'a', sizeof(text));
+    for (size_t i = 0; i < 2; i++) {
+        size_t first = i == 0 ? sizeof(text) : WEFT_INITIAL_RUN_BYTES;
+        cr_assert_eq(weft_doc_create(&docs[i], NULL), WEFT_OK);
+        cr_assert_eq(weft_doc_insert_initial(docs[i], text, first), WEFT_OK);
+        cr_assert_eq(weft_doc_append_initial(docs[i], text, sizeof(text) - first), WEFT_OK);
+        cr_assert_eq(weft_doc_digest(&digests[i], docs[i]), WEFT_OK);
+    }
+    cr_expect_arr_eq(digests[0].bytes, digests[1].bytes, sizeof(digests[0].bytes));
+    cr_assert_eq(weft_doc_set_agent(docs[0], 7), WEFT_OK);
+    cr_assert_eq(weft_doc_delete(docs[0], WEFT_SCALARS, 0, 1), WEFT_OK);
+    cr_expect_eq(weft_doc_append_initial(docs[0], text, 1), WEFT_CONFLICT);
+    weft_doc_destroy(docs[0]);
+    weft_doc_destroy(docs[1]);
 }

@@ -55,6 +55,7 @@ scenarios = [
   ['bad_input', 'bad_input.py', {}, {}],
   ['past', 'past.py', {}, {}],
   ['rich_http', 'rich_http.py', {}, {}],
+  ['files', 'files.py', {}, {}],
   ['labels', 'labels.py', {}, {}],
   ['presence', 'presence.py', {}, {}],
   ['why', 'why.py', {}, {}],
@@ -65,7 +66,7 @@ scenarios = [
   ['readme', 'readme.py', {}, {}],
   ['edges', 'edges.py', {}, {}],
 ]
-long_scenarios = ['kills']
+long_scenarios = ['files', 'kills']
 foreach scenario : scenarios
   test(scenario[0], python, args: files(scenario[1]), env: scenario_env + scenario[2],
     depends: [weft_binary, libweft, weft_recorder, weft_other_system],

@@ -226,7 +226,9 @@ static void read_fields(struct http_params_reader *reader)
     struct span none_match = reader->head->fields[HTTP_IF_NONE_MATCH];
     struct span digest;
     enum doc_format format;
-    if (endpoint->kind == ENDPOINT_READ) {
+    if (endpoint == &endpoint_put_file)
+        read_prefer(reader);
+    if (endpoint->kind == ENDPOINT_READ || endpoint == &endpoint_get_file) {
         reader->params.head = reader->head->method == HTTP_HEAD;
         if (endpoint->flags & ENDPOINT_FORMATS)
             reader->params.format = accepted_format(reader->head->fields[HTTP_ACCEPT]);
@@ -480,6 +482,7 @@ static void read_head(struct http_params_reader *reader, size_t body_size)
         return;
     read_query(reader);
     read_document(reader, route.name);
+    reader->params.file = route.file;
     read_fields(reader);
 }
 

@@ -139,6 +139,11 @@ void http_requests_writable(struct http_requests *requests, struct http_connecti
 
 // ---------------------------------------------------------------------------------------- the port
 
+static bool is_image(const struct node_response *response)
+{
+    return strncmp(response->content_type, "image/", strlen("image/")) == 0;
+}
+
 static void write_fields(char fields[HTTP_FIELDS_BYTES_MAX], const struct node_response *response,
                          bool secret)
 {
@@ -160,6 +165,12 @@ static void write_fields(char fields[HTTP_FIELDS_BYTES_MAX], const struct node_r
         size += snprintf(fields + size, left - (size_t)size, "X-Weft-Durability: %.40s\r\n",
                          response->durability);
     }
+    if (response->file) {
+        size += snprintf(fields + size, left - (size_t)size,
+                         "Content-Security-Policy: sandbox; default-src 'none'\r\n"
+                         "Content-Disposition: %s\r\n",
+                         is_image(response) ? "inline" : "attachment");
+    }
     if (response->status == 503)
         snprintf(fields + size, left - (size_t)size, "Retry-After: 1\r\n");
     else if (response->status == 401)
@@ -168,8 +179,7 @@ static void write_fields(char fields[HTTP_FIELDS_BYTES_MAX], const struct node_r
 
 static bool is_worth_compressing(const struct node_response *response)
 {
-    if (response->status != 200 || !response->content_type ||
-        strncmp(response->content_type, "image/", strlen("image/")) == 0)
+    if (response->status != 200 || !response->content_type || is_image(response))
         return false;
     if (response->stream)
         return response->length > 0;

@@ -7,14 +7,15 @@
 
 #include "base/spans.h"
 
-static bool matches(struct span *name_out, struct span path, const char *pattern)
+static bool matches(struct http_route *route_out, struct span path, const char *pattern)
 {
     size_t at = 0;
-    *name_out = (struct span){NULL, 0};
+    *route_out = (struct http_route){.kind = HTTP_ROUTE_API};
     for (; *pattern != '\0' && at < path.size; pattern++) {
-        if (*pattern == '*' && path.data[at] != '/') {
-            *name_out = span_split(&(struct span){path.data + at, path.size - at}, '/');
-            at += name_out->size;
+        if ((*pattern == '*' || *pattern == '#') && path.data[at] != '/') {
+            struct span *part = *pattern == '*' ? &route_out->name : &route_out->file;
+            *part = span_split(&(struct span){path.data + at, path.size - at}, '/');
+            at += part->size;
         } else if (path.data[at++] != (uint8_t)*pattern) {
             return false;
         }
@@ -49,10 +50,10 @@ struct http_route http_route_find(const struct http_head *head)
     bool api = span_is(head->path, "/v1") || span_begins(head->path, span_of_text("/v1/"));
     struct http_route route = {.kind = api ? HTTP_ROUTE_NONE : HTTP_ROUTE_ASSET};
     for (const struct endpoint *const *row = endpoints; *row && !route.endpoint; row++) {
-        struct span name;
-        if (!(*row)->path || !matches(&name, head->path, (*row)->path))
+        struct http_route found;
+        if (!(*row)->path || !matches(&found, head->path, (*row)->path))
             continue;
-        route = (struct http_route){.kind = HTTP_ROUTE_API, .name = name};
+        route = found;
         if (has_method(*row, head->method) && condition_holds(*row, head))
             route.endpoint = *row;
     }
@@ -61,9 +62,9 @@ struct http_route http_route_find(const struct http_head *head)
 
 static bool path_has_method(struct span path, enum http_method method)
 {
-    struct span name;
+    struct http_route route;
     for (const struct endpoint *const *row = endpoints; *row; row++)
-        if ((*row)->path && has_method(*row, method) && matches(&name, path, (*row)->path))
+        if ((*row)->path && has_method(*row, method) && matches(&route, path, (*row)->path))
             return true;
     return false;
 }

@@ -18,6 +18,7 @@ struct http_route {
     enum http_route_kind kind;
     const struct endpoint *endpoint; // NULL: no row has this path and method
     struct span name;                // of a document, still encoded; points into the head
+    struct span file;                // the hash of a file; points into the head
 };
 
 struct http_route http_route_find(const struct http_head *head);

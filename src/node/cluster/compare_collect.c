@@ -72,7 +72,7 @@ static bool add(struct page *page, struct span name)
 static bool visit_name(void *context, struct span name, const struct doc_store_head *head)
 {
     (void)head;
-    return record_name_valid(name) ? append(context, name) : true;
+    return record_stored_name_valid(name) ? append(context, name) : true;
 }
 
 static bool visit_change(void *context, struct span key, struct span value)
@@ -81,7 +81,7 @@ static bool visit_change(void *context, struct span key, struct span value)
     struct span name;
     uint64_t number;
     (void)value;
-    if (!record_key_change_decode(&number, &name, key) || !record_name_valid(name))
+    if (!record_key_change_decode(&number, &name, key) || !record_stored_name_valid(name))
         return true;
     if (!add(page, name))
         return false;

@@ -143,6 +143,8 @@ static bool follow_epoch(struct node *node, struct fetch *fetch, const struct do
         return true;
     if (!count_missing(fetch) || (!held && !members_complete(node)))
         return false;
+    if (document->room->is_file)
+        return begin(node, fetch, &epoch) == WEFT_OK; // uploading it again completes it
     if (weft_doc_stats(fetch->doc).atoms > 0 &&
         doc_store_save_recovery_whole(&parts, &node->storage.doc_store, document_name(document),
                                       NULL, fetch->doc, node->clock->wall_ms(node->clock))) {

@@ -19,7 +19,13 @@ const struct format_names format_names[DOC_FORMAT_COUNT] = {
 enum weft_status format_write(struct weft_buffer *out, const struct weft_doc *doc,
                               enum doc_format format, size_t size_max)
 {
-    struct sink sink = {.out = out, .end = out->size + size_max};
+    return format_write_response(out, doc, (struct span){0}, format, size_max);
+}
+
+enum weft_status format_write_response(struct weft_buffer *out, const struct weft_doc *doc,
+                                       struct span name, enum doc_format format, size_t size_max)
+{
+    struct sink sink = {.out = out, .end = out->size + size_max, .document = name};
     bool rich = false;
     if (format == DOC_FORMAT_HTML)
         return html_write(&sink, doc);

@@ -3,7 +3,7 @@
 // struct node, so the command line uses it for data directories, too.
 //
 // The names of blocks and marks are Tiptap's; docs/reference/http-api.md lists them.
-// May include: base/, weft/.
+// May include: base/, codec/, weft/.
 #ifndef WEFT_NODE_FORMAT_H
 #define WEFT_NODE_FORMAT_H
 
@@ -38,6 +38,12 @@ WEFT_MUST_USE enum weft_status format_write(struct weft_buffer *out, const struc
 WEFT_MUST_USE enum weft_status format_write_beginning(struct weft_buffer *out,
                                                       const struct weft_doc *doc, uint64_t length,
                                                       size_t size_max);
+
+/// Does the same for a response to GET /v1/docs/NAME. An image that is a file of the document has
+/// the address files/HASH. It is written as NAME/files/HASH, which works relative to the request.
+WEFT_MUST_USE enum weft_status format_write_response(struct weft_buffer *out,
+                                                     const struct weft_doc *doc, struct span name,
+                                                     enum doc_format format, size_t size_max);
 
 /// New content for a document: the arguments of weft_rich_replace().
 struct format_content {

@@ -85,8 +85,12 @@ static struct span text_of(struct writer *writer, const struct weft_rich_node *n
 
 static void put_url(struct writer *writer, const char *start, struct span url)
 {
-    if (vocabulary_url_is_safe(url))
-        put_attribute(writer, start, url);
+    if (url.size == 0 || !vocabulary_url_is_safe(url))
+        return;
+    sink_print(writer->sink, start);
+    vocabulary_put_name(writer->sink, url);
+    put_escaped(writer->sink, url, "\n");
+    sink_print(writer->sink, "\"");
 }
 
 /// Writes a numeric attribute, unless it is 1, the default of all that HTML has.
@@ -115,6 +119,8 @@ static void put_attributes(struct writer *writer, const struct weft_rich_node *n
         put_url(writer, " src=\"", text_of(writer, node, "src"));
         put_attribute(writer, " alt=\"", text_of(writer, node, "alt"));
         put_attribute(writer, " title=\"", text_of(writer, node, "title"));
+        put_number(writer, "width", vocabulary_number(node, "width", 1, 1, UINT16_MAX));
+        put_number(writer, "height", vocabulary_number(node, "height", 1, 1, UINT16_MAX));
         break;
     case TYPE_TASK_LIST:
         sink_print(writer->sink, " data-type=\"taskList\"");

@@ -14,6 +14,7 @@ struct sink {
     struct weft_buffer *out;
     size_t end; // the greatest size of `out`
     enum weft_status status;
+    struct span document; // its name, for the addresses of its files; may be empty
 };
 
 static inline void sink_put(struct sink *sink, struct span bytes)
@@ -87,6 +88,10 @@ uint32_t vocabulary_number(const struct weft_rich_node *node, const char *key, u
 struct span vocabulary_string(struct weft_buffer *scratch, struct sink *sink, struct span json);
 /// Returns whether an address is relative, or begins with http:, https: or mailto:.
 bool vocabulary_url_is_safe(struct span url);
+/// Returns files/HASH if the address is NAME/files/HASH, and otherwise the address itself.
+struct span vocabulary_url_without_name(struct span url);
+/// Writes NAME/ if the address that will follow is files/HASH.
+void vocabulary_put_name(struct sink *sink, struct span url);
 
 // ------------------------------------------------------------------------------------- the formats
 

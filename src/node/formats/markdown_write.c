@@ -321,6 +321,7 @@ static void put_target(struct writer *writer, struct span url_json, struct span 
         url.size = 0;
     bool in_brackets = url.size == 0 || memchr(url.data, ' ', url.size);
     print(writer, in_brackets ? "](<" : "](");
+    vocabulary_put_name(writer->sink, url);
     put_quoted(writer, url, "\\<>()");
     print(writer, in_brackets ? ">" : "");
     struct span title = decode(writer, title_json);

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MIT
 // The names of blocks, marks and attributes that a node knows. Documents may use any others.
+#include <stdio.h>
 #include <string.h>
 
 #include "base/json_scan.h"
 #include "base/spans.h"
+#include "codec/record.h"
 #include "node/formats/impl.h"
 
 #define LINE (1U << WEFT_NODE_LINE)
@@ -143,4 +145,30 @@ bool vocabulary_url_is_safe(struct span url)
     return size == url.size ||
            (size < sizeof(scheme) && (strcmp(scheme, "http") == 0 || strcmp(scheme, "https") == 0 ||
                                       strcmp(scheme, "mailto") == 0));
+}
+
+static bool is_file(struct span url)
+{
+    return span_is(span_split(&url, '/'), "files") && record_hash_valid(url);
+}
+
+struct span vocabulary_url_without_name(struct span url)
+{
+    struct span rest = url;
+    span_split(&rest, '/');
+    return is_file(rest) ? rest : url;
+}
+
+void vocabulary_put_name(struct sink *sink, struct span url)
+{
+    if (sink->document.size == 0 || !is_file(url))
+        return;
+    for (size_t i = 0; i < sink->document.size; i++) {
+        uint8_t c = sink->document.data[i];
+        char text[4];
+        bool is_plain = ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || (c >= '0' && c <= '9') || c == '-';
+        snprintf(text, sizeof(text), is_plain ? "%c" : "%%%02X", c);
+        sink_print(sink, text);
+    }
+    sink_print(sink, "/");
 }

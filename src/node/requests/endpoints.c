@@ -2,6 +2,7 @@
 // Turns the rows of node/endpoints.def into constants.
 #include "node/endpoints.h"
 
+#include "node/limits.h"
 #include "node/requests/request.h"
 
 // A field of the wrong type does not compile.

@@ -7,6 +7,7 @@ node_sources += files(
   'request.c',
   'request_access.c',
   'request_edit.c',
+  'request_file.c',
   'request_label.c',
   'request_list.c',
   'request_members.c',

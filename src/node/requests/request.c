@@ -166,6 +166,9 @@ static void finish(struct node *node, struct request *request, const char *durab
     request_audit(node, &request->params, request->id, &request->epoch, request->created);
     if (!request->gone && request->comment.agent) {
         respond_comment(node, request, durability);
+    } else if (!request->gone && request->params.file.size > 0) {
+        request_respond(node, request->id, request->status, "application/json",
+                        span_of_text("{}\n"), NULL, durability);
     } else if (!request->gone && room_clean(request->room)) {
         request_respond_state(node, request->id, request->status, request->room,
                               EDIT_RESPONSE_AGENTS_MAX, durability);
@@ -333,7 +336,8 @@ void request_tick(struct node *node)
 void request_await(struct node *node, struct request *request, struct room *room)
 {
     assert(!request->room);
-    request_drop_body(node, request);
+    if (!request->unfinished)
+        request_drop_body(node, request);
     request->room = room;
     request->epoch = room->head.epoch;
     room_pin(node, room);
@@ -364,9 +368,7 @@ static bool names_document(const struct request_params *params)
            (endpoint->path && strchr(endpoint->path, '*'));
 }
 
-/// Opens a request's document.
-/// @return NULL if that failed; the request was refused then.
-static struct room *open_document(struct node *node, struct request_id id, struct span name)
+struct room *request_open_document(struct node *node, struct request_id id, struct span name)
 {
     struct room *room;
     enum weft_status status = room_open_for_client(node, name, &room);
@@ -397,7 +399,7 @@ static bool run_read(struct node *node, struct request_id id, const struct reque
     assert(endpoint->kind == ENDPOINT_READ);
     if (endpoint->shortcut && endpoint->shortcut(node, id, params))
         return true;
-    struct room *room = open_document(node, id, params->document);
+    struct room *room = request_open_document(node, id, params->document);
     if (!room)
         return true;
     if (!room_clean(room))
@@ -435,7 +437,7 @@ static void run_write(struct node *node, struct request *request)
         request_fail_memory(node, request);
         return;
     }
-    struct room *room = open_document(node, request->id, request->params.document);
+    struct room *room = request_open_document(node, request->id, request->params.document);
     request->status = 200;
     if (!room)
         request_destroy(node, request);
@@ -489,6 +491,8 @@ static bool check_shape(struct node *node, struct request_id id,
             "a document's name must be valid UTF-8 without control characters, and not empty");
     } else if (params->document.size > node->limits.document_name_bytes_max) {
         request_refuse(node, id, WIRE_TOO_LARGE, "the name is longer than max_name_bytes");
+    } else if ((params->endpoint->flags & ENDPOINT_FILE) && !record_hash_valid(params->file)) {
+        request_refuse(node, id, WIRE_BAD_REQUEST, "HASH must be 64 lower-case hex digits");
     } else if (params->body.size > node->limits.document_bytes_max) {
         request_refuse(node, id, WIRE_TOO_LARGE, "the body is larger than max_document_bytes");
     } else {

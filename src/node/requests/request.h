@@ -11,6 +11,7 @@
 //   request_list.c     the list of documents
 //   request_label.c    labels
 //   request_rich.c     Markdown, HTML and JSON; comments; small data
+//   request_file.c     the files of documents
 //   request_version.c  reading and restoring earlier versions
 //   request_recovery.c recovery copies
 //   request_members.c  the cluster and this node
@@ -79,6 +80,9 @@ struct request *request_find(struct node *node, struct request_id id);
 /// Queues a request until the commit; taken.
 /// @param edits Whether it edits.
 void request_enqueue(struct node *node, struct request *request, bool edits);
+/// Opens a document for a request.
+/// @return NULL if that failed; the request was refused then.
+struct room *request_open_document(struct node *node, struct request_id id, struct span name);
 /// Copies the body of a request that waits.
 /// @return false if it was refused.
 bool request_save_body(struct node *node, struct request *request, struct span body);
@@ -143,9 +147,9 @@ WEFT_MUST_USE enum weft_status request_was_created_so(struct node *node, struct 
 WEFT_MUST_USE enum weft_status request_check_includes(struct node *node, const struct weft_doc *doc,
                                                       const struct weft_doc *part);
 
-/// Responds with a document in a format.
+/// Responds with a document in the format that the request asks for.
 void request_respond_format(struct node *node, struct request_id id, const struct weft_doc *doc,
-                            enum doc_format format, const struct request_head *head,
+                            const struct request_params *params, const struct request_head *head,
                             const char *durability);
 
 /// Responds with the beginning of a rich document as HTML, for the editor page's first frame.

@@ -138,7 +138,7 @@ static void respond_format(struct node *node, struct request_id id,
     if (unchanged)
         request_respond(node, id, 304, names->content_type, (struct span){0}, &head, durability);
     else
-        request_respond_format(node, id, room->doc, params->format, &head, durability);
+        request_respond_format(node, id, room->doc, params, &head, durability);
 }
 
 void handle_get_text(struct node *node, struct request_id id, const struct request_params *params,

@@ -65,16 +65,17 @@ static bool fits_format(const struct weft_doc *doc, enum doc_format format)
 }
 
 void request_respond_format(struct node *node, struct request_id id, const struct weft_doc *doc,
-                            enum doc_format format, const struct request_head *head,
+                            const struct request_params *params, const struct request_head *head,
                             const char *durability)
 {
+    enum doc_format format = params->format;
     if (!fits_format(doc, format)) {
         request_refuse(node, id, WIRE_TOO_LARGE, TOO_LARGE_FOR_FORMATS);
         return;
     }
     struct weft_buffer body;
     weft_buffer_init(&body, &node->allocator);
-    enum weft_status status = format_write(&body, doc, format, RESPONSE_BYTES_MAX);
+    enum weft_status status = format_write_response(&body, doc, params->document, format, RESPONSE_BYTES_MAX);
     if (status == WEFT_LIMIT)
         request_refuse(node, id, WIRE_TOO_LARGE, "the document is too large in this format");
     else if (status)

@@ -158,7 +158,7 @@ static enum weft_status respond_past(struct node *node, struct request_id id,
         struct weft_doc *past = NULL;
         status = weft_doc_checkout(&past, room->doc, version->data, version->size);
         if (status == WEFT_OK)
-            request_respond_format(node, id, past, params->format, &head, "durable");
+            request_respond_format(node, id, past, params, &head, "durable");
         weft_doc_destroy(past);
         return status;
     }

@@ -37,6 +37,7 @@ struct request {
     // No entry of its own shows which disks have it, because it changed nothing or was fenced.
     bool repeated;
     bool unfinished;         // more to do once this is on disk
+    uint32_t slices;         // of a file: how many have been staged
     uint16_t status;         // for the response
     struct weft_epoch epoch; // the epoch of its edit
     uint64_t sequence;       // REQUEST_AWAITING: entry of the own feed

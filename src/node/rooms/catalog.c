@@ -105,7 +105,7 @@ static bool search_visit(void *context, struct span name, const struct doc_store
     struct search *search = context;
     struct weft_buffer *after = &search->node->rooms.catalog_after;
     after->size = 0;
-    search->found = head && is_missing(search->node, name, head);
+    search->found = head && !record_is_file(name) && is_missing(search->node, name, head);
     search->stopped = weft_buffer_append(after, name.data, name.size) != WEFT_OK || search->found ||
                       ++search->visited == CATALOG_SCAN_MAX;
     return !search->stopped;

@@ -44,7 +44,7 @@ void checkpoint_room(struct node *node, struct room *room, bool now)
     if (least < ROOM_CHECKPOINT_BYTES)
         least = ROOM_CHECKPOINT_BYTES;
     if (!room->doc || !room_clean(room) || room->changed_number <= room->head.through ||
-        (!now && (room->tail_bytes <= least || !checkpoint_has_time(node))) ||
+        (!now && (room->is_file || room->tail_bytes <= least || !checkpoint_has_time(node))) ||
         !journal_writable(node, NULL))
         return;
     save(node, room);

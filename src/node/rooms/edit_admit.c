@@ -10,7 +10,6 @@
 #include <assert.h>
 
 #include "node/basics/basics.h"
-#include "node/basics/erasure.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/epoch.h"
 #include "node/rooms/heal.h"
@@ -101,7 +100,7 @@ static enum edit_admission admit_to_room(struct node *node, struct room *room, s
         return EDIT_REFUSED;
     }
     // The feed needs the entry, even if its text was erased before it arrived.
-    if (entry->kind == RECORD_DELTA && entry->epoch.counter < erasure_before(&room->head.epoch))
+    if (entry->kind == RECORD_DELTA && entry->epoch.counter < epoch_erased_before(room))
         journal_erase(node);
     if (order >= 0 && entry->kind == RECORD_DELTA && entry->wall_ms &&
         times_note_delta(&room->times, entry->delta, entry->wall_ms / 1000) != WEFT_OK)

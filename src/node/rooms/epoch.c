@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/hex.h"
+#include "base/spans.h"
 #include "node/basics/basics.h"
 #include "node/basics/erasure.h"
 #include "node/rooms/recovery.h"
@@ -13,6 +14,7 @@
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
 #include "node/storage/doc_store.h"
+#include "node/storage/documents.h"
 #include "node/storage/journal.h"
 
 bool epoch_is_credible(const struct room *room, const struct weft_epoch *epoch)
@@ -31,6 +33,61 @@ struct weft_epoch epoch_next(struct node *node, const struct room *room, bool er
     return next;
 }
 
+enum weft_status epoch_find(struct weft_epoch *epoch_out, struct node *node, struct span name)
+{
+    const struct document *document = documents_find(node, name);
+    if (!document || !document->room || !document->room->doc)
+        return doc_store_epoch(epoch_out, &node->storage.doc_store, name);
+    *epoch_out = document->room->head.epoch;
+    return WEFT_OK;
+}
+
+uint64_t epoch_erased_before(const struct room *room)
+{
+    // A file has no recovery copies.
+    return room->is_file ? room->head.epoch.counter : erasure_before(&room->head.epoch);
+}
+
+// Every node does this by itself, and moves the file to the same epoch.
+void epoch_erase_file(struct node *node, struct span name)
+{
+    struct span document;
+    struct span hash;
+    struct weft_epoch owner;
+    struct weft_epoch current;
+    struct room *room;
+    if (!record_file_split(&document, &hash, name) || epoch_find(&owner, node, document) ||
+        epoch_find(&current, node, name) || !journal_writable(node, NULL))
+        return;
+    struct weft_epoch next = {.counter = erasure_before(&owner)};
+    if (current.counter >= next.counter || room_open_to_erase(node, name, &room))
+        return;
+    if (epoch_begin(node, room, &next, false, (struct span){0}) ||
+        stage_loose(node, room, RECORD_EPOCH, (struct span){0}))
+        journal_fail(node);
+}
+
+static bool collect_name(void *context, struct span name, const struct doc_store_head *head)
+{
+    (void)head;
+    return span_push(context, name) == WEFT_OK;
+}
+
+/// Erases the stored files of a document. One that is still arriving is erased before it leaves
+/// memory (room.c).
+static void erase_files(struct node *node, const struct room *room)
+{
+    struct record_key prefix = record_key_file(document_name(room->document), (struct span){0});
+    struct weft_buffer names;
+    weft_buffer_init(&names, &node->allocator);
+    if (doc_store_list(&node->storage.doc_store, (struct span){0}, record_key_span(&prefix),
+                       collect_name, &names))
+        journal_fail(node);
+    for (size_t at = 0; at < names.size;)
+        epoch_erase_file(node, span_next(&names, &at));
+    weft_buffer_finish(&names);
+}
+
 void epoch_erase_copies(struct node *node, struct room *room)
 {
     uint64_t before = erasure_before(&room->head.epoch);
@@ -42,6 +99,7 @@ void epoch_erase_copies(struct node *node, struct room *room)
         journal_fail(node);
     if (any)
         stage_room(node, room);
+    erase_files(node, room);
 }
 
 /// Copies the document to its recovery copy.
@@ -105,7 +163,7 @@ enum weft_status epoch_begin(struct node *node, struct room *room, const struct 
     struct weft_epoch before = room->head.epoch;
     struct span name = document_name(room->document);
     bool renewed = from.size > 0 && epoch->counter == before.counter + 1;
-    bool erased = before.counter < erasure_before(epoch);
+    bool erased = room->is_file ? room->head.recorded : before.counter < erasure_before(epoch);
     stage_room(node, room);
     enum weft_status status = erased ? WEFT_OK : save_whole(node, room, renewed ? epoch : NULL);
     if (status)
@@ -146,7 +204,7 @@ void epoch_save_to_recovery(struct node *node, struct room *room, const struct w
 void epoch_save_part(struct node *node, struct room *room, const struct doc_store_copy *copy,
                      struct span delta)
 {
-    if (copy->name.counter < erasure_before(&room->head.epoch))
+    if (room->is_file || copy->name.counter < erasure_before(&room->head.epoch))
         return;
     if (doc_store_save_recovery(&node->storage.doc_store, document_name(room->document), copy,
                                 doc_store_late_part(delta), delta,

@@ -23,7 +23,16 @@ WEFT_MUST_USE enum weft_status epoch_begin(struct node *node, struct room *room,
 /// Returns the epoch that follows the room's current one.
 /// @param erases Whether to erase everything that the document held.
 struct weft_epoch epoch_next(struct node *node, const struct room *room, bool erases);
-/// Removes the recovery copies that the room's epoch erases. The room must have its document.
+/// Reads the current epoch of a document without loading it, even if that is not on disk yet.
+/// @return As doc_store_epoch().
+WEFT_MUST_USE enum weft_status epoch_find(struct weft_epoch *epoch_out, struct node *node,
+                                          struct span name);
+/// Returns the counter below which nothing of the room's document may be kept; 0: there is none.
+uint64_t epoch_erased_before(const struct room *room);
+/// Erases a file if its document was erased after the file was added.
+void epoch_erase_file(struct node *node, struct span name);
+/// Removes the recovery copies and files that the room's epoch erases. The room must have its
+/// document.
 void epoch_erase_copies(struct node *node, struct room *room);
 /// Stores edits of an epoch that ended in its recovery copy. The same edits are stored once.
 void epoch_save_to_recovery(struct node *node, struct room *room, const struct weft_epoch *epoch,

@@ -10,10 +10,12 @@
 #include "node/basics/frame.h"
 #include "node/rooms/catalog.h"
 #include "node/rooms/checkpoint.h"
+#include "node/rooms/epoch.h"
 #include "node/rooms/replay.h"
 #include "node/rooms/stage.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
+#include "node/storage/file.h"
 
 // ----------------------------------------------------------------------------------------- loading
 
@@ -24,6 +26,7 @@ static void measure(struct node *node, struct room *room)
         stats = weft_doc_stats(room->doc);
     node->metrics.documents_bytes += stats.memory - room->memory;
     node->rooms.has_new_kinds |= (stats.payload_kinds & ROOMS_NEW_KINDS) != 0;
+    node->rooms.has_new_kinds |= room->is_file && stats.atoms > 0; // 0.9 cannot read its name
     room->memory = stats.memory;
 }
 
@@ -185,6 +188,7 @@ static struct room *create(struct node *node, struct document *document)
     if (!room)
         return NULL;
     room->document = document;
+    room->is_file = record_is_file(document_name(document));
     room->number = node->rooms.next_number++;
     room->ring_capacity = 0;
     weft_buffer_init(&room->unpublished, &node->allocator);
@@ -200,16 +204,44 @@ static struct room *create(struct node *node, struct document *document)
     return room;
 }
 
-enum weft_status room_open(struct node *node, struct span name, struct room **room_out)
+/// Finds or creates a room, without loading its document.
+/// @return NULL if memory runs out.
+static struct room *get(struct node *node, struct span name)
 {
     struct document *document = documents_get(node, name);
     if (!document)
-        return WEFT_NO_MEMORY;
+        return NULL;
     struct room *room = document->room ? document->room : create(node, document);
-    if (!room) {
+    if (!room)
         documents_settle(node, document);
+    return room;
+}
+
+enum weft_status room_open_to_erase(struct node *node, struct span name, struct room **room_out)
+{
+    struct room *room = get(node, name);
+    struct weft_doc *former;
+    if (!room)
         return WEFT_NO_MEMORY;
-    }
+    *room_out = room;
+    room_settle(node, room);
+    if (room->doc)
+        return WEFT_OK;
+    enum weft_status status = doc_store_head(&room->head, &node->storage.doc_store, name);
+    if (status)
+        return status;
+    bool was_damaged = room->health == ROOM_DAMAGED;
+    status = room_renew(node, room, &former);
+    node->metrics.documents_quarantined -= was_damaged && status == WEFT_OK;
+    return status;
+}
+
+enum weft_status room_open(struct node *node, struct span name, struct room **room_out)
+{
+    struct room *room = get(node, name);
+    if (!room)
+        return WEFT_NO_MEMORY;
+    struct document *document = room->document;
     enum weft_status status = room_load(node, room);
     if (status == WEFT_OK || status == WEFT_MALFORMED)
         *room_out = room;
@@ -293,7 +325,7 @@ void room_settle(struct node *node, struct room *room)
     struct list *idle = &node->rooms.idle;
     if (!is_idle(room))
         list_remove(idle, &room->idle);
-    else if (!list_has(idle, &room->idle) && is_empty(room))
+    else if (!list_has(idle, &room->idle) && (is_empty(room) || room->is_file))
         list_prepend(idle, &room->idle); // evicted first
     else if (!list_has(idle, &room->idle))
         list_append(idle, &room->idle);
@@ -346,6 +378,24 @@ void room_close(struct node *node, struct room *room)
         room_destroy(node, room);
 }
 
+/// Saves or erases a file before it is evicted.
+/// @return false if it must stay for now, because the rest of it is probably on its way, or
+/// the batch is large already.
+static bool finish_file(struct node *node, struct room *room)
+{
+    if (!room->doc || is_empty(room))
+        return true;
+    if (!file_is_complete(room->doc) && node->now_ms - room->changed_ms < ROOM_QUIET_MS)
+        return false;
+    epoch_erase_file(node, document_name(room->document));
+    if (room->changed_number > room->head.through &&
+        node->rooms.checkpoint_bytes >= FILE_SAVE_BYTES)
+        return false;
+    checkpoint_room(node, room, true);
+    documents_remember(node, room->document);
+    return true;
+}
+
 void room_evict(struct node *node)
 {
     uint64_t most = node->limits.documents_bytes_max;
@@ -355,8 +405,10 @@ void room_evict(struct node *node)
         struct room *room = LIST_ITEM(link, struct room, idle);
         next = link->next;
         bool over = node->metrics.documents_bytes > most;
-        if (!is_empty(room) && !over)
+        if (!is_empty(room) && !room->is_file && !over)
             break;
+        if (room->is_file && ((room->health == ROOM_DAMAGED && !over) || !finish_file(node, room)))
+            continue;
         if (room->doc && room->tail_bytes > ROOM_EVICT_CHECKPOINT_BYTES &&
             checkpoint_has_time(node))
             checkpoint_room(node, room, true); // only so that it loads faster

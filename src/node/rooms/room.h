@@ -12,6 +12,10 @@
 /// document); WEFT_STORAGE; WEFT_LIMIT; WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status room_open(struct node *node, struct span name,
                                          struct room **room_out);
+/// Like room_open(), but a document that is not in memory is not loaded. The room gets an empty one
+/// instead, so the caller must begin a new epoch at once.
+WEFT_MUST_USE enum weft_status room_open_to_erase(struct node *node, struct span name,
+                                                  struct room **room_out);
 /// Loads a room's document again if it was dropped after a failed commit or damage.
 /// @return as room_open().
 WEFT_MUST_USE enum weft_status room_load(struct node *node, struct room *room);
@@ -36,7 +40,7 @@ void room_settle(struct node *node, struct room *room);
 /// Frees a room at once unless it is in use. Call it for a room that was opened only to be read
 /// once, so that it does not push others out of memory.
 void room_close(struct node *node, struct room *room);
-/// Evicts rooms that nobody uses while documents take more memory than allowed.
+/// Evicts rooms that nobody uses: files, and documents while they take more memory than allowed.
 void room_evict(struct node *node);
 void room_init_all(struct node *node);
 /// Evicts all rooms that can be evicted and frees the others, at the end of the node.

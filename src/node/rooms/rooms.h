@@ -90,6 +90,7 @@ enum room_list {
 /// A loaded document and its subscribers.
 struct room {
     struct document *document;
+    bool is_file;    // see node/storage/file.h
     uint32_t number; // on the wire; unique for this document in this epoch while the process runs
     struct weft_doc *doc; // NULL: damaged, or dropped after a failed commit
     uint32_t loads;       // how many documents it has had: each load or new epoch gives another one

@@ -555,7 +555,7 @@ static enum weft_status put_summary(const struct doc_store *doc_store, struct sp
         next->wall_ms = wall_ms;
     else if (next->wall_ms / 1000 != newest)
         next->wall_ms = newest * 1000;
-    next->listed = weft_doc_stats(doc).atoms > 0;
+    next->listed = weft_doc_stats(doc).atoms > 0 && !record_is_file(name);
     return put_head(doc_store, name, before, next, &summary);
 }
 

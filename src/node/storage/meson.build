@@ -5,6 +5,7 @@ node_sources += files(
   'disk.c',
   'documents.c',
   'feeds.c',
+  'file.c',
   'journal.c',
   'pace.c',
   'summary.c',

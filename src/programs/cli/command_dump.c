@@ -3,6 +3,7 @@
 // result, over the network and from a directory.
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "node/basics/epoch_hex.h"
 #include "programs/cli/history.h"
@@ -97,6 +98,29 @@ static int print_notes(const struct arguments *arguments, const struct history *
     return output_end(&output, EXIT_FINE);
 }
 
+static void print_file(void *context, const struct source_document *file)
+{
+    output_row(context, json_pack("{s:s, s:I, s:b}", "hash",
+                                  strchr(file->name, RECORD_FILE_SEPARATOR[0]) + 1, "stored_bytes",
+                                  (json_int_t)file->length, "damaged", (int)file->damaged));
+}
+
+static int print_files(const struct arguments *arguments)
+{
+    static const char *const columns[] = {"hash", "stored_bytes", "damaged", NULL};
+    char prefix[RECORD_KEY_BYTES_MAX];
+    struct source source;
+    struct output output;
+    snprintf(prefix, sizeof(prefix), "%s" RECORD_FILE_SEPARATOR, arguments_word(arguments, 1));
+    int code = source_open(&source, arguments_word(arguments, 0));
+    if (code == EXIT_FINE) {
+        output_begin(&output, arguments, columns);
+        code = output_end(&output, source_files(&source, prefix, print_file, &output));
+    }
+    source_close(&source);
+    return code;
+}
+
 static int dump(const struct arguments *arguments, struct weft_doc *doc)
 {
     struct history history;
@@ -125,6 +149,8 @@ static int dump(const struct arguments *arguments, struct weft_doc *doc)
 static int run_dump(const struct arguments *arguments)
 {
     struct weft_doc *doc;
+    if (arguments_has(arguments, "files"))
+        return print_files(arguments);
     int code = source_fetch(&doc, arguments);
     if (code != EXIT_FINE)
         return code;
@@ -136,12 +162,13 @@ static int run_dump(const struct arguments *arguments)
 static const struct command_option dump_options[] = {
     {"runs", 'r', NULL, "list runs of operations: time, id, kind, length, target, text"},
     {"notes", 'n', NULL, "list the notes: formatting, structure, comments and small data"},
+    {"files", 0, NULL, "list only its files, such as images"},
     {.name = NULL},
 };
 
 const struct command dump_command = {
     .name = "dump",
-    .arguments = "URL|DIR DOC [--runs] [--notes]",
+    .arguments = "URL|DIR DOC [--runs] [--notes] [--files]",
     .summary = "Show the internals of a document: epoch, digest, counts, version vector.",
     .details = "Ids have the form AGENT:SEQ, with the agent in hexadecimal.",
     .options = dump_options,

@@ -7,6 +7,7 @@
 #include <weft/fork.h>
 
 #include "base/endian.h"
+#include "node/storage/file.h"
 #include "programs/cli/notes.h"
 #include "programs/cli/output.h"
 #include "programs/cli/source.h"
@@ -71,6 +72,36 @@ static void check_document(void *context, const struct source_document *document
     printf("document \"%s\": %s\n", document->name, wrong);
 }
 
+/// Checks that a file has the bytes that its name promises. An unfinished upload is not damage.
+static void check_file(void *context, const struct source_document *file)
+{
+    struct checking *checking = context;
+    struct span name = span_of_text(file->name), document, hash;
+    struct doc_store_head head;
+    struct weft_doc *doc = NULL;
+    struct weft_buffer text, bytes;
+    weft_buffer_init(&text, NULL);
+    weft_buffer_init(&bytes, NULL);
+    record_file_split(&document, &hash, name);
+    enum weft_status status = doc_store_load(&doc, &head, &checking->source->doc_store, name,
+                                             file->numbers, file->number_count, NULL);
+    if (status == WEFT_OK)
+        status = weft_doc_text(&text, doc);
+    if (status == WEFT_OK)
+        status = file_decode(&bytes, span_of_buffer(&text));
+    if (status == WEFT_OK && !file_has_hash(span_of_buffer(&bytes), hash))
+        status = WEFT_MALFORMED;
+    if (status) {
+        printf("document \"%.*s\", file %s: %s\n", (int)document.size, file->name,
+               (const char *)hash.data,
+               status == WEFT_BEHIND ? "only a part has arrived" : weft_status_text(status));
+    }
+    checking->damaged += status && status != WEFT_BEHIND;
+    weft_doc_destroy(doc);
+    weft_buffer_finish(&text);
+    weft_buffer_finish(&bytes);
+}
+
 static int check_documents(const char *path, struct checking *checking)
 {
     struct source source;
@@ -78,6 +109,8 @@ static int check_documents(const char *path, struct checking *checking)
     checking->source = &source;
     if (code == EXIT_FINE)
         code = source_list(&source, "", check_document, checking);
+    if (code == EXIT_FINE)
+        code = source_files(&source, "", check_file, checking);
     source_close(&source);
     return code;
 }

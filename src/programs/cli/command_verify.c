@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // weft verify: checks whether nodes have the same documents. It compares digests first. If they
 // differ, it finds the first operation that differs. If they are equal, it also compares the texts,
-// except when it checks all documents. With --all it compares the recovery copies, too.
+// except when it checks all documents. With --all it compares recovery copies and files, too.
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +22,7 @@ struct verification {
     char *urls[NODES_MAX]; // owned
     size_t count;
     uint64_t wait_ms;
-    uint64_t copies_until_ms; // how long to wait for recovery copies, all together
+    uint64_t copies_until_ms; // how long to wait for all recovery copies, or all files
     struct output output;
     bool different;
 };
@@ -251,6 +251,48 @@ static int verify_copy(struct verification *verification, const char *key)
     return EXIT_FINE;
 }
 
+// ------------------------------------------------------------------------------------------- files
+
+/// Returns how much of a file is stored. Its name is its hash, so nothing else can differ.
+static uint64_t stored_bytes(const struct source_document *file)
+{
+    return file->damaged ? 0 : file->length;
+}
+
+static void note_file(void *context, const struct source_document *file)
+{
+    *(uint64_t *)context = stored_bytes(file);
+}
+
+static int verify_file(struct verification *verification, const char *name)
+{
+    uint64_t sizes[NODES_MAX] = {0};
+    char difference[900];
+    int length = (int)strcspn(name, RECORD_FILE_SEPARATOR);
+    for (size_t i = 0; i < verification->count;) {
+        sizes[i] = 0;
+        int code = source_files(&verification->nodes[i], name, note_file, &sizes[i]);
+        if (code != EXIT_FINE)
+            return code;
+        if (sizes[i] == sizes[0]) {
+            i++;
+        } else if (clock_monotonic_ms() < verification->copies_until_ms) {
+            nanosleep(&(struct timespec){.tv_nsec = RETRY_MS * 1000000L}, NULL);
+            i = 0;
+        } else {
+            snprintf(difference, sizeof(difference),
+                     "file %s: missing, incomplete or damaged at %s", name + length + 1,
+                     verification->urls[sizes[i] < sizes[0] ? i : 0]);
+            verification->different = true;
+            output_row(&verification->output,
+                       json_pack("{s:s#, s:b, s:s, s:s}", "document", name, length, "equal", 0,
+                                 "digest", "", "difference", difference));
+            break;
+        }
+    }
+    return EXIT_FINE;
+}
+
 // ------------------------------------------------------------------------------------- all of them
 
 /// The lists of all nodes: keys and fingerprints, each a string, one after another. A document has
@@ -272,6 +314,13 @@ static void add_entry(struct listing *listing, const char *key, const char *fing
 static void add_document(void *context, const struct source_document *document)
 {
     add_entry(context, document->name, document->digest);
+}
+
+static void add_file(void *context, const struct source_document *file)
+{
+    char size[24];
+    snprintf(size, sizeof(size), "%" PRIu64, stored_bytes(file));
+    add_entry(context, file->name, size);
 }
 
 static void add_copy(void *context, const struct source_recovery *copy)
@@ -358,7 +407,8 @@ static int verify_copies(struct verification *verification, size_t *count_out)
     struct listing listing = {.status = WEFT_OK};
     int code = remote_call(first, &(struct remote_request){.path = {"/v1/recovery?limit=1"}});
     if (code == EXIT_FINE && (first->status == 401 || first->status == 403)) {
-        remark("recovery copies were not compared: that needs the right to manage all documents");
+        remark("recovery copies and files were not compared: that needs the right to manage all "
+               "documents");
         return EXIT_FINE;
     }
     weft_buffer_init(&listing.strings, NULL);
@@ -371,19 +421,44 @@ static int verify_copies(struct verification *verification, size_t *count_out)
     return code;
 }
 
+static int verify_files(struct verification *verification, size_t *count_out)
+{
+    struct listing listing = {.status = WEFT_OK};
+    int code = EXIT_FINE;
+    weft_buffer_init(&listing.strings, NULL);
+    for (size_t i = 0; code == EXIT_FINE && i < verification->count; i++) {
+        struct remote *remote = &verification->nodes[i].remote;
+        code = remote_call(remote, &(struct remote_request){.path = {"/v1/files?limit=1"}});
+        // weft 0.9 has no files, and verify_copies() has reported a missing right.
+        bool is_skipped = remote->status == 404 || remote->status == 401 || remote->status == 403;
+        if (code == EXIT_FINE && !is_skipped)
+            code = source_files(&verification->nodes[i], "", add_file, &listing);
+    }
+    verification->copies_until_ms = clock_monotonic_ms() + verification->wait_ms;
+    if (code == EXIT_FINE)
+        code = verify_listing(verification, &listing, verify_file, count_out);
+    weft_buffer_finish(&listing.strings);
+    return code;
+}
+
 static int verify_all(struct verification *verification)
 {
     size_t documents = 0;
     size_t copies = 0;
+    size_t files = 0;
     int code = verify_documents(verification, &documents);
     if (code == EXIT_FINE)
         code = verify_copies(verification, &copies);
+    if (code == EXIT_FINE)
+        code = verify_files(verification, &files);
     if (code != EXIT_FINE || verification->different)
         return code;
     remark("%zu document%s equal on %zu nodes", documents, documents == 1 ? " is" : "s are",
            verification->count);
     if (copies > 0)
         remark("%zu recovery cop%s equal, too", copies, copies == 1 ? "y is" : "ies are");
+    if (files > 0)
+        remark("%zu file%s equal, too", files, files == 1 ? " is" : "s are");
     return EXIT_FINE;
 }
 
@@ -446,7 +521,7 @@ static int run_verify(const struct arguments *arguments)
 
 static const struct command_option verify_options[] = {
     {"nodes", 'n', "URL,URL,...", "the nodes to compare"},
-    {"all", 'a', NULL, "compare all documents and recovery copies"},
+    {"all", 'a', NULL, "compare all documents, recovery copies and files"},
     {"wait", 'w', "TIME", "how long to wait for edits that are still under way; default 2s"},
     {.name = NULL},
 };

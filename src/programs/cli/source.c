@@ -51,7 +51,14 @@ int source_list(struct source *source, const char *prefix,
                 void (*visit)(void *context, const struct source_document *document), void *context)
 {
     return source->is_url ? source_url_list(source, prefix, visit, context)
-                          : source_dir_list(source, prefix, visit, context);
+                          : source_dir_list(source, prefix, false, visit, context);
+}
+
+int source_files(struct source *source, const char *prefix,
+                 void (*visit)(void *context, const struct source_document *file), void *context)
+{
+    return source->is_url ? source_url_files(source, prefix, visit, context)
+                          : source_dir_list(source, prefix, true, visit, context);
 }
 
 /// Rejects names that no document can have. They are not valid keys of a store either.

@@ -65,6 +65,10 @@ void source_close(struct source *source);
 int source_list(struct source *source, const char *prefix,
                 void (*visit)(void *context, const struct source_document *document),
                 void *context);
+/// Does the same for files (node/storage/file.h). Over HTTP, only `name`, `length` and `damaged` are
+/// set.
+int source_files(struct source *source, const char *prefix,
+                 void (*visit)(void *context, const struct source_document *file), void *context);
 /// Appends the visible text.
 int source_text(struct source *source, const char *name, struct weft_buffer *text_out);
 /// Reads a whole document. The caller owns it.
@@ -108,7 +112,10 @@ int source_url_recoveries(struct source *source, const char *document,
 int source_url_recovery_text(struct source *source, const char *document, const char *epoch,
                              struct weft_buffer *text_out);
 int source_dir_open(struct source *source);
-int source_dir_list(struct source *source, const char *prefix,
+int source_url_files(struct source *source, const char *prefix,
+                     void (*visit)(void *context, const struct source_document *file),
+                     void *context);
+int source_dir_list(struct source *source, const char *prefix, bool files,
                     void (*visit)(void *context, const struct source_document *document),
                     void *context);
 int source_dir_text(struct source *source, const char *name, struct weft_buffer *text_out);

@@ -76,6 +76,7 @@ struct tail {
 /// One consistent view of a directory.
 struct listing {
     struct source *source;
+    bool files;               // visit them instead of the documents
     struct weft_buffer tails; // struct tail, sorted
     void (*visit)(void *context, const struct source_document *document);
     void *context;
@@ -167,6 +168,8 @@ static bool list_one(void *context, struct span name, const struct doc_store_hea
     struct listing *listing = context;
     struct source_document row = {.damaged = !head};
     uint64_t *numbers;
+    if (record_is_file(name) != listing->files)
+        return true;
     size_t count = numbers_of(&numbers, listing, name);
     if (count == SIZE_MAX) {
         listing->status = WEFT_NO_MEMORY;
@@ -191,12 +194,12 @@ static bool list_one(void *context, struct span name, const struct doc_store_hea
     return true;
 }
 
-int source_dir_list(struct source *source, const char *prefix,
+int source_dir_list(struct source *source, const char *prefix, bool files,
                     void (*visit)(void *context, const struct source_document *document),
                     void *context)
 {
     struct listing listing = {
-        .source = source, .visit = visit, .context = context, .status = WEFT_OK};
+        .source = source, .files = files, .visit = visit, .context = context, .status = WEFT_OK};
     weft_buffer_init(&listing.tails, NULL);
     enum weft_status status = doc_store_journal(&source->doc_store, 0, add_tail, &listing);
     if (status == WEFT_OK && listing.status == WEFT_OK) {

@@ -83,6 +83,38 @@ int source_url_list(struct source *source, const char *prefix,
     }
 }
 
+int source_url_files(struct source *source, const char *prefix,
+                     void (*visit)(void *context, const struct source_document *file),
+                     void *context)
+{
+    char after[512] = "";
+    for (;;) {
+        struct remote_request request = {
+            .path = {"/v1/files?limit=500&prefix=", prefix, "&after=", after},
+            .subject = "list of files"};
+        json_t *page = NULL;
+        int code = remote_json(&source->remote, &page, &request);
+        const json_t *rows = json_object_get(page, "files");
+        for (size_t i = 0; i < json_array_size(rows); i++) {
+            const json_t *row = json_array_get(rows, i);
+            struct source_document file = {.length = number_of(row, "stored_bytes"),
+                                           .damaged =
+                                               json_is_true(json_object_get(row, "damaged"))};
+            char document[RECORD_NAME_BYTES_MAX];
+            char hash[RECORD_HASH_DIGITS + 1];
+            copy_text(document, sizeof(document), json_object_get(row, "document"));
+            copy_text(hash, sizeof(hash), json_object_get(row, "hash"));
+            snprintf(file.name, sizeof(file.name), "%s" RECORD_FILE_SEPARATOR "%s", document, hash);
+            if (record_is_file(span_of_text(file.name)))
+                visit(context, &file);
+        }
+        copy_text(after, sizeof(after), json_object_get(page, "next"));
+        json_decref(page);
+        if (code != EXIT_FINE || after[0] == '\0')
+            return code;
+    }
+}
+
 // --------------------------------------------------------------------------------------- documents
 
 static int append(struct weft_buffer *out, const struct weft_buffer *bytes)

@@ -44,10 +44,13 @@ static bool takes_pattern(const struct endpoint *row)
     return row == &endpoint_grant || row == &endpoint_revoke;
 }
 
+#define HASH "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+
 static struct request_params request_for(const struct endpoint *row)
 {
     return (struct request_params){.endpoint = row,
                                    .document = rig_text(names_document(row) ? document : ""),
+                                   .file = rig_text(row->flags & ENDPOINT_FILE ? HASH : ""),
                                    .prefix = rig_text(document),
                                    .grantee = rig_text(row == &endpoint_revoke ? "" : "eve"),
                                    .right = RIGHT_READ,

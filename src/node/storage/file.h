@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: MIT
+// A file that is attached to a document, such as an image. It is stored as a document of its own,
+// so it is replicated, backed up and checked like any other (docs/decisions/0105).
+//
+//   name    the document's name, U+0001, and the BLAKE2b-256 of the bytes in hex (codec/record.h)
+//   text    the bytes in base64, and a line break. A text without it has not fully arrived.
+//   epoch   the counter of the document's epoch when the file was added, and 16 zero bytes
+//
+// The text is initial content, so all nodes create the same operations for the same file. Nothing
+// here depends on struct node. May include: base/, codec/, weft/.
+#ifndef WEFT_NODE_FILE_H
+#define WEFT_NODE_FILE_H
+
+#include <weft/doc.h>
+
+#include "base/bytes.h"
+
+/// Returns the length of the complete text of a file with `size` bytes.
+uint64_t file_text_length(size_t size);
+/// Returns whether a file's document has its whole text.
+bool file_is_complete(const struct weft_doc *doc);
+/// Returns whether `hash` is the hash of `bytes`, in lower-case hex. Cost: about 1 ms per MB.
+bool file_has_hash(struct span bytes, struct span hash);
+
+/// Adds the next FILE_SLICE_BYTES of a file to its document, which must be incomplete.
+/// @param bytes The whole file.
+/// @param scratch Overwritten.
+/// @return As weft_doc_append_initial(); WEFT_CONFLICT if the document has something else.
+WEFT_MUST_USE enum weft_status file_append_slice(struct weft_doc *doc, struct span bytes,
+                                                 struct weft_buffer *scratch);
+/// Appends the bytes of a file, given its text.
+/// @return WEFT_OK, WEFT_BEHIND (the text is incomplete), WEFT_MALFORMED or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status file_decode(struct weft_buffer *out, struct span text);
+
+/// Returns the media type of a file by its first bytes: that of PNG, JPEG, GIF or WebP, or else
+/// application/octet-stream. The string is static.
+const char *file_type(struct span bytes);
+
+#endif
