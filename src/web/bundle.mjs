@@ -44,6 +44,7 @@ const modules = {
   "/client.js": "client/index.js",
   "/history.js": "client/past.js",
   "/rich.js": "client/rich.js",
+  "/files.js": "client/files.js",
   "/core.js": "core/complete.js",
   "/bindings/codemirror.js": "bindings/codemirror.js",
   "/bindings/monaco.js": "bindings/monaco.js",
@@ -73,9 +74,9 @@ const options = {
 // Other people's pages load these, so they have a size limit. A second or two of work makes each 4 % smaller.
 const SMALLER = new Set(["/client.js", "/weft_core.wasm"]);
 
-// The client loads its modules for history and rich text on first use.
+// The client loads its modules for history, rich text and files on first use.
 const beside = { name: "modules beside", setup: ({ onResolve }) =>
-  onResolve({ filter: /\/(past|rich)\.js$/, namespace: "file" }, ({ kind, path }) =>
+  onResolve({ filter: /\/(past|rich|files)\.js$/, namespace: "file" }, ({ kind, path }) =>
     (kind === "dynamic-import" ? { path: path.replace("past", "history"), external: true } : undefined)) };
 
 // Tiptap's extension uses the ProseMirror binding of the package, so that both have the same plugin key.
@@ -203,7 +204,7 @@ const packageFolder = join(dirname(folder), "weft-client");
 rmSync(packageFolder, { recursive: true, force: true });
 mkdirSync(join(packageFolder, "bindings"), { recursive: true });
 for (const [path, bytes] of assets) {
-  if (!/^\/(client\.js|history\.js|rich\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path)) continue;
+  if (!/^\/(client\.js|history\.js|rich\.js|files\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path)) continue;
   writeFileSync(join(packageFolder, path),
     path in modules ? await bundle(path, modules[path], { minify: false, plugins: [coreInside] }) : bytes);
   if (!path.endsWith(".wasm")) continue;

@@ -30,6 +30,7 @@ export class WeftDocument extends Emitter {
   #away = false; // disconnect() was called
   #rich = null; // see createRich() in rich.js; null until loadRich() has finished
   #loadingRich = null;
+  #files = null; // see files.js; null until it is needed
   #loaded; // resolves when the copy on this device is loaded
 
   // options: those of connect() in index.js.
@@ -59,7 +60,12 @@ export class WeftDocument extends Emitter {
     this.presence = new Presence({ document: this, send: (state) => this.#replication.room?.sendPresence(state),
       changed: () => this.emit("presence", this.presence.others) });
     this.history = new History(this, options.loadFullCore);
-    this.#loaded = this.#replication.load();
+    /** The files of the document: add(blob), get(hash) and url(hash). Each returns a promise. */
+    this.files = {};
+    for (const method of ["add", "get", "url"])
+      this.files[method] = async (argument) => (await this.#loadFiles())[method](argument);
+    // Saved files may still have to be sent, or erased.
+    this.#loaded = this.#replication.load().then((files) => files.length > 0 && this.#loadFiles(files).catch(() => {}));
     /**
      * Resolves when the text can be read and edited, even offline. It never resolves if the document is destroyed
      * first, because whatever the caller wanted to do next would fail.
@@ -99,7 +105,8 @@ export class WeftDocument extends Emitter {
   /** See Ledger.summary(). `kept` says whether all edits are on this device's disk. */
   get pending() {
     const { replica, persistence, scheduled } = this.#replication, ledger = replica?.ledger ?? new Ledger(DURABLE);
-    return { ...ledger.summary(), kept: this.persisted === true && persistence.idle && !scheduled };
+    const pending = { ...ledger.summary(), kept: this.persisted === true && persistence.idle && !scheduled };
+    return this.#files?.count(pending) ?? pending;
   }
 
   get agent() {
@@ -170,6 +177,14 @@ export class WeftDocument extends Emitter {
     const send = (credential) => fetch(url, { ...options, headers: { ...options.headers, ...credential } });
     const response = await send(link);
     return account && [401, 403].includes(response.status) ? send(account) : response; // it may have a greater right
+  }
+
+  async #loadFiles(rows) {
+    if (!rows) await this.#loaded;
+    const { Files } = await import("./files.js");
+    this.#replica; // throws if the document was destroyed
+    return this.#files ??= new Files(this, { ...this.#options, rows, inTime, replication: this.#replication,
+      replicas: this.#session.replicas, error: (details) => new WeftError(details) });
   }
 
   // ----------------------------------------------------------------------------------------------------- rich text
@@ -250,7 +265,10 @@ export class WeftDocument extends Emitter {
     await this.#loaded;
     const { persistence } = this.#replication, { ledger } = this.#replica; // throws if the document was destroyed
     this.#replication.flush();
+    const files = this.#files?.flush(level);
+    files?.catch(() => {}); // the edits may fail first
     if (level === "kept") {
+      await files;
       await persistence.settled();
       if (!this.persisted) throw new WeftError({ reason: "not_saved", detail: "this device can't store edits" });
       return;
@@ -263,6 +281,7 @@ export class WeftDocument extends Emitter {
       const error = this.#session.ended ?? this.#replication.stuck;
       if (error !== null) this.#refuseWaiters(error);
     });
+    await files;
   }
 
   connect() {
@@ -303,6 +322,7 @@ export class WeftDocument extends Emitter {
       if (this.#replication.room !== null) this.#session.remove(this.#replication.room);
       this.#options.left(this);
       this.presence.close();
+      this.#files?.close();
       this.#refuseWaiters({ reason: "destroyed" });
     });
     await this.#replication.close(this.#loaded);
@@ -422,6 +442,7 @@ export class WeftDocument extends Emitter {
   // Rejects the flush() calls, because their edits will never reach the level.
   #refuseWaiters(error) {
     for (const { reject } of this.#waiters.splice(0)) reject(new WeftError(error));
+    this.#files?.refuse(new WeftError(error));
   }
 
   // The session calls these two.

@@ -17,8 +17,9 @@ const TABS_MS = 500; // time for other tabs to close their documents
 export async function forgetUser({ open, connect, database, notify, anyway }) {
   const store = new IndexedDBStore({ database }), opened = [];
   let left = 0; // edits
-  for (const name of await store.names()) {
-    const unsent = open().some((document) => document.name === name) ? 0 : countUnsent(await store.load(name));
+  for (const key of await store.names()) {
+    const [name] = key.split("\x01"); // the record may hold the document's files
+    const unsent = open().some((document) => document.name === name) ? 0 : countUnsent(await store.load(key));
     if (unsent > 0 && connect !== null) opened.push(connect(name));
     else left += unsent;
   }

@@ -211,6 +211,15 @@ export interface WeftDocument {
   readonly rich: Rich;
   readonly data: Data;
   readonly comments: Comments;
+  /** The files of the document, such as images. */
+  readonly files: {
+    /** Adds a file of up to 10 MB, even offline, and resolves to its hash. It is pending until a node has it. */
+    add(content: Blob | Uint8Array): Promise<string>;
+    /** Reads a file from this device or a node. Rejects with "behind" or "no_document" until it has arrived. */
+    get(hash: string): Promise<Blob>;
+    /** The same as an object URL, which works until the document is destroyed. */
+    url(hash: string): Promise<string>;
+  };
   /** Same as the option. A new name applies from the next edit. */
   author: string | null;
   readonly undo: {

@@ -45,6 +45,7 @@ export class Replication {
   #came = null; // changes by others that listeners do not know yet; null if nothing came
   #filling = false; // the node sends the whole text to an empty document
   #comparing = false; // #gather() finds the changes by comparing texts
+  #equal = false; // the node has the same operations
   #opened = Date.now();
   #seen = null; // when a node was last connected, in ms; null if never
   #person = null; // whose copy this device has saved, by the nodes' id; null if unknown
@@ -78,12 +79,16 @@ export class Replication {
 
   // ------------------------------------------------------------------------------------------------------- loading
 
+  /** Resolves to the saved rows of the document's files (files.js). */
   async load() {
     const { core, store } = this.#options, { name } = this.#document;
     try {
-      const saved = inTime(store.load(name), LOADING_MS).catch((error) => ({ meta: null, rows: [], error }));
+      const [saved, files] = [name, `${name}\x01`].map((key) =>
+        inTime(store.load(key), LOADING_MS).catch((error) => ({ meta: null, rows: [], error })));
       this.#core = await core;
+      const { rows } = await files;
       await this.#loadSaved(saved);
+      return rows;
     } catch (error) {
       this.on.failed({ reason: "not_loaded", detail: String(error), permanent: true });
       throw error;
@@ -481,8 +486,15 @@ export class Replication {
     if (merged) this.#document.emit("merged", merged);
   }
 
+  /** A file was added, stored or sent. */
+  filesChanged() {
+    this.#setSynced(this.#equal);
+    this.changed();
+  }
+
   #setSynced(equal) {
-    const synced = equal && this.replica.ledger.summary().count === 0, document = this.#document;
+    this.#equal = equal;
+    const document = this.#document, synced = equal && document.pending.count === 0;
     if (document.synced === synced) return;
     document.synced = synced;
     document.emit("synced", synced);

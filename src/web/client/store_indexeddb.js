@@ -178,8 +178,8 @@ export class IndexedDBStore {
       if (bytes <= 0 || used > Date.now() - UNUSED_MS) return;
       try {
         await this.replace(name, ({ meta, rows }) => {
-          if (name === open || rows.length === 0 || countUnsent({ meta, rows }) > 0) throw new Error();
-          for (const { delta } of rows) bytes -= delta.length;
+          if (name.split("\x01")[0] === open || rows.length === 0 || countUnsent({ meta, rows }) > 0) throw new Error();
+          for (const { delta, blob } of rows) bytes -= blob?.size ?? delta.length;
           return { meta: null, rows: [] };
         });
       } catch {

@@ -9,7 +9,7 @@
 //     replace(name, make)   saves what make({ meta, rows }) returns instead: { meta, rows, copy }, all or nothing
 //     copies(name)          recovery copies, oldest first: [{ key, ...copy }]
 //     forgetCopy(name, key)
-//     names()               of the saved documents
+//     names()               of the saved documents; one that ends with U+0001 holds a document's files (files.js)
 //     remove(name)          with its copies
 //     close()
 //     makeRoom(name, bytes)

@@ -3,7 +3,20 @@
 // weft/version.h.
 #include <string.h>
 
+#include "base/hash.h"
 #include "web/core/core.h"
+
+/// Answer: the BLAKE2b-256 of the bytes, which names a file.
+enum weft_status CORE_EXPORT(hash)(const uint8_t *bytes, size_t size);
+enum weft_status hash(const uint8_t *bytes, size_t size)
+{
+    struct hash state;
+    uint8_t result[HASH_SIZE];
+    hash_init(&state, HASH_SIZE);
+    hash_update(&state, bytes, size);
+    hash_finish(&state, result, HASH_SIZE);
+    return core_give(weft_buffer_append(core_part(0), result, HASH_SIZE));
+}
 
 /// @param snapshot Structure, text and tombs, one after the other. Answer: the handle.
 enum weft_status CORE_EXPORT(doc_load)(const uint8_t *name, size_t name_size,

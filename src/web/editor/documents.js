@@ -43,7 +43,7 @@ async function lookHere(search) {
   let names = [];
   try {
     const store = await inTime(IndexedDBStore.open({ database: database() }));
-    names = await inTime(store.names());
+    names = (await inTime(store.names())).filter((name) => !name.endsWith("\x01")); // those hold files
     store.close();
   } catch {
     // nothing is saved here

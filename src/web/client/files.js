@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: MIT
+// The files of a document, such as images: doc.files. This module is loaded on first use.
+//
+//     add(blob) -> this device's storage -> a node, as soon as one can be reached
+//     get(hash) <- this device's storage <- a node
+//
+// All files of a document are rows of one record in the storage, under the document's name and U+0001. A row is
+// { hash, blob, epoch, own }. Until a node has the file, `own` has an entry, so the file counts as an unsent edit.
+import { check } from "../core/core.js";
+import { erases } from "./epochs.js";
+
+export const FILE_BYTES_MAX = 10 << 20;
+const UNSENT = [{ agent: 0n, end: 1n, edits: 1 }];
+const RETRY_MS = 1000; // doubles
+const RETRY_MAX_MS = 30000;
+const IMAGES = { "image/png": /^\x89PNG\r\n\x1a\n/, "image/jpeg": /^\xff\xd8\xff/, "image/gif": /^GIF8[79]a/,
+  "image/webp": /^RIFF.{4}WEBP/s };
+
+const hex = (bytes) => [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
+
+/** The media type of an image, by its first bytes, as a node judges it; null if it is not PNG, JPEG, GIF or WebP. */
+export async function imageType(blob) {
+  const start = String.fromCharCode(...new Uint8Array(await blob.slice(0, 12).arrayBuffer()));
+  return Object.keys(IMAGES).find((type) => IMAGES[type].test(start)) ?? null;
+}
+
+export class Files {
+  #document;
+  #host;
+  #rows = new Map(); // by hash
+  #unsaved = new Set(); // hashes that the storage lacks
+  #unreplicated = new Set(); // hashes that are on fewer disks than connect() asked for
+  #urls = new Map(); // hash -> promise of an object URL
+  #waiters = []; // calls of flush()
+  #sending = false;
+  #retry = { ms: RETRY_MS, timer: null };
+
+  /**
+   * @param host { store, rows, replicas, replication, loadFullCore(), inTime(promise), error(details) }. rows: those in
+   * the storage, if any. error() creates a WeftError.
+   */
+  constructor(document, host) {
+    this.#document = document;
+    this.#host = host;
+    for (const row of host.rows ?? []) this.#rows.set(row.hash, row);
+    for (const event of ["status", "access", "epoch", "synced"]) document.on(event, () => this.#update());
+    queueMicrotask(() => this.#update());
+  }
+
+  async add(given) {
+    if (!["write", "manage"].includes(this.#document.access))
+      throw this.#host.error({ reason: "forbidden", detail: "read-only" });
+    const bytes = new Uint8Array(await new Blob([given]).arrayBuffer());
+    if (bytes.length > FILE_BYTES_MAX) throw this.#host.error({ reason: "too_large", detail: "the limit is 10 MB" });
+    const core = await this.#host.loadFullCore();
+    check(core.with([bytes], ([at], [size]) => core.exports.hash(at, size)), "hash");
+    const hash = hex(core.part(0)), untyped = new Blob([bytes]);
+    // An object URL has the page's origin, so its type must never be one that can run scripts.
+    const blob = untyped.slice(0, bytes.length, await imageType(untyped) ?? "application/octet-stream");
+    const saved = this.#save({ hash, blob, epoch: this.#epoch, own: UNSENT, at: Date.now() });
+    this.#update();
+    await saved;
+    return hash;
+  }
+
+  async get(hash) {
+    const local = this.#rows.get(hash) ?? // another tab may have added it
+      (await this.#host.inTime(this.#host.store.load(this.#key)).catch(() => ({ rows: [] })))
+        .rows.find((row) => row.hash === hash);
+    if (local) return local.blob;
+    if (!/^[0-9a-f]{64}$/.test(hash)) throw new TypeError("weft: a file's hash has 64 hex digits");
+    const epoch = this.#epoch, response = await this.#document.http(`files/${hash}`);
+    if (!response.ok) throw await this.#errorOf(response);
+    const blob = await response.blob();
+    if (!this.#rows.has(hash)) this.#save({ hash, blob, epoch, own: [] });
+    return blob;
+  }
+
+  url(hash) {
+    if (!this.#urls.has(hash)) {
+      this.#urls.set(hash, this.get(hash).then((blob) => URL.createObjectURL(blob)));
+      this.#urls.get(hash).catch(() => this.#urls.delete(hash)); // the next call tries again
+    }
+    return this.#urls.get(hash);
+  }
+
+  /** Adds the files that no node has to a summary of pending edits. */
+  count(pending) {
+    for (const { hash, at } of this.#unsent) {
+      pending.count++;
+      pending.oldestMs = Math.min(pending.oldestMs || at, at);
+      pending.replicated = 0;
+      pending.kept &&= !this.#unsaved.has(hash);
+    }
+    if (this.#unreplicated.size > 0) pending.replicated = Math.min(pending.replicated, 1);
+    return pending;
+  }
+
+  /** Resolves when all files have reached a level of doc.flush(). */
+  async flush(level) {
+    if (level === "kept") {
+      await Promise.all(this.#unsent.filter(({ hash }) => this.#unsaved.has(hash)).map((row) => this.#save(row)));
+      if (!this.count({ kept: true }).kept) throw this.#host.error({ reason: "not_saved" });
+      return;
+    }
+    await new Promise((resolve, reject) => {
+      this.#waiters.push({ level, resolve, reject });
+      this.#update();
+    });
+  }
+
+  /** Rejects the calls of flush(), because the files will never reach a node. */
+  refuse(error) {
+    for (const { reject } of this.#waiters.splice(0)) reject(error);
+  }
+
+  close() {
+    clearTimeout(this.#retry.timer);
+    for (const hash of this.#urls.keys()) this.#revoke(hash);
+  }
+
+  get #key() {
+    return `${this.#document.name}\x01`;
+  }
+
+  // null while no node has reported it.
+  get #epoch() {
+    return this.#host.replication.replica.epoch;
+  }
+
+  #changed() {
+    if (!this.#document.destroyed) this.#host.replication.filesChanged();
+  }
+
+  get #unsent() {
+    return [...this.#rows.values()].filter(({ own }) => own.length > 0);
+  }
+
+  #revoke(hash) {
+    this.#urls.get(hash)?.then((url) => URL.revokeObjectURL(url), () => {});
+    this.#urls.delete(hash);
+  }
+
+  // Replaces the stored row of a hash. Resolves to whether that succeeded.
+  #write(hash, ...added) {
+    const { store, inTime } = this.#host;
+    return inTime(store.replace(this.#key, ({ rows }) =>
+      ({ meta: { used: Date.now() }, rows: [...rows.filter((row) => row.hash !== hash), ...added] })))
+      .then(() => true, () => false);
+  }
+
+  async #save(row) {
+    this.#rows.set(row.hash, row);
+    this.#unsaved.add(row.hash);
+    this.#changed();
+    if (await this.#write(row.hash, row)) this.#unsaved.delete(row.hash);
+    this.#changed();
+  }
+
+  #remove(hash) {
+    this.#rows.delete(hash);
+    this.#unreplicated.delete(hash);
+    this.#revoke(hash);
+    this.#write(hash);
+    this.#changed();
+  }
+
+  async #errorOf(response) {
+    const { code, reason = "internal", detail } = await response.json().catch(() => ({}));
+    return this.#host.error({ code, reason, detail, permanent: [400, 412, 413].includes(response.status) });
+  }
+
+  // Removes what this device may no longer keep, resolves flush(), and sends the next file.
+  #update() {
+    const document = this.#document;
+    if (document.destroyed) return;
+    const mayWrite = ["write", "manage"].includes(document.access);
+    for (const row of this.#rows.values()) {
+      if (document.access === "none" || erases(this.#epoch, row.epoch)) this.#remove(row.hash);
+      else if (!mayWrite && row.own.length > 0) this.#save({ ...row, own: [] }); // its edit was refused, too
+    }
+    const replicates = this.#waiters.some(({ level }) => level === "replicated");
+    const next = this.#unsent[0] ?? (replicates ? this.#rows.get([...this.#unreplicated][0]) : undefined);
+    this.#waiters = this.#waiters.filter(({ level, resolve }) =>
+      (level === "replicated" ? next : this.#unsent[0]) || resolve());
+    if (next && !this.#sending && document.status === "connected") this.#send(next);
+  }
+
+  async #send(row) {
+    const { hash, blob, epoch } = row, { replicas } = this.#host, retry = this.#retry;
+    this.#sending = true;
+    clearTimeout(retry.timer);
+    try {
+      const response = await this.#document.http(`files/${hash}${epoch ? `?epoch=${hex(epoch)}` : ""}`,
+        { method: "PUT", body: blob, headers: replicas >= 2 ? { Prefer: `wait=replicated:${replicas}` } : {} });
+      if (!response.ok) throw await this.#errorOf(response);
+      const disks = Number(response.headers.get("X-Weft-Durability")?.split(":")[1] ?? 1);
+      this.#unreplicated[disks < replicas ? "add" : "delete"](hash);
+      if (this.#rows.has(hash)) await this.#save({ ...row, epoch: epoch ?? this.#epoch, own: [] });
+      retry.ms = RETRY_MS;
+    } catch (error) {
+      if (!error.permanent) {
+        retry.timer = setTimeout(() => this.#update(), retry.ms);
+        retry.ms = Math.min(2 * retry.ms, RETRY_MAX_MS);
+        return;
+      }
+      this.refuse(error);
+      this.#remove(hash);
+      this.#document.emit("error", Object.assign(error, { permanent: false, file: hash }));
+    } finally {
+      this.#sending = false;
+    }
+    this.#update();
+  }
+}
