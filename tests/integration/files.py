@@ -71,14 +71,16 @@ def files_reach_all_nodes():
         for node in cluster:
             for content in files:
                 wait_for(node, name, content)
-        equal(b"6 files are equal" in cluster.verify("--all", "--wait", "30s").stderr, True, "weft verify counts them")
+        equal(b"6 files are equal" in cluster.verify("--all", "--wait", "30s").stderr, True, "weft verify")
 
         def memory():
-            return float(re.search(rb"^weft_documents_memory_bytes (\S+)", one.get("/metrics", port=9340).body, re.M)[1])
+            metrics = one.get("/metrics", port=9340).body
+            return float(re.search(rb"^weft_documents_memory_bytes (\S+)", metrics, re.M)[1])
 
         wait_until(lambda: memory() < MIB, 30, "the files to leave memory")
         for query in "", "?sort=changed":
-            equal([row["name"] for row in json.loads(new.get(f"/v1/docs{query}").body)["documents"]], [name], "the list")
+            rows = json.loads(new.get(f"/v1/docs{query}").body)["documents"]
+            equal([row["name"] for row in rows], [name], "the list")
         backup = os.path.join(cluster.folder, "backup")
         weft("backup", new.data, backup)
         equal(b" 1 documents" in weft("check", backup).stdout, True, "weft check")
@@ -119,7 +121,8 @@ def only_images_are_shown():
         equal(node.request("PUT", path + hash_of(b"one"), b"another").status, 400, "the wrong hash")
         equal(get(node, "d", b"one").status, 404, "what was refused")
         equal(node.get(path + hash_of(PNG).upper()).status, 400, "capital letters")
-        equal(node.request("PUT", path + "0" * 64, None, {"Content-Length": str(10 * MIB + 1)}).status, 413, "too large")
+        too_large = {"Content-Length": str(10 * MIB + 1)}
+        equal(node.request("PUT", path + "0" * 64, None, too_large).status, 413, "too large")
         equal(get(node, "other", PNG).status, 404, "the file of another document")
         stored = f"d\x01{hash_of(PNG)}"
         for method in "GET", "PUT", "DELETE":

@@ -39,8 +39,8 @@ WEFT_MUST_USE enum weft_status format_write_beginning(struct weft_buffer *out,
                                                       const struct weft_doc *doc, uint64_t length,
                                                       size_t size_max);
 
-/// Does the same for a response to GET /v1/docs/NAME. An image that is a file of the document has
-/// the address files/HASH. It is written as NAME/files/HASH, which works relative to the request.
+/// Like format_write(), for a response to GET /v1/docs/NAME. An image that is a file of the
+/// document has the address files/HASH. It becomes NAME/files/HASH, relative to the request.
 WEFT_MUST_USE enum weft_status format_write_response(struct weft_buffer *out,
                                                      const struct weft_doc *doc, struct span name,
                                                      enum doc_format format, size_t size_max);

@@ -319,7 +319,8 @@ static void add_image(struct converter *converter, uint32_t depth, cmark_node *i
             converter->status = WEFT_NO_MEMORY;
     }
     set_string(&converter->values, "alt", span_of_buffer(&converter->text));
-    set_string(&converter->values, "src", vocabulary_url_without_name(span_of_text(cmark_node_get_url(image))));
+    set_string(&converter->values, "src",
+               vocabulary_url_without_name(span_of_text(cmark_node_get_url(image))));
     set_string(&converter->values, "title", span_of_text(cmark_node_get_title(image)));
     set_marks(converter);
     add_typed(converter, WEFT_NODE_EMBED, depth, TYPE_IMAGE);

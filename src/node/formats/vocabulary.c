@@ -166,7 +166,8 @@ void vocabulary_put_name(struct sink *sink, struct span url)
     for (size_t i = 0; i < sink->document.size; i++) {
         uint8_t c = sink->document.data[i];
         char text[4];
-        bool is_plain = ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || (c >= '0' && c <= '9') || c == '-';
+        bool is_plain =
+            ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || (c >= '0' && c <= '9') || c == '-';
         snprintf(text, sizeof(text), is_plain ? "%c" : "%%%02X", c);
         sink_print(sink, text);
     }

@@ -75,7 +75,8 @@ void request_respond_format(struct node *node, struct request_id id, const struc
     }
     struct weft_buffer body;
     weft_buffer_init(&body, &node->allocator);
-    enum weft_status status = format_write_response(&body, doc, params->document, format, RESPONSE_BYTES_MAX);
+    enum weft_status status =
+        format_write_response(&body, doc, params->document, format, RESPONSE_BYTES_MAX);
     if (status == WEFT_LIMIT)
         request_refuse(node, id, WIRE_TOO_LARGE, "the document is too large in this format");
     else if (status)

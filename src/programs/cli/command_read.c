@@ -144,7 +144,8 @@ static int read_file(struct weft_buffer *text, const char *path)
         return print_error(EXIT_USAGE, "%s: %s", path, strerror(errno));
     int code = EXIT_FINE;
     while (code == EXIT_FINE && (size = fread(piece, 1, sizeof(piece), file)) > 0)
-        if (text->size + size > UPLOAD_BYTES_MAX || weft_buffer_append(text, piece, size) != WEFT_OK)
+        if (text->size + size > UPLOAD_BYTES_MAX ||
+            weft_buffer_append(text, piece, size) != WEFT_OK)
             code = print_error(EXIT_REFUSED, "%s: too large", standard ? "stdin" : path);
     if (code == EXIT_FINE && ferror(file))
         code = print_error(EXIT_REFUSED, "%s: %s", standard ? "stdin" : path, strerror(errno));

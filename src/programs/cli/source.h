@@ -65,8 +65,8 @@ void source_close(struct source *source);
 int source_list(struct source *source, const char *prefix,
                 void (*visit)(void *context, const struct source_document *document),
                 void *context);
-/// Does the same for files (node/storage/file.h). Over HTTP, only `name`, `length` and `damaged` are
-/// set.
+/// Does the same for files (node/storage/file.h). Over HTTP, only `name`, `length` and `damaged`
+/// are set.
 int source_files(struct source *source, const char *prefix,
                  void (*visit)(void *context, const struct source_document *file), void *context);
 /// Appends the visible text.

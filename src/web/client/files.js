@@ -72,7 +72,7 @@ export class Files {
     const epoch = this.#epoch, response = await this.#document.http(`files/${hash}`);
     if (!response.ok) throw await this.#errorOf(response);
     const blob = await response.blob();
-    if (!this.#rows.has(hash)) this.#save({ hash, blob, epoch, own: [] });
+    if (!this.#rows.has(hash) && this.#document.access !== "none") this.#save({ hash, blob, epoch, own: [] });
     return blob;
   }
 
