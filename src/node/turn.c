@@ -43,6 +43,7 @@
 #include "node/rooms/recovery.h"
 #include "node/rooms/renewal.h"
 #include "node/rooms/room.h"
+#include "node/rooms/yjs_log.h"
 #include "node/storage/disk.h"
 #include "node/storage/journal.h"
 
@@ -133,6 +134,8 @@ static void publish_rooms(struct node *node)
 
 static void end_turn(struct node *node)
 {
+    if (node->opened && !node->draining && catch_up_is_done(node))
+        yjs_log_run(node);
     subscription_pump_all(node);
     publish_rooms(node);
     if (node->guard) {

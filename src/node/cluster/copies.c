@@ -6,6 +6,7 @@
 #include "node/basics/erasure.h"
 #include "node/cluster/catch_up.h"
 #include "node/cluster/fetch.h"
+#include "node/rooms/yjs_log.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
@@ -112,6 +113,7 @@ bool copies_receive(struct node *node, struct peer_list records)
             journal_fail(node);
             return false;
         }
+        yjs_log_copied(node, name);
     }
     return true;
 }

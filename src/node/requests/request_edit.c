@@ -211,7 +211,7 @@ static enum weft_status revoke_links(struct node *node, struct span name)
 /// Ends a document's links and its epoch.
 static enum weft_status end_document(struct node *node, struct room *room, bool erases)
 {
-    struct weft_epoch next = epoch_next(node, room, erases);
+    struct weft_epoch next = epoch_next(node, room, erases ? EPOCH_ERASED : EPOCH_DELETED);
     enum weft_status status = revoke_links(node, document_name(room->document));
     if (status)
         return status;
@@ -238,61 +238,20 @@ enum weft_status handle_erase_document(struct node *node, const struct request_p
     return end_document(node, room, true);
 }
 
-/// Appends the delta with which an epoch begins if it continues the room's document: its text,
-/// formatting, data and comments. Appends nothing if it has none of these.
-static enum weft_status append_renewed(struct weft_buffer *out, struct node *node,
-                                       const struct room *room, const struct weft_epoch *epoch)
-{
-    struct weft_doc_options options =
-        doc_store_options(&node->storage.doc_store, document_name(room->document), epoch);
-    struct weft_doc *doc;
-    enum weft_status status = weft_doc_create(&doc, &options);
-    if (status)
-        return status;
-    status = weft_rich_copy_initial(doc, room->doc);
-    if (status == WEFT_OK)
-        status = weft_doc_delta_since(out, doc, NULL, 0);
-    weft_doc_destroy(doc);
-    return status;
-}
-
 /// Starts the next epoch with the same content.
 enum weft_status handle_renew_document(struct node *node, const struct request_params *params,
                                        struct room *room, uint64_t agent)
 {
     (void)agent; // belongs to the epoch that ends
-    struct weft_epoch next = epoch_next(node, room, false);
-    struct weft_doc_stats stats = weft_doc_stats(room->doc);
-    bool has_notes = (stats.payload_kinds & WEFT_RICH_KINDS) != 0;
-    struct weft_buffer content; // a delta if the document has notes, otherwise just the text
-    struct weft_buffer version;
-    struct weft_apply_result result;
-    if (stats.atoms == 0)
+    if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
-    weft_buffer_init(&content, &node->allocator);
-    weft_buffer_init(&version, &node->allocator);
-    enum weft_status status = has_notes ? append_renewed(&content, node, room, &next)
-                                        : weft_doc_text(&content, room->doc);
+    enum weft_status status = epoch_renew(node, room);
+    if (status || weft_doc_stats(room->doc).atoms > 0)
+        return status;
+    status = create_text(node, room, (struct span){0},
+                         authors_agent(node, room, params->author, (struct span){0}));
     if (status)
-        goto out;
-    status = weft_doc_version(&version, room->doc);
-    if (status)
-        goto out;
-    if (version.size > ENTRY_DELTA_BYTES)
-        version.size = 0;
-    status = epoch_begin(node, room, &next, true, span_of_buffer(&version));
-    if (status)
-        goto out;
-    if (has_notes && content.size > 0)
-        status = weft_doc_apply(&result, room->doc, WEFT_APPLY_STRICT, content.data, content.size);
-    else
-        status = create_text(node, room, span_of_buffer(&content),
-                             authors_agent(node, room, params->author, (struct span){0}));
-    if (status)
-        journal_fail(node); // otherwise the text would be lost
-out:
-    weft_buffer_finish(&content);
-    weft_buffer_finish(&version);
+        journal_fail(node); // otherwise the document would be deleted
     return status;
 }
 

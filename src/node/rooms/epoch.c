@@ -5,14 +5,18 @@
 #include <assert.h>
 #include <string.h>
 
+#include <weft/rich.h>
+
 #include "base/hex.h"
 #include "base/spans.h"
 #include "node/basics/basics.h"
 #include "node/basics/erasure.h"
+#include "node/basics/yjs.h"
 #include "node/rooms/recovery.h"
 #include "node/rooms/renewal.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
+#include "node/rooms/yjs_log.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "node/storage/journal.h"
@@ -23,11 +27,15 @@ bool epoch_is_credible(const struct room *room, const struct weft_epoch *epoch)
     return epoch->counter <= now || epoch->counter - now < EPOCH_JUMP_MAX;
 }
 
-struct weft_epoch epoch_next(struct node *node, const struct room *room, bool erases)
+struct weft_epoch epoch_next(struct node *node, const struct room *room, enum epoch_end end)
 {
-    struct weft_epoch next = {.counter = room->head.epoch.counter + 1};
-    uint64_t before = erases ? next.counter : erasure_before(&room->head.epoch);
+    struct span name = document_name(room->document);
+    uint64_t step = end != EPOCH_RENEWED && yjs_is_log(name) ? YJS_DELETION_STEP : 1;
+    struct weft_epoch next = {.counter = room->head.epoch.counter + step};
+    uint64_t before = end == EPOCH_ERASED ? next.counter : erasure_before(&room->head.epoch);
     node->entropy->fill(node->entropy, next.random, sizeof(next.random));
+    if (end == EPOCH_RENEWED)
+        yjs_continue(&next, name, &room->head.epoch);
     if (before > 0)
         erasure_set(&next, before);
     return next;
@@ -175,6 +183,7 @@ enum weft_status epoch_begin(struct node *node, struct room *room, const struct 
     status = enter(node, room, &before, from);
     if (status)
         goto fail;
+    yjs_log_copied(node, name);
     if (erased) {
         journal_erase(node);
         epoch_erase_copies(node, room);
@@ -191,6 +200,57 @@ enum weft_status epoch_begin(struct node *node, struct room *room, const struct 
     return WEFT_OK;
 fail:
     journal_fail(node); // part of the change is staged, or the room has no document
+    return status;
+}
+
+/// Appends the delta with which an epoch begins if it continues the room's document: its text,
+/// formatting, data and comments. Appends nothing if it has none of these.
+static enum weft_status append_renewed(struct weft_buffer *out, struct node *node,
+                                       const struct room *room, const struct weft_epoch *epoch)
+{
+    struct weft_doc_options options =
+        doc_store_options(&node->storage.doc_store, document_name(room->document), epoch);
+    struct weft_doc *doc;
+    enum weft_status status = weft_doc_create(&doc, &options);
+    if (status)
+        return status;
+    status = weft_rich_copy_initial(doc, room->doc);
+    if (status == WEFT_OK)
+        status = weft_doc_delta_since(out, doc, NULL, 0);
+    weft_doc_destroy(doc);
+    return status;
+}
+
+enum weft_status epoch_renew(struct node *node, struct room *room)
+{
+    struct weft_epoch next = epoch_next(node, room, EPOCH_RENEWED);
+    bool has_notes = (weft_doc_stats(room->doc).payload_kinds & WEFT_RICH_KINDS) != 0;
+    struct weft_buffer content; // a delta if the document has notes, otherwise just the text
+    struct weft_buffer version;
+    struct weft_apply_result result;
+    weft_buffer_init(&content, &node->allocator);
+    weft_buffer_init(&version, &node->allocator);
+    enum weft_status status = has_notes ? append_renewed(&content, node, room, &next)
+                                        : weft_doc_text(&content, room->doc);
+    if (status)
+        goto out;
+    status = weft_doc_version(&version, room->doc);
+    if (status)
+        goto out;
+    if (version.size > ENTRY_DELTA_BYTES)
+        version.size = 0;
+    status = epoch_begin(node, room, &next, true, span_of_buffer(&version));
+    if (status || content.size == 0)
+        goto out;
+    if (has_notes)
+        status = weft_doc_apply(&result, room->doc, WEFT_APPLY_STRICT, content.data, content.size);
+    else
+        status = weft_doc_insert_initial(room->doc, content.data, content.size);
+    if (status)
+        journal_fail(node); // otherwise the text would be lost
+out:
+    weft_buffer_finish(&content);
+    weft_buffer_finish(&version);
     return status;
 }
 
@@ -212,5 +272,6 @@ void epoch_save_part(struct node *node, struct room *room, const struct doc_stor
         journal_fail(node);
     stage_room(node, room);
     recovery_announce(node, room);
+    yjs_log_copied(node, document_name(room->document));
     node->metrics.recoveries++;
 }

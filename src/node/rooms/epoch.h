@@ -8,7 +8,14 @@
 
 #define EPOCH_JUMP_MAX (UINT64_C(1) << 32)
 
-/// Returns whether an epoch can be real. Each deletion adds one to the counter, so an epoch that is
+/// Why an epoch ends.
+enum epoch_end {
+    EPOCH_RENEWED,
+    EPOCH_DELETED,
+    EPOCH_ERASED, // with everything that the document held
+};
+
+/// Returns whether an epoch can be real. Each deletion adds little to the counter, so an epoch that is
 /// EPOCH_JUMP_MAX ahead is made up. If it were accepted, no other could follow it.
 bool epoch_is_credible(const struct room *room, const struct weft_epoch *epoch);
 /// Starts an epoch greater than the room's: moves the document's content to a recovery copy, leaves
@@ -20,9 +27,11 @@ bool epoch_is_credible(const struct room *room, const struct weft_epoch *epoch);
 WEFT_MUST_USE enum weft_status epoch_begin(struct node *node, struct room *room,
                                            const struct weft_epoch *epoch, bool own,
                                            struct span from);
+/// Starts the next epoch with the same content, and leaves it to the caller to stage that content.
+/// If there is none, the document has no operations afterwards.
+WEFT_MUST_USE enum weft_status epoch_renew(struct node *node, struct room *room);
 /// Returns the epoch that follows the room's current one.
-/// @param erases Whether to erase everything that the document held.
-struct weft_epoch epoch_next(struct node *node, const struct room *room, bool erases);
+struct weft_epoch epoch_next(struct node *node, const struct room *room, enum epoch_end end);
 /// Reads the current epoch of a document without loading it, even if that is not on disk yet.
 /// @return As doc_store_epoch().
 WEFT_MUST_USE enum weft_status epoch_find(struct weft_epoch *epoch_out, struct node *node,

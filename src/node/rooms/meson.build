@@ -13,4 +13,5 @@ node_sources += files(
   'room.c',
   'room_patches.c',
   'stage.c',
+  'yjs_log.c',
 )

@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: MIT
+// Implements node/rooms/yjs_log.h.
+#include "node/rooms/yjs_log.h"
+
+#include <weft/labels.h>
+
+#include <xxhash.h>
+
+#include "node/basics/basics.h"
+#include "node/basics/idmap.h"
+#include "node/basics/yjs.h"
+#include "node/rooms/authors.h"
+#include "node/rooms/edit.h"
+#include "node/rooms/epoch.h"
+#include "node/rooms/recovery.h"
+#include "node/rooms/room.h"
+#include "node/storage/doc_store.h"
+#include "node/storage/journal.h"
+
+// ------------------------------------------------------------------------------------------- queue
+
+/// Queues a log. If that fails, a search of all recovery copies finds it.
+static void enqueue(struct node *node, struct span name, bool renews)
+{
+    struct yjs_logs *logs = &node->rooms.yjs_logs;
+    struct yjs_task task = {node->now_ms + YJS_DELAY_MS, renews, (uint32_t)name.size, {0}};
+    size_t count = logs->tasks.size / sizeof(task);
+    const struct yjs_task *last =
+        count ? (struct yjs_task *)(void *)logs->tasks.data + count - 1 : NULL;
+    memcpy(task.name, name.data, name.size);
+    if (last && last->due_ms == task.due_ms && !renews &&
+        span_equal(name, (struct span){last->name, last->name_size}))
+        return;
+    if (count == YJS_TASKS_MAX || weft_buffer_append(&logs->tasks, &task, sizeof(task))) {
+        logs->searched = false;
+        logs->search_size = 0;
+    }
+}
+
+static bool has_grown(const struct room *room)
+{
+    struct weft_doc_stats stats = weft_doc_stats(room->doc);
+    return stats.length > 0 &&
+           stats.tombstones > YJS_DELETED_MIN + stats.length / YJS_DELETED_SHARE;
+}
+
+void yjs_log_edited(struct node *node, struct room *room)
+{
+    struct span name = document_name(room->document);
+    if (node->now_ms >= room->renewal_ms && yjs_is_log(name) && has_grown(room)) {
+        room->renewal_ms = node->now_ms + YJS_DELAY_MS;
+        enqueue(node, name, true);
+    }
+}
+
+void yjs_log_copied(struct node *node, struct span name)
+{
+    if (yjs_is_log(name))
+        enqueue(node, name, false);
+}
+
+/// Queues the document of a recovery copy, and moves the search behind its copies.
+static bool search_visit(void *context, struct span key, struct span value)
+{
+    struct node *node = context;
+    struct yjs_logs *logs = &node->rooms.yjs_logs;
+    struct span name;
+    struct weft_epoch epoch;
+    uint64_t part;
+    (void)value;
+    if (!record_key_recovery_decode(&name, &epoch, &part, key) || name.size >= sizeof(logs->search))
+        return true;
+    memcpy(logs->search, name.data, name.size);
+    logs->search[name.size] = 1; // in keys, a zero follows the name
+    logs->search_size = name.size + 1;
+    logs->searched = false;
+    yjs_log_copied(node, name);
+    return false;
+}
+
+/// Looks at the next document with recovery copies, since the queue does not survive a restart.
+static void search(struct node *node)
+{
+    struct yjs_logs *logs = &node->rooms.yjs_logs;
+    uint8_t from[sizeof(logs->search)]; // a copy, since the search moves on meanwhile
+    memcpy(from, logs->search, logs->search_size);
+    logs->searched = true;
+    if (node->store->scan(node->store, STORE_RECOVERY, (struct span){from, logs->search_size},
+                          search_visit, node))
+        logs->searched = false;
+}
+
+// -------------------------------------------------------------------------------------- late lines
+
+/// Takes the next whole line from `rest`, with its brackets.
+static bool next_line(struct span *line_out, struct span *rest)
+{
+    size_t start = SIZE_MAX;
+    for (size_t at = 0; at < rest->size; at++) {
+        uint8_t byte = rest->data[at];
+        if (byte == '(' || byte == '[') {
+            start = at;
+        } else if ((byte == ')' || byte == ']') && start != SIZE_MAX) {
+            *line_out = (struct span){rest->data + start, at + 1 - start};
+            *rest = (struct span){rest->data + at + 1, rest->size - at - 1};
+            return true;
+        }
+    }
+    return false;
+}
+
+/// Adds the lines of a text to a set of hashes.
+/// @param new_out Receives the lines that were not in the set; may be NULL.
+static enum weft_status add_lines(struct weft_buffer *new_out, struct idmap *known,
+                                  struct span text)
+{
+    for (struct span line; next_line(&line, &text);) {
+        uint64_t hash = XXH3_64bits(line.data, line.size);
+        if (idmap_find(known, hash))
+            continue;
+        if (idmap_set(known, hash, known) ||
+            (new_out && weft_buffer_append(new_out, line.data, line.size)))
+            return WEFT_NO_MEMORY;
+    }
+    return WEFT_OK;
+}
+
+static bool append_span(void *context, const struct weft_span *span)
+{
+    return weft_buffer_append(context, span->text, span->text_size) == WEFT_OK;
+}
+
+/// Appends the lines of a copy that the log lacks. Its deleted lines count as present, because
+/// they were merged into a later line.
+static enum weft_status append_late(struct node *node, struct room *room,
+                                    const struct weft_epoch *copy)
+{
+    static const struct span none;
+    struct weft_buffer text;
+    struct weft_buffer late;
+    struct idmap known;
+    uint32_t code;
+    weft_buffer_init(&text, &node->allocator);
+    weft_buffer_init(&late, &node->allocator);
+    idmap_init(&known, &node->allocator);
+    weft_doc_visit_spans(room->doc, append_span, &text); // without memory, lines are repeated
+    enum weft_status status = add_lines(NULL, &known, span_of_buffer(&text));
+    if (status)
+        goto out;
+    text.size = 0;
+    status = doc_store_recovery_text(&text, &node->storage.doc_store, document_name(room->document),
+                                     copy, RECOVERY_READ_BYTES);
+    if (status)
+        goto out;
+    status = add_lines(&late, &known, span_of_buffer(&text));
+    if (status || late.size == 0)
+        goto out;
+    status = edit_fits(node, room, late.size, &code)
+                 ? weft_doc_set_agent(room->doc, authors_agent(node, room, none, none))
+                 : WEFT_LIMIT;
+    if (status)
+        goto out;
+    status = weft_doc_insert(room->doc, WEFT_UTF8, weft_doc_length(room->doc, WEFT_UTF8), late.data,
+                             late.size);
+    edit_stage_new(node, room, EDIT_MADE_HERE, 0);
+out:
+    idmap_finish(&known);
+    weft_buffer_finish(&late);
+    weft_buffer_finish(&text);
+    return status;
+}
+
+/// The copies that a log continues. Those of a deleted document with the same name stay.
+struct former_copies {
+    const struct weft_epoch *now;
+    struct weft_epoch items[YJS_COPIES_MAX];
+    uint32_t count;
+};
+
+static bool copy_visit(void *context, const struct doc_store_recovery *copy)
+{
+    struct former_copies *copies = context;
+    if (yjs_same_lineage(&copy->epoch, copies->now) &&
+        weft_epoch_compare(&copy->epoch, copies->now) < 0)
+        copies->items[copies->count++] = copy->epoch;
+    return copies->count < YJS_COPIES_MAX;
+}
+
+/// Drops copies, in the same batch as their late lines.
+static void drop_copies(struct node *node, struct room *room)
+{
+    struct span name = document_name(room->document);
+    struct former_copies copies = {.now = &room->head.epoch};
+    bool again = doc_store_recoveries(&node->storage.doc_store, name, NULL, copy_visit, &copies);
+    for (uint32_t i = 0; i < copies.count; i++) {
+        bool more;
+        enum weft_status status = append_late(node, room, &copies.items[i]);
+        if (status == WEFT_OK)
+            status = recovery_remove(&more, node, room, &copies.items[i]);
+        if (status)
+            node_log_document(node, NODE_LOG_WARNING, "recovery_kept", name, "reason=\"%s\"",
+                              weft_status_text(status));
+        again |= status == WEFT_OK; // parts may remain, or the batch may fail
+    }
+    if (again)
+        enqueue(node, name, false);
+}
+
+// ---------------------------------------------------------------------------------------- renewing
+
+static bool note_label(void *context, const struct weft_label *label)
+{
+    (void)label;
+    *(bool *)context = true;
+    return false;
+}
+
+static void renew(struct node *node, struct room *room)
+{
+    bool has_labels = false;
+    if (has_grown(room) && weft_doc_visit_labels(room->doc, note_label, &has_labels) == WEFT_OK &&
+        !has_labels && epoch_renew(node, room) == WEFT_OK)
+        edit_stage_new(node, room, EDIT_MADE_HERE, 0);
+}
+
+static void run_task(struct node *node, const struct yjs_task *task)
+{
+    struct span name = {task->name, task->name_size};
+    struct room *room;
+    if (room_open(node, name, &room))
+        return; // the copies stay until the next renewal or start
+    if (room->epoch_notice) {
+        enqueue(node, name, task->renews);
+    } else if (room->health == ROOM_WHOLE) {
+        drop_copies(node, room);
+        if (task->renews)
+            renew(node, room);
+    }
+    room_settle(node, room);
+}
+
+void yjs_log_run(struct node *node)
+{
+    struct yjs_logs *logs = &node->rooms.yjs_logs;
+    struct yjs_task task;
+    size_t done = 0; // bytes
+    if ((logs->searched && logs->tasks.size == 0) || !journal_accepts(node) ||
+        !journal_writable(node, NULL))
+        return;
+    for (uint32_t i = 0; i < YJS_SEARCHES && !logs->searched; i++)
+        if (logs->tasks.size < YJS_TASKS_MAX / 2 * sizeof(task))
+            search(node);
+    uint64_t end_ms = node->clock->now_ms(node->clock) + YJS_RUN_MS;
+    for (; done < logs->tasks.size && !node->storage.pending->failed; done += sizeof(task)) {
+        memcpy(&task, logs->tasks.data + done, sizeof(task)); // running it may move the queue
+        if (task.due_ms > node->now_ms || node->clock->now_ms(node->clock) >= end_ms)
+            break;
+        run_task(node, &task);
+    }
+    logs->tasks.size -= done;
+    if (done > 0)
+        memmove(logs->tasks.data, logs->tasks.data + done, logs->tasks.size);
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: MIT
+// Keeps Yjs logs (node/basics/yjs.h) free of history. A log is queued when it has grown, or when
+// one of its recovery copies has. A moment later, the node appends the lines that only the copies
+// have, drops the copies, and renews the log if it has grown (docs/decisions/0115). Private to
+// node/. May include: node/state.h.
+#ifndef WEFT_NODE_YJS_LOG_H
+#define WEFT_NODE_YJS_LOG_H
+
+#include "node/state.h"
+
+/// Notes an edit that was made at this node. Only such edits lead to a renewal, so that nodes
+/// rarely renew a log at the same time.
+void yjs_log_edited(struct node *node, struct room *room);
+/// Notes that a recovery copy of a document was staged. The document need not be a log.
+void yjs_log_copied(struct node *node, struct span name);
+/// Handles the logs that are due, if the journal accepts edits now.
+void yjs_log_run(struct node *node);
+
+#endif
