@@ -42,6 +42,7 @@ const modules = {
   "/cluster.js": "cluster/cluster.js",
   "/cluster.css": "cluster/cluster.css",
   "/client.js": "client/index.js",
+  "/closed.js": "client/closed.js",
   "/history.js": "client/past.js",
   "/rich.js": "client/rich.js",
   "/files.js": "client/files.js",
@@ -74,9 +75,9 @@ const options = {
 // Other people's pages load these, so they have a size limit. A second or two of work makes each 4 % smaller.
 const SMALLER = new Set(["/client.js", "/weft_core.wasm"]);
 
-// The client loads its modules for history, rich text and files on first use.
+// The client loads its modules for history, rich text, files and closed documents on first use.
 const beside = { name: "modules beside", setup: ({ onResolve }) =>
-  onResolve({ filter: /\/(past|rich|files)\.js$/, namespace: "file" }, ({ kind, path }) =>
+  onResolve({ filter: /\/(past|rich|files|closed)\.js$/, namespace: "file" }, ({ kind, path }) =>
     (kind === "dynamic-import" ? { path: path.replace("past", "history"), external: true } : undefined)) };
 
 // Tiptap's extension uses the ProseMirror binding of the package, so that both have the same plugin key.
@@ -107,6 +108,7 @@ async function bundleEditor() {
     entryPoints: ["editor/main.js"], bundle: true, splitting: true, minify: true, format: "esm", target: TARGET,
     outdir: "editor", entryNames: "[name]-[hash]", charset: "utf8", legalComments: "none", write: false, metafile: true,
     absWorkingDir: web, logLevel: "warning", loader: { ".svg": "text" }, plugins: [pinnedCore],
+    external: ["./closed.js"], // the page sends such edits itself
     // CodeMirror creates a segmenter for commands that the editor doesn't use, which costs 20 ms on every page load.
     define: { "Intl.Segmenter": "undefined", CORE_URL: urlOf("/weft_core_full.wasm") },
   });
@@ -204,7 +206,7 @@ const packageFolder = join(dirname(folder), "weft-client");
 rmSync(packageFolder, { recursive: true, force: true });
 mkdirSync(join(packageFolder, "bindings"), { recursive: true });
 for (const [path, bytes] of assets) {
-  if (!/^\/(client\.js|history\.js|rich\.js|files\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path)) continue;
+  if (!/^\/((client|closed|history|rich|files)\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path)) continue;
   writeFileSync(join(packageFolder, path),
     path in modules ? await bundle(path, modules[path], { minify: false, plugins: [coreInside] }) : bytes);
   if (!path.endsWith(".wasm")) continue;

@@ -702,7 +702,7 @@ async function aCaretFollowsTypingAndIsSentOnlyOnce() {
 
 // ---------------------------------------------------------------------------------------------------------------- size
 
-const SIZE_MAX = 49.25 * 1024; // bytes sent to a page; 2 KB handle notes, and load rich text and files on demand
+const SIZE_MAX = 50 * 1024; // bytes sent to a page; 2 KB handle notes, and load rich text and files on demand
 
 async function theBrowserDownloadIsSmall() {
   const sizes = await Promise.all(["/client.js", "/weft_core.wasm"].map((path) => new Promise((done, fail) => {

@@ -601,7 +601,7 @@ async function unresponsiveStorageCountsAsFailedAndIsRetried() {
 
 // Each transaction costs a page as much as a key does.
 async function continuousTypingIsSavedInFewTransactions() {
-  const store = new MemoryStore(), document = { changed: () => {}, failed: assert.fail };
+  const store = new MemoryStore(), document = { meta: () => null, changed: () => {}, failed: assert.fail };
   const persistence = new Persistence(store, "a", document), sizes = [];
   const append = store.append.bind(store);
   store.append = (name, rows) => {
@@ -622,8 +622,7 @@ async function continuousTypingIsSavedInFewTransactions() {
 async function batchedEditsAreSavedAsOneRowUnlessSomeAwaitDependencies() {
   const store = new MemoryStore(), own = (end) => [{ agent: 5n, end, at: 1, edits: 1 }];
   const persistence = new Persistence(store, "a", { version: () => Uint8Array.of(0), row: () => row(9),
-    changed: () => {},
-    failed: assert.fail });
+    meta: () => null, changed: () => {}, failed: assert.fail });
   const saved = async (...rows) => {
     for (const each of rows) persistence.add(each);
     await persistence.settled();
@@ -637,7 +636,8 @@ async function batchedEditsAreSavedAsOneRowUnlessSomeAwaitDependencies() {
 }
 
 async function editsMadeWhileAnOldEpochIsArchivedSurviveClosingThePage() {
-  const store = new MemoryStore(), persistence = new Persistence(store, "a", { changed: () => {}, failed: () => {} });
+  const store = new MemoryStore();
+  const persistence = new Persistence(store, "a", { changed: () => {}, failed: () => {}, meta: () => null });
   const [old, now] = [1, 2].map((byte) => new Uint8Array(24).fill(byte));
   const saved = async (epoch) => {
     persistence.add({ ...row(1, [{ agent: 5n, end: 1n, at: 1, edits: 1 }]), epoch });

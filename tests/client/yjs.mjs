@@ -18,10 +18,10 @@ const STEPS = 250;
 const LEAST = 3000; // merge often
 const rounds = Number(process.env.WEFT_ROUNDS ?? 1);
 const firstSeed = Number(process.env.WEFT_SEED ?? Math.floor(Math.random() * 2 ** 31));
-const cluster = await Cluster.start(2), [node] = cluster.nodes;
+const cluster = await Cluster.start(2), [node, second] = cluster.nodes;
 
 // A device's visit to a page: { device, doc, ydoc, provider, sockets }.
-async function open(device, name, options) {
+async function open(device, name, { ydoc = new Y.Doc(), ...options } = {}) {
   const sockets = new Set();
   const Tracked = class extends WebSocket {
     constructor(...args) {
@@ -29,7 +29,7 @@ async function open(device, name, options) {
       sockets.add(this);
     }
   };
-  const doc = await device.open(name, { WebSocket: Tracked }), ydoc = new Y.Doc();
+  const doc = await device.open(name, { WebSocket: Tracked });
   const provider = new WeftProvider(ydoc, doc, options);
   await provider.ready;
   return { device, doc, ydoc, provider, sockets };
@@ -44,7 +44,7 @@ const shown = (ydoc) => [ydoc.getText("text").toDelta(), ydoc.getXmlFragment("pa
 
 class Course {
   constructor(seed) {
-    Object.assign(this, { random: seeded(seed), name: `yjs-${seed}`, pages: [], all: new Y.Doc() });
+    Object.assign(this, { random: seeded(seed), name: `yjs-${seed}.yjs`, pages: [], all: new Y.Doc() });
     this.counts = { edits: 0, merges: 0, renewals: 0, kills: 0 };
   }
 
@@ -157,13 +157,18 @@ async function everybodyHasEveryEditWhateverHappens() {
 }
 
 async function peopleSeeEachOtherAndDisappearWhenTheyLeave() {
-  const [ada, eve] = await Promise.all([0, 1].map(() => open(new Device(node), "people")));
+  const [ada, eve] = await Promise.all([0, 1].map(() => open(new Device(node), "people.yjs")));
   const states = ({ provider }) => [...provider.awareness.getStates().values()];
   ada.provider.awareness.setLocalStateField("user", { name: "Ada", color: "#804000" });
   await until("Eve sees Ada", () => states(eve).some(({ user }) => user?.name === "Ada"));
   assert.deepEqual(eve.doc.presence.others.map(({ name }) => name), ["Ada"]);
-  eve.doc.presence.set({ awareness: "no base64" }); // means nothing to Ada, and harms nobody
-  await until("Ada hears it", () => ada.doc.presence.others.some(({ awareness }) => awareness === "no base64"));
+  for (const [length, expected] of [[600, 600], [5000, undefined]]) { // a large avatar must not hide the caret
+    ada.provider.awareness.setLocalState({ user: { name: "Ada", avatar: "a".repeat(length) }, cursor: length });
+    await until("Eve sees the caret", () => states(eve).some(({ cursor }) => cursor === length));
+    assert.equal(states(eve).find(({ cursor }) => cursor).user.avatar?.length, expected);
+  }
+  eve.doc.presence.set({ awareness: "no state" }); // means nothing to Ada, and harms nobody
+  await until("Ada hears it", () => ada.doc.presence.others.some(({ awareness }) => awareness === "no state"));
   ada.doc.disconnect();
   await until("Ada is gone", () => states(eve).length === 1);
   ada.doc.connect();
@@ -174,10 +179,10 @@ async function peopleSeeEachOtherAndDisappearWhenTheyLeave() {
 }
 
 async function editsByAReaderAreSentOnceItGainsWriteAccess() {
-  const at = await gate(node, { rightOf: () => READ }), writer = await open(new Device(node), "rights");
+  const at = await gate(node, { rightOf: () => READ }), writer = await open(new Device(node), "rights.yjs");
   writer.ydoc.getText("text").insert(0, "Hello");
   await writer.doc.flush();
-  const reader = await open(new Device(at), "rights"), text = reader.ydoc.getText("text");
+  const reader = await open(new Device(at), "rights.yjs"), text = reader.ydoc.getText("text");
   await until("the reader reads", () => text.toString() === "Hello");
   text.insert(5, ", world"); // in an editor that is not read-only
   await synced(reader.doc);
@@ -189,7 +194,7 @@ async function editsByAReaderAreSentOnceItGainsWriteAccess() {
 }
 
 async function aLineIsReadWhicheverPartOfItArrivesLast() {
-  const page = await open(new Device(node), "parts"), other = await new Device(node).open("parts"), ydoc = new Y.Doc();
+  const page = await open(new Device(node), "parts.yjs"), other = await new Device(node).open("parts.yjs"), ydoc = new Y.Doc();
   ydoc.getText("text").insert(0, "Hello");
   const line = `(${Buffer.from(Y.encodeStateAsUpdate(ydoc)).toString("base64")})`;
   for (const [index, text] of [[0, line.slice(0, 9)], [9, line.slice(18)], [9, line.slice(9, 18)]]) {
@@ -203,7 +208,7 @@ async function aLineIsReadWhicheverPartOfItArrivesLast() {
 
 // After a renewal, the rest of a line may come again behind its beginning. A line between the two would split it.
 async function aNewLineGoesInFrontOfAnUnfinishedOne() {
-  const page = await open(new Device(node), "unfinished"), other = await new Device(node).open("unfinished");
+  const page = await open(new Device(node), "unfinished.yjs"), other = await new Device(node).open("unfinished.yjs");
   page.ydoc.getText("text").insert(0, "Hello");
   await until("it arrives", () => other.text.length > 0);
   other.text.delete(9, other.text.length - 9);
@@ -215,39 +220,171 @@ async function aNewLineGoesInFrontOfAnUnfinishedOne() {
   await other.destroy();
 }
 
-async function earlierVersionsAreReadableUntilARenewalAndADueRenewalIsReported() {
-  const page = await open(new Device(node), "past"), text = page.ydoc.getText("text");
-  text.insert(0, "before");
+const post = async (name, action, { at = node, body } = {}) =>
+  (await fetch(`${at.origin}/v1/docs/${name}/${action}`, { method: "POST", body })).status;
+const stateOf = async (name, at = node) => (await at.get(`/v1/docs/${name}/digest`)).json();
+const textOf = ({ ydoc }) => ydoc.getText("text").toString();
+const copiesOf = async (name, at = node) =>
+  (await (await at.get("/v1/recovery")).json()).recovery.filter(({ document }) => document === name);
+
+// A whole visit. Returns the text at its end.
+async function visit(device, name, words = "") {
+  const page = await open(device, name), text = page.ydoc.getText("text");
+  await synced(page.doc);
+  text.insert(text.length, words);
   await page.doc.flush();
-  const before = page.doc.version(), due = next(page.provider, "renewal");
-  while (!page.provider.renewalDue) {
-    text.delete(0, text.length);
-    text.insert(0, randomBytes(30000).toString("hex"));
-    await page.doc.flush();
-  }
-  text.insert(0, "after ");
-  await page.provider.merge();
-  await due;
-  assert.equal((await page.provider.at(before)).getText("text").toString(), "before");
-  assert((await fetch(`${node.origin}/v1/docs/past/renew`, { method: "POST" })).ok);
-  await until("it is not due any more", () => !page.provider.renewalDue && page.doc.synced);
-  assert.equal(text.toString().slice(0, 6), "after ");
+  await close(page);
+  return textOf(page);
+}
+
+// Reads a log as docs/reference/yjs-format.md says, without the provider.
+async function readLog(name, at = node) {
+  const ydoc = new Y.Doc();
+  for (const [, line] of (await at.text(name)).matchAll(/\(([A-Za-z0-9+/=]+)\)/g))
+    Y.applyUpdate(ydoc, Buffer.from(line, "base64"));
+  return textOf({ ydoc });
+}
+
+async function writeOffline(device, name, words) {
+  const page = await open(device, name);
+  page.doc.disconnect();
+  page.ydoc.getText("text").insert(0, words);
   await close(page);
 }
 
+async function nodesRenewALogThatHasGrownUnlessItHasLabelsAndAppsDoNotNotice() {
+  const device = new Device(node), noticed = [];
+  const [page, labelled] = await Promise.all(["grows.yjs", "labelled.yjs"].map((name) => open(device, name)));
+  page.doc.on("epoch", (event) => noticed.push(event));
+  for (const each of [labelled, page]) {
+    const text = each.ydoc.getText("text");
+    text.insert(0, randomBytes(50000).toString("hex"));
+    await each.doc.flush();
+    if (each === labelled) await each.doc.history.label("large");
+    text.delete(0, text.length);
+    await until("the log is small again", () => each.doc.text.length < 1000);
+    await each.doc.flush();
+  }
+  let keys = 0;
+  for (; page.doc.epoch[7] === 0; keys++) {
+    page.ydoc.getText("text").insert(keys, "k");
+    await page.doc.flush();
+  }
+  assert.equal(await readLog("grows.yjs"), "k".repeat(keys));
+  assert((await stateOf("labelled.yjs")).tombstones > 100000);
+  assert.equal((await labelled.provider.at("large")).getText("text").length, 100000);
+  await until("the copies are dropped", async () =>
+    [...await copiesOf("grows.yjs"), ...await copiesOf("grows.yjs", second), ...await page.doc.copies()].length === 0);
+  assert.deepEqual([noticed, device.errors], [[], []]);
+
+  const { version } = await stateOf("grows.yjs");
+  assert.equal(await post("grows.yjs", "restore", { body: version }), 422);
+  await assert.rejects(page.doc.history.restore(version), /no history/);
+  await Promise.all([page, labelled].map(close));
+}
+
+async function linesThatANodeAckedAfterARenewalElsewhereAreAppendedEvenAfterARestart() {
+  await visit(new Device(node), "late.yjs", "early");
+  await until("both nodes have it", async () => await readLog("late.yjs", second).catch(() => "") === "early");
+  await second.kill();
+  assert.equal(await post("late.yjs", "renew"), 200);
+  await node.kill(); // before it drops its copy
+  await second.start();
+  await visit(new Device(second), "late.yjs", " and late");
+  await node.start();
+  for (const at of cluster.nodes) {
+    await until("the line is there, and the copy is gone", async () => /[^0]/.test((await stateOf("late.yjs", at)).epoch)
+      && (await copiesOf("late.yjs", at)).length === 0 && await readLog("late.yjs", at) === "early and late");
+  }
+}
+
+async function offlineWorkSurvivesRenewalsWithoutAProvider() {
+  const laptop = new Device(node);
+  await visit(laptop, "train.yjs", "start");
+  await writeOffline(laptop, "train.yjs", "train ");
+  for (let times = 0; times < 2; times++) assert.equal(await post("train.yjs", "renew"), 200);
+  const doc = await laptop.open("train.yjs");
+  await doc.flush();
+  assert.equal(await readLog("train.yjs"), "train start");
+  await laptop.stop();
+}
+
+async function oldTextStaysOutOfANewDocumentWithTheSameName() {
+  await Promise.all([["reused.yjs", "DELETE", ""], ["erased.yjs", "POST", "/erase"], ["erased", "POST", "/erase"]]
+    .map(async ([name, method, path]) => {
+      const laptop = new Device(node);
+      await visit(laptop, name, "secret");
+      await writeOffline(laptop, name, "more ");
+      assert((await fetch(`${node.origin}/v1/docs/${name}${path}`, { method })).ok);
+      await visit(new Device(node), name, "new");
+      assert.equal(await post(name, "renew"), 200);
+      const doc = await laptop.open(name, { connect: false }), provider = new WeftProvider(new Y.Doc(), doc);
+      await provider.ready;
+      doc.connect();
+      await next(provider, "replaced");
+      await close({ device: laptop, doc, provider });
+      assert.equal(await visit(laptop, name), "new");
+      if (name.endsWith(".yjs")) await until("one copy is left of a deleted one", async () =>
+        (await copiesOf(name)).length === (method === "DELETE" ? 1 : 0));
+      assert.equal(await readLog(name), "new");
+    }));
+}
+
+async function anObserverThatThrowsIsReportedAndSavingGoesOn() {
+  const laptop = new Device(node), ydoc = new Y.Doc(), error = new Error("not mounted");
+  await visit(laptop, "throws.yjs", "Monday");
+  const reported = new Promise((done) => process.setUncaughtExceptionCaptureCallback(done));
+  ydoc.getText("text").observe((_, { local }) => assert(local, error));
+  const page = await open(laptop, "throws.yjs", { ydoc });
+  assert.equal(await reported, error);
+  process.setUncaughtExceptionCaptureCallback(null);
+  ydoc.getText("text").insert(6, ", Tuesday");
+  await page.doc.flush();
+  assert.equal(await readLog("throws.yjs"), "Monday, Tuesday");
+  await close(page);
+}
+
+async function contentThatAYDocComesWithIsWrittenOnlyIfTheLogLacksIt() {
+  const first = new Y.Doc(), again = new Y.Doc();
+  first.getText("text").insert(0, "rendered");
+  const author = await open(new Device(node), "preloaded.yjs", { ydoc: first });
+  await author.doc.flush();
+  const log = await node.text("preloaded.yjs");
+  Y.applyUpdate(again, Y.encodeStateAsUpdate(first));
+  const visitor = await open(new Device(node), "preloaded.yjs", { ydoc: again });
+  await synced(visitor.doc);
+  assert.deepEqual([await readLog("preloaded.yjs"), await node.text("preloaded.yjs")], ["rendered", log]);
+  await Promise.all([author, visitor].map(close));
+}
+
+async function aReaderWhoseAppWritesAtTheStartKeepsFollowing() {
+  const at = await gate(node, { rightOf: () => READ }), device = new Device(at), ydoc = new Y.Doc();
+  await visit(new Device(node), "follows.yjs", "Hello");
+  const doc = await device.open("follows.yjs", { connect: false }), provider = new WeftProvider(ydoc, doc);
+  await provider.ready;
+  ydoc.getMap("users").set("bo", 1);
+  await doc.flush({ level: "kept" });
+  doc.connect();
+  assert.equal((await next(doc, "epoch")).reason, "refused");
+  await visit(new Device(node), "follows.yjs", ", world");
+  await until("the reader follows", () => textOf({ ydoc }) === "Hello, world");
+  await close({ device, doc, provider });
+  at.stop();
+}
+
 async function aDeletedDocumentEndsTheProviderAndIsNotWrittenAgain() {
-  const [page, away] = await Promise.all([0, 1].map(() => open(new Device(node), "deleted")));
+  const [page, away] = await Promise.all([0, 1].map(() => open(new Device(node), "deleted.yjs")));
   page.ydoc.getText("text").insert(0, "secret");
   await page.doc.flush();
   await until("both have it", () => away.ydoc.getText("text").length === 6);
   away.doc.disconnect();
   const replaced = [page, away].map(({ provider }) => next(provider, "replaced"));
-  await fetch(`${node.origin}/v1/docs/deleted`, { method: "DELETE" });
+  await fetch(`${node.origin}/v1/docs/deleted.yjs`, { method: "DELETE" });
   assert.equal((await replaced[0]).reason, "epoch");
   page.ydoc.getText("text").insert(0, "no ");
   await synced(page.doc);
   assert.equal(page.doc.text.length, 0);
-  const another = await open(new Device(node), "deleted"), text = another.ydoc.getText("text");
+  const another = await open(new Device(node), "deleted.yjs"), text = another.ydoc.getText("text");
   text.insert(0, "new");
   await another.doc.flush();
   away.doc.connect();
@@ -260,7 +397,10 @@ async function aDeletedDocumentEndsTheProviderAndIsNotWrittenAgain() {
 await run([
   peopleSeeEachOtherAndDisappearWhenTheyLeave, editsByAReaderAreSentOnceItGainsWriteAccess,
   aLineIsReadWhicheverPartOfItArrivesLast, aNewLineGoesInFrontOfAnUnfinishedOne,
-  earlierVersionsAreReadableUntilARenewalAndADueRenewalIsReported,
+  nodesRenewALogThatHasGrownUnlessItHasLabelsAndAppsDoNotNotice,
+  linesThatANodeAckedAfterARenewalElsewhereAreAppendedEvenAfterARestart, offlineWorkSurvivesRenewalsWithoutAProvider,
+  oldTextStaysOutOfANewDocumentWithTheSameName, anObserverThatThrowsIsReportedAndSavingGoesOn,
+  contentThatAYDocComesWithIsWrittenOnlyIfTheLogLacksIt, aReaderWhoseAppWritesAtTheStartKeepsFollowing,
   aDeletedDocumentEndsTheProviderAndIsNotWrittenAgain, everybodyHasEveryEditWhateverHappens,
 ], { eachMs: 60000 * rounds });
 await cluster.stop();

@@ -15,8 +15,6 @@ export interface ProviderEvents {
   sync: boolean;
   synced: boolean;
   status: { status: Status };
-  /** The document is due for renewal. The provider never renews it itself, since that needs the "manage" right. */
-  renewal: undefined;
   /**
    * The weft document was deleted or replaced, and the provider has stopped. Start over with a new Y.Doc. The payload
    * is that of the document's `epoch` event.
@@ -32,8 +30,8 @@ export class WeftProvider {
   readonly awareness: Awareness;
   /** Resolves when the copy saved on this device has been loaded into the Y.Doc. */
   readonly ready: Promise<void>;
-  /** Whether the history has become so long that it is time to renew the document. */
-  readonly renewalDue: boolean;
+  /** Whether a node has exactly the same document. */
+  readonly synced: boolean;
   on<E extends keyof ProviderEvents>(event: E, listener: (value: ProviderEvents[E]) => void): () => void;
   off<E extends keyof ProviderEvents>(event: E, listener: (value: ProviderEvents[E]) => void): void;
   connect(): void;

@@ -129,7 +129,7 @@ export class WeftDocument extends Emitter {
 
   /**
    * Returns a stable cursor, which sticks to the character "before" or "after" an index, whatever is edited around it.
-   * Its JSON form is a string, which position() also accepts.
+   * Its JSON form is a string, which position() accepts before and after JSON.parse().
    */
   cursor(index, side = "after") {
     const cursor = this.#replica.doc.cursorAt(index, side);
@@ -139,7 +139,7 @@ export class WeftDocument extends Emitter {
   /** The index of a stable cursor; null if its character is not here. */
   position(cursor) {
     try {
-      return this.#replica.doc.indexOfCursor(parseCursor(cursor) || cursor);
+      return this.#replica.doc.indexOfCursor(parseCursor(cursor[0] === '"' ? JSON.parse(cursor) : cursor) || cursor);
     } catch {
       return null;
     }
@@ -263,6 +263,7 @@ export class WeftDocument extends Emitter {
    */
   async flush({ level = "durable" } = {}) {
     await this.#loaded;
+    this.emit("flush");
     const { persistence } = this.#replication, { ledger } = this.#replica; // throws if the document was destroyed
     this.#replication.flush();
     const files = this.#files?.flush(level);
@@ -314,6 +315,7 @@ export class WeftDocument extends Emitter {
 
   /** Closes the document and frees its memory, after this device has stored all edits. */
   async destroy() {
+    this.emit("flush");
     if (this.destroyed) return;
     hold(() => {
       if (this.#transaction !== null) this.#endStep();
@@ -327,10 +329,12 @@ export class WeftDocument extends Emitter {
     });
     await this.#replication.close(this.#loaded);
     this.history.close();
+    this.#options.closed(this);
   }
 
   /** Stores everything at once: the page may be about to close. */
   hurry() {
+    this.emit("flush");
     if (!this.destroyed) this.#replication.hurry();
   }
 

@@ -22,7 +22,14 @@ export function holdLater(ms, call) {
   return () => clearTimeout(timer);
 }
 
-export class Emitter {
+/** Vue wraps no object that has a type tag of its own. Its proxies could not reach private fields. */
+export class Unwrapped {
+  get [Symbol.toStringTag]() {
+    return "Weft";
+  }
+}
+
+export class Emitter extends Unwrapped {
   #listeners = new Map();
   #events = []; // { event, value, listeners }; listeners: for a change, those registered when it happened
   #notifying = false;

@@ -33,6 +33,8 @@ export interface Options {
   connect?: boolean;
   /** Whether `ready` includes loadRich(). Default: true in Node.js, false in browsers, where it costs a download. */
   rich?: boolean;
+  /** Whether to also send edits that closed documents have left on this device. Default true. */
+  sendClosed?: boolean;
 }
 
 export interface Change { index: number; deleted: number; text: string }
@@ -307,6 +309,8 @@ export interface Storage {
   copies(name: string): Promise<(Copy & { key: number })[]>;
   forgetCopy(name: string, key: number): Promise<void>;
   names(): Promise<string[]>;
+  /** Optional: the names whose meta does not say `unsent: false`. */
+  unsentNames?(): Promise<string[]>;
   remove(name: string): Promise<void>;
   close(): void;
   makeRoom?(name: string, bytes: number): Promise<void>;

@@ -19,9 +19,13 @@ export { WeftError } from "./document.js";
 export { IndexedDBStore } from "./store_indexeddb.js";
 export { MemoryStore } from "./store_memory.js";
 
+const DOCUMENTS_MAX = 64; // on one socket: the default of a node's max_rooms_per_client
+const TOKENS_MAX = 12; // on one socket. A node accepts 16, and a function may return several
+
 let random = globalThis.crypto; // node 18 has it elsewhere
 const cores = new Map(); // name or URL of a module -> promise of its one Core
-const connections = new Set(); // { key, session, documents, open(name) }; open() uses the same options
+const connections = new Set(); // see sessionFor()
+const closedTokens = new Map(); // user and name -> the token of a document that was closed with unsent edits
 let tabsOfAll = null; // a channel that announces which user signed out
 
 // Returns a random positive number below 2^63, unique in practice.
@@ -65,19 +69,23 @@ function hasIndexeddb() {
   }
 }
 
-// All documents that a user opens at the same nodes share one socket, each with its own token. Opening the same
-// document twice takes two sockets.
-function sessionFor(name, wanted, open) {
+// All documents that a user opens at the same nodes share one socket, each with its own token, as far as a node's
+// limits allow. Opening the same document twice takes two sockets. open(name) opens another one with the same options.
+function sessionFor(name, token, wanted, open) {
   const fits = ({ key, documents }) => Object.entries(wanted).every(([option, value]) => key[option] === value) &&
-    ![...documents].some((document) => document.name === name);
+    documents.size < DOCUMENTS_MAX && ![...documents].some((document) => document.name === name) &&
+    new Set([...documents, { token }].flatMap((each) => each.token)).size <= TOKENS_MAX;
   const shared = [...connections].find(fits);
   if (shared !== undefined) return shared;
   const documents = new Set();
   const session = new Session({ ...wanted, urls: wanted.urls.split(" "),
     tokens: () => [...documents].map(({ token }) => token),
-    changed: (status) => documents.forEach((document) => document.statusChanged(status)),
+    changed: (status) => {
+      connection.searched.clear();
+      documents.forEach((document) => document.statusChanged(status));
+    },
     failed: (error) => documents.forEach((document) => document.sessionFailed(error)) });
-  const connection = { key: wanted, session, documents, open };
+  const connection = { key: wanted, session, documents, open, searched: new Set() };
   connections.add(connection);
   return connection;
 }
@@ -88,6 +96,28 @@ function leave(connection, document) {
   if (document.destroyed) documents.delete(document);
   if ([...documents].every(({ offline }) => offline)) session.stop();
   if (documents.size === 0) connections.delete(connection);
+}
+
+// Sends the edits that closed documents have left in a storage, once each time that the connection is made.
+async function searchStorage({ session, searched }, url, options, store) {
+  const key = options.storage ?? databaseOf(options), { user } = options;
+  if (!session.ready || searched.has(key)) return;
+  searched.add(key);
+  for (const name of await (store.unsentNames?.() ?? store.names())) {
+    if (!session.ready || documentsOf(user).some((document) => document.name === name)) continue;
+    const token = closedTokens.get(`${user} ${name}`) ?? options.token, { sendClosed } = await import("./closed.js");
+    await sendClosed(name, store, session, (storage) =>
+      connect(url, name, { ...options, token, storage, tabs: false, connect: true, sendClosed: false }))
+      .then(() => closedTokens.delete(`${user} ${name}`), () => {}); // they stay on this device
+  }
+}
+
+// Called when a destroyed document is saved. If it has unsent edits, an open one sends them.
+function onClosed({ name, token, pending }, user) {
+  if (pending.count === 0) return;
+  if (token) closedTokens.set(`${user} ${name}`, token);
+  for (const { searched } of connections) searched.clear();
+  for (const document of documentsOf(user)) document.emit("search");
 }
 
 const documentsOf = (user) =>
@@ -131,21 +161,28 @@ export function connect(url, name, options = {}) {
   if (typeof name !== "string" || name === "") throw new TypeError("weft: connect() needs a document name");
   const { token = null, WebSocket = globalThis.WebSocket } = options;
   if (WebSocket === undefined) throw new TypeError("weft: WebSocket is not available; pass one as an option");
-  const connection = sessionFor(name, { urls: urls.join(" "), user, WebSocket, replicas },
+  const connection = sessionFor(name, token, { urls: urls.join(" "), user, WebSocket, replicas },
     (other) => connect(url, other, { ...options, connect: true })), { session } = connection;
+  const isSaved = storage !== false && (storage || hasIndexeddb());
+  const sendsClosed = isSaved && options.sendClosed !== false;
+  const store = storage || (isSaved ? new IndexedDBStore({ database }) : new MemoryStore());
   const document = new WeftDocument({
     name, session,
     options: {
       author, persist, drawAgent, token, user,
       rich, loadFullCore, core: rich ? loadFullCore() : loadCore("weft_core", core, modules),
-      store: storage || (storage === false || !hasIndexeddb() ? new MemoryStore() : new IndexedDBStore({ database })),
-      ownsStore: !storage,
+      store, ownsStore: !storage,
       tabs: tabs ?? (storage === undefined && hasIndexeddb()),
       scope: database,
       left: (left) => leave(connection, left),
+      closed: (closed) => sendsClosed && onClosed(closed, user),
     },
   });
   connection.documents.add(document);
+  if (sendsClosed) {
+    const search = () => document.offline || searchStorage(connection, url, options, store).catch(() => {});
+    for (const event of ["loading", "search"]) document.on(event, search);
+  }
   if (user) onSignOut();
   if (options.connect !== false) session.start();
   else document.disconnect();

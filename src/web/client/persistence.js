@@ -65,6 +65,7 @@ export class Persistence {
   #edited = 0; // when the latest own edit was made
   #waits = 0; // when the oldest unsaved one was made
   #metaDue = false;
+  #unsent = false; // the saved meta is known to say that there are unsent edits
   #timers = {};
   #retryMs = RETRY_MS;
   #madeRoom = false; // since the last successful write
@@ -258,17 +259,19 @@ export class Persistence {
   // Writes the queued rows, and the meta if due, in one transaction. After a failure, the next write saves everything.
   async #append() {
     const rows = this.#take();
-    this.#metaDue ||= rows.length > 0 && Boolean(this.#timers.acked);
+    const isEdited = rows.some(({ own }) => own.length > 0);
+    this.#metaDue ||= (rows.length > 0 && Boolean(this.#timers.acked)) || (isEdited && !this.#unsent);
     const meta = this.#metaDue && this.#lost.length === 0 ? this.#document.meta() : null;
-    if (rows.some(({ own }) => own.length > 0)) this.#written = performance.now();
-    if (meta !== null) this.#noted();
+    if (isEdited) this.#written = performance.now();
+    if (meta !== null) this.#noted(meta);
     const goesOn = await inTime(this.#store.append(this.#name, rows, meta));
     if (goesOn === false && this.#count > 0) this.doubt(true); // the document was evicted to make room
     for (const row of rows) this.#counted(row);
   }
 
   // Called when the meta is being written.
-  #noted() {
+  #noted({ unsent }) {
+    this.#unsent = unsent;
     this.#metaDue = false;
     for (const name of Object.keys(META_MS)) {
       clearTimeout(this.#timers[name]);
@@ -293,7 +296,7 @@ export class Persistence {
       this.#since = this.#document.version();
       if (first === null) this.#startsWith(row, this.#since);
       this.#rows = []; // the new row includes them
-      this.#metaDue = false;
+      this.#metaDue = this.#unsent = false;
       return { meta: this.#document.meta(), rows: [...made, ...rows.filter((each) => !mine.includes(each))] };
     })));
     this.#broken = false;

@@ -5,6 +5,8 @@
 //     state      { name, color, cursor: { anchor, head }, ... any other fields }             positions are UTF-16
 //     in bytes   {"name":..,"color":..,"cursor":{"anchor":"AGENT.SEQ.SIDE","head":..},...}   AGENT in hex, SIDE b or a
 
+import { Unwrapped } from "./emitter.js";
+
 const PUBLISH_MS = 80; // updates within this time are sent as one
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -27,9 +29,10 @@ export function parseCursor(text) {
     side: side === "b" ? "before" : "after" };
 }
 
-export class Presence {
+export class Presence extends Unwrapped {
   // document: has cursor(index, side), position(cursor) and on(). send(bytes or null): to the node. changed(others).
   constructor({ document, send, changed }) {
+    super();
     Object.assign(this, { document, send, changed });
     this.state = null; // our own, with cursors as strings
     this.there = new Map(); // number -> another person's state, with stable cursors

@@ -21,6 +21,7 @@ import { Room } from "./room.js";
 import { Tabs } from "./tabs.js";
 import { readVersion, writeVersion } from "./versions.js";
 import { DURABLE, MANAGE, mayWrite, NONE } from "./wire.js";
+import { isSameLog, isYjsLog, lateLines } from "./yjs_log.js";
 
 const ABSENCE_MS = 30000; // after a longer one, the "merged" event says what others wrote meanwhile
 const LOADING_MS = 4000; // how long the storage may take
@@ -180,17 +181,23 @@ export class Replication {
     const text = doc.text(), elsewhere = reason === "cluster", erased = !elsewhere && erases(next.epoch, epoch);
     const copy = erased ? null : copyOfReplica(replica, next.given);
     if (reason === REFUSED && copy !== null) this.#document.refused.push(copy);
-    const begun = this.#core.create({ name: this.#document.name, epoch: next.epoch });
+    const { name } = this.#document, begun = this.#core.create({ name, epoch: next.epoch });
     applyBeginning(begun, next.doc);
     const isSame = sameEpoch(epoch, next.epoch), deleted = reason === "epoch" && !isSame && begun.length === 0;
     const renewed = !(elsewhere || erased || reason === REFUSED || begun.length === 0 || isSame);
-    const known = renewed && (next.given.left.get(agent) ?? next.given.version.get(agent) ?? 0n);
-    const late = renewed && doc.nextSeq(agent) > known ? this.on.rich()?.lateNotes(doc, begun, agent, known) : null;
-    const changes = renewed ? changesUpon(begun.text(), doc, agent, next.given, late) : null;
+    const isLog = isYjsLog(name), unsent = replica.waiting([], next.given.version ?? new Map()).length > 0;
+    const goesOn = renewed && isSameLog(name, epoch, next.epoch) && (!unsent || mayWrite(this.right));
+    let changes = null, late = null;
+    if (goesOn) changes = unsent ? lateLines(text, next.doc.text(), begun.length) : [];
+    else if (renewed && !isLog) {
+      const known = next.given.left.get(agent) ?? next.given.version.get(agent) ?? 0n;
+      if (doc.nextSeq(agent) > known) late = this.on.rich()?.lateNotes(doc, begun, agent, known);
+      changes = changesUpon(begun.text(), doc, agent, next.given, late);
+    }
     const reapplies = changes !== null && (late?.prepare() || changes.length > 0);
     this.#next = null;
     this.#begin(next);
-    this.persistence.setAside(replica, copy ?? { reason });
+    this.persistence.setAside(replica, goesOn && !mayWrite(this.right) ? { discard: true } : copy ?? { reason });
     this.#forgetErased();
     this.persistence.touch();
     if (elsewhere) this.persistence.doubt(true); // this device may have rows of the new cluster's document
@@ -201,7 +208,8 @@ export class Replication {
     begun.destroy();
     if (changes === null) this.on.refuse({ reason });
     this.on.reached(true);
-    this.#document.emit("epoch", { reason, deleted, erased, recovery: changes === null ? copy : null });
+    if (goesOn) this.#document.emit("renewed");
+    else this.#document.emit("epoch", { reason, deleted, erased, recovery: changes === null ? copy : null });
     this.changed();
   }
 
@@ -288,7 +296,8 @@ export class Replication {
   meta() {
     const { token, version, right } = this.room.saved, { ledger } = this.replica;
     return { cluster: this.#home.cluster, token, version, acked: writeVersion(ledger.beyond(readVersion(version))),
-      seen: this.#seen, used: Date.now(), disks: ledger.summary().replicated, right, person: this.#person };
+      seen: this.#seen, used: Date.now(), disks: ledger.summary().replicated, right, person: this.#person,
+      unsent: this.waiting([]).length > 0 };
   }
 
   // Another tab's rows may name the epoch before a node does.
@@ -306,7 +315,7 @@ export class Replication {
 
   copy(rows, lost, copies) {
     const { epoch = rows[0].epoch, text, reason } = lost;
-    if (this.isErased({ epoch, reason })) return null;
+    if (lost.discard || this.isErased({ epoch, reason })) return null;
     if (reason === REFUSED) return text ? lost : null;
     const doc = this.#core.create({ name: this.#document.name, epoch });
     try {

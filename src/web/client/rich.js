@@ -3,6 +3,7 @@
 // docs/guides/rich-text.md is the reference, and index.d.ts has the types.
 import { canonicalJson } from "../core/json.js";
 import { RichDocument, ROOT } from "../core/rich.js";
+import { Unwrapped } from "./emitter.js";
 import { Notes } from "./notes.js";
 import { LateNotes } from "./rich_renewal.js";
 
@@ -16,11 +17,12 @@ function withScratch(core, options, use) {
   }
 }
 
-class Rich {
+class Rich extends Unwrapped {
   #document;
   #host;
 
   constructor(document, host, notes) {
+    super();
     this.#document = document;
     this.#host = host;
     this.notes = notes; // for bindings
@@ -60,10 +62,11 @@ class Rich {
   }
 }
 
-class Data {
+class Data extends Unwrapped {
   #notes;
 
   constructor(notes) {
+    super();
     this.#notes = notes;
   }
 
@@ -84,12 +87,13 @@ class Data {
   }
 }
 
-class Comments {
+class Comments extends Unwrapped {
   #document;
   #host;
   #notes;
 
   constructor(document, host, notes) {
+    super();
     this.#document = document;
     this.#host = host;
     this.#notes = notes;

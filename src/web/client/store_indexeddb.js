@@ -8,6 +8,7 @@
 //
 // Tabs share the database. Each appends its own edits and those it received, in its own order, so every row comes after
 // the rows that it depends on.
+import { Unwrapped } from "./emitter.js";
 import { readVersion } from "./versions.js";
 
 const VERSION = 1;
@@ -60,7 +61,7 @@ export function countUnsent({ meta, rows }) {
     sum + ((there.get(agent) ?? 0n) >= end ? 0 : edits), 0);
 }
 
-export class IndexedDBStore {
+export class IndexedDBStore extends Unwrapped {
   /** Fails if the browser allows this page no storage. */
   static async open(options) {
     const store = new IndexedDBStore(options);
@@ -70,6 +71,7 @@ export class IndexedDBStore {
 
   // The database is opened on first use, and reopened after a failure.
   constructor(options = {}) {
+    super();
     Object.assign(this, { options, persistent: true, opened: null, closed: false });
   }
 
@@ -163,6 +165,16 @@ export class IndexedDBStore {
     return names;
   }
 
+  async unsentNames() {
+    return (await this.#metas()).filter(([, meta]) => meta.unsent !== false).map(([name]) => name);
+  }
+
+  async #metas() {
+    const store = (await this.begin("readonly", "documents")).objectStore("documents");
+    const names = await done(store.getAllKeys()), metas = await done(store.getAll());
+    return names.map((name, index) => [name, metas[index]]);
+  }
+
   async remove(name) {
     const transaction = await this.begin("readwrite", "documents", "rows", "copies"), settled = committed(transaction);
     transaction.objectStore("documents").delete(name);
@@ -172,9 +184,7 @@ export class IndexedDBStore {
   }
 
   async makeRoom(open, bytes) {
-    const store = (await this.begin("readonly", "documents")).objectStore("documents");
-    const names = await done(store.getAllKeys()), metas = await done(store.getAll());
-    for (const [used, name] of metas.map((meta, index) => [meta.used, names[index]]).sort()) {
+    for (const [used, name] of (await this.#metas()).map(([name, meta]) => [meta.used, name]).sort()) {
       if (bytes <= 0 || used > Date.now() - UNUSED_MS) return;
       try {
         await this.replace(name, ({ meta, rows }) => {

@@ -10,6 +10,7 @@
 //     copies(name)          recovery copies, oldest first: [{ key, ...copy }]
 //     forgetCopy(name, key)
 //     names()               of the saved documents; one that ends with U+0001 holds a document's files (files.js)
+//     unsentNames()         optional: only the names whose meta does not say `unsent: false`
 //     remove(name)          with its copies
 //     close()
 //     makeRoom(name, bytes)
@@ -24,9 +25,9 @@
 //     own       this device's edits at the end of the delta, [{ agent, end, at, edits }]: their agent, the seq after
 //               them, when they were made (ms) and how many they are
 //     by        the agent of the replica that saved the row
-// A meta is { cluster, token, version, acked, seen, used, disks }. acked has edits that a node has beyond the version;
-// disks is how many are known to have the version. Storages keep rows and metas as they get them: do not change them
-// afterwards.
+// A meta is { cluster, token, version, acked, seen, used, disks, unsent }. acked has edits that a node has beyond the
+// version; disks is how many are known to have the version. Storages keep rows and metas as they get them: do not
+// change them afterwards.
 
 const COPIES_MAX = 32; // per document; the oldest are deleted
 

@@ -2,6 +2,8 @@
 // The text of a document. Positions and lengths count UTF-16 units, as in every JavaScript string. A position inside a
 // surrogate pair, or a text with half a pair, throws a RangeError and changes nothing.
 
+import { Unwrapped } from "./emitter.js";
+
 const LONE_SURROGATE = /[\ud800-\udfff]/u; // with the u flag, a whole pair does not match
 
 function checkText(text) {
@@ -20,10 +22,11 @@ function inRange(call, index, count) {
   }
 }
 
-export class Text {
+export class Text extends Unwrapped {
   // doc(): returns the core's document, or throws. edit(call): call(doc) changes it and returns { index, deleted, text
   // }. on(listener): listens for changes.
   constructor({ doc, edit, on }) {
+    super();
     Object.assign(this, { docOf: doc, edit, listen: on });
     this.cached = null;
   }

@@ -2,17 +2,18 @@
 // Undo and redo of this person's own edits. Other people's text stays, and restored text has the same characters as
 // before, with their ids (weft/undo.h). Text typed without a pause of half a second is one step.
 
-import { hold } from "./emitter.js";
+import { hold, Unwrapped } from "./emitter.js";
 
 const APART_MS = 3600000; // added to the clock to force a new step; longer than any pause that groups edits
 
-export class UndoManager {
+export class UndoManager extends Unwrapped {
   #step;
   #notify;
   #ahead = 0;
 
   // step("undo" or "redo"): does it, or returns false if it can't. changed(): canUndo or canRedo may have changed.
   constructor({ step, changed }) {
+    super();
     this.#step = step;
     this.#notify = changed;
     this.clear();

@@ -50,6 +50,7 @@ export function credentialsFor(name) {
   return {
     database: storageName(),
     user: whoIsIn() || first?.name ? first.person : "", // guests use what was saved before anyone signed in
+    sendClosed: false, // unsent.js does that, with the right link for each document
     token: async () => {
       const id = await idToken(), all = known();
       const sorted = [...all.slice(0, 1), ...all.slice(1).sort(best).slice(-SENT), ...all.sort(best).slice(-1)];
