@@ -9,7 +9,8 @@ if web_found
       test('client_' + name + suffix, web_node, args: [files(name + '.mjs'), meson.current_source_dir() / '../golden'],
         env: client_env + size_tolerance + {'WEFT_SHARD': shard},
         depends: [weft_binary, core_modules['weft_core']],
-        suite: name in ['rich_random', 'yjs'] ? ['client', 'full'] : ['client'], timeout: 600, protocol: 'tap', priority: 10)
+        suite: name in ['rich_random', 'yjs'] ? ['client', 'full'] : ['client'], timeout: 600,
+        protocol: 'tap', priority: 10)
     endforeach
   endforeach
   test('torture_yjs', web_node, args: files('yjs.mjs'), depends: [weft_binary, core_modules['weft_core']],

@@ -194,7 +194,8 @@ async function editsByAReaderAreSentOnceItGainsWriteAccess() {
 }
 
 async function aLineIsReadWhicheverPartOfItArrivesLast() {
-  const page = await open(new Device(node), "parts.yjs"), other = await new Device(node).open("parts.yjs"), ydoc = new Y.Doc();
+  const page = await open(new Device(node), "parts.yjs"), other = await new Device(node).open("parts.yjs");
+  const ydoc = new Y.Doc();
   ydoc.getText("text").insert(0, "Hello");
   const line = `(${Buffer.from(Y.encodeStateAsUpdate(ydoc)).toString("base64")})`;
   for (const [index, text] of [[0, line.slice(0, 9)], [9, line.slice(18)], [9, line.slice(9, 18)]]) {
@@ -293,7 +294,7 @@ async function linesThatANodeAckedAfterARenewalElsewhereAreAppendedEvenAfterARes
   await visit(new Device(second), "late.yjs", " and late");
   await node.start();
   for (const at of cluster.nodes) {
-    await until("the line is there, and the copy is gone", async () => /[^0]/.test((await stateOf("late.yjs", at)).epoch)
+    await until("the line replaces the copy", async () => /[^0]/.test((await stateOf("late.yjs", at)).epoch)
       && (await copiesOf("late.yjs", at)).length === 0 && await readLog("late.yjs", at) === "early and late");
   }
 }

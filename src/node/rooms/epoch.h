@@ -15,8 +15,8 @@ enum epoch_end {
     EPOCH_ERASED, // with everything that the document held
 };
 
-/// Returns whether an epoch can be real. Each deletion adds little to the counter, so an epoch that is
-/// EPOCH_JUMP_MAX ahead is made up. If it were accepted, no other could follow it.
+/// Returns whether an epoch can be real. A deletion adds little to the counter, so an epoch that
+/// is EPOCH_JUMP_MAX ahead is made up. If it were accepted, no other could follow it.
 bool epoch_is_credible(const struct room *room, const struct weft_epoch *epoch);
 /// Starts an epoch greater than the room's: moves the document's content to a recovery copy, leaves
 /// the document empty and notifies its subscribers. With `own`, an entry of the own feed is staged,
