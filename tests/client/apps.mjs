@@ -26,10 +26,12 @@ const request = (name, method = "GET") =>
   fetch(`${node.origin}/v1/docs/${name}`, { method, headers: { Authorization: `Bearer ${token("*", "manage")}` } });
 const arrives = (name, text) => until(`${name} arrives`, async () => await (await request(name)).text() === text);
 
-async function writeOffline(device, name, text, options = {}) {
+async function writeOffline(device, name, text, { file, ...options } = {}) {
   const doc = await device.open(name, { connect: false, ...options });
   doc.text.insert(doc.text.length, text);
+  const hash = file && await doc.files.add(file);
   await device.close(doc);
+  return hash;
 }
 
 async function aPageOpensMoreDocumentsAndTokensThanOneConnectionAllows() {
@@ -68,9 +70,10 @@ async function aCursorIsFoundAgainFromItsJson() {
 
 async function anOpenDocumentSendsTheEditsOfClosedOnes() {
   const device = new Device(node), options = { token: token("sent*") };
-  await writeOffline(device, "sent-earlier", "on the train");
+  const hash = await writeOffline(device, "sent-earlier", "on the train", { file: "a picture" });
   const open = await device.open("sent-open", options);
   await arrives("sent-earlier", "on the train");
+  await arrives(`sent-earlier/files/${hash}`, "a picture");
   await writeOffline(device, "own-token", "a card", { token: token("own-token") });
   await arrives("own-token", "a card");
   await until("the device knows it", async () => (await open.storage.unsentNames()).length === 0);

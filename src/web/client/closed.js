@@ -4,7 +4,9 @@
 // Each document is opened on a copy in memory, and the storage only learns that a node has the edits. So if they can't
 // be sent, because the token is for another document or the document was deleted, nothing changes on this device. The
 // user then finds out when they open the document.
+import { mayWrite } from "../bindings/access.js";
 import { latestEpoch, sameEpoch } from "./epochs.js";
+import { filesRecord } from "./files.js";
 import { inTime } from "./persistence.js";
 import { countUnsent } from "./store_indexeddb.js";
 import { MemoryStore } from "./store_memory.js";
@@ -25,7 +27,7 @@ function acknowledge({ meta, rows }, sent, { epoch, cluster }) {
 }
 
 /**
- * Sends one document's edits, if it has any for this session's cluster. Rejects if they did not arrive.
+ * Sends one document's edits and files, if it has any for this session's cluster.
  *
  * @param {string} name
  * @param {object} store where the document is saved
@@ -33,15 +35,24 @@ function acknowledge({ meta, rows }, sent, { epoch, cluster }) {
  * @param {(storage: object) => object} open opens the document on another storage
  */
 export async function sendClosed(name, store, session, open) {
-  const { meta, rows: all } = await store.load(name), storage = new MemoryStore();
+  const { meta, rows: all } = await store.load(name), storage = new MemoryStore(), filesKey = `${name}\x01`;
+  const files = (await store.load(filesKey)).rows.filter(({ own }) => own.length > 0);
   const latest = latestEpoch(all), rows = all.filter(({ epoch }) => sameEpoch(epoch, latest));
   const isHere = ({ cluster, at }) => (cluster ? session.clusters.includes(cluster) : session.urls.includes(at));
-  if (!session.ready || !all.every(isHere) || countUnsent({ meta, rows }) === 0) return;
+  if (!session.ready || rows.length === 0 || !all.every(isHere) || countUnsent({ meta, rows }) + files.length === 0)
+    return;
   await storage.append(name, rows, meta);
+  await storage.append(filesKey, files);
   const document = open(storage), [cluster] = session.clusters;
+  let failed = false;
+  for (const event of ["epoch", "error"]) document.on(event, () => (failed = true));
   try {
     await inTime(document.flush(), SEND_MS);
-    await store.replace(name, (saved) => acknowledge(saved, rows, { epoch: document.epoch, cluster }));
+    if (failed || (files.length > 0 && !mayWrite(document))) return;
+    const { epoch } = document, isSent = ({ hash }) => files.some((file) => file.hash === hash);
+    await store.replace(name, (saved) => acknowledge(saved, rows, { epoch, cluster }));
+    if (files.length > 0) await store.replace(filesKey, (saved) =>
+      filesRecord(saved.rows.map((row) => (isSent(row) ? { ...row, epoch: row.epoch ?? epoch, own: [] } : row))));
   } finally {
     await document.destroy();
   }

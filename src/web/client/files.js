@@ -24,6 +24,10 @@ export async function imageType(blob) {
   return Object.keys(IMAGES).find((type) => IMAGES[type].test(start)) ?? null;
 }
 
+/** What the storage holds for these rows. */
+export const filesRecord = (rows) =>
+  ({ meta: { used: Date.now(), unsent: rows.some(({ own }) => own.length > 0) }, rows });
+
 export class Files {
   #document;
   #host;
@@ -145,7 +149,7 @@ export class Files {
   #write(hash, ...added) {
     const { store, inTime } = this.#host;
     return inTime(store.replace(this.#key, ({ rows }) =>
-      ({ meta: { used: Date.now() }, rows: [...rows.filter((row) => row.hash !== hash), ...added] })))
+      filesRecord([...rows.filter((row) => row.hash !== hash), ...added])))
       .then(() => true, () => false);
   }
 

@@ -103,7 +103,8 @@ async function searchStorage({ session, searched }, url, options, store) {
   const key = options.storage ?? databaseOf(options), { user } = options;
   if (!session.ready || searched.has(key)) return;
   searched.add(key);
-  for (const name of await (store.unsentNames?.() ?? store.names())) {
+  const names = await (store.unsentNames?.() ?? store.names());
+  for (const name of new Set(names.map((each) => each.split("\x01")[0]))) { // a record may hold a document's files
     if (!session.ready || documentsOf(user).some((document) => document.name === name)) continue;
     const token = closedTokens.get(`${user} ${name}`) ?? options.token, { sendClosed } = await import("./closed.js");
     await sendClosed(name, store, session, (storage) =>
