@@ -2,10 +2,15 @@
 // Implements doc/past.h.
 #include "doc/past.h"
 
+#include <stdlib.h>
+
 #include <weft/history.h>
 #include <weft/labels.h>
+#include <weft/undo.h>
 
+#include "base/spans.h"
 #include "crdt/names.h"
+#include "doc/doc_impl.h"
 
 /// What had arrived by a certain moment, for each agent. Later without anything that builds on
 /// missing operations.
@@ -165,4 +170,184 @@ enum weft_status past_label(struct weft_buffer *out, const struct weft_doc *doc,
     struct wanted wanted = {name, out, WEFT_NOT_FOUND};
     enum weft_status status = weft_doc_visit_labels(doc, take_label, &wanted);
     return status ? status : wanted.status;
+}
+
+// ------------------------------------------------------------------------------ parts of a version
+
+enum weft_status past_timed(struct weft_buffer *out, const struct times *times)
+{
+    size_t count = times_count(times);
+    size_t agents = 0;
+    for (size_t i = 0; i < count; i++)
+        agents += i + 1 == count || times_at(times, i + 1)->agent != times_at(times, i)->agent;
+    enum weft_status status = version_put_count(out, agents);
+    for (size_t i = 0; i < count && status == WEFT_OK; i++) {
+        const struct times_step *step = times_at(times, i);
+        if (i + 1 == count || step[1].agent != step->agent)
+            status = version_put(out, (struct version_entry){step->agent, step->next});
+    }
+    return status;
+}
+
+/// When the last operation of an entry arrived: a row of the log, or a second.
+struct arrival {
+    uint64_t when;
+    struct version_entry *entry;
+};
+
+static int compare_arrivals(const void *a, const void *b)
+{
+    const struct arrival *first = a;
+    const struct arrival *second = b;
+    if (first->when != second->when)
+        return first->when < second->when ? -1 : 1;
+    return (first->entry > second->entry) - (first->entry < second->entry);
+}
+
+static uint32_t last_row_of(const struct weft_doc *doc, const struct version_entry *entry)
+{
+    struct rga *rga = doc_rga(doc);
+    uint32_t agent = agents_find(&rga->agents, entry->agent);
+    return oplog_find(&rga->log, agent, (uint32_t)entry->next - 1);
+}
+
+enum weft_status past_latest(struct weft_buffer *out, struct span version, size_t count_max,
+                             const struct weft_doc *doc, const struct times *times)
+{
+    struct moment moment = {.count = 0};
+    struct weft_buffer arrivals;
+    weft_buffer_init(&arrivals, &out->allocator);
+    weft_buffer_init(&moment.bytes, &out->allocator);
+    enum weft_status status = read_entries(&moment, version);
+    if (status)
+        goto out;
+    if (moment.count > count_max) {
+        status = weft_buffer_reserve(&arrivals, moment.count * sizeof(struct arrival));
+        if (status)
+            goto out;
+        struct arrival *all = (void *)arrivals.data;
+        size_t at = 0;
+        for (size_t i = 0; i < moment.count; i++) {
+            struct version_entry *entry = &moment.entries[i];
+            all[i] = (struct arrival){doc ? last_row_of(doc, entry) : 0, entry};
+            while (!doc && at < times_count(times) && times_at(times, at)->agent <= entry->agent)
+                all[i].when = times_at(times, at++)->second;
+        }
+        qsort(all, moment.count, sizeof(*all), compare_arrivals);
+        for (size_t i = 0; i < moment.count - count_max; i++)
+            all[i].entry->next = 0;
+    }
+    status = put_moment(out, &moment);
+out:
+    weft_buffer_finish(&moment.bytes);
+    weft_buffer_finish(&arrivals);
+    return status;
+}
+
+struct completion {
+    struct moment latest;
+    struct moment all; // an entry for each agent of the document
+    uint64_t missing;  // atoms of other agents than the latest
+};
+
+static bool complete_with_run(void *context, const struct weft_run *run)
+{
+    struct completion *completion = context;
+    if (past_entry_of(completion->latest.entries, completion->latest.count, run->agent))
+        return true;
+    uint64_t taken = run->length < completion->missing ? run->length : completion->missing;
+    past_entry_of(completion->all.entries, completion->all.count, run->agent)->next += taken;
+    completion->missing -= taken;
+    return completion->missing > 0;
+}
+
+enum weft_status past_complete(struct weft_buffer *out, const struct weft_doc *doc,
+                               struct span latest, uint64_t atoms)
+{
+    struct completion completion = {.missing = atoms};
+    struct moment *all = &completion.all;
+    struct weft_buffer current;
+    weft_buffer_init(&current, &out->allocator);
+    weft_buffer_init(&all->bytes, &out->allocator);
+    weft_buffer_init(&completion.latest.bytes, &out->allocator);
+    enum weft_status status = read_entries(&completion.latest, latest);
+    if (status)
+        goto out;
+    status = WEFT_NO_MEMORY;
+    if (weft_doc_version(&current, doc) || read_entries(all, span_of_buffer(&current)))
+        goto out;
+    for (size_t i = 0; i < all->count; i++)
+        all->entries[i].next = 0;
+    for (size_t i = 0; i < completion.latest.count; i++) {
+        struct version_entry entry = completion.latest.entries[i];
+        status = entry.next > completion.missing ? WEFT_MALFORMED : WEFT_BEHIND;
+        if (entry.next > completion.missing || entry.next > weft_doc_next_seq(doc, entry.agent))
+            goto out;
+        *past_entry_of(all->entries, all->count, entry.agent) = entry;
+        completion.missing -= entry.next;
+    }
+    if (completion.missing > 0)
+        weft_doc_visit_runs(doc, complete_with_run, &completion);
+    status = completion.missing > 0 ? WEFT_BEHIND : put_moment(out, all);
+out:
+    weft_buffer_finish(&completion.latest.bytes);
+    weft_buffer_finish(&all->bytes);
+    weft_buffer_finish(&current);
+    return status;
+}
+
+// ------------------------------------------------------------------------------ one author's edits
+
+struct step_search {
+    const struct weft_doc *doc;
+    struct span author;
+    struct moment since;
+    struct weft_buffer *steps;
+    enum weft_status status;
+};
+
+static bool is_named(const struct weft_author *author, struct span wanted)
+{
+    struct span name = {author->name, author->name_size};
+    if (!span_begins(name, wanted))
+        return false;
+    struct span rest = {name.data + wanted.size, name.size - wanted.size};
+    return rest.size == 0 || span_begins(rest, span_of_text(", through ")) ||
+           span_begins(rest, span_of_text(", passed on "));
+}
+
+static bool add_step(void *context, const struct weft_run *run)
+{
+    struct step_search *search = context;
+    struct weft_author author;
+    const struct version_entry *before =
+        past_entry_of(search->since.entries, search->since.count, run->agent);
+    struct weft_undo_step step = {run->agent, run->seq, run->seq + run->length};
+    if (before && before->next > step.first)
+        step.first = before->next;
+    if (step.first >= step.end)
+        return true;
+    search->status =
+        weft_doc_find_author(&author, search->doc, (struct weft_id){step.agent, step.first});
+    if (search->status || !is_named(&author, search->author))
+        return search->status == WEFT_OK;
+    struct weft_undo_step *steps = (void *)search->steps->data;
+    size_t count = search->steps->size / sizeof(step);
+    if (count > 0 && steps[count - 1].agent == step.agent && steps[count - 1].end == step.first)
+        steps[count - 1].end = step.end;
+    else
+        search->status = weft_buffer_append(search->steps, &step, sizeof(step));
+    return search->status == WEFT_OK;
+}
+
+enum weft_status past_steps_of(struct weft_buffer *out, const struct weft_doc *doc,
+                               struct span author, struct span since)
+{
+    struct step_search search = {.doc = doc, .author = author, .steps = out};
+    weft_buffer_init(&search.since.bytes, &out->allocator);
+    search.status = read_entries(&search.since, since);
+    if (search.status == WEFT_OK)
+        weft_doc_visit_runs(doc, add_step, &search);
+    weft_buffer_finish(&search.since.bytes);
+    return search.status;
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Finds out which version a document had at a certain time. May include: base/, codec/, weft/.
+// Finds earlier versions of a document: by time, by label, or from a part of their vector.
+// May include: base/, codec/, weft/.
 #ifndef WEFT_DOC_PAST_H
 #define WEFT_DOC_PAST_H
 
@@ -18,6 +19,33 @@ WEFT_MUST_USE enum weft_status past_version(struct weft_buffer *out, const struc
 /// @return WEFT_OK, WEFT_NOT_FOUND (no such label) or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status past_label(struct weft_buffer *out, const struct weft_doc *doc,
                                           struct span name);
+
+/// Appends the version that covers all operations in a table of times.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status past_timed(struct weft_buffer *out, const struct times *times);
+
+/// Appends the entries of a version whose last operations arrived most recently.
+/// @param doc Has the version, and gives the order of arrival. NULL: `times` gives it.
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY. Cost: O(agents log agents).
+WEFT_MUST_USE enum weft_status past_latest(struct weft_buffer *out, struct span version,
+                                           size_t count_max, const struct weft_doc *doc,
+                                           const struct times *times);
+
+/// Guesses the version of which past_latest() has returned a part, at any replica. It takes the
+/// other agents' operations in the order of their arrival here. The guess is right unless one
+/// outside the version arrived before one inside it.
+/// @param latest Untrusted.
+/// @param atoms In the whole version.
+/// @return WEFT_OK, WEFT_MALFORMED, WEFT_BEHIND (the document lacks operations) or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status past_complete(struct weft_buffer *out, const struct weft_doc *doc,
+                                             struct span latest, uint64_t atoms);
+
+/// Appends the steps that undo what an author has written since a version, oldest first, as an
+/// array of struct weft_undo_step.
+/// @param author As in struct weft_author; "Ada" also matches "Ada, through notes-app".
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY. Cost: O(runs log agents).
+WEFT_MUST_USE enum weft_status past_steps_of(struct weft_buffer *out, const struct weft_doc *doc,
+                                             struct span author, struct span since);
 
 /// Returns an agent's entry in a sorted array, or NULL.
 struct version_entry *past_entry_of(struct version_entry *entries, size_t count, uint64_t agent);

@@ -71,7 +71,7 @@ enum endpoint_body {
     BODY_NONE,  // ignored
     BODY_BYTES, // passed to the handler as it is
     BODY_TEXT,  // must be UTF-8; Content-Type chooses params->format
-    BODY_PATCH, // text/plain as BODY_TEXT, or application/json: [[position, deleted, "text"], ...]
+    BODY_PATCH, // text/plain as BODY_TEXT, or application/json as in io/http/patch.h
     BODY_JSON,  // an object with the row's `members`
 };
 

@@ -136,6 +136,8 @@ static inline bool request_filter_allows(enum request_filter filter, bool has_pr
     return filter != (has_property ? FILTER_WITHOUT : FILTER_WITH);
 }
 
+#define REQUEST_SEQ_OF_BASE UINT64_MAX // as `seq`: the one that follows the version in `base`
+
 /// An HTTP request, parsed as its row in node/endpoints.def describes. Spans are borrowed for the
 /// step.
 struct request_params {
@@ -154,8 +156,9 @@ struct request_params {
     struct span label;    // of a version, or the text that a list searches for
     struct span grantee;  // a subject, an email address, group:NAME or anyone
     struct span link_key; // the key or address of a link to revoke
-    struct span target;   // of an operation: a node's name, or a directory
+    struct span target;   // of an operation: a node's name, a directory, or an author to undo
     struct span author;   // display name of the person who edits, or empty
+    struct span base;     // the token of the version that the request starts from, or empty
     struct span if_match; // the digest in hex that the text must still have, or empty
     struct span has;      // the digest in hex that the requester has; 304 if it is current
 

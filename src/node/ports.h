@@ -158,6 +158,8 @@ struct pull_id {
 /// Bytes for many receivers: encoded once, shared and reference-counted. See basics/frame.h.
 struct frame;
 
+#define NODE_VERSION_BYTES_MAX 1000U
+
 /// The response to a request, in HTTP terms.
 struct node_response {
     uint16_t status;          // 200, 404, ...
@@ -167,6 +169,7 @@ struct node_response {
     struct weft_buffer *buffer;
     struct span etag;       // digest in hex without quotes, or empty
     struct span epoch;      // of the document, 24 bytes in hex, or empty
+    struct span version;    // the token for ?base=, at most NODE_VERSION_BYTES_MAX; or empty
     const char *durability; // "durable", "replicated:2", or NULL; static or borrowed for the call
     bool stream;         // the body is only the beginning: stream() adds to it until stream_end()
     bool file;           // the body was uploaded by somebody, so a browser must not run it

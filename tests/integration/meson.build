@@ -61,6 +61,7 @@ scenarios = [
   ['why', 'why.py', {}, {}],
   ['times', 'times.py', {}, {}],
   ['http_edits', 'http_edits.py', {}, {}],
+  ['programs', 'programs.py', {}, {}],
   ['access', 'access.py', {}, {}],
   ['deploy', 'deploy.py', {}, {}],
   ['readme', 'readme.py', {}, {}],

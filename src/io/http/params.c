@@ -112,19 +112,23 @@ static bool read_agent(uint64_t *agent_out, struct span digits)
 }
 
 /// Reads `X-Weft-Id: AGENT.SEQ`, the id of the edit's first operation. The operations depend on the
-/// text that the edit was made on, so If-Match is required too.
+/// text that the edit was made on, so If-Match or ?base= is required too. A base implies the SEQ.
 static void read_id(struct http_params_reader *reader)
 {
     struct span field = reader->head->fields[HTTP_WEFT_ID];
     struct request_params *params = &reader->params;
     if (!field.data)
         return;
+    bool is_implied = params->base.size > 0 && field.size == AGENT_DIGITS;
     struct span agent = span_split(&field, '.');
+    params->seq = REQUEST_SEQ_OF_BASE;
     if (!read_agent(&params->agent, agent) || field.size > SEQ_DIGITS_MAX ||
-        !http_parse_number(&params->seq, field))
+        (!is_implied && !http_parse_number(&params->seq, field)))
         fail(reader, 400, WIRE_BAD_REQUEST, "X-Weft-Id must be 16 hex digits, a dot and a number");
-    else if (params->if_match.size == 0)
-        fail(reader, 400, WIRE_BAD_REQUEST, "X-Weft-Id can only be used together with If-Match");
+    else if (params->agent & WEFT_AGENT_RESERVED_BIT)
+        fail(reader, 400, WIRE_BAD_REQUEST, "the first digit of X-Weft-Id must be below 8");
+    else if (params->if_match.size == 0 && params->base.size == 0)
+        fail(reader, 400, WIRE_BAD_REQUEST, "X-Weft-Id needs If-Match or ?base=");
     else if (!(params->endpoint->flags & ENDPOINT_REPEATABLE))
         fail(reader, 400, WIRE_BAD_REQUEST, "X-Weft-Id can only be used with PUT and PATCH");
 }
@@ -404,7 +408,7 @@ static void read_patch(struct http_params_reader *reader)
     }
     if (!http_field_has(type, "application/json")) {
         fail(reader, 415, WIRE_BAD_REQUEST,
-             "Content-Type must be application/json (positions) or text/plain (the new text)");
+             "Content-Type must be application/json (changes) or text/plain (the new text)");
         return;
     }
     const char *why = "this node is out of memory";

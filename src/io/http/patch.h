@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: MIT
-// Converts the JSON of a PATCH to msgpack, which the node accepts: [[pos, del, "ins"], ...].
+// Converts the JSON of a PATCH to msgpack, which the node accepts: an array of changes.
+//
+//   [position, deleted, "inserted"]           the same
+//   {"find": F, "replace": R, "all": true}    [nil, 1, F, R]; 0 without `all`
+//   {"append": TEXT}                          [TEXT]
 //
 // Positions count Unicode scalars. Each change applies to the result of the one before. May
 // include: base/, weft/, codec/pack.h, jansson.

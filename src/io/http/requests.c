@@ -161,6 +161,10 @@ static void write_fields(char fields[HTTP_FIELDS_BYTES_MAX], const struct node_r
         size += snprintf(fields + size, left - (size_t)size, "X-Weft-Epoch: %.*s\r\n",
                          (int)response->epoch.size, (const char *)response->epoch.data);
     }
+    if (response->version.size > 0 && response->version.size <= NODE_VERSION_BYTES_MAX) {
+        size += snprintf(fields + size, left - (size_t)size, "X-Weft-Version: %.*s\r\n",
+                         (int)response->version.size, (const char *)response->version.data);
+    }
     if (response->durability) {
         size += snprintf(fields + size, left - (size_t)size, "X-Weft-Durability: %.40s\r\n",
                          response->durability);

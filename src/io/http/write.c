@@ -45,6 +45,7 @@ const char *http_status_text(uint16_t status)
         {408, "Request Timeout"},
         {409, "Conflict"},
         {411, "Length Required"},
+        {410, "Gone"},
         {412, "Precondition Failed"},
         {413, "Content Too Large"},
         {415, "Unsupported Media Type"},
@@ -240,7 +241,7 @@ static void write_sharing(char *text, size_t size, const struct http_connection 
         snprintf(text, size,
                  "Access-Control-Allow-Origin: %.*s\r\nVary: Origin\r\n"
                  "Access-Control-Expose-Headers: ETag, Retry-After, X-Weft-Durability, "
-                 "X-Weft-Epoch\r\n",
+                 "X-Weft-Epoch, X-Weft-Version\r\n",
                  (int)origin.size, (const char *)origin.data);
     }
 }

@@ -33,6 +33,7 @@ void download_begin(struct node *node, struct request_id id, const struct reques
                                      .content_type = "text/plain; charset=utf-8",
                                      .etag = span_of_text(head->etag),
                                      .epoch = span_of_text(head->epoch),
+                                     .version = head->version,
                                      .durability = room_on_disk(room) ? "durable" : NULL,
                                      .stream = true,
                                      .length = weft_doc_length(room->doc, WEFT_UTF8),

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 node_sources += files(
+  'base.c',
   'change_log.c',
   'changes.c',
   'download.c',
@@ -11,6 +12,7 @@ node_sources += files(
   'request_label.c',
   'request_list.c',
   'request_members.c',
+  'request_patch.c',
   'request_read.c',
   'request_recovery.c',
   'request_rich.c',

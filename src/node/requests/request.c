@@ -77,6 +77,7 @@ struct request *request_create(struct node *node, struct request_id id,
         return NULL;
     }
     request->id = id;
+    weft_buffer_init(&request->token, &node->allocator);
     request->bytes_size = size;
     request->deadline_ms = params->wait_ms ? node->now_ms + params->wait_ms : UINT64_MAX;
     for (size_t i = 0; i < COPIED_SPANS; i++)
@@ -127,6 +128,7 @@ void request_destroy(struct node *node, struct request *request)
 {
     assert(node->metrics.requests > 0);
     request_drop_body(node, request);
+    weft_buffer_finish(&request->token);
     idmap_remove(&node->requests.table, request->id.value);
     principal_release(node, request->params.who);
     node->metrics.requests--;
@@ -171,10 +173,11 @@ static void finish(struct node *node, struct request *request, const char *durab
                         span_of_text("{}\n"), NULL, durability);
     } else if (!request->gone && room_clean(request->room)) {
         request_respond_state(node, request->id, request->status, request->room,
-                              EDIT_RESPONSE_AGENTS_MAX, durability);
+                              EDIT_RESPONSE_AGENTS_MAX, span_of_buffer(&request->token),
+                              durability);
     } else if (!request->gone) {
         // Later edits are being written, so its present state must not be shown yet.
-        struct request_head head = {0};
+        struct request_head head = {.version = span_of_buffer(&request->token)};
         epoch_hex(head.epoch, &request->epoch);
         request_respond(node, request->id, request->status, "application/json",
                         span_of_text("{}\n"), &head, durability);

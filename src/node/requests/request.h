@@ -8,6 +8,7 @@
 //   request_access.c   who may do what; the access list
 //   request_read.c     the text, the history and the digest
 //   request_edit.c     what all edits share; editing the text, and ending epochs
+//   request_patch.c    the changes of a PATCH
 //   request_list.c     the list of documents
 //   request_label.c    labels
 //   request_rich.c     Markdown, HTML and JSON; comments; small data
@@ -15,6 +16,7 @@
 //   request_version.c  reading and restoring earlier versions
 //   request_recovery.c recovery copies
 //   request_members.c  the cluster and this node
+//   base.c             version tokens, and editing an earlier version
 //   download.c         a large text
 //   watch.c            the changes of one document
 //   changes.c          the names of documents that change
@@ -67,6 +69,7 @@ void request_finish_all(struct node *node);
 struct request_head {
     char etag[ETAG_BYTES + ETAG_SUFFIX_BYTES]; // the digest, and a format other than text
     char epoch[2 * WIRE_EPOCH_SIZE + 1];       // the current epoch, or that of a recovery copy
+    struct span version;                       // borrowed: the token of base.h
 };
 
 struct request_head request_head_of(const struct weft_epoch *epoch,
@@ -110,12 +113,17 @@ void request_refuse_memory(struct node *node, struct request_id id);
 /// Sends 412: the condition of If-Match or If-None-Match is not met.
 void request_refuse_condition(struct node *node, struct request_id id, const char *reason,
                               const char *detail);
+/// Sends 410: the version in ?base= cannot be used any more.
+void request_refuse_gone(struct node *node, struct request_id id, const char *reason,
+                         const char *detail);
 /// Returns the code for a failed conversion or read.
 uint32_t request_code_of(enum weft_status status);
 /// Answers with the state of a room's document, as JSON.
 /// @param agents_max If the document has more agents, the version is null.
+/// @param token For X-Weft-Version; may be empty.
 void request_respond_state(struct node *node, struct request_id id, uint16_t status,
-                           struct room *room, uint32_t agents_max, const char *durability);
+                           struct room *room, uint32_t agents_max, struct span token,
+                           const char *durability);
 
 struct json;
 /// Ends the JSON with a line break, sends it as the response and frees its buffer.
@@ -136,6 +144,16 @@ WEFT_MUST_USE enum weft_status request_read_version(struct weft_buffer *out,
                                                     const struct room *room, struct span words);
 /// Responds to an error of request_read_version(), or of what was done with the version.
 void request_refuse_version(struct node *node, struct request_id id, enum weft_status status);
+
+/// Makes the edit of a PUT or PATCH in a room's document, or in a copy of it.
+WEFT_MUST_USE enum weft_status request_change_text(struct node *node,
+                                                   const struct request_params *params,
+                                                   struct weft_doc *doc, uint64_t agent);
+/// Applies the changes of a PATCH as the document's agent.
+/// @return WEFT_OK; with the document unchanged: WEFT_MALFORMED, WEFT_RANGE (a position or a text
+/// to find does not fit) or WEFT_LIMIT; or an error of the edits themselves.
+WEFT_MUST_USE enum weft_status request_apply_patch(struct node *node, struct span body,
+                                                   struct weft_doc *doc);
 
 /// Checks whether a document has exactly what creating it with this text gives, so that it was
 /// created before.
@@ -158,11 +176,11 @@ void request_respond_format(struct node *node, struct request_id id, const struc
 bool request_respond_beginning(struct node *node, struct request_id id, const struct weft_doc *doc,
                                uint32_t length, const struct request_head *head);
 /// Returns whether a request's body is rich text, as opposed to the plain text itself.
-bool request_has_rich_body(const struct request_params *params, const struct room *room);
+bool request_has_rich_body(const struct request_params *params, const struct weft_doc *doc);
 /// Makes the document equal to such a body.
 WEFT_MUST_USE enum weft_status request_put_rich(struct node *node,
                                                 const struct request_params *params,
-                                                struct room *room, uint64_t agent);
+                                                struct weft_doc *doc, uint64_t agent);
 /// Creates the document from such a body.
 /// @return WEFT_CONFLICT if it exists and was not created from the same content.
 WEFT_MUST_USE enum weft_status

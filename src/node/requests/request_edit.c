@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What all edits share, and the handlers that edit the text or end an epoch.
 //
-// If a PUT or PATCH names an agent, a seq and the digest of the text that it changes, it creates
+// If a PUT or PATCH names an agent, a seq and the version of the text that it changes, it creates
 // the same operations at every node. They depend only on the document's operations, the agent and
 // the request. So the request can be repeated at any node (docs/decisions/0008).
 #include <assert.h>
@@ -16,6 +16,7 @@
 #include "node/cluster/members.h"
 #include "node/cluster/spread.h"
 #include "node/cluster/upgrade.h"
+#include "node/requests/base.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
 #include "node/rooms/edit.h"
@@ -25,102 +26,44 @@
 #include "node/storage/doc_store.h"
 #include "node/storage/journal.h"
 
-static enum weft_status replace(struct room *room, uint64_t agent, struct span text)
-{
-    enum weft_status status = weft_doc_set_agent(room->doc, agent);
-    if (status)
-        return status;
-    return weft_doc_replace_text(room->doc, text.data, text.size);
-}
-
 /// Creates an empty document. A document exists only if it has an operation, so this adds a
 /// character and deletes it again.
-static enum weft_status begin_empty(struct room *room, uint64_t agent)
+static enum weft_status begin_empty(struct weft_doc *doc, uint64_t agent)
 {
-    enum weft_status status = replace(room, agent, span_of_text("\n"));
+    enum weft_status status = weft_doc_set_agent(doc, agent);
     if (status)
         return status;
-    return replace(room, agent, span_of_text(""));
+    status = weft_doc_insert(doc, WEFT_SCALARS, 0, (const uint8_t *)"\n", 1);
+    if (status)
+        return status;
+    return weft_doc_delete(doc, WEFT_SCALARS, 0, 1);
+}
+
+enum weft_status request_change_text(struct node *node, const struct request_params *params,
+                                     struct weft_doc *doc, uint64_t agent)
+{
+    if (request_has_rich_body(params, doc))
+        return request_put_rich(node, params, doc, agent);
+    enum weft_status status = weft_doc_set_agent(doc, agent);
+    if (status)
+        return status;
+    status = params->json ? request_apply_patch(node, params->body, doc)
+                          : weft_doc_replace_text(doc, params->body.data, params->body.size);
+    if (status)
+        return status;
+    return weft_doc_stats(doc).atoms > 0 ? WEFT_OK : begin_empty(doc, agent);
 }
 
 enum weft_status handle_put_text(struct node *node, const struct request_params *params,
                                  struct room *room, uint64_t agent)
 {
-    if (request_has_rich_body(params, room))
-        return request_put_rich(node, params, room, agent);
-    if (params->body.size == 0 && weft_doc_stats(room->doc).atoms == 0)
-        return begin_empty(room, agent);
-    return replace(room, agent, params->body);
+    return request_change_text(node, params, room->doc, agent);
 }
 
-// ------------------------------------------------------------------------------------------- PATCH
-
-/// Reads the next [position, deleted, "inserted"] of a patch, in scalars.
-static bool next_patch(struct pack_reader *reader, uint64_t *index, uint64_t *deleted,
-                       struct span *text)
-{
-    uint32_t elements = pack_read_array(reader);
-    *index = pack_read_u64(reader);
-    *deleted = pack_read_u64(reader);
-    *text = pack_read_str(reader);
-    return !reader->failed && elements == 3;
-}
-
-static uint64_t count_scalars(struct span text)
-{
-    uint64_t count = 0;
-    for (size_t i = 0; i < text.size; i++)
-        count += (text.data[i] & 0xc0) != 0x80;
-    return count;
-}
-
-/// Checks a whole patch before any of it is applied.
-static enum weft_status check_patch(const struct room *room, struct span body)
-{
-    struct pack_reader reader = pack_reader_of(body);
-    uint64_t length = weft_doc_length(room->doc, WEFT_SCALARS);
-    uint32_t count = pack_read_array(&reader);
-    for (uint32_t i = 0; i < count; i++) {
-        uint64_t index;
-        uint64_t deleted;
-        struct span text;
-        if (!next_patch(&reader, &index, &deleted, &text))
-            return WEFT_MALFORMED;
-        if (index > length || deleted > length - index)
-            return WEFT_RANGE;
-        length += count_scalars(text) - deleted;
-    }
-    return reader.failed || pack_left(&reader) > 0 ? WEFT_MALFORMED : WEFT_OK;
-}
-
-/// Creates the document if necessary, even if the patch does nothing.
 enum weft_status handle_patch_text(struct node *node, const struct request_params *params,
                                    struct room *room, uint64_t agent)
 {
-    if (!params->json)
-        return handle_put_text(node, params, room, agent);
-    enum weft_status status = check_patch(room, params->body);
-    if (status)
-        return status;
-    status = weft_doc_set_agent(room->doc, agent);
-    if (status)
-        return status;
-    struct pack_reader reader = pack_reader_of(params->body);
-    uint32_t count = pack_read_array(&reader);
-    for (uint32_t i = 0; i < count; i++) {
-        uint64_t index;
-        uint64_t deleted;
-        struct span text;
-        if (!next_patch(&reader, &index, &deleted, &text))
-            return WEFT_MALFORMED;
-        status = weft_doc_delete(room->doc, WEFT_SCALARS, index, deleted);
-        if (status)
-            return status;
-        status = weft_doc_insert(room->doc, WEFT_SCALARS, index, text.data, text.size);
-        if (status)
-            return status;
-    }
-    return weft_doc_stats(room->doc).atoms > 0 ? WEFT_OK : begin_empty(room, agent);
+    return request_change_text(node, params, room->doc, agent);
 }
 
 // ------------------------------------------------------------------------------------------ CREATE
@@ -169,14 +112,14 @@ static enum weft_status create_text(struct node *node, struct room *room, struct
     if (weft_doc_stats(room->doc).atoms > 0)
         return request_was_created_so(node, document_name(room->document), room->doc, text);
     if (text.size == 0)
-        return begin_empty(room, agent);
+        return begin_empty(room->doc, agent);
     return weft_doc_insert_initial(room->doc, text.data, text.size);
 }
 
 enum weft_status handle_create_document(struct node *node, const struct request_params *params,
                                         struct room *room, uint64_t agent)
 {
-    if (request_has_rich_body(params, room))
+    if (request_has_rich_body(params, room->doc))
         return request_create_rich(node, params, room);
     return create_text(node, room, params->body, agent);
 }
@@ -318,10 +261,13 @@ static void attribute(struct attribution *out, struct node *node,
         out->on_behalf.size > 0 ? out->on_behalf : (struct span){sender->name, sender->name_size};
 }
 
-static uint64_t agent_for(struct node *node, const struct room *room, const struct attribution *by)
+/// @param base The version to edit; empty: the current one.
+static uint64_t agent_for(struct node *node, const struct room *room, const struct attribution *by,
+                          struct span base)
 {
     struct span owner = {by->sender.person, by->has_receipt ? PERSON_BYTES : 0};
-    return authors_agent(node, room, by->name, owner);
+    return base.size > 0 ? base_agent(node, room, base, by->name, owner)
+                         : authors_agent(node, room, by->name, owner);
 }
 
 /// Records the name of an agent, with its first edit. The agent does this itself, unless the
@@ -336,8 +282,8 @@ static void introduce(struct node *node, struct room *room, const struct request
                       params->agent ? authors_agent(node, room, none, none) : agent, name);
 }
 
-/// Waits a moment for the text that If-Match names. Behind a load balancer, the requester may have
-/// received it from another node.
+/// Waits a moment for the version in If-Match or ?base=. Behind a load balancer, the requester may
+/// have received it from another node.
 /// @return false if it has waited long enough.
 static bool await_match(struct node *node, struct request *request)
 {
@@ -361,7 +307,7 @@ static bool refuse_unfit(struct node *node, struct request *request, struct room
         return true;
     }
     if (!upgrade_is_complete(node) && ((request->params.endpoint->flags & ENDPOINT_WRITES_NOTES) ||
-                                       request_has_rich_body(&request->params, room))) {
+                                       request_has_rich_body(&request->params, room->doc))) {
         request_fail(node, request, WIRE_UPGRADING, NULL);
         return true;
     }
@@ -391,7 +337,9 @@ void request_refuse_edit(struct node *node, struct request_id id, enum weft_stat
 {
     const char *problem = node->requests.outcome.problem;
     assert(status != WEFT_OK);
-    if (status == WEFT_CONFLICT)
+    if (status == WEFT_CONFLICT && problem)
+        request_refuse(node, id, WIRE_AGENT_CONFLICT, problem);
+    else if (status == WEFT_CONFLICT)
         request_refuse_condition(node, id, "exists",
                                  "the document exists already, with another text");
     else if (status == WEFT_NO_MEMORY)
@@ -418,16 +366,31 @@ static void conclude(struct node *node, struct request *request, struct room *ro
     request_destroy(node, request);
 }
 
+/// Writes the token of the version whose text the requester has sent.
+/// @param end The agent's next seq in that version, if there is a base.
+static void write_token(struct request *request, const struct room *room, struct span base,
+                        uint64_t agent, uint64_t end)
+{
+    const struct endpoint *endpoint = request->params.endpoint;
+    if (base.size > 0)
+        base_write_edited_token(&request->token, room, base, agent, end);
+    else if ((endpoint->flags & ENDPOINT_REPEATABLE) ||
+             (endpoint == &endpoint_create_document && request->created))
+        base_write_token(&request->token, room, (struct span){0});
+}
+
 /// Makes an edit and stages it.
+/// @param base The version to edit; empty: the current one.
 static void make_edit(struct node *node, struct request *request, struct room *room,
-                      const struct attribution *by)
+                      const struct attribution *by, struct span base)
 {
     const struct request_params *params = &request->params;
     bool ends = params->endpoint->flags & ENDPOINT_ENDS_EPOCH;
     if (heal_is_cut(room, authors_agent(node, room, (struct span){0}, (struct span){0})) ||
-        heal_is_cut(room, agent_for(node, room, by)))
+        heal_is_cut(room, agent_for(node, room, by, (struct span){0})))
         authors_forget(node); // their edits depended on a removed branch
-    uint64_t agent = params->agent ? params->agent : agent_for(node, room, by);
+    uint64_t agent = params->agent ? params->agent : agent_for(node, room, by, base);
+    uint64_t end = 0;
     struct sender_edit edit = {.since = weft_doc_mark(room->doc),
                                .on_behalf = by->on_behalf,
                                .write_receipts = by->has_receipt,
@@ -438,16 +401,21 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     request->status = request->created ? 201 : 200;
     node->metrics.deltas_received++;
     node->requests.outcome = (struct request_outcome){0};
-    enum weft_status status = params->endpoint->handler.edit(node, params, room, agent);
+    enum weft_status status = base.size > 0
+                                  ? base_edit(&end, node, params, room, agent, base)
+                                  : params->endpoint->handler.edit(node, params, room, agent);
     request->comment = node->requests.outcome.comment;
     if (status == WEFT_OK && ends) {
         before = 0; // all atoms of the next epoch are new
-        agent = agent_for(node, room, by);
+        agent = agent_for(node, room, by, base);
     }
     if (status == WEFT_OK && (first || ends) && !by->has_receipt)
         introduce(node, room, params, agent, by->name);
     if (status == WEFT_OK && weft_doc_stats(room->doc).atoms > before)
         sender_record(node, room, &by->sender, params->who, &edit);
+    if (status == WEFT_OK) // the node's own agents have also introduced themselves by now
+        write_token(request, room, base, agent,
+                    params->agent ? end : weft_doc_next_seq(room->doc, agent));
     // Without a document, starting the next epoch has failed.
     uint64_t after = room->doc ? weft_doc_stats(room->doc).atoms : 0;
     request->repeated = !ends && after == before;
@@ -460,6 +428,40 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     conclude(node, request, room, status);
 }
 
+/// Handles an edit with ?base=; taken.
+static void edit_base(struct node *node, struct request *request, struct room *room,
+                      const struct attribution *by, struct span base)
+{
+    struct request_params *params = &request->params;
+    uint64_t seq = base_next_seq(base, params->agent);
+    if (params->agent && params->seq != REQUEST_SEQ_OF_BASE && params->seq != seq) {
+        request_fail(node, request, WIRE_AGENT_CONFLICT,
+                     "the number in X-Weft-Id does not follow the version in base");
+        return;
+    }
+    params->seq = seq;
+    // A retry is made again, because only that tells which version its response must name.
+    if (is_known(room, params) || !refuse_unfit(node, request, room))
+        make_edit(node, request, room, by, base);
+}
+
+/// Finds the version in ?base=, and edits it; taken.
+static void find_and_edit_base(struct node *node, struct request *request, struct room *room,
+                               const struct attribution *by)
+{
+    struct weft_buffer base;
+    weft_buffer_init(&base, &node->allocator);
+    enum weft_status status = base_find(&base, node, room, request->params.base);
+    bool may_arrive = status == WEFT_BEHIND || status == WEFT_NOT_FOUND;
+    if (status == WEFT_OK) {
+        edit_base(node, request, room, by, span_of_buffer(&base));
+    } else if (!may_arrive || !await_match(node, request)) {
+        base_refuse(node, request->id, room, status);
+        request_destroy(node, request);
+    }
+    weft_buffer_finish(&base);
+}
+
 void request_edit(struct node *node, struct request *request, struct room *room)
 {
     assert(request->params.endpoint->kind == ENDPOINT_EDIT && room->doc);
@@ -468,10 +470,12 @@ void request_edit(struct node *node, struct request *request, struct room *room)
     if (request->params.agent && sender_is_other(&by.sender, room->doc, request->params.agent)) {
         request_fail(node, request, WIRE_AGENT_CONFLICT,
                      "this X-Weft-Id belongs to somebody else; choose another");
+    } else if (request->params.base.size > 0) {
+        find_and_edit_base(node, request, room, &by);
     } else if (is_known(room, &request->params)) {
         request->repeated = true;
         request_await(node, request, room);
     } else if (!refuse_unfit(node, request, room)) {
-        make_edit(node, request, room, &by);
+        make_edit(node, request, room, &by, (struct span){0});
     }
 }

@@ -5,7 +5,9 @@
 
 #include "base/spans.h"
 #include "base/utf8.h"
+#include "node/access/principal.h"
 #include "node/basics/json.h"
+#include "node/requests/base.h"
 #include "node/requests/download.h"
 #include "node/requests/request.h"
 #include "node/rooms/room.h"
@@ -78,6 +80,13 @@ static bool respond_without_text(struct node *node, struct request_id id,
     return params->head;
 }
 
+/// Returns whether a response has X-Weft-Version. Its agents are part of the history, so it needs
+/// the right to read that.
+static bool has_token(const struct node *node, const struct request_params *params)
+{
+    return params->limit == 0 && principal_right(node, params->who, params->document) >= RIGHT_READ;
+}
+
 bool request_read_stored_text(struct node *node, struct request_id id,
                               const struct request_params *params)
 {
@@ -90,6 +99,11 @@ bool request_read_stored_text(struct node *node, struct request_id id,
         head.structure_size == 0 || document_last(document) > head.through)
         return false;
     struct request_head headers = request_head_of(&head.epoch, &head.digest);
+    if (has_token(node, params)) {
+        if (!base_write_stored_token(&node->version, node, params->document, &head))
+            return false;
+        headers.version = span_of_buffer(&node->version);
+    }
     if (respond_without_text(node, id, params, head.text_size, &headers, "durable"))
         return true;
     if (doc_store_text(&text, &node->storage.doc_store, &head, params->document))
@@ -152,6 +166,10 @@ void handle_get_text(struct node *node, struct request_id id, const struct reque
     }
     struct request_head head = request_head_of(&room->head.epoch, &digest);
     const char *durability = room_on_disk(room) ? "durable" : NULL;
+    if (has_token(node, params)) {
+        base_write_token(&node->version, room, (struct span){0});
+        head.version = span_of_buffer(&node->version);
+    }
     if (params->format != DOC_FORMAT_TEXT) {
         respond_format(node, id, params, room, head, durability);
         return;
@@ -171,6 +189,16 @@ void handle_get_text(struct node *node, struct request_id id, const struct reque
     else
         request_respond_large(node, id, TEXT_TYPE, &body, &head, durability);
     weft_buffer_finish(&body);
+}
+
+void handle_get_newer_text(struct node *node, struct request_id id,
+                           const struct request_params *params, struct room *room)
+{
+    enum weft_status status = base_find(&node->version, node, room, params->base);
+    if (status)
+        base_refuse(node, id, room, status);
+    else
+        handle_get_text(node, id, params, room);
 }
 
 void handle_get_delta(struct node *node, struct request_id id, const struct request_params *params,
@@ -198,5 +226,6 @@ void handle_get_digest(struct node *node, struct request_id id, const struct req
                        struct room *room)
 {
     (void)params;
-    request_respond_state(node, id, 200, room, UINT32_MAX, room_on_disk(room) ? "durable" : NULL);
+    request_respond_state(node, id, 200, room, UINT32_MAX, (struct span){0},
+                          room_on_disk(room) ? "durable" : NULL);
 }

@@ -102,12 +102,12 @@ bool request_respond_beginning(struct node *node, struct request_id id, const st
     return true;
 }
 
-bool request_has_rich_body(const struct request_params *params, const struct room *room)
+bool request_has_rich_body(const struct request_params *params, const struct weft_doc *doc)
 {
     if (params->endpoint->body != BODY_TEXT && params->endpoint->body != BODY_PATCH)
         return false;
     return params->format == DOC_FORMAT_RICH_JSON ||
-           (params->format != DOC_FORMAT_TEXT && (params->rich || is_rich(room->doc)));
+           (params->format != DOC_FORMAT_TEXT && (params->rich || is_rich(doc)));
 }
 
 /// Parses the body as new content for `doc`. Always call format_content_finish().
@@ -128,16 +128,16 @@ static enum weft_status read_body(struct format_content *content_out, struct nod
 }
 
 enum weft_status request_put_rich(struct node *node, const struct request_params *params,
-                                  struct room *room, uint64_t agent)
+                                  struct weft_doc *doc, uint64_t agent)
 {
     struct format_content content;
-    enum weft_status status = read_body(&content, node, params, room->doc);
+    enum weft_status status = read_body(&content, node, params, doc);
     if (status)
         goto out;
-    status = weft_doc_set_agent(room->doc, agent);
+    status = weft_doc_set_agent(doc, agent);
     if (status)
         goto out;
-    status = weft_rich_replace(room->doc, content.tree,
+    status = weft_rich_replace(doc, content.tree,
                                &(struct weft_rich_replace_options){.base = content.base});
     if (status == WEFT_LIMIT)
         status = refuse(node, status, TOO_COMPLEX);

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Earlier versions of a document: reading the text at a version, a time or a label, and restoring
-// it.
+// Earlier versions of a document: reading the text at a version, a time or a label, restoring
+// it, and undoing one author's edits.
 #include <string.h>
 
 #include <weft/history.h>
+#include <weft/undo.h>
 
 #include "base/hex.h"
 #include "base/moment.h"
@@ -115,7 +116,7 @@ enum weft_status handle_restore_version(struct node *node, const struct request_
 
 #define TIME_TEXT_BYTES 40
 
-static bool read_time(uint64_t *second_out, struct span text)
+static bool read_time(uint64_t *second_out, struct span text, enum time_end end)
 {
     char word[TIME_TEXT_BYTES];
     uint64_t ms;
@@ -123,7 +124,7 @@ static bool read_time(uint64_t *second_out, struct span text)
         return false;
     memcpy(word, text.data, text.size);
     word[text.size] = '\0';
-    bool valid = time_parse(&ms, word, TIME_LAST);
+    bool valid = time_parse(&ms, word, end);
     *second_out = valid ? ms / 1000 : 0;
     return valid;
 }
@@ -139,7 +140,7 @@ static enum weft_status find_version(struct weft_buffer *out, const struct room 
     if (status != WEFT_MALFORMED)
         return status;
     out->size = 0;
-    if (read_time(&second, at))
+    if (read_time(&second, at, TIME_LAST))
         return past_version(out, room->doc, &room->times, second);
     status = past_label(out, room->doc, at);
     return status == WEFT_NOT_FOUND ? WEFT_RANGE : status;
@@ -190,4 +191,64 @@ void handle_get_past_text(struct node *node, struct request_id id,
     } else if (status) {
         request_refuse_version(node, id, status);
     }
+}
+
+// ------------------------------------------------------------------------------- undoing an author
+
+/// Finds the version before a moment.
+/// @param since A time, which is included; or a version or a label, whose edits are not.
+static enum weft_status find_version_before(struct weft_buffer *out, const struct room *room,
+                                            struct span since)
+{
+    uint64_t last;
+    uint64_t before;
+    if (!read_time(&last, since, TIME_LAST) || !read_time(&before, since, TIME_BEFORE))
+        return find_version(out, room, since);
+    out->size = 0;
+    // For a time with seconds, both are that second.
+    return past_version(out, room->doc, &room->times, before - (before == last && before > 0));
+}
+
+static enum weft_status undo_steps(struct node *node, struct weft_doc *doc, uint64_t agent,
+                                   const struct weft_buffer *steps)
+{
+    size_t count = steps->size / sizeof(struct weft_undo_step);
+    struct weft_undo_options options = {.allocator = &node->allocator,
+                                        .steps = {(const void *)steps->data, count, count}};
+    struct weft_undo *undo;
+    enum weft_status status = weft_undo_create(&undo, doc, agent, &options);
+    if (status)
+        return status;
+    while (status == WEFT_OK) {
+        node->scratch.size = 0;
+        status = weft_undo_undo(&node->scratch, undo, doc);
+    }
+    weft_undo_destroy(undo);
+    return status == WEFT_NOT_FOUND ? WEFT_OK : status;
+}
+
+enum weft_status handle_undo_author(struct node *node, const struct request_params *params,
+                                    struct room *room, uint64_t agent)
+{
+    struct weft_buffer steps;
+    if (weft_doc_stats(room->doc).atoms == 0)
+        return WEFT_NOT_FOUND;
+    enum weft_status status = find_version_before(&node->version, room, params->after);
+    if (status == WEFT_NO_MEMORY)
+        return status;
+    if (status) {
+        node->requests.outcome.problem =
+            "since must be a time, or a version or a label of this document";
+        return WEFT_MALFORMED;
+    }
+    weft_buffer_init(&steps, &node->allocator);
+    status = past_steps_of(&steps, room->doc, params->target, span_of_buffer(&node->version));
+    if (status == WEFT_OK && steps.size == 0) {
+        node->requests.outcome.problem = "nobody with that name has edited the document since then";
+        status = WEFT_RANGE;
+    } else if (status == WEFT_OK) {
+        status = undo_steps(node, room->doc, agent, &steps);
+    }
+    weft_buffer_finish(&steps);
+    return status;
 }

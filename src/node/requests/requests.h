@@ -31,9 +31,10 @@ struct request {
     struct request_params params; // spans point into `bytes`; the body is the requester's or `text`
     uint8_t *text;                // owned: a copy of the body while the request waits
     size_t text_size;
-    struct room *room;      // pinned while committing, watching or downloading
-    struct weft_id comment; // that it created; agent 0: none
-    bool created;           // the document did not exist before
+    struct room *room;        // pinned while committing, watching or downloading
+    struct weft_id comment;   // that it created; agent 0: none
+    struct weft_buffer token; // of the version after its edit; may be empty
+    bool created;             // the document did not exist before
     // No entry of its own shows which disks have it, because it changed nothing or was fenced.
     bool repeated;
     bool unfinished;         // more to do once this is on disk
@@ -45,7 +46,7 @@ struct request {
     uint64_t list_edits;  // GRANT, REVOKE: how many edits of the list members must confirm
     uint64_t earliest_ms; // a revocation gets no response before this
     uint64_t deadline_ms;
-    uint64_t match_ms; // how long it waits for the text that If-Match names; 0: not yet
+    uint64_t match_ms; // how long it waits for the version in If-Match or ?base=; 0: not yet
     struct request *await_next;
     // REQUEST_WATCHING, REQUEST_FOLLOWING
     struct list_node stream; // in room->watchers or a list of requests.changes

@@ -24,6 +24,7 @@ static void respond(struct node *node, struct request_id id, struct node_respons
     if (head) {
         response.etag = span_of_text(head->etag);
         response.epoch = span_of_text(head->epoch);
+        response.version = head->version;
     }
     node->transport->respond(node->transport, id, &response);
 }
@@ -111,16 +112,28 @@ void request_refuse_memory(struct node *node, struct request_id id)
                     "this node is out of memory");
 }
 
-void request_refuse_condition(struct node *node, struct request_id id, const char *reason,
-                              const char *detail)
+/// Sends a problem that only HTTP has, and that therefore has no code.
+static void respond_reason(struct node *node, struct request_id id, uint16_t status,
+                           const char *title, const char *reason, const char *detail)
 {
     char body[256];
     int size = snprintf(body, sizeof(body),
-                        "{\"title\":\"Precondition Failed\",\"status\":412,\"reason\":\"%s\","
-                        "\"detail\":\"%s\"}\n",
-                        reason, detail);
-    request_respond(node, id, 412, "application/problem+json",
+                        "{\"title\":\"%s\",\"status\":%u,\"reason\":\"%s\",\"detail\":\"%s\"}\n",
+                        title, status, reason, detail);
+    request_respond(node, id, status, "application/problem+json",
                     (struct span){(const uint8_t *)body, (size_t)size}, NULL, NULL);
+}
+
+void request_refuse_condition(struct node *node, struct request_id id, const char *reason,
+                              const char *detail)
+{
+    respond_reason(node, id, 412, "Precondition Failed", reason, detail);
+}
+
+void request_refuse_gone(struct node *node, struct request_id id, const char *reason,
+                         const char *detail)
+{
+    respond_reason(node, id, 410, "Gone", reason, detail);
 }
 
 uint32_t request_code_of(enum weft_status status)
@@ -143,7 +156,7 @@ uint32_t request_code_of(enum weft_status status)
 struct request_head request_head_of(const struct weft_epoch *epoch,
                                     const struct weft_digest *digest)
 {
-    struct request_head head;
+    struct request_head head = {0};
     request_etag(head.etag, digest);
     epoch_hex(head.epoch, epoch);
     return head;
@@ -215,7 +228,8 @@ static bool put_state(struct node *node, struct json *json, struct room *room, u
 }
 
 void request_respond_state(struct node *node, struct request_id id, uint16_t status,
-                           struct room *room, uint32_t agents_max, const char *durability)
+                           struct room *room, uint32_t agents_max, struct span token,
+                           const char *durability)
 {
     struct weft_buffer body;
     struct weft_digest digest;
@@ -227,5 +241,6 @@ void request_respond_state(struct node *node, struct request_id id, uint16_t sta
         return;
     }
     struct request_head head = request_head_of(&room->head.epoch, &digest);
+    head.version = token;
     request_respond_json(node, id, status, &json, &head, durability);
 }

@@ -293,6 +293,18 @@ enum weft_status doc_store_text(struct span *text_out, const struct doc_store *d
     return get(text_out, doc_store, STORE_TEXTS, name);
 }
 
+enum weft_status doc_store_times(struct times *times, const struct doc_store *doc_store,
+                                 struct span name)
+{
+    struct record_snapshot record;
+    struct span value;
+    enum weft_status status = get(&value, doc_store, STORE_SNAPSHOTS, name);
+    if (status)
+        return status;
+    return record_snapshot_decode(&record, value) ? WEFT_MALFORMED
+                                                  : times_merge(times, record.times);
+}
+
 // ----------------------------------------------------------------------------------------- listing
 
 struct listing {

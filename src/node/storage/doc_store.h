@@ -92,6 +92,11 @@ WEFT_MUST_USE enum weft_status doc_store_text(struct span *text_out,
                                               const struct doc_store *doc_store,
                                               const struct doc_store_head *head, struct span name);
 
+/// Adds the times at which the operations of the snapshot arrived to a table.
+/// @return As doc_store_text(), or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status doc_store_times(struct times *times,
+                                               const struct doc_store *doc_store, struct span name);
+
 /// Stages a document's snapshot, which includes journal entries up to `through`, and its change
 /// record. Updates `head` as if they were committed.
 /// @param times When operations arrived.

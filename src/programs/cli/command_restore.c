@@ -64,9 +64,30 @@ static int restore_one(const struct arguments *arguments)
     return code;
 }
 
+static int undo_author(const struct arguments *arguments)
+{
+    const char *name = arguments_word(arguments, 1);
+    const char *author = arguments_value(arguments, "undo-author");
+    struct remote_request params = request_of(arguments, "/undo?author=");
+    if (!name || !author || !arguments_has(arguments, "since") || arguments_has(arguments, "at") ||
+        arguments_has(arguments, "all"))
+        return print_error(EXIT_USAGE,
+                           "to undo an author, give a document, --undo-author and --since");
+    params.path[3] = author;
+    params.path[4] = "&since=";
+    params.path[5] = arguments_value(arguments, "since");
+    int code = remote_once(arguments_word(arguments, 0), &params, NULL);
+    if (code == EXIT_FINE)
+        remark("%s: the edits by %s are undone; weft log --versions lists the version before", name,
+               author);
+    return code;
+}
+
 static int run_restore(const struct arguments *arguments)
 {
     bool all = arguments_has(arguments, "all");
+    if (arguments_has(arguments, "undo-author") || arguments_has(arguments, "since"))
+        return undo_author(arguments);
     if (!arguments_has(arguments, "at"))
         return print_error(EXIT_USAGE, "--at is missing. " VERSION_HELP);
     if ((!arguments_word(arguments, 1)) != all)
@@ -78,12 +99,14 @@ static const struct command_option restore_options[] = {
     {"at", 't', "VERSION", "the version to restore"},
     {"author", 'a', "NAME", "who makes the change"},
     {"all", '\0', NULL, "restore all documents, also deleted ones, to a time"},
+    {"undo-author", '\0', "NAME", "take back only this author's edits, and keep all others"},
+    {"since", '\0', "TIME", "with --undo-author: from this time, label or version on"},
     {.name = NULL},
 };
 
 const struct command restore_command = {
     .name = "restore",
-    .arguments = "URL|DIR DOC|--all --at VERSION",
+    .arguments = "URL|DIR DOC|--all --at VERSION|--undo-author NAME --since TIME",
     .summary = "Change a document back to an earlier version, or all of them after an accident.",
     .details = "This is an edit like any other: nothing is lost, and you can undo it with the "
                "version that is printed.\n" VERSION_HELP,

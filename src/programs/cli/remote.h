@@ -49,7 +49,7 @@ struct remote_stream {
 /// A request to a node. Every second part of the path is escaped: {"/v1/docs/", name, "/digest"}.
 struct remote_request {
     const char *method;    // NULL: GET
-    const char *path[6];   // ends with NULL
+    const char *path[7];   // ends with NULL
     const char *subject;   // what the request is about, for errors; NULL: the document in path[1]
     const char *accept;    // NULL: JSON
     const char *author;    // author of the edit, or NULL

@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: MIT
+// Implements node/requests/base.h.
+#include "node/requests/base.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include <weft/fork.h>
+#include <weft/rich.h>
+
+#include "base/endian.h"
+#include "base/hash.h"
+#include "base/hex.h"
+#include "doc/past.h"
+#include "node/basics/basics.h"
+#include "node/cluster/members.h"
+#include "node/requests/request.h"
+#include "node/rooms/authors.h"
+#include "node/rooms/heal.h"
+#include "node/storage/documents.h"
+
+enum {
+    AGENTS_MAX = 32, // in a token
+    ATOMS_AT = WIRE_EPOCH_SIZE,
+    HASH_AT = ATOMS_AT + 8,
+    VECTOR_AT = HASH_AT + 8,
+    CHECK_SIZE = 4,
+    // An entry has an agent, and a seq of at most 32 bits as a varint.
+    TOKEN_SIZE_MAX = VECTOR_AT + 1 + AGENTS_MAX * (8 + 5) + CHECK_SIZE,
+    // How many agents an author may reuse at one node: one for each edit or stream that is
+    // concurrent with the others. Beyond that, each edit gets a new agent.
+    LANES_MAX = 64,
+};
+
+_Static_assert(2 * TOKEN_SIZE_MAX <= NODE_VERSION_BYTES_MAX, "a token fits into its header");
+
+static uint64_t hash_of(struct span name, struct span bytes)
+{
+    uint8_t result[16];
+    struct hash hash;
+    hash_init(&hash, sizeof(result));
+    hash_update_u64(&hash, name.size);
+    hash_update(&hash, name.data, name.size);
+    hash_update(&hash, bytes.data, bytes.size);
+    hash_finish(&hash, result, sizeof(result));
+    return endian_get_u64(result);
+}
+
+static bool add_atoms(void *context, uint64_t agent, uint64_t next)
+{
+    (void)agent;
+    *(uint64_t *)context += next;
+    return true;
+}
+
+/// Returns the number of atoms in a version; 0 if it is malformed.
+static uint64_t atoms_of(struct span version)
+{
+    uint64_t atoms = 0;
+    return weft_version_visit(version.data, version.size, add_atoms, &atoms) ? 0 : atoms;
+}
+
+// ----------------------------------------------------------------------------------------- writing
+
+/// @param latest The entries of `version` that the token includes.
+static bool encode(struct weft_buffer *out, struct span name, const struct weft_epoch *epoch,
+                   struct span version, struct span latest)
+{
+    uint8_t token[TOKEN_SIZE_MAX];
+    size_t size = VECTOR_AT + latest.size;
+    if (size + CHECK_SIZE > sizeof(token) || weft_buffer_reserve(out, 2 * (size + CHECK_SIZE)))
+        return false;
+    wire_epoch_encode(token, epoch);
+    endian_put_u64(token + ATOMS_AT, atoms_of(version));
+    endian_put_u64(token + HASH_AT, hash_of(name, version));
+    memcpy(token + VECTOR_AT, latest.data, latest.size);
+    endian_put_u32(token + size, (uint32_t)hash_of(name, (struct span){token, size}));
+    hex_encode(out->data, token, size + CHECK_SIZE);
+    out->size = 2 * (size + CHECK_SIZE);
+    return true;
+}
+
+/// @param doc, times As for past_latest().
+static bool write_token(struct weft_buffer *out, struct span name, const struct weft_epoch *epoch,
+                        struct span version, const struct weft_doc *doc, const struct times *times)
+{
+    struct weft_buffer latest;
+    weft_buffer_init(&latest, &out->allocator);
+    bool written = past_latest(&latest, version, AGENTS_MAX, doc, times) == WEFT_OK &&
+                   encode(out, name, epoch, version, span_of_buffer(&latest));
+    weft_buffer_finish(&latest);
+    return written;
+}
+
+void base_write_token(struct weft_buffer *out, const struct room *room, struct span version)
+{
+    struct weft_buffer current;
+    out->size = 0;
+    weft_buffer_init(&current, &out->allocator);
+    if (version.size == 0 && weft_doc_version(&current, room->doc) == WEFT_OK)
+        version = span_of_buffer(&current);
+    if (version.size > 0)
+        write_token(out, document_name(room->document), &room->head.epoch, version, room->doc,
+                    NULL);
+    weft_buffer_finish(&current);
+}
+
+bool base_write_stored_token(struct weft_buffer *out, const struct node *node, struct span name,
+                             const struct doc_store_head *head)
+{
+    struct weft_buffer version;
+    struct times times;
+    out->size = 0;
+    weft_buffer_init(&version, &out->allocator);
+    times_init(&times, &out->allocator);
+    bool written = doc_store_times(&times, &node->storage.doc_store, name) == WEFT_OK &&
+                   past_timed(&version, &times) == WEFT_OK &&
+                   atoms_of(span_of_buffer(&version)) == head->atoms &&
+                   write_token(out, name, &head->epoch, span_of_buffer(&version), NULL, &times);
+    times_finish(&times);
+    weft_buffer_finish(&version);
+    return written;
+}
+
+void base_write_edited_token(struct weft_buffer *out, const struct room *room, struct span version,
+                             uint64_t agent, uint64_t end)
+{
+    struct weft_buffer own;
+    struct weft_buffer both;
+    out->size = 0;
+    weft_buffer_init(&own, &out->allocator);
+    weft_buffer_init(&both, &out->allocator);
+    if (end == 0)
+        base_write_token(out, room, version);
+    else if (!version_put_count(&own, 1) &&
+             !version_put(&own, (struct version_entry){agent, end}) &&
+             !weft_version_merge(&both, version.data, version.size, own.data, own.size))
+        base_write_token(out, room, span_of_buffer(&both));
+    weft_buffer_finish(&own);
+    weft_buffer_finish(&both);
+}
+
+// ----------------------------------------------------------------------------------------- reading
+
+/// Returns whether a version has operations that were removed here, because their agent forked.
+static bool has_cut_agent(const struct room *room, struct span version)
+{
+    struct version_reader reader;
+    struct version_entry entry;
+    if (version_reader_init(&reader, version))
+        return false;
+    while (version_reader_next(&reader, &entry) == WEFT_OK)
+        if (entry.next > weft_doc_next_seq(room->doc, entry.agent) &&
+            heal_is_cut(room, entry.agent))
+            return true;
+    return false;
+}
+
+enum weft_status base_find(struct weft_buffer *out, const struct node *node,
+                           const struct room *room, struct span hex)
+{
+    struct span name = document_name(room->document);
+    uint8_t token[TOKEN_SIZE_MAX];
+    size_t size = hex.size / 2;
+    if (hex.size % 2 != 0 || size > sizeof(token) || size <= VECTOR_AT + CHECK_SIZE ||
+        !hex_decode(token, hex.data, size))
+        return WEFT_MALFORMED;
+    size -= CHECK_SIZE;
+    struct span latest = {token + VECTOR_AT, size - VECTOR_AT};
+    if (endian_get_u32(token + size) != (uint32_t)hash_of(name, (struct span){token, size}) ||
+        atoms_of(latest) == 0)
+        return WEFT_MALFORMED;
+
+    struct weft_epoch epoch = wire_epoch_decode(token);
+    int order = weft_epoch_compare(&epoch, &room->head.epoch);
+    if (order < 0)
+        return WEFT_CONFLICT;
+    out->size = 0;
+    enum weft_status status =
+        order > 0 ? WEFT_BEHIND
+                  : past_complete(out, room->doc, latest, endian_get_u64(token + ATOMS_AT));
+    if (status == WEFT_BEHIND && (members_count(node) == 0 || has_cut_agent(room, latest)))
+        return WEFT_NOT_FOUND;
+    if (status == WEFT_OK && hash_of(name, span_of_buffer(out)) != endian_get_u64(token + HASH_AT))
+        return WEFT_NOT_FOUND;
+    return status;
+}
+
+void base_refuse(struct node *node, struct request_id id, const struct room *room,
+                 enum weft_status status)
+{
+    assert(status != WEFT_OK);
+    if (status == WEFT_MALFORMED)
+        request_refuse(node, id, WIRE_BAD_REQUEST,
+                       "base must be an X-Weft-Version of this document");
+    else if (status == WEFT_BEHIND)
+        request_refuse(node, id, WIRE_BEHIND,
+                       "this node does not have that version yet; retry later, or on another node");
+    else if (status == WEFT_NOT_FOUND)
+        request_refuse_gone(node, id, "unknown_base",
+                            "this node cannot find that version; read the document again");
+    else if (status == WEFT_CONFLICT && weft_doc_stats(room->doc).atoms == 0)
+        request_refuse_gone(node, id, "deleted", "the document was deleted since that version");
+    else if (status == WEFT_CONFLICT)
+        request_refuse_gone(node, id, "renewed",
+                            "the document has started over since that version; read it again");
+    else
+        request_refuse_memory(node, id);
+}
+
+// ----------------------------------------------------------------------------------------- editing
+
+uint64_t base_next_seq(struct span version, uint64_t agent)
+{
+    struct version_reader reader;
+    struct version_entry entry;
+    if (version_reader_init(&reader, version))
+        return 0;
+    while (version_reader_next(&reader, &entry) == WEFT_OK && entry.agent <= agent)
+        if (entry.agent == agent)
+            return entry.next;
+    return 0;
+}
+
+uint64_t base_agent(struct node *node, const struct room *room, struct span version,
+                    struct span name, struct span owner)
+{
+    uint8_t lane[PERSON_BYTES + 1] = {0};
+    assert(owner.size <= PERSON_BYTES);
+    if (owner.size > 0)
+        memcpy(lane, owner.data, owner.size);
+    for (uint8_t i = 0; i < LANES_MAX; i++) {
+        lane[PERSON_BYTES] = i;
+        uint64_t agent =
+            authors_agent(node, room, name, i == 0 ? owner : (struct span){lane, sizeof(lane)});
+        if (weft_doc_next_seq(room->doc, agent) == base_next_seq(version, agent) &&
+            !heal_is_cut(room, agent))
+            return agent;
+    }
+    return node_agent(node);
+}
+
+/// Applies an agent's operations from `seq` on, which were made in a copy of the room's document.
+static enum weft_status merge(struct node *node, struct room *room, const struct weft_doc *copy,
+                              uint64_t agent, uint64_t seq)
+{
+    struct weft_buffer delta;
+    struct weft_apply_result result;
+    struct weft_id unlike;
+    uint64_t known = weft_doc_next_seq(room->doc, agent);
+    if (known > seq && known < weft_doc_next_seq(copy, agent))
+        return WEFT_CONFLICT;
+    weft_buffer_init(&delta, &node->allocator);
+    enum weft_status status = weft_doc_delta_own(&delta, copy, agent, seq);
+    if (status || delta.size == 0)
+        goto out;
+    if (known > seq) { // a retry, which must have made the same operations
+        status = weft_doc_check_delta(&unlike, room->doc, NULL, 0, delta.data, delta.size);
+        goto out;
+    }
+    status = weft_doc_apply(&result, room->doc, WEFT_APPLY_STRICT, delta.data, delta.size);
+    if (status == WEFT_OK && result.reason != WEFT_OK)
+        status = WEFT_CONFLICT;
+out:
+    weft_buffer_finish(&delta);
+    return status;
+}
+
+enum weft_status base_edit(uint64_t *end_out, struct node *node,
+                           const struct request_params *params, struct room *room, uint64_t agent,
+                           struct span version)
+{
+    uint64_t atoms = atoms_of(version);
+    enum weft_status status;
+    if (atoms == weft_doc_stats(room->doc).atoms) {
+        status = request_change_text(node, params, room->doc, agent);
+        *end_out = weft_doc_next_seq(room->doc, agent);
+        return status;
+    }
+    struct weft_doc *copy;
+    status = weft_doc_checkout(&copy, room->doc, version.data, version.size);
+    if (status)
+        return status;
+    uint64_t seq = weft_doc_next_seq(copy, agent);
+    uint64_t size_before = weft_doc_length(copy, WEFT_UTF8);
+    if (weft_doc_stats(copy).atoms != atoms) {
+        node->requests.outcome.problem = "base is not a version that this document has had";
+        status = WEFT_MALFORMED;
+        goto out;
+    }
+    status = request_change_text(node, params, copy, agent);
+    if (status)
+        goto out;
+    *end_out = weft_doc_next_seq(copy, agent);
+    uint64_t size = weft_doc_length(room->doc, WEFT_UTF8) + weft_doc_length(copy, WEFT_UTF8);
+    bool is_retry = weft_doc_next_seq(room->doc, agent) > seq;
+    if (!is_retry && size > size_before + node->limits.document_bytes_max) {
+        status = WEFT_LIMIT;
+        goto out;
+    }
+    status = merge(node, room, copy, agent, seq);
+    if (status == WEFT_CONFLICT)
+        node->requests.outcome.problem = "this X-Weft-Id was used for another edit of that version";
+out:
+    weft_doc_destroy(copy);
+    return status;
+}

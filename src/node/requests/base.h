@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: MIT
+// The token in X-Weft-Version, and requests that name one with ?base= (docs/decisions/0110).
+//
+//   epoch | u64 atoms | 8 bytes hash of the version | version vector | 4 bytes check      in hex
+//
+// The vector has only the agents that edited last. A node finds the rest from the number of atoms,
+// and confirms it with the hash. The check covers the document's name and the token. It detects
+// mistakes, not forgery: a token only names a version, and gives no right and no agent.
+//
+// Private to node/. May include: node/state.h.
+#ifndef WEFT_NODE_BASE_H
+#define WEFT_NODE_BASE_H
+
+#include "node/state.h"
+
+/// Writes the token of a version of the room's document.
+/// @param out Replaced; empty if memory runs out.
+/// @param version Empty: the current one.
+void base_write_token(struct weft_buffer *out, const struct room *room, struct span version);
+/// Writes the token of a stored document without loading it.
+/// @return false if the store does not have enough for that, or if memory runs out.
+bool base_write_stored_token(struct weft_buffer *out, const struct node *node, struct span name,
+                             const struct doc_store_head *head);
+
+/// Finds the version vector that a token names.
+/// @param out Replaced.
+/// @param token Untrusted.
+/// @return WEFT_OK, WEFT_MALFORMED (not a token of this document), WEFT_BEHIND (the version may
+/// still arrive), WEFT_CONFLICT (its epoch has ended), WEFT_NOT_FOUND (this node cannot find it) or
+/// WEFT_NO_MEMORY. Cost: O(agents); O(runs) if the token leaves out agents.
+WEFT_MUST_USE enum weft_status base_find(struct weft_buffer *out, const struct node *node,
+                                         const struct room *room, struct span token);
+/// Responds to an error of base_find().
+void base_refuse(struct node *node, struct request_id id, const struct room *room,
+                 enum weft_status status);
+
+/// Returns the seq of an agent's next operation at a valid version.
+uint64_t base_next_seq(struct span version, uint64_t agent);
+/// Returns an agent of this node that can edit a version, because the version has all of its
+/// operations.
+/// @param name, owner As for authors_agent().
+uint64_t base_agent(struct node *node, const struct room *room, struct span version,
+                    struct span name, struct span owner);
+
+/// Makes the edit of a PUT or PATCH on a version, and merges it into the room's document.
+/// @param end_out The agent's next seq after the edit.
+/// @return As the request's handler, and WEFT_CONFLICT: the agent has made another edit there.
+/// Cost: as weft_doc_checkout(), unless the version is the current one.
+WEFT_MUST_USE enum weft_status base_edit(uint64_t *end_out, struct node *node,
+                                         const struct request_params *params, struct room *room,
+                                         uint64_t agent, struct span version);
+/// Writes the token of a version plus an agent's operations before `end`.
+/// @param out As for base_write_token().
+void base_write_edited_token(struct weft_buffer *out, const struct room *room, struct span version,
+                             uint64_t agent, uint64_t end);
+
+#endif

@@ -1,0 +1,233 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""Programs that edit beside people: ?base=, find and replace, and undoing an author."""
+import hashlib
+import json
+import os
+import struct
+import time
+
+from support.client import Editor
+from support.cluster import Cluster, Failed, wait_until, weft
+from support.tap import run
+
+MARKDOWN = "text/markdown"
+RICH_JSON = "application/vnd.weft.rich+json"
+
+
+def same(came, wanted):
+    if came != wanted:
+        raise Failed(f"{came!r} instead of {wanted!r}")
+
+
+def read(node, name, accept="text/plain"):
+    response = node.get(node.document(name), headers={"Accept": accept})
+    same(response.status, 200)
+    token = response.headers["X-Weft-Version"]
+    same(len(token) < 1024, True)
+    return response.body.decode(), token
+
+
+def send(node, name, text, base=None, method="PUT", kind="text/plain", query="", **fields):
+    headers = {"Content-Type": kind, **{f"X-Weft-{key}": value for key, value in fields.items()}}
+    return node.request(method, node.document(name, f"?base={base}" if base else query), text.encode(), headers)
+
+
+def put(node, name, text, base=None, **options):
+    """Returns the token in the response. Retries while the node does not have the base yet."""
+    def attempt():
+        response = send(node, name, text, base, **options)
+        return response if response.status != 503 else None
+
+    response = wait_until(attempt, 20, "a node that has the base")
+    if response.status >= 300:
+        raise Failed(f"PUT {name}: {response.status} {response.body!r}")
+    return response.headers["X-Weft-Version"]
+
+
+def patch(node, name, changes, base=None, **fields):
+    return send(node, name, json.dumps(changes), base, "PATCH", "application/json", **fields).status
+
+
+def refusal(response):
+    return response.status, json.loads(response.body)["reason"]
+
+
+def a_stream_at_changing_nodes():
+    """a program streams to changing nodes while somebody types, with one agent for each node"""
+    with Cluster(2).start() as cluster:
+        put(cluster[0], "d", "Present:\n\nSummary:")
+        person = Editor("d")
+        person.connect(cluster[0].address)
+        person.wait_synced()
+        text, token = read(cluster[0], "d")
+        for number in range(10):
+            person.insert(len("Present:") + number, str(number))
+            person.wait_acked()
+            text += f" w{number}"
+            token = put(cluster[number % 2], "d", text, token, Author="bot")
+        same(cluster.wait_equal("d"), text.replace("Present:", "Present:0123456789"))
+        same(cluster[0].digest("d")["agents"], 4)
+
+
+def one_token_used_many_times():
+    """edits from one token all merge, even at nodes that cannot reach each other; a retry with an id is one edit"""
+    with Cluster(2).start() as cluster:
+        first, second = cluster
+        token = put(first, "d", "a\nb\nc\nd\n")
+        cluster.wait_equal("d")
+        second.stop()
+        late = put(first, "d", "a 1\nb\nc\nd\n", token)
+        put(first, "d", "a\nb 2\nc\nd\n", token)
+        answers = [put(first, "d", "a\nb\nc\nd 4\n", token, Id="00000000000000aa") for _ in range(2)]
+        for other in ("a\nb\nc\nd 5\n", "a\nb\nc\nd 44\n"):
+            same(send(first, "d", other, token, Id="00000000000000aa").status, 409)
+        same(send(first, "d", "x", token, Id="00000000000000bb.3").status, 409)
+        first.stop()
+        second.start()
+        same(refusal(send(second, "d", "x", late)), (503, "behind"))
+        same(refusal(second.get(second.document("d", f"?base={late}"))), (503, "behind"))
+        put(second, "d", "a\nb\nc 3\nd\n", token)
+        answers.append(put(second, "d", "a\nb\nc\nd 4\n", token, Id="00000000000000aa.0"))
+        same(len(set(answers)), 1)
+        first.start()
+        same(cluster.wait_equal("d"), "a 1\nb 2\nc 3\nd 4\n")
+        same(json.loads(first.get("/v1/recovery").body)["recovery"], [])
+
+
+def many_past_authors():
+    """a token stays small after many authors, and works at a node that got the edits in another order"""
+    with Cluster(2).start() as cluster:
+        first, second = cluster
+        token = put(first, "d", "top\n")
+        lines = "".join(f"line {number}\n" for number in range(70))
+        for number in range(70):
+            same(patch(first, "d", [{"append": f"line {number}\n"}], Author=f"author {number}"), 200)
+        cluster.wait_equal("d")
+        second.stop()
+        same(patch(first, "d", [[0, 0, "A"]]), 200)
+        first.stop()
+        second.start()
+        same(patch(second, "d", [{"append": "Z"}]), 200)  # the nodes get these two in different orders
+        second.stop()
+        first.start()
+        text, token = read(first, "d")
+        second.start()
+        token = put(second, "d", text.replace("top", "top one"), token)
+        put(first, "d", text.replace("top", "top one two"), token)
+        same(cluster.wait_equal("d"), f"Atop one two\n{lines}Z")
+
+
+def forge(name, entries):
+    """Makes the token of any version vector whose numbers are below 128."""
+    def digest(data):
+        return hashlib.blake2b(struct.pack("<Q", len(name)) + name.encode() + data, digest_size=16).digest()
+
+    vector = bytes([len(entries)]) + b"".join(struct.pack("<QB", *entry) for entry in sorted(entries))
+    token = bytes(24) + struct.pack("<Q", sum(end for _, end in entries)) + digest(vector)[:8] + vector
+    return (token + digest(token)[:4]).hex()
+
+
+def bad_tokens():
+    """tokens that are damaged, forged, of another document or from before a renewal change nothing"""
+    with Cluster(1).start() as cluster:
+        node = cluster[0]
+        token = put(node, "d", "one", Author="Ada")
+        put(node, "d", "one two", token, Id="0000000000000002")
+        flipped = token[:70] + ("0" if token[70] != "0" else "1") + token[71:]
+        without_causes = forge("d", [(2, 4)])
+        for bad in ("x", token[:-2], token + "00", flipped, "0" * 2000, put(node, "other", "one"), without_causes):
+            same(refusal(send(node, "d", "lost", bad)), (400, "bad_request"))
+        same(refusal(send(node, "d", "lost", forge("d", [(2, 100)]))), (410, "unknown_base"))
+        same(node.text("d"), "one two")
+        node.request("POST", node.document("d", "/renew"))
+        same(refusal(send(node, "d", "lost", token)), (410, "renewed"))
+        same(node.text("d"), "one two")
+        node.request("DELETE", node.document("d"))
+        same(refusal(send(node, "d", "lost", token)), (410, "deleted"))
+        same(refusal(node.get(node.document("d", f"?base={token}"))), (410, "deleted"))
+
+
+def tokens_and_rights():
+    """only people who may read the history get a token, and nobody writes as another person's agent"""
+    with Cluster(1) as cluster:
+        node, secret = cluster[0], cluster.folder + "/secret"
+        with open(secret, "w", encoding="utf-8") as file:
+            file.write("0123456789abcdef" * 4)
+        os.chmod(secret, 0o600)
+        node.options = ["--auth-secret", secret]
+        node.start()
+
+        def ask(who, right, method, query="", body=None, **headers):
+            token = weft("token", "make", "--secret", secret, "--sub", who, "--name", who, f"d={right}").stdout
+            headers["Authorization"] = f"Bearer {token.decode().strip()}"
+            return node.request(method, node.document("d", query), body, headers)
+
+        base = "?base=" + ask("ada", "write", "PUT", body="one").headers["X-Weft-Version"]
+        same(ask("eve", "view", "GET").headers["X-Weft-Version"], None)
+        same([ask("eve", "view", "GET", base).status, ask("eve", "read", "PUT", base, "x").status], [403, 403])
+        agent = {"X-Weft-Id": "00000000000000aa"}
+        later = "?base=" + ask("ada", "write", "PUT", base, "one two", **agent).headers["X-Weft-Version"]
+        same(ask("eve", "write", "PUT", later, "one two three", **agent).status, 409)
+        same(ask("eve", "write", "PUT", later, "one two three").status, 200)
+        same(ask("ada", "write", "POST", "/undo?author=eve&since=2020-01-01").status, 200)
+        same(ask("ada", "read", "GET").body, b"one two")
+
+
+def rich_formats():
+    """Markdown and JSON merge from their base too"""
+    with Cluster(1).start() as cluster:
+        node = cluster[0]
+        put(node, "d", "# Plan\n\nCall Ada\n\nBuy milk\n", kind=MARKDOWN, query="?rich=1")
+        markdown, token = read(node, "d", MARKDOWN)
+        tree, _ = read(node, "d", RICH_JSON)
+        put(node, "d", markdown.replace("Ada", "**Ada**"), token, kind=MARKDOWN)
+        put(node, "d", tree.replace("Buy milk", "Buy oat milk"), token, kind=RICH_JSON)
+        put(node, "d", markdown + "\n- done\n", token, kind=MARKDOWN)
+        same(patch(node, "d", {"find": "Call Ada", "replace": "Call Ada now"}, token), 200)
+        same(read(node, "d", MARKDOWN)[0].replace("**Ada now**", "**Ada** now"),
+             "# Plan\n\nCall **Ada** now\n\nBuy oat milk\n\n- done\n")
+
+
+def find_and_append():
+    """each change of a patch sees the result of the one before, and a patch applies completely or not at all"""
+    with Cluster(1).start() as cluster:
+        node = cluster[0]
+        put(node, "d", "ä😀 aaa ä😀 b")
+        for changes, status in [([{"append": "!"}, {"find": "c", "replace": ""}], 422),
+                                ([{"find": "aa", "replace": ""}], 422),
+                                ([{"find": "c", "replace": "", "all": True}], 422),
+                                ([{"find": "", "replace": "x"}], 400),
+                                ([{"find": "b"}], 400),
+                                ([{"find": "b", "replace": "", "every": True}], 400),
+                                ([{"find": "a", "replace": "a" * 1000, "all": True}] * 4, 413)]:
+            same((patch(node, "d", changes), node.text("d")), (status, "ä😀 aaa ä😀 b"))
+        same(patch(node, "d", [[0, 0, "é"], {"find": "😀", "replace": "😀😀", "all": True}, {"append": " end"},
+                               {"find": "b end", "replace": "the end"}, [1, 1, ""]]), 200)
+        same(node.text("d"), "é😀😀 aaa ä😀😀 the end")
+        put(node, "large", "x" * (4 << 20) + "y")
+        same(patch(node, "large", [{"find": "y", "replace": "y"}] * 100), 413)
+
+
+def undoing_an_author():
+    """weft restore --undo-author takes back one author's edits since a time, and keeps all others"""
+    with Cluster(1).start() as cluster:
+        node = cluster[0]
+        put(node, "d", "Keep this. Is old.\n", Author="Ada")
+        same(patch(node, "d", {"append": "Good work.\n"}, Author="bot"), 200)
+        since = int(time.time()) + 1
+        wait_until(lambda: time.time() > since + 0.2, 5, "the next second")
+        same(patch(node, "d", [{"find": "Keep this. ", "replace": ""}, {"append": "Junk.\n"}], Author="bot"), 200)
+        same(patch(node, "d", [{"find": "old", "replace": "new"}, {"append": "Mine.\n"}], Author="Ada"), 200)
+        text, token = read(node, "d")
+        put(node, "d", text.replace("Junk", "Rubbish"), token, Author="bot", Id="0000000000000003")
+        moment = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(since))
+        for _ in range(2):
+            weft("restore", node.url, "d", "--undo-author", "bot", "--since", moment)
+            same(node.text("d"), "Keep this. Is new.\nGood work.\nMine.\n")
+        for author, when in (("bo", moment), ("bot", "never")):
+            same(weft("restore", node.url, "d", "--undo-author", author, "--since", when, check=False).returncode, 4)
+
+
+run(a_stream_at_changing_nodes, one_token_used_many_times, many_past_authors, bad_tokens, tokens_and_rights,
+    rich_formats, find_and_append, undoing_an_author)
