@@ -20,7 +20,7 @@ export const undo: Command;
 export const redo: Command;
 
 /** Starts a thread of comments about the selection. */
-export function addComment(body: string): Command;
+export function addComment(body: string, data?: unknown): Command;
 
 /** The threads of doc.comments.list(), with the editor's positions. */
 export function comments(state: EditorState): Thread[];

@@ -103,11 +103,11 @@ export const undo = stepCommand("undo", "canUndo");
 export const redo = stepCommand("redo", "canRedo");
 
 /** Returns a command that starts a thread of comments about the selection. */
-export const addComment = (body) => (state, dispatch) => {
+export const addComment = (body, data) => (state, dispatch) => {
   const binding = bindingOf(state), { from, to } = state.selection;
   const range = binding && mayComment(binding.doc) && binding.toIndexes(state.doc, from, to);
   if (!range || range.from === range.to) return false;
-  if (dispatch) binding.doc.comments.add({ ...range, body });
+  if (dispatch) binding.doc.comments.add({ ...range, body, data });
   return true;
 };
 

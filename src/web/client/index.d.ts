@@ -150,7 +150,7 @@ export interface RichNode {
   text?: string;
 }
 
-export interface Reply { id: string; body: string; author: string | null }
+export interface Reply { id: string; body: string; author: string | null; data?: unknown }
 /** A thread of comments. Its range is empty while its text is deleted. */
 export interface Thread extends Reply { from: number; to: number; resolved: boolean; replies: Reply[] }
 
@@ -177,9 +177,9 @@ export interface Data {
 export interface Comments {
   /** Oldest first. */
   list(): Thread[];
-  /** Returns the thread's id. */
-  add(comment: { from: number; to: number; body: string }): string;
-  reply(id: string, body: string): string;
+  /** Returns the thread's id. `data` is any small JSON value, such as the time. */
+  add(comment: { from: number; to: number; body: string; data?: unknown }): string;
+  reply(id: string, body: string, data?: unknown): string;
   resolve(id: string, resolved?: boolean): void;
   /** Only a comment's author can edit or remove it. */
   edit(id: string, body: string): void;

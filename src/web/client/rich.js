@@ -102,23 +102,24 @@ class Comments extends Unwrapped {
   /** The threads, oldest first: [{ id, body, author, from, to, resolved, replies: [{ id, body, author }] }]. */
   list() {
     const threads = [];
-    for (const { id, thread, from, to, resolved, body, author } of this.#notes.core.comments()) {
-      if (thread === null) threads.push({ id, body, author, from, to, resolved, replies: [] });
-      else threads.at(-1).replies.push({ id, body, author });
+    for (const { id, thread, from, to, resolved, body, author, data } of this.#notes.core.comments()) {
+      const comment = { id, ...contentOf(body, data), author };
+      if (thread === null) threads.push({ ...comment, from, to, resolved, replies: [] });
+      else threads.at(-1).replies.push(comment);
     }
     return threads;
   }
 
-  /** Starts a thread about a range of the text. Returns its id. */
-  add({ from, to, body }) {
+  /** Starts a thread about a range of the text. Returns its id. `data` is any small JSON value, for list(). */
+  add({ from, to, body, data }) {
     if (!(from >= 0 && from < to && to <= this.#notes.length))
       throw new RangeError(`weft: ${from} to ${to} is empty or outside the text`);
-    return this.#write((core) => core.addComment(from, to, { body: checked(body) }));
+    return this.#write((core) => core.addComment(from, to, contentOf(body, data)));
   }
 
   /** Returns the id of the reply. */
-  reply(id, body) {
-    return this.#write((core) => core.addReply(this.#find(id).thread ?? id, { body: checked(body) }));
+  reply(id, body, data) {
+    return this.#write((core) => core.addReply(this.#find(id).thread ?? id, contentOf(body, data)));
   }
 
   edit(id, body) {
@@ -159,6 +160,8 @@ class Comments extends Unwrapped {
     return result;
   }
 }
+
+const contentOf = (body, data) => ({ body: checked(body), ...(data === undefined ? {} : { data }) });
 
 function checked(body) {
   if (typeof body !== "string") throw new TypeError(`weft: the body of a comment is a string, not ${typeof body}`);

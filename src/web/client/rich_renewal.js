@@ -86,11 +86,11 @@ export class LateNotes {
     const begun = this.#begun, renewed = byKey(begun.comments()), ids = new Map();
     const set = (id, values) => begun.write((writer) => writer.set(id, values), { comments: true });
     for (const [key, comment] of byKey(this.#wanted.comments)) {
-      const { id, thread, from, to, body, resolved, bodyNote, resolvedNote } = comment;
+      const { id, thread, from, to, body, data, resolved, bodyNote, resolvedNote } = comment;
       let same = renewed.get(key);
       if (this.#isLate(id) && !same && (thread === null ? from < to : ids.has(thread))) {
-        const added = thread === null ? begun.addComment(from, to, { body })
-          : begun.addReply(ids.get(thread), { body });
+        const values = data === undefined ? { body } : { body, data };
+        const added = thread === null ? begun.addComment(from, to, values) : begun.addReply(ids.get(thread), values);
         same = { id: added, body, resolved: false };
       }
       if (!same) continue;

@@ -205,9 +205,9 @@ export class RichDocument {
   comments() {
     const comments = this.#list((reader) => {
       const id = reader.id(), thread = orNull(reader.id()), from = reader.number(), to = from + reader.number();
-      const resolved = reader.number() !== 0, { body, $author } = reader.values();
+      const resolved = reader.number() !== 0, { body, data, $author } = reader.values();
       return { id, thread, from, to, resolved, body: typeof body === "string" ? body : "", author: $author,
-        bodyNote: reader.id(), resolvedNote: reader.id() };
+        data, bodyNote: reader.id(), resolvedNote: reader.id() };
     }, "rich_comments");
     if (comments.length === 0) return comments;
     const names = new Map(this.doc.people().map(({ agent, name }) => [agent, name]));
