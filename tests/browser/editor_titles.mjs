@@ -73,6 +73,8 @@ async function aLinkSurvivesRenamingAndTheTrashButNotDeletion() {
   await inspect(phone, "trash-phone");
   expect(await phone.locator(EDITABLE).count() === 0 && await phone.isHidden("#delete"), "Chen may do too much");
   expect(!/900|Restore/.test(await guest.innerText("body")), "a viewer sees more than the sentence");
+  const headers = { Authorization: `Bearer ${link.split("#k=")[1]}` };
+  expect((await fetch(`${node.origin}/v1/docs/budget`, { headers })).status === 404, "a viewer gets the text");
   await phone.tap("#untrash");
   await anna.waitForSelector(EDITABLE);
   await guest.waitForSelector("#paper >> text=is 900");

@@ -220,6 +220,30 @@ def written_markdown_means_the_same():
         equal(json.loads(get(node, "empty", JSON)), block("doc", block("paragraph")), "an empty document")
 
 
+def open_suggestions_count_as_rejected():
+    """Markdown and HTML leave out what is only suggested, and a PUT of Markdown keeps it"""
+    def suggested(words, kind):
+        return {"type": "text", "text": words, "marks": [{"type": kind, "attrs": {"id": "a"}}]}
+
+    def after_break(kind, *content):
+        return {**paragraph(*content), "attrs": {kind: {"id": "a"}}}
+
+    content = block("doc", paragraph(text("It "), suggested("wäs", "deletion"), suggested("is", "insertion")),
+                    after_break("insertion", suggested("new", "insertion")), after_break("insertion", text(" here")),
+                    after_break("deletion", text("Next")),
+                    block("bulletList", block("listItem", paragraph(text("mi"))),
+                          block("listItem", after_break("insertion", text("lk")))))
+    with Cluster(1).start() as (node,):
+        put(node, "plan", JSON, json.dumps(content))
+        before, markdown = get(node, "plan", JSON), get(node, "plan", MARKDOWN)
+        equal(markdown, "It wäs here\n\nNext\n\n- milk\n", "Markdown")
+        equal(get(node, "plan", HTML), "<p>It wäs here</p>\n<p>Next</p>\n<ul>\n<li>\n<p>milk</p>\n</li>\n</ul>\n", "HTML")
+        put(node, "plan", MARKDOWN, markdown)
+        equal(get(node, "plan", JSON), before, "suggestions after the same Markdown")
+        put(node, "plan", MARKDOWN, markdown.replace("Next", "Next week"))
+        equal(get(node, "plan", JSON).replace("Next week", "Next"), before, "after a change")
+
+
 def plain_documents_stay_plain():
     """without rich=1, Markdown and HTML are just text, and browsers and Java get the text"""
     with Cluster(1).start() as (node,):
@@ -393,7 +417,8 @@ def examples_of_the_specification():
     equal((wrong, changed), ([], []), "examples that differ, at once and after a round trip")
 
 
-run(markdown_survives_other_nodes_and_the_command_line, commands_show_notes,
+run(open_suggestions_count_as_rejected,
+    markdown_survives_other_nodes_and_the_command_line, commands_show_notes,
     markdown_changes_only_what_it_can_express, small_changes_of_markdown_stay_small, written_markdown_means_the_same,
     plain_documents_stay_plain, each_format_has_an_etag, comments_and_data_work_in_plain_documents,
     scripts_are_harmless, expensive_markdown_is_refused, large_trees_are_refused, examples_of_the_specification)

@@ -27,13 +27,19 @@ enum weft_status format_write_response(struct weft_buffer *out, const struct wef
 {
     struct sink sink = {.out = out, .end = out->size + size_max, .document = name};
     bool rich = false;
-    if (format == DOC_FORMAT_HTML)
-        return html_write(&sink, doc);
     if (format == DOC_FORMAT_RICH_JSON)
         return weft_rich_json(out, doc);
     if (format == DOC_FORMAT_MARKDOWN && weft_rich_is_rich(&rich, doc))
         return WEFT_NO_MEMORY;
-    return rich ? markdown_write(&sink, doc) : weft_doc_text(out, doc);
+    if (format != DOC_FORMAT_HTML && !rich)
+        return weft_doc_text(out, doc);
+    struct weft_doc *copy;
+    enum weft_status status = format_reject_suggestions(&copy, doc, &out->allocator);
+    if (status)
+        return status;
+    status = (rich ? markdown_write : html_write)(&sink, copy ? copy : doc);
+    weft_doc_destroy(copy);
+    return status;
 }
 
 enum weft_status format_write_beginning(struct weft_buffer *out, const struct weft_doc *doc,

@@ -27,6 +27,7 @@ struct format_names {
 extern const struct format_names format_names[DOC_FORMAT_COUNT];
 
 /// Appends a document in a format. The Markdown of a document that is not rich is its text.
+/// In Markdown and HTML, open suggestions count as rejected.
 /// @param size_max The most bytes to append. Nesting can make the result much larger than the text.
 /// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY; `out` may then end with a part of the result.
 WEFT_MUST_USE enum weft_status format_write(struct weft_buffer *out, const struct weft_doc *doc,
@@ -44,6 +45,13 @@ WEFT_MUST_USE enum weft_status format_write_beginning(struct weft_buffer *out,
 WEFT_MUST_USE enum weft_status format_write_response(struct weft_buffer *out,
                                                      const struct weft_doc *doc, struct span name,
                                                      enum doc_format format, size_t size_max);
+
+/// Copies the content of a document, with its open suggestions rejected.
+/// @param copy_out Owned by the caller; NULL if the document has no suggestions.
+/// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY. Cost: O(text + notes).
+WEFT_MUST_USE enum weft_status format_reject_suggestions(struct weft_doc **copy_out,
+                                                         const struct weft_doc *doc,
+                                                         const struct weft_allocator *allocator);
 
 /// New content for a document: the arguments of weft_rich_replace().
 struct format_content {

@@ -4,5 +4,6 @@ node_sources += files(
   'html.c',
   'markdown_read.c',
   'markdown_write.c',
+  'suggestions.c',
   'vocabulary.c',
 )

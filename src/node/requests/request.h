@@ -200,6 +200,8 @@ bool request_is_allowed(struct node *node, const struct request_params *params);
 /// @return false if the request was refused.
 bool request_authorize(struct node *node, struct request_id id,
                        const struct request_params *params);
+/// Returns whether the requester may see nothing but the latest text, as with a link for viewing.
+bool request_only_views(const struct node *node, const struct request_params *params);
 /// Writes to the audit log what was done, if it records such events.
 void request_audit(struct node *node, const struct request_params *params, struct request_id id,
                    const struct weft_epoch *epoch, bool created);

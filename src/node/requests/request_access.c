@@ -146,6 +146,11 @@ bool request_authorize(struct node *node, struct request_id id, const struct req
     return true;
 }
 
+bool request_only_views(const struct node *node, const struct request_params *params)
+{
+    return principal_right(node, params->who, params->document) == RIGHT_VIEW;
+}
+
 /// Verifies a credential for a call from outside a step.
 /// @return Owned by the caller; NULL if it is missing or not valid.
 static struct principal *verify(struct node *node, struct span credential)

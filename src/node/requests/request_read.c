@@ -13,6 +13,7 @@
 #include "node/rooms/room.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
+#include "node/storage/summary.h"
 
 /// Writes {"times":{"AGENT":[[NEXT,SECOND],...],...}}: when the operations before NEXT arrived,
 /// starting at the last step.
@@ -96,7 +97,8 @@ bool request_read_stored_text(struct node *node, struct request_id id,
     if ((document && document->room) || params->format != DOC_FORMAT_TEXT)
         return false;
     if (doc_store_head(&head, &node->storage.doc_store, params->document) ||
-        head.structure_size == 0 || document_last(document) > head.through)
+        head.structure_size == 0 || document_last(document) > head.through ||
+        (head.trashed && request_only_views(node, params)))
         return false;
     struct request_head headers = request_head_of(&head.epoch, &head.digest);
     if (has_token(node, params)) {
@@ -155,11 +157,22 @@ static void respond_format(struct node *node, struct request_id id,
         request_respond_format(node, id, room->doc, params, &head, durability);
 }
 
+static bool is_trashed(const struct weft_doc *doc)
+{
+    struct summary_heading heading;
+    summary_read_heading(&heading, doc);
+    return heading.trashed;
+}
+
 void handle_get_text(struct node *node, struct request_id id, const struct request_params *params,
                      struct room *room)
 {
     struct weft_buffer body;
     struct weft_digest digest;
+    if (request_only_views(node, params) && is_trashed(room->doc)) {
+        request_refuse(node, id, WIRE_NO_DOCUMENT, "this document is in the trash");
+        return;
+    }
     if (weft_doc_digest(&digest, room->doc)) {
         request_refuse(node, id, WIRE_INTERNAL, NULL);
         return;

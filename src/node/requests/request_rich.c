@@ -73,10 +73,16 @@ void request_respond_format(struct node *node, struct request_id id, const struc
         request_refuse(node, id, WIRE_TOO_LARGE, TOO_LARGE_FOR_FORMATS);
         return;
     }
+    struct weft_doc *copy = NULL; // JSON has the suggestions, but viewers do not see them
+    if (format == DOC_FORMAT_RICH_JSON && request_only_views(node, params) &&
+        format_reject_suggestions(&copy, doc, &node->allocator)) {
+        request_refuse_memory(node, id);
+        return;
+    }
     struct weft_buffer body;
     weft_buffer_init(&body, &node->allocator);
-    enum weft_status status =
-        format_write_response(&body, doc, params->document, format, RESPONSE_BYTES_MAX);
+    enum weft_status status = format_write_response(&body, copy ? copy : doc, params->document,
+                                                    format, RESPONSE_BYTES_MAX);
     if (status == WEFT_LIMIT)
         request_refuse(node, id, WIRE_TOO_LARGE, "the document is too large in this format");
     else if (status)
@@ -84,6 +90,7 @@ void request_respond_format(struct node *node, struct request_id id, const struc
     else
         request_respond_large(node, id, format_names[format].content_type, &body, head, durability);
     weft_buffer_finish(&body);
+    weft_doc_destroy(copy);
 }
 
 bool request_respond_beginning(struct node *node, struct request_id id, const struct weft_doc *doc,

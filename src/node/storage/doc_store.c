@@ -59,6 +59,7 @@ static void fill_head(struct doc_store_head *head, const struct record_document 
     head->change = record->change;
     head->wall_ms = record->wall_ms;
     head->listed = record->listed;
+    head->trashed = record->trashed;
     head->current = weft_epoch_compare(&record->epoch, &head->epoch) == 0;
     if (head->current) {
         head->through = record->through;
@@ -323,7 +324,6 @@ static bool visit_record(const struct listing *listing, struct span name,
                                   .changed_by = record->changed_by,
                                   .first_line = record->first_line,
                                   .title = record->title,
-                                  .trashed = record->trashed,
                                   .rich = record->rich,
                                   .comments = record->comments};
     fill_head(&head, record);

@@ -39,14 +39,14 @@ struct doc_store_head {
     uint64_t length;
     uint64_t text_size;
     struct weft_digest digest;
-    uint64_t wall_ms;        // time of the last edit, as of the last pause
-    bool listed;             // doc_store_recent() finds it under `wall_ms`
+    uint64_t wall_ms; // time of the last edit, as of the last pause
+    bool listed;      // doc_store_recent() finds it under `wall_ms`
+    bool trashed;
     uint64_t replayed_bytes; // doc_store_load(): journal entries it applied
     // The rest is set only while listing, as in struct record_document. The spans are borrowed.
     struct span changed_by;
     struct span first_line;
     struct span title;
-    bool trashed;
     bool rich;
     uint32_t comments;
 };
