@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Runs each target on its seeds and a fixed series of mutations, without a fuzzer.
-fuzz_targets = ['apply_empty', 'apply_full', 'load', 'notes', 'rich_json', 'runs', 'version']
+fuzz_targets = ['apply_empty', 'apply_full', 'load', 'markdown', 'notes', 'rich_json', 'runs', 'version']
 fuzz_seeds = custom_target('fuzz_seeds',
   output: 'seeds.txt',
   depend_files: files('../golden/delta.txt', '../golden/initial.txt', '../golden/snapshot.txt',
@@ -11,19 +11,19 @@ fuzz_seeds = custom_target('fuzz_seeds',
 foreach name : fuzz_targets
   test('replay_' + name,
     executable('replay_' + name, 'fuzz_' + name + '.c', 'replay.c',
-      dependencies: test_support_dep),
-    suite: 'property', args: [name, fuzz_seeds], timeout: 300)
+      dependencies: [test_support_dep, node_dep]),
+    suite: ['property'] + (name == 'markdown' ? ['full'] : []), args: [name, fuzz_seeds], timeout: 300)
 endforeach
 
 # libFuzzer targets, with -Dfuzz=true and clang; ./dev fuzz runs them. libweft is compiled into each
 # once more, instrumented.
 if get_option('fuzz')
   fuzz_lib = static_library('weft_fuzzed',
-    base_sources, crdt_sources, codec_sources, doc_sources,
+    base_sources, crdt_sources, codec_sources, doc_sources, format_sources,
     files('../support/allocator.c', '../support/deltas.c'),
     include_directories: root_inc,
     c_args: '-fsanitize=fuzzer-no-link',
-    dependencies: [sodium, xxhash, msgpack])
+    dependencies: [sodium, xxhash, msgpack, cmark])
   fuzzers = []
   foreach name : fuzz_targets
     fuzzers += executable('fuzz_' + name, 'fuzz_' + name + '.c',
@@ -31,7 +31,7 @@ if get_option('fuzz')
       c_args: '-fsanitize=fuzzer-no-link',
       link_args: '-fsanitize=fuzzer',
       link_with: fuzz_lib,
-      dependencies: [sodium, xxhash, msgpack])
+      dependencies: [sodium, xxhash, msgpack, cmark])
   endforeach
   alias_target('fuzzers', fuzzers)
 endif

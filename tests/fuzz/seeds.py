@@ -45,6 +45,11 @@ def rows():
     yield first + second[:7] + bytes([0]) + gone + first + gone + back
 
 
+MARKDOWN = ["Call Ben, *a **b** c* ~~d~~ `e` [f](g \"h\") ![i](j) <k@l.m> &amp; \\\nwww.n.org <script>\n",
+            "# a\n\n- [x] b\n  1. c\n\n     > d\n\n---\n```e\nf\n```\n",
+            "| a | Ben |\n| :-- | --: |\n| b<br>c | \\| [d](javascript:e) |\n"]
+
+
 def rich_json():
     """A document with a node of each shape."""
     node = lambda name, *content, **attrs: {"type": name, "attrs": attrs, "content": content}
@@ -76,6 +81,7 @@ def seeds(golden):
     yield from (("notes", run) for run in notes + [b"".join(notes)])
     yield from (("rich_json", v["json"]) for v in vectors(golden / "notes.txt") if "json" in v)
     yield "rich_json", rich_json()
+    yield from (("markdown", text.encode()) for text in MARKDOWN)
 
 
 def main():

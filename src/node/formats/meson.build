@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-node_sources += files(
+format_sources = files(
   'format.c',
   'html.c',
   'markdown_read.c',
@@ -7,3 +7,4 @@ node_sources += files(
   'suggestions.c',
   'vocabulary.c',
 )
+node_sources += format_sources
