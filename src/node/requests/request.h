@@ -191,6 +191,9 @@ void request_put_comment_id(struct json *json, struct weft_id id);
 /// Responds to an error of restoring a recovery copy.
 void request_refuse_recovery(struct node *node, struct request_id id, enum weft_status status);
 
+/// Responds to an error of importing a history.
+void request_refuse_import(struct node *node, struct request_id id, enum weft_status status);
+
 /// Finds out who sent a request, and refuses bad credentials. The node must have a guard.
 /// @return false if the request was refused. Otherwise the caller owns params->who.
 bool request_authenticate(struct node *node, struct request_id id, struct request_params *params);

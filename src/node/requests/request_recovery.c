@@ -3,13 +3,15 @@
 //
 // Restoring a copy is an edit: all its operations are applied to the current document, with the
 // same ids as before. So if several people restore the same copy, at any node, the result is the
-// same (docs/decisions/0017).
+// same (docs/decisions/0017). Importing the history of a document from elsewhere works in the same
+// way.
 #include <stdlib.h>
 #include <string.h>
 
 #include <weft/fork.h>
 #include <weft/version.h>
 
+#include "base/endian.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/erasure.h"
@@ -168,17 +170,16 @@ static enum weft_status rename_times(struct times *times_out, const struct times
 }
 
 /// Adds edits of the copy's epoch that the requester sent.
-static enum weft_status add_from_requester(struct node *node, struct weft_doc *doc,
+static enum weft_status add_from_requester(struct weft_apply_result *result_out, struct node *node, struct weft_doc *doc,
                                            struct span delta)
 {
-    struct weft_apply_result result;
     struct weft_delta_extent extent;
     enum weft_status status = weft_delta_measure(&extent, delta.data, delta.size);
     if (status)
         return status;
     if (!edit_extent_fits(node, doc, &extent))
         return WEFT_LIMIT;
-    return weft_doc_apply(&result, doc, WEFT_APPLY_STRICT, delta.data, delta.size);
+    return weft_doc_apply(result_out, doc, WEFT_APPLY_STRICT, delta.data, delta.size);
 }
 
 /// Collects everything of the copy, from this node and from the requester, in its own epoch. The
@@ -195,7 +196,25 @@ static enum weft_status gather(struct weft_doc **doc_out, struct times *times, s
         status = weft_doc_create(doc_out, options);
     if (status)
         return status;
-    return add_from_requester(node, *doc_out, delta);
+    struct weft_apply_result result;
+    return add_from_requester(&result, node, *doc_out, delta);
+}
+
+/// Moves a history and its times into the room's document and epoch.
+/// @param copy_out Initialized by the caller.
+static enum weft_status carry_over(struct put_back *copy_out, struct node *node,
+                                   const struct room *room, const struct weft_doc *doc,
+                                   const struct times *times)
+{
+    struct weft_doc_options options = doc_store_options(
+        &node->storage.doc_store, document_name(room->document), &room->head.epoch);
+    struct weft_buffer renamed;
+    weft_buffer_init(&renamed, &node->allocator);
+    enum weft_status status = weft_doc_carry_over(&copy_out->doc, &renamed, doc, &options);
+    if (status == WEFT_OK)
+        status = rename_times(&copy_out->times, times, copy_out->doc, &renamed);
+    weft_buffer_finish(&renamed);
+    return status;
 }
 
 /// Reads a copy.
@@ -208,24 +227,15 @@ static enum weft_status read_copy(struct put_back *copy_out, struct node *node,
     struct weft_doc_options options = doc_store_options(&node->storage.doc_store, name, epoch);
     struct weft_doc *kept = NULL;
     struct times times;
-    struct weft_buffer renamed;
     copy_out->doc = NULL;
     times_init(&copy_out->times, &node->allocator);
     times_init(&times, &node->allocator);
-    weft_buffer_init(&renamed, &node->allocator);
     // A requester may still have a copy that was erased. It must not bring that back.
     bool erased = epoch->counter < erasure_before(&room->head.epoch);
     enum weft_status status =
         erased ? WEFT_NOT_FOUND : gather(&kept, &times, node, &options, delta);
-    if (status)
-        goto out;
-    options.epoch = room->head.epoch;
-    status = weft_doc_carry_over(&copy_out->doc, &renamed, kept, &options);
-    if (status)
-        goto out;
-    status = rename_times(&copy_out->times, &times, copy_out->doc, &renamed);
-out:
-    weft_buffer_finish(&renamed);
+    if (status == WEFT_OK)
+        status = carry_over(copy_out, node, room, kept, &times);
     times_finish(&times);
     weft_doc_destroy(kept);
     return status;
@@ -354,7 +364,7 @@ out:
     weft_buffer_finish(&delta);
     if (status || result.atoms_applied == 0)
         return status;
-    node_log_document(node, NODE_LOG_NOTICE, "recovery_restored", name,
+    node_log_document(node, NODE_LOG_NOTICE, params->endpoint == &endpoint_restore_copy ? "recovery_restored" : "history_imported", name,
                       "copy=%.*s atoms=%llu left_out=%u", (int)params->after.size,
                       (const char *)params->after.data, (unsigned long long)result.atoms_applied,
                       result.runs_invalid + result.runs_missing);
@@ -430,6 +440,79 @@ void request_refuse_recovery(struct node *node, struct request_id id, enum weft_
         request_refuse(node, id, WIRE_INTERNAL, NULL);
         break;
     }
+}
+
+// --------------------------------------------------------------------------------------- importing
+
+/// Reads the body of an import: the size of the times, the times, and a delta with all operations.
+static enum weft_status read_history(struct weft_doc *doc, struct times *times, struct node *node,
+                                     struct span body)
+{
+    if (body.size < sizeof(uint32_t) || endian_get_u32(body.data) >= body.size - sizeof(uint32_t))
+        return WEFT_MALFORMED;
+    struct span encoded = {body.data + sizeof(uint32_t), endian_get_u32(body.data)};
+    struct span delta = {encoded.data + encoded.size, body.size - sizeof(uint32_t) - encoded.size};
+    struct weft_apply_result result;
+    enum weft_status status = times_merge(times, encoded);
+    if (status)
+        return status;
+    status = add_from_requester(&result, node, doc, delta);
+    if (status)
+        return status;
+    bool complete = result.atoms_applied > 0 && result.runs_missing + result.runs_invalid == 0;
+    return complete ? WEFT_OK : WEFT_MALFORMED;
+}
+
+/// @return WEFT_OK. Otherwise the document is unchanged: WEFT_INVALID (it exists), WEFT_RANGE (this
+/// history may have been erased), WEFT_MALFORMED, WEFT_LIMIT, or another error.
+enum weft_status handle_import_history(struct node *node, const struct request_params *params,
+                                       struct room *room, uint64_t agent)
+{
+    (void)agent; // the operations keep their own
+    struct weft_epoch epoch;
+    if (!epoch_from_hex(&epoch, params->after) || !record_name_valid(params->target))
+        return WEFT_MALFORMED;
+    if (weft_doc_stats(room->doc).atoms > 0)
+        return WEFT_INVALID;
+    if (span_equal(params->target, params->document) &&
+        epoch.counter < erasure_before(&room->head.epoch))
+        return WEFT_RANGE;
+    if (params->body.size == 0)
+        return WEFT_OK; // the requester only wants to know whether it may import
+    struct weft_doc_options options =
+        doc_store_options(&node->storage.doc_store, params->target, &epoch);
+    struct weft_doc *original = NULL;
+    struct put_back copy = {.doc = NULL};
+    struct times times;
+    times_init(&times, &node->allocator);
+    times_init(&copy.times, &node->allocator);
+    enum weft_status status = weft_doc_create(&original, &options);
+    if (status)
+        goto out;
+    status = read_history(original, &times, node, params->body);
+    if (status)
+        goto out;
+    status = carry_over(&copy, node, room, original, &times);
+    if (status)
+        goto out;
+    status = put_in(node, room, params, &copy);
+out:
+    put_back_finish(&copy);
+    times_finish(&times);
+    weft_doc_destroy(original);
+    return status;
+}
+
+void request_refuse_import(struct node *node, struct request_id id, enum weft_status status)
+{
+    if (status == WEFT_INVALID)
+        request_refuse_condition(node, id, "exists", "the document exists already; choose another name");
+    else if (status == WEFT_RANGE)
+        request_refuse(node, id, WIRE_EPOCH_MISMATCH, "a document of this name was erased here");
+    else if (status == WEFT_MALFORMED || status == WEFT_UNSUPPORTED)
+        request_refuse(node, id, WIRE_BAD_REQUEST, "the body is not a document's whole history");
+    else
+        request_refuse_recovery(node, id, status);
 }
 
 // --------------------------------------------------------------------------------- removing copies

@@ -96,6 +96,7 @@ extern const struct command access_admit_command;
 extern const struct command token_make_command;
 extern const struct command token_read_command;
 extern const struct command check_command;
+extern const struct command copy_command;
 extern const struct command backup_command;
 extern const struct command backup_restore_command;
 extern const struct command compact_command;

@@ -36,6 +36,7 @@ const struct command *const commands[] = {
     &diff_command,
     &label_command,
     &restore_command,
+    &copy_command,
     &renew_command,
     &erase_command,
     &why_command,

@@ -80,7 +80,7 @@ int source_text(struct source *source, const char *name, struct weft_buffer *tex
                           : source_dir_text(source, name, text_out);
 }
 
-static int fetch_doc(struct source *source, const char *name, struct weft_doc **doc_out,
+int source_doc_times(struct source *source, const char *name, struct weft_doc **doc_out,
                      struct times *times)
 {
     int code = check_name(name);
@@ -101,7 +101,7 @@ static int fetch_doc(struct source *source, const char *name, struct weft_doc **
 
 int source_doc(struct source *source, const char *name, struct weft_doc **doc_out)
 {
-    return fetch_doc(source, name, doc_out, NULL);
+    return source_doc_times(source, name, doc_out, NULL);
 }
 
 int source_fetch_times(struct weft_doc **doc_out, struct times *times,
@@ -110,7 +110,7 @@ int source_fetch_times(struct weft_doc **doc_out, struct times *times,
     struct source source;
     int code = source_open(&source, arguments_word(arguments, 0));
     if (code == EXIT_FINE)
-        code = fetch_doc(&source, arguments_word(arguments, 1), doc_out, times);
+        code = source_doc_times(&source, arguments_word(arguments, 1), doc_out, times);
     source_close(&source);
     return code;
 }
