@@ -34,7 +34,6 @@ endif
 # The required packages; subprojects/ holds wraps for systems that lack one.
 lmdb = dependency('lmdb')
 msgpack = dependency('msgpack-c', 'msgpack') # version 6 changed the name
-libwebsockets = dependency('libwebsockets')
 nng = disabler()
 if get_option('wrap_mode') != 'forcefallback' and 'nng' not in get_option('force_fallback_for')
   nng = cc.find_library('nng', has_headers: 'nng/nng.h', required: false) # Debian's has no nng.pc
@@ -49,13 +48,24 @@ sodium = dependency('libsodium')
 xxhash = dependency('libxxhash')
 uv = dependency('libuv')
 jansson = dependency('jansson')
-cmark = [dependency('libcmark-gfm'), cc.find_library('cmark-gfm-extensions')]
 zlib = dependency('zlib')
 inih = dependency('inih')
 # Its headers only: src/io/curl.c loads it when it is needed.
 curl = [dependency('libcurl').partial_dependency(compile_args: true, includes: true), dependency('dl')]
 openssl = dependency('openssl', version: '>=3')
 threads = dependency('threads')
+
+# These two have other names in each release of Debian, so the packages link Debian's static libraries.
+if get_option('portable')
+  cmark = [cc.find_library('cmark-gfm', static: true), cc.find_library('cmark-gfm-extensions', static: true)]
+  libwebsockets = declare_dependency(
+    dependencies: [cc.find_library('websockets', static: true), dependency('libcap'), openssl, zlib],
+    link_with: static_library('lws_checks', 'src/packages/lws_checks.c'),
+    link_args: '-Wl,--wrap=sanity_assert_no_sockfd_traces')
+else
+  cmark = [dependency('libcmark-gfm'), cc.find_library('cmark-gfm-extensions')]
+  libwebsockets = dependency('libwebsockets')
+endif
 
 # base <- crdt <- codec <- doc <- node <- io <- programs: includes point to the left, never to the right.
 subdir('include')

@@ -115,6 +115,14 @@ in_root() {
     exit $? # stays process 1, which collects the orphans' "$@"
 }
 
+# Debian has no Helm. Unless it is installed, this takes it from conda-forge.
+need_helm() {
+  PATH=$PATH:$PWD/build/helm/bin
+  command -v helm >/dev/null && return 0
+  command -v micromamba >/dev/null || fail "the release test needs helm, or micromamba to install it"
+  micromamba create --yes --quiet --prefix "$PWD/build/helm" --channel conda-forge kubernetes-helm >&2
+}
+
 test_release() {
   test_default
   test_rest
@@ -124,7 +132,8 @@ test_release() {
   phase "building the last release"
   if (build_last_release); then check "last release" 0; else check "last release" 1; fi
   phase "installing the packages, upgrading a cluster"
-  need mmdebstrap systemd-container prometheus
+  need mmdebstrap systemd-container prometheus qemu-user
+  need_helm
   if (package >/dev/null); then run_suites build --setup long --suite release; else check "./dev package" 1; fi
   phase "building from subprojects/ without network"
   if packagecache && fallback_build; then check fallback 0; else check "subprojects/ fallback" 1; fi

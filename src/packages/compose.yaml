@@ -1,6 +1,6 @@
 # Three weft nodes on one machine, to try out a cluster:
 #
-#   docker load --input weft-VERSION-oci.tar
+#   docker load --input weft-VERSION-amd64-oci.tar
 #   (umask 077; openssl rand -hex 32 >cluster.key); sudo chown 10001 cluster.key
 #   docker compose up --detach
 #

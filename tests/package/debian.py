@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""The .deb in a container with a bare Debian 12 that boots systemd and has no network. Needs root."""
+"""The .deb in a container with a bare Debian (WEFT_DEBIAN) that boots systemd and has no network. Needs root."""
 import atexit
 import glob
 import os
@@ -11,7 +11,7 @@ import time
 
 from support import tap
 
-[PACKAGE] = glob.glob(os.path.join(os.environ["WEFT_PACKAGES"], "weft_*.deb"))
+[PACKAGE] = glob.glob(os.path.join(os.environ["WEFT_PACKAGES"], "weft_*_amd64.deb"))
 SCRATCH = tempfile.TemporaryDirectory(prefix="weft-debian-")
 ROOT = os.path.join(SCRATCH.name, "root")
 URL = "http://127.0.0.1:9338"
@@ -55,7 +55,7 @@ def boot():
     field = subprocess.run(["dpkg-deb", "-f", PACKAGE, "Depends"], capture_output=True, text=True, check=True).stdout
     depends = ",".join(each.split()[0] for each in field.split(", "))
     subprocess.run(["mmdebstrap", "--quiet", "--variant=minbase", f"--include=systemd-sysv,{depends}",
-                    "bookworm", ROOT], check=True)
+                    os.environ["WEFT_DEBIAN"], ROOT], check=True)
     subprocess.run(["cp", PACKAGE, f"{ROOT}/root/weft.deb"], check=True)
     machine = f"weft-{os.getpid()}"
     runner = subprocess.Popen(["systemd-nspawn", "--quiet", f"--directory={ROOT}", f"--machine={machine}", "--boot",

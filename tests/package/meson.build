@@ -31,9 +31,15 @@ test('release_upgrade', import('python').find_installation('python3'), args: fil
     'WEFT_RELEASE': meson.project_build_root() / 'last/build/weft',
   },
   depends: [weft_binary, libweft], suite: 'release', timeout: 300, protocol: 'tap')
-foreach name : installable ? ['debian', 'portable'] : []
-  test('release_' + name, import('python').find_installation('python3'), args: files(name + '.py'),
-    env: {
+packaged_tests = [
+  ['debian_12', 'debian.py', {'WEFT_DEBIAN': 'bookworm'}],
+  ['debian_13', 'debian.py', {'WEFT_DEBIAN': 'trixie'}],
+  ['portable', 'portable.py', {}],
+  ['helm', 'helm.py', {}],
+]
+foreach each : installable ? packaged_tests : []
+  test('release_' + each[0], import('python').find_installation('python3'), args: files(each[1]),
+    env: each[2] + {
       'WEFT_PACKAGES': meson.project_build_root() / 'package',
       'WEFT_SOURCE': meson.project_source_root(),
       'PYTHONDONTWRITEBYTECODE': '1',

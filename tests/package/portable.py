@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""The tarball on a system that has only busybox, and the image as compose.yaml uses it. Needs root."""
+"""The tarball on a system that has only busybox, the image in use, and both for arm64 under qemu. Needs root."""
 import atexit
 import glob
 import json
@@ -48,6 +48,20 @@ def run(root, *command, **how):
     return done.stdout
 
 
+def pipe(words, stdin=b""):
+    """The bytes that a command prints; it must succeed."""
+    done = subprocess.run(words, input=stdin, capture_output=True, check=False)
+    assert done.returncode == 0, f"{' '.join(words)}: {done.returncode}\n{done.stderr.decode()}"
+    return done.stdout
+
+
+def stop_nodes():
+    while len(running) > 1:
+        process = running.pop()
+        process.terminate()
+        process.wait()
+
+
 def start(root, *command, **how):
     """Starts a node. As everywhere, there are random numbers in /dev."""
     os.makedirs(f"{root}/dev", exist_ok=True)
@@ -86,7 +100,7 @@ def tarball():
     wait("the node answers", lambda: run(root, "weft", "cluster", "members", URL))
     run(root, "sh", "-c", f"echo Hello | weft put {URL} notes")
     assert run(root, "weft", "cat", "/data", "notes") == "Hello\n"
-    running.pop().terminate()
+    stop_nodes()
 
 
 def library():
@@ -106,11 +120,11 @@ def library():
     assert first == second, (first, second)
 
 
-def unpack(root):
+def unpack(root, architecture="amd64"):
     """Unpacks the image's one layer. @return its configuration"""
-    layout = os.path.join(SCRATCH, "layout")
+    layout = os.path.join(SCRATCH, "layout-" + architecture)
     os.makedirs(layout, exist_ok=True)
-    [image] = glob.glob(f"{PACKAGES}/weft-*-oci.tar")
+    [image] = glob.glob(f"{PACKAGES}/weft-*-{architecture}-oci.tar")
     assert os.path.getsize(image) < IMAGE_BYTES_MAX, f"{os.path.getsize(image)} bytes"
     subprocess.run(["tar", "-xf", image, "-C", layout], check=True)
 
@@ -123,6 +137,7 @@ def unpack(root):
 
     manifest = read(blob(read(f"{layout}/index.json")["manifests"][0]["digest"]))
     config = read(blob(manifest["config"]["digest"]))
+    assert config["architecture"] == architecture
     [layer] = manifest["layers"]
     os.makedirs(root)
     subprocess.run(["tar", "-xpf", blob(layer["digest"]), "-C", root], check=True)
@@ -145,16 +160,12 @@ def form_cluster(nodes):
         os.chown(secret, 10001, 10001)
         environment = dict(each.split("=", 1) for each in config["Env"]) | variables
         for variable in ("WEFT_LISTEN", "WEFT_ADMIN", "WEFT_GOSSIP"):
-            environment[variable] = environment[variable].replace("0.0.0.0", f"127.0.0.{number}")
+            environment[variable] = environment[variable].replace("[::]", f"127.0.0.{number}")
         start(root, *config["Entrypoint"], *config["Cmd"], user=config["User"], environment=environment)
     check = config["Healthcheck"]["Test"][1:]
     for name in nodes:
         wait("all nodes see each other", lambda at=os.path.join(SCRATCH, name):
              run(at, *check, user=config["User"]).count("\tup\t") == len(nodes) - 1)
-    for _ in nodes:
-        process = running.pop()
-        process.terminate()
-        process.wait()
 
 
 def read(path):
@@ -170,16 +181,106 @@ def compose():
              for name, settings in re.findall(r"^  (node-\d):\n((?:    .*\n)+)", text, re.MULTILINE)}
     assert len(nodes) == 3, nodes
     form_cluster(nodes)
+    stop_nodes()
 
 
 def kubernetes():
-    """three containers with the variables of kubernetes.yaml form a cluster too"""
+    """three containers with the variables of kubernetes.yaml form a cluster too, and its backup job works"""
     text = read("docs/deploy/kubernetes.yaml")
     shared = dict(re.findall(r'- {name: (WEFT_\w+), value: "(.*)"}', text))
     assert len(shared) == 6, shared
     names = ("weft-0", "weft-1", "weft-2")
     form_cluster({name: {key: value.replace("$(WEFT_NODE)", name) for key, value in shared.items()}
                   | {"WEFT_NODE": name} for name in names})
+    node, job = os.path.join(SCRATCH, "weft-0"), os.path.join(SCRATCH, "job")
+    user = unpack(job)["User"]
+    with open(f"{job}/etc/hosts", "w", encoding="ascii") as file:
+        file.write("127.0.0.2 weft\n")
+    os.mkdir(f"{job}/backups")
+    os.chown(f"{job}/backups", 10001, 10001)
+    # Here no service forwards port 80.
+    arguments = json.loads(re.search(r"args: (.*)", text)[1].replace("//weft", "//weft:9338"))
+    wait("the job succeeds", lambda: run(job, "weft", *arguments, user=user, environment={
+        "WEFT_TOKEN": run(node, "weft", "link", "/data", user=user).strip()}) == "")
+    [backup] = os.listdir(f"{job}/backups")
+    run(job, "weft", "backup", "restore", f"/backups/{backup}", "/data", user=user)
+    stop_nodes()
 
 
-tap.run(library, tarball, compose, kubernetes)
+def start_image(name):
+    """Starts a container with the image's own settings and some documents. Returns the words of a command in it."""
+    root = os.path.join(SCRATCH, name)
+    config = unpack(root)
+    environment = dict(each.split("=", 1) for each in config["Env"]) | {"WEFT_INSECURE": "true"}
+    start(root, *config["Entrypoint"], *config["Cmd"], user=config["User"], environment=environment)
+    weft = words_for(root, ["weft"], user=config["User"])
+    wait("the node accepts an edit over IPv4", lambda: pipe([*weft, "put", URL, "notes"], b"Hello") is not None)
+    pipe([*weft, "put", "http://[::1]:9338", "rich", "--format", "markdown"], "# Grüße\n\nover **IPv6**\n".encode())
+    return weft
+
+
+def on_port(port):
+    return ["--listen", f"127.0.0.1:{port}", "--gossip", f"tcp://127.0.0.1:{port + 1}", "--admin",
+            f"127.0.0.1:{port + 2}"]
+
+
+def backup_leaves_the_image():
+    """the image answers over IPv4 and IPv6; its backup is streamed out, restored on an empty volume, and verified"""
+    weft = start_image("original")
+    stream = pipe([*weft, "backup", "/data", "-"])
+    root = os.path.join(SCRATCH, "restored")
+    user = unpack(root)["User"]
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "uid=10001,mode=700", "volume", f"{root}/data"], check=True)
+    try:
+        pipe(words_for(root, ["weft", "backup", "restore", "-", "/data"], user=user), stream)
+        start(root, "weft", "serve", "--data", "/data", "--new-cluster", *on_port(9348), user=user)
+        wait("both agree", lambda: pipe([*weft, "verify", "--all", "--nodes", f"{URL},http://127.0.0.1:9348"]))
+        assert pipe([*weft, "cat", "http://127.0.0.1:9348", "notes"]) == b"Hello"
+    finally:
+        stop_nodes()
+        subprocess.run(["umount", f"{root}/data"], check=True)
+
+
+def arm64():
+    """the image and the tarball for arm64 restore a backup from amd64, and form a cluster with it"""
+    weft = start_image("amd64")
+    image, tarball_root = os.path.join(SCRATCH, "arm64"), os.path.join(SCRATCH, "arm64-tarball")
+    unpack(image, "arm64")
+    os.mkdir(tarball_root)
+    subprocess.run(["tar", "-xf", *glob.glob(f"{PACKAGES}/weft-*-arm64.tar.xz"), "-C", tarball_root,
+                    "--strip-components=1"], check=True)
+    # The kernel cannot start the loader that the tarball's script names, so qemu does.
+    script = read(f"{tarball_root}/weft").replace("exec ", "exec qemu-aarch64 ")
+    with open(f"{tarball_root}/weft", "w", encoding="utf-8") as file:
+        file.write(script)
+    inside = ["nsenter", f"--target={network.pid}", "--net", "env", "-i", "PATH=/usr/bin"]
+    nodes = {9348: [*inside, "qemu-aarch64", "-L", image, f"{image}/usr/bin/weft"],
+             9358: [*inside, f"{tarball_root}/weft"]}
+    pipe([*nodes[9348], "backup", "restore", "-", f"{SCRATCH}/9348"], pipe([*weft, "backup", URL, "-"]))
+    for port, emulated in nodes.items():
+        url = f"http://127.0.0.1:{port}"
+        running.append(subprocess.Popen([*emulated, "serve", "--data", f"{SCRATCH}/{port}", "--node", f"arm-{port}",
+                                         "--join", "tcp://127.0.0.1:9339", *on_port(port)], stdout=subprocess.DEVNULL))
+        wait("it has the documents", lambda e=emulated, at=url: pipe([*e, "cat", at, "notes"]))
+        pipe([*emulated, "put", url, "rich", "--format", "markdown"], f"# Grüße 世界\n\nfrom **{port}**\n".encode())
+    urls = ",".join([URL, *(f"http://127.0.0.1:{port}" for port in nodes)])
+    wait("all agree", lambda: pipe([*weft, "verify", "--all", "--nodes", urls]))
+    pipe([*nodes[9358], "check", f"{SCRATCH}/9348"])
+    stop_nodes()
+
+
+def contents():
+    """the list of what is inside names the libraries, the editor, and libwebsockets with Debian's security fixes"""
+    for architecture in ("amd64", "arm64"):
+        root = os.path.join(SCRATCH, "contents-" + architecture)
+        unpack(root, architecture)
+        [published] = glob.glob(f"{PACKAGES}/weft-*-{architecture}.cdx.json")
+        assert read(published) == read(f"{root}/usr/share/weft/weft.cdx.json")
+        versions = {each["name"]: each["version"] for each in json.loads(read(published))["components"]}
+        assert {"libc6", "libssl3", "libcurl4", "libcmark-gfm-dev", "nng", "lmdb", "@tiptap/core"} <= set(versions)
+        assert len(os.listdir(f"{root}/usr/share/weft/licences")) == len(versions) + 1, "a licence each, and weft's"
+        subprocess.run(["dpkg", "--compare-versions", versions["libwebsockets-dev"], "ge", "4.1.6-3+deb12u1"],
+                       check=True)
+
+
+tap.run(library, tarball, compose, kubernetes, backup_leaves_the_image, arm64, contents)

@@ -170,8 +170,8 @@ static enum weft_status rename_times(struct times *times_out, const struct times
 }
 
 /// Adds edits of the copy's epoch that the requester sent.
-static enum weft_status add_from_requester(struct weft_apply_result *result_out, struct node *node, struct weft_doc *doc,
-                                           struct span delta)
+static enum weft_status add_from_requester(struct weft_apply_result *result_out, struct node *node,
+                                           struct weft_doc *doc, struct span delta)
 {
     struct weft_delta_extent extent;
     enum weft_status status = weft_delta_measure(&extent, delta.data, delta.size);
@@ -364,8 +364,10 @@ out:
     weft_buffer_finish(&delta);
     if (status || result.atoms_applied == 0)
         return status;
-    node_log_document(node, NODE_LOG_NOTICE, params->endpoint == &endpoint_restore_copy ? "recovery_restored" : "history_imported", name,
-                      "copy=%.*s atoms=%llu left_out=%u", (int)params->after.size,
+    node_log_document(node, NODE_LOG_NOTICE,
+                      params->endpoint == &endpoint_restore_copy ? "recovery_restored"
+                                                                 : "history_imported",
+                      name, "copy=%.*s atoms=%llu left_out=%u", (int)params->after.size,
                       (const char *)params->after.data, (unsigned long long)result.atoms_applied,
                       result.runs_invalid + result.runs_missing);
     return stage_times(node, room, &copy->times);
@@ -506,7 +508,8 @@ out:
 void request_refuse_import(struct node *node, struct request_id id, enum weft_status status)
 {
     if (status == WEFT_INVALID)
-        request_refuse_condition(node, id, "exists", "the document exists already; choose another name");
+        request_refuse_condition(node, id, "exists",
+                                 "the document exists already; choose another name");
     else if (status == WEFT_RANGE)
         request_refuse(node, id, WIRE_EPOCH_MISMATCH, "a document of this name was erased here");
     else if (status == WEFT_MALFORMED || status == WEFT_UNSUPPORTED)

@@ -75,7 +75,8 @@ int source_text(struct source *source, const char *name, struct weft_buffer *tex
 int source_doc(struct source *source, const char *name, struct weft_doc **doc_out);
 /// Also reads when its operations arrived.
 /// @param times Initialized by the caller; NULL: not needed.
-int source_doc_times(struct source *source, const char *name, struct weft_doc **doc_out, struct times *times);
+int source_doc_times(struct source *source, const char *name, struct weft_doc **doc_out,
+                     struct times *times);
 
 /// Reads the document named by a command's first two words, a source and a name. The caller owns
 /// it.
