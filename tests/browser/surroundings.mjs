@@ -140,12 +140,25 @@ async function thePageStaysBelowItsPathAndOpensOffline() {
   await context.close();
 }
 
+async function withoutWebSocketsThePageShowsTheTextAndNamesTheCause() {
+  const context = await browser.newContext(), page = await context.newPage();
+  weft(["put", WEFT, "agenda", "-"], { input: "First" });
+  await page.goto(`${WITHOUT_SOCKETS}/?doc=agenda#k=${keyOf(link)}`);
+  await page.waitForSelector("text=blocks WebSockets >> visible=true");
+  await page.waitForSelector("#paper >> text=First >> visible=true");
+  weft(["put", WEFT, "agenda", "-"], { input: "Second" });
+  await page.waitForSelector("#paper >> text=Second >> visible=true");
+  await until("the page does not claim to be offline", async () => !/offline/i.test(await page.innerText("body")));
+  await until("the node logs it", () => log.includes("websocket_blocked"));
+  await context.close();
+}
+
 if (folder === undefined) await enterNamespace();
 else {
   try {
     await start();
     await run([commandsWorkAndLinksHaveThePath, theClientEditsAndReadsTheHistory,
-      thePageStaysBelowItsPathAndOpensOffline]);
+      thePageStaysBelowItsPathAndOpensOffline, withoutWebSocketsThePageShowsTheTextAndNamesTheCause]);
   } finally {
     await browser?.close();
     await Promise.all(children.map((child) => child.kill() && once(child, "exit")));

@@ -16,7 +16,7 @@ export class Saving {
   // doc: the client's document. count: the number of nodes.
   constructor(doc, count) {
     Object.assign(this, { doc, count, full: false, shown: {}, announced: "good", timer: 0, refreshTimer: null,
-      waits: null, changedMs: 0, loaded: false });
+      waits: null, changedMs: 0, loaded: false, blocked: false });
     doc.ready.then(() => (this.loaded = true), () => {});
     $("state").hidden = true;
     $("state").textContent = "";
@@ -47,7 +47,7 @@ export class Saving {
     const { status, offline, synced, loading, pending, persisted } = doc;
     const patienceMs = this.patience.ms, left = pending.oldestMs + patienceMs - Date.now();
     const now = whereEdits({ status, offline, synced, pending, persisted, nodes, full, cutOff: isCutOff(), patienceMs,
-      loading, changedMs: this.changedMs });
+      loading, changedMs: this.changedMs, blocked: this.blocked });
     now.isHidden = now.tone === "good" && (!this.loaded || isNew(doc)); // there was nothing to save yet
     clearTimeout(this.timer);
     if (pending.count > 0 && left > 0) this.timer = setTimeout(() => this.refresh(), left);
@@ -74,7 +74,8 @@ export class Saving {
     $("state").hidden = isHidden;
     $("saved_title").textContent = title;
     for (const each of ["download", "connect"]) $(`saved_${each}`).hidden = each !== action;
-    const announced = tone === "busy" ? this.announced : alarming(this.shown) ? "bad" : "good";
+    const trouble = this.blocked ? "blocked" : "bad";
+    const announced = tone === "busy" ? this.announced : alarming(this.shown) ? trouble : "good";
     if (announced !== this.announced) speak(`${title}. ${detail}`); // announce only changes that the user should act on
     this.announced = announced;
   }

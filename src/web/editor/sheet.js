@@ -4,6 +4,7 @@ import { LineEnds, shown } from "../bindings/line_ends.js";
 import { connect } from "../client/index.js";
 import { readVersion } from "../client/versions.js";
 import { mayWrite, showAccess } from "./access.js";
+import { watchSockets } from "./blocked.js";
 import { $, element } from "./dom.js";
 import { download } from "./download.js";
 import { caughtUp, endEarly } from "./early_text.js";
@@ -23,7 +24,7 @@ import { isRandomName } from "./titles.js";
 import { setTrashed } from "./trash.js";
 import { isUnsafe, letGo } from "./unsent.js";
 import { Viewer } from "./viewer.js";
-import { adviceOn, isDangerous, remedyFor } from "./words.js";
+import { adviceOn, BLOCKED, isDangerous, remedyFor } from "./words.js";
 
 const ARRIVAL_MS = 3000; // after syncing; people who appear within this time were here first, and keep their colour
 
@@ -39,7 +40,7 @@ export class Sheet {
       { replicas: count, author: me.author, connect: !offline, ...credentialsFor(name) });
     Object.assign(this, { name, doc, editor: null, begun: null, turn: 0, past: null, who: "", arrived: Infinity,
       looked: false, stranger: false, shut: false, viewer: null, views: null, expectsView: onlyViews(),
-      caret: Infinity });
+      caret: Infinity, blocked: false });
     if ($("early") === null) $("sheet").dataset.kind = isRandomName(name) ? "rich" : ""; // a guess, for now
     this.saving = new Saving(doc, count);
     this.heading = new Heading(doc, { changed: () => this.updateAccess(), done: () => this.focus() });
@@ -72,6 +73,7 @@ export class Sheet {
         this.expectsView = false; // the node lets this user do more than their links say
         this.updateAccess();
       }),
+      watchSockets(doc, (blocked) => this.onBlocked(blocked)),
       doc.on("presence", (others) => this.onPresence(others)),
       doc.on("error", (error) => this.onError(error)),
       doc.on("merged", async (merged) => {
@@ -187,7 +189,8 @@ export class Sheet {
   // Without a valid pass, the user can still work on what this device has saved.
   updateAccess() {
     const { doc, editor, stranger, views } = this, { access } = doc;
-    const isEmpty = editor === null || doc.text.length === 0, shut = access === "none" || (stranger && isEmpty);
+    const isEmpty = editor === null || doc.text.length === 0;
+    const shut = access === "none" || (stranger && isEmpty) || (this.blocked && doc.pending.count === 0);
     if (shut !== this.shut) this.look(shut);
     this.shut = shut;
     if (shut) {
@@ -226,6 +229,15 @@ export class Sheet {
   onPresence(others) {
     if (Date.now() - this.arrived < ARRIVAL_MS && takeFreeColor(others)) this.publishMe();
     else this.updatePeople(others);
+  }
+
+  // Without WebSockets, the text is read over HTTP. Somebody with unsent edits keeps their own text instead.
+  onBlocked(blocked) {
+    this.blocked = this.saving.blocked = blocked;
+    unnotice("unseen");
+    if (blocked) notice("blocked", BLOCKED, { tone: "bad" });
+    else unnotice("blocked");
+    this.updateAccess();
   }
 
   onEditFailed() {

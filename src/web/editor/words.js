@@ -45,11 +45,19 @@ export function ago(ms, now = Date.now()) {
 const LOST = "Keep this page open until you're back online, or download the text.";
 const SAVED = "Everything is saved", OFFLINE = "You're offline";
 
+/** What is wrong if a node answers requests, but no WebSocket reaches it. */
+export const BLOCKED = "A proxy or firewall blocks WebSockets, so changes can't be sent from here. " +
+  "Tell your administrator, or try another network.";
+
 // Without a server, only this device can save edits.
-function whereOfflineEdits({ status, offline, persisted, full, cutOff, pending: { count, oldestMs, kept } }, now) {
+function whereOfflineEdits({ status, offline, persisted, full, cutOff, blocked, pending }, now) {
+  const { count, oldestMs, kept } = pending;
   const changes = plural(count, "change"), made = `You've made ${changes} since ${moment(oldestMs, now)}.`;
   const they = count === 1 ? "It" : "They";
   const are = `${count === 1 ? "is" : "are"} ${kept ? "" : "being "}saved on this device`;
+  if (blocked)
+    return { text: count > 0 ? "Not sent" : "Can't edit", tone: "bad", title: "WebSockets are blocked",
+      action: "download", detail: `${BLOCKED}${count > 0 && persisted ? ` ${changes} ${are}.` : ""}` };
   if (persisted === false && count > 0) {
     const why = full ? "this browser's storage is full" : "this browser doesn't allow storage";
     return { text: "Not saved", tone: "bad", title: `${changes} ${count === 1 ? "isn't" : "aren't"} saved`,
@@ -82,7 +90,7 @@ function whereOfflineEdits({ status, offline, persisted, full, cutOff, pending: 
  * @param {object} state the document's status, offline, synced, loading, pending and persisted;
  *   `nodes`: the number of nodes;
  *   `full`: the browser's storage is full; `cutOff`: there is no network; `patienceMs`: how long an edit may be in
- *   flight before it counts as waiting; `changedMs`: when the last edit was made here
+ *   flight before it counts as waiting; `changedMs`: when the last edit was made here; `blocked`: see BLOCKED
  */
 export function whereEdits(state, now = Date.now()) {
   const { synced, persisted, pending: { replicated }, nodes, changedMs = 0 } = state, word = savedWord(state, now);
