@@ -1,22 +1,16 @@
 // SPDX-License-Identifier: MIT
-// Editing together in the editor page, and how the page looks. Screenshots go to the folder WEFT_SCREENSHOTS.
-import { mkdir } from "node:fs/promises";
+// Editing together in the editor page, in plain documents. editor_rich.mjs has rich ones.
 import { createRequire } from "node:module";
-import { join } from "node:path";
-import { gzipSync } from "node:zlib";
 import { colorOf } from "../../src/web/editor/colors.js";
 import { sleep, until } from "./support/cluster.mjs";
 import {
-  browser, cluster, come, CONTENT, follow, FOX, leave, meet, newPage, offline, open, OWL, paste, rename, runWithPeople,
+  browser, cluster, come, CONTENT, FOX, leave, meet, newPage, offline, open, OWL, paste, rename, runWithPeople,
   saying, showing, somebody, textOf,
 } from "./support/people.mjs";
 import { expect } from "./support/tap.mjs";
 
 const { source: AXE } = createRequire(new URL("../../src/web/package.json", import.meta.url))("axe-core");
-const PAGE_BYTES_MAX = 250 * 1024; // gzipped, with CodeMirror, the client and its core
 const PASTE_BYTES = 5 << 20;
-const folder = process.env.WEFT_SCREENSHOTS;
-const PHONE = { viewport: { width: 390, height: 640 }, isMobile: true, hasTouch: true };
 
 async function twoPeopleTypeIntoOneParagraphAtOnce() {
   const pages = await meet("paragraph");
@@ -116,9 +110,6 @@ async function tabStaysInTheTextUntilEscapeIsPressed() {
   await page.keyboard.press("Tab");
   await page.keyboard.type("three");
   await showing(page, "one\ntwo\tthree");
-  await page.keyboard.type("\n- four");
-  await page.keyboard.press("Tab");
-  await showing(page, "one\ntwo\tthree\n\t- four");
   await page.evaluate(() => { // or two seconds may pass between the keys, and Tab belongs to the text again
     const now = Date.now();
     globalThis.clock = Date.now;
@@ -128,22 +119,6 @@ async function tabStaysInTheTextUntilEscapeIsPressed() {
   await page.keyboard.press("Shift+Tab");
   await page.evaluate(() => (Date.now = globalThis.clock));
   expect(await page.evaluate(() => document.activeElement.id) === "menu", "there is no way out by keyboard");
-  await leave(page);
-}
-
-async function aLinkInTheTextOpensInANewTab() {
-  const page = await come(0), [node] = cluster.nodes, url = `${node.origin}/?doc=linked`;
-  await open(page, node, "links");
-  await page.keyboard.type(`See (${url}), and https://example.org/a_(b).`);
-  await until("both are shown as such", async () =>
-    (await page.locator(".md-link").allTextContents()).join(" ") === `${url} https://example.org/a_(b)`);
-  await page.click(".md-link"); // which puts the caret there
-  for (const open of [() => page.click(".md-open"), () => page.click(".md-link", { modifiers: ["Control"] })]) {
-    const [opened] = await Promise.all([page.waitForEvent("popup"), open()]);
-    await opened.waitForURL(url);
-    expect(page.context().pages().length === 2, "a plain click opened it too");
-    await opened.close();
-  }
   await leave(page);
 }
 
@@ -231,7 +206,7 @@ async function theLayoutHandlesALongNameAndANarrowPage() {
       return `${part.id || part.tagName} ${left >= 0 && right <= innerWidth ? "fits" : "is cut off"}`;
     }));
     expect(!/cut off/.test(places), `${places} at ${width} pixels`);
-    for (const [button, dialog] of [["#menu", "#menu_card"], ["#state", "#saved_card"], ["#share", "#sharing"]]) {
+    for (const [button, dialog] of [["#menu", "#menu_card"], ["#state", "#saved_card"], ["#crowd", "#people_card"]]) {
       await page.click(button);
       const { x, y, width: wide, height } = await page.locator(dialog).boundingBox();
       expect(x >= 0 && x + wide <= width && y >= 0 && y + height <= 640, `${dialog}: ${[x, y, wide, height]}`);
@@ -296,10 +271,9 @@ async function thePageIsAccessible() {
   await node.put("usable", "# A title\n\nSome **text**, [a link](https://example.org)\n\n- [ ] A task\n- [x] Done\n");
   await open(page, node, "usable");
   await page.evaluate(AXE);
-  // The arrow behind a link differs from text by its shape.
   const look = async (view, rules = {}) => {
-    const { violations } = await page.evaluate((options) => axe.run(
-      { include: [document.querySelector("dialog[open]") ?? document], exclude: [[".md-open"]] }, options), rules);
+    const { violations } = await page.evaluate((options) =>
+      axe.run(document.querySelector("dialog[open]") ?? document, options), rules);
     faults.push(...violations.flatMap(({ help, nodes }) =>
       nodes.map(({ target, any }) => `${view}: ${help}: ${target} ${any[0]?.message ?? ""}`)));
   };
@@ -323,6 +297,7 @@ async function thePageIsAccessible() {
   }
   await page.click("#create");
   await page.waitForSelector("#headline_field:focus");
+  await page.waitForSelector("#toolbar");
   await look("new document");
   expect(faults.length === 0, faults.join("\n"));
   await page.emulateMedia({ colorScheme: null });
@@ -364,74 +339,12 @@ async function aSearchWithoutMatchesSaysSo() {
   await leave(page);
 }
 
-async function thePageAndItsAssetsAreSmall() {
-  const files = ["/", "/editor.js", "/icon.svg", "/weft_core.wasm"];
-  const sizes = await Promise.all(files.map(async (path) =>
-    gzipSync(Buffer.from(await (await cluster.nodes[0].get(path)).arrayBuffer()), { level: 9 }).length));
-  const size = sizes.reduce((sum, each) => sum + each);
-  expect(size <= PAGE_BYTES_MAX, `${size} bytes: ${files.map((path, index) => `${path} ${sizes[index]}`).join(", ")}`);
-}
-
-// As if they had written hours and days apart.
-async function overDays(route) {
-  const json = await (await route.fetch()).json();
-  const people = Object.values(json.times).sort(([a], [b]) => b[1] - a[1]);
-  people.forEach((steps, ago) => steps.forEach((step) => (step[1] -= 3600 * [0, 6, 27][ago])));
-  await route.fulfill({ json });
-}
-
-async function picturesAreTaken() {
-  await mkdir(folder, { recursive: true });
-  const [node] = cluster.nodes, name = "Harbour rules";
-  const text = "# Harbour rules\n\nThe harbour opens at six and closes at sunset. Boats that draw more than **two " +
-    "metres** wait for the tide. See [the tides of this week](https://example.org/tides).\n\n" +
-    "| Boat | Day | Month |\n|---|---:|---:|\n| up to 8 m | 12 | 240 |\n| longer | 18 | 360 |\n\n" +
-    "## Before you enter\n\n- [x] Tell the watch\n- [ ] Look for a free mooring\n" +
-    "- Until noon, the north quay is for fishing boats\n\n";
-  await fetch(`${node.origin}/v1/docs/${encodeURIComponent(name)}`,
-    { method: "PUT", headers: { "X-Weft-Author": "Cleo" }, body: text });
-  const ben = await come(1);
-  await open(ben, node, name);
-  await ben.keyboard.press("Control+End");
-  await ben.keyboard.type("Visitors ask at the office.");
-  for (const way of ["light", "dark", "phone"]) {
-    const ada = way === "phone" ? await somebody(FOX, PHONE) : await come(0);
-    await ada.setViewportSize({ width: way === "phone" ? 390 : 1120, height: 720 });
-    await ada.emulateMedia({ colorScheme: way === "dark" ? "dark" : "light" });
-    const picture = (what) => ada.screenshot({ path: join(folder, `${what}-${way}.png`) });
-    await open(ada, node, name);
-    await ada.keyboard.press("Control+Home");
-    if (way === "light") {
-      await ada.keyboard.press("End");
-      await ada.keyboard.type(" for 2027");
-      await saying(ada, /on 2 of 2 servers/);
-    }
-    await ada.waitForSelector(`.weft-names >> text=${way === "phone" ? "B" : "Ben"}`);
-    await picture("editor");
-    if (way === "light") {
-      await ada.route(/\/times$/, overDays);
-      await ada.click("#history");
-      await ada.waitForSelector("#past_list [aria-current]");
-      await ada.keyboard.press("ArrowDown");
-      await ada.waitForSelector("#paper .inserted");
-      await picture("history");
-      await ada.click("#past_close");
-      await ada.unroute(/\/times$/);
-    }
-    await ada.evaluate(follow, "/"); // or she would be there twice
-    await ada.setViewportSize({ width: 1120, height: 640 });
-    await leave(ada);
-  }
-  await leave(ben);
-}
-
 await runWithPeople([
   twoPeopleTypeIntoOneParagraphAtOnce,
   peopleSeeEachOthersNamesAndCursors,
   tabsInOneBrowserAreOnePersonButNamesakesAreTwo,
   aNewcomerGetsAnUnusedColour,
   tabStaysInTheTextUntilEscapeIsPressed,
-  aLinkInTheTextOpensInANewTab,
   anyTextArrivesAsItWasTyped,
   fiveMegabytesCanBePasted,
   aCompositionContinuesWhileOthersEditItsLine,
@@ -441,6 +354,4 @@ await runWithPeople([
   thePageIsAccessible,
   printingShowsTheWholeDocumentAndNothingElse,
   aSearchWithoutMatchesSaysSo,
-  thePageAndItsAssetsAreSmall,
-  ...(folder ? [picturesAreTaken] : []),
 ]);

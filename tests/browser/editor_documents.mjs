@@ -567,10 +567,9 @@ async function aLinkGrantsItsRightsAndIsRemovedFromTheAddressBar() {
   await showing(reader, "We meet on Tuesday. At nine.");
   expect(at.received.filter(([type]) => type === HELLO).at(-1).at(-1).includes("Pread"), "another pass");
 
-  await page.click("#mode [value=read]");
   at.allow(READ);
   await page.waitForSelector("text=Read only");
-  expect(await page.isHidden(CONTENT), "the text is there twice");
+  expect(await page.getAttribute(CONTENT, "contenteditable") === "false", "it can still be edited");
   await reader.click("#history");
   await reader.waitForSelector(CHOSEN);
   for (const pass of Object.keys(rights)) delete rights[pass];

@@ -199,7 +199,7 @@ async function aDocumentWithoutLocalStorageStaysOpenUntilANodeHasIt() {
 async function slowly(context) {
   let begin;
   const wished = new Promise((done) => (begin = done));
-  await context.route("**/editor.js?*", async (route) => {
+  await context.route("**/editor/main-*", async (route) => {
     await wished;
     await route.continue();
   });
@@ -214,35 +214,9 @@ const linesSeen = (page) => page.evaluate(() => {
     .map(([{ top, height }, name]) => `${Math.round(top)}+${Math.round(height)} ${name}`).join("\n");
 });
 
-const MARKDOWN = `# Harbour rules
-
-We meet on **Thursdays at *ten***, see the [plan for \`2027\`](https://example.org/plan?tab=budget) or https://example.org/a_(b).
-
-- [x] Send the figures to the bank, and ~~wait~~ for an answer, which may take until the end of the month
-- [ ] Ask the landlord
-- The printer eats every third page
-\t- Even those with a snake_case_name
-  1. First
-
-| Who | Planned | Notes |
-|---|---:|:-:|
-| Anna | 8,400 | |
-|Ben|12,000|**none** yet|
-
-> Who opens the document first writes the minutes, which are as short as they can be and as long as they must.
-> > - And so on
-
-~~~sh
-# no heading
-~~~
----
-![A boat](https://example.org/boat.png)
-## Lines
-`;
-
 async function textIsReadableBeforeTheEditorLoadsAndDoesNotShift() {
   const lines = Array.from({ length: 60 }, (_, line) => `Line ${line}.\t${"It has some words. ".repeat(line % 13)}\n`);
-  await cluster.nodes[0].put("early", (MARKDOWN + lines.join("")).replaceAll("\n", "\r\n"));
+  await cluster.nodes[0].put("early", `# Harbour rules <b>\n\n${lines.join("")}`.replaceAll("\n", "\r\n"));
   const [desktop, tablet] = [{}, PHONE].map((device) => ({ ...device, viewport: { width: 820, height: 500 } }));
   const contexts = await Promise.all([desktop, PHONE, tablet].map((device) =>
     browser.newContext({ serviceWorkers: "block", ...device })));
@@ -259,11 +233,9 @@ async function textIsReadableBeforeTheEditorLoadsAndDoesNotShift() {
     });
     await page.waitForSelector("#early");
     expect(await page.textContent("#name") === "early", "it has no name");
-    const nested = await page.locator("#early .md-strong").first().textContent(); // leftover signs would widen the line
-    expect(nested === "Thursdays at ten", `the bold text is "${nested}"`);
     const moved = await page.evaluate(() => document.querySelector("#early").getBoundingClientRect().top - first);
     expect(moved === 0, `the text moved by ${moved} pixels when the rest of the page came`);
-    await page.evaluate((more) => (document.querySelector("#early").scrollTop += more), down);
+    await page.evaluate((more) => (document.querySelector("#paper").scrollTop += more), down);
     const before = await linesSeen(page);
     begin();
     await page.waitForSelector(CONTENT);
@@ -322,7 +294,7 @@ async function aSecondVisitDownloadsNeitherTheEditorNorTheCore() {
   await cluster.nodes[0].put("again", "Seen before.");
   for (let visit = 0; visit < 2; visit++) await open(page, cluster.nodes[0], "again");
   const sizes = await page.evaluate(() => performance.getEntriesByType("resource")
-    .filter(({ name }) => /editor\.js|\.wasm/.test(name)).map(({ transferSize }) => transferSize));
+    .filter(({ name }) => /\/editor\/|\.wasm/.test(name)).map(({ transferSize }) => transferSize));
   expect(sizes.length >= 2 && sizes.every((size) => size === 0), `${sizes} bytes`);
   await leave(page);
 }

@@ -9,7 +9,7 @@ if web_found and chromium.found()
     'WEFT_CORE': core_modules['weft_core'].full_path(),
   }
   browser_first_tier = ['client', 'bindings_codemirror', 'editor_tools']
-  foreach name : ['editor', 'editor_tools', 'editor_offline', 'editor_documents', 'client', 'cluster',
+  foreach name : ['editor', 'editor_rich', 'editor_tools', 'editor_offline', 'editor_documents', 'client', 'cluster',
       'bindings_textarea', 'bindings_monaco', 'bindings_codemirror', 'bindings_tiptap', 'login', 'random',
       'surroundings', 'editor_titles']
     suites = ['browser']

@@ -131,6 +131,8 @@ export interface Moment {
   /** Counted in words. Words that were both written and deleted within the moment are not counted. */
   added: number;
   removed: number;
+  /** Whether it changed only formatting. */
+  formatting: boolean;
   /** Whether it was written offline and sent later. */
   offline: boolean;
   label: string | null;

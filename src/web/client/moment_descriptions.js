@@ -40,7 +40,7 @@ export function describeMoments(moments, { who, labels, timeOf, pauseMs }) {
   const peopleOf = ({ news }) => [...new Set([...news.keys()].map((agent) => who.get(agent)))].filter(Boolean);
   const rows = all.map((moment, index) => ({
     time: timeOf(moment), people: peopleOf(moment),
-    ...counts[index], offline: moment.late, label: named.get(index)?.label ?? null,
+    ...counts[index], offline: moment.late, formatting: moment.formatting, label: named.get(index)?.label ?? null,
     get version() { // computed on demand: it is large if there are many agents
       return named.get(index)?.version ?? writeVersion(moments.versionAt(index));
     },
@@ -50,7 +50,7 @@ export function describeMoments(moments, { who, labels, timeOf, pauseMs }) {
   return sums.map((sum, group) => {
     const parts = rows.filter((_, index) => groups[index] === group), last = parts.at(-1);
     return { ...sum, time: last.time, people: [...new Set(parts.flatMap(({ people }) => people))],
-      offline: last.offline, label: last.label, parts,
+      offline: last.offline, formatting: parts.every(({ formatting }) => formatting), label: last.label, parts,
       get version() {
         return last.version;
       } };

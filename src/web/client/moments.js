@@ -122,6 +122,7 @@ export class Moments {
     this.now = now;
     /** Oldest first, ending with the present. Each has its time, whether it was sent late, and who wrote how much. */
     this.all = moments.map((of) => ({ second: of.at(-1).second, late: of[0].late === true,
+      formatting: of.every(({ atoms, formats }) => atoms === formats),
       news: new Map(of.map(({ agent, next }) => [agent, BigInt(next)])) }));
     /** How many words were added and removed. */
     this.words = new WordLives(log, authors, moments);

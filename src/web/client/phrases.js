@@ -20,7 +20,7 @@ export const MUCH = 12;
 const ROOT = 0n;
 
 /** Kinds of runs. */
-export const INSERT = 0, DELETE = 1, UNDELETE = 2;
+export const INSERT = 0, DELETE = 1, UNDELETE = 2, NOTES = 3;
 
 /**
  * Yields the runs of a log as { agent, seq, other, from, to, kind, backward, atoms, lamport, at, size }. A run refers
@@ -90,8 +90,9 @@ class Author {
     this.second = 0; // of the last phrase; the next cannot be earlier
     this.next = this.begin = 0; // seqs of the current phrase
     this.deleted = 0; // atoms that it deleted
-    this.silent = 0; // its atoms that change no text
-    this.run = { seq: 0, lamport: 0, silent: false }; // the run being read
+    this.silent = 0; // its atoms that change neither text nor formatting
+    this.formats = 0; // its atoms that change formatting
+    this.run = { seq: 0, lamport: 0, silent: false, formats: false }; // the run being read
     this.began = { second: 0, lamport: 0 }; // of the phrase's first atom that changes the text
     this.slips = { second: 0, count: 0, most: 0 }; // typos that were deleted right away; most: in any one second
     this.words = []; // seqs at which words start
@@ -137,6 +138,7 @@ class Phrases {
     if (author.next === begin + author.silent)
       author.began = { second: author.secondOf(author.next), lamport: run.lamport + author.next - run.seq };
     if (run.silent) author.silent += next - author.next;
+    if (run.formats) author.formats += next - author.next;
     author.next = next;
   }
 
@@ -149,11 +151,11 @@ class Phrases {
     }
     author.second = Math.max(author.second, author.secondOf(next - 1));
     const phrase = { agent: author.id, next, second: author.second, atoms: next - begin - silent, deleted, end, began,
-      slips: slips.most };
+      slips: slips.most, formats: author.formats };
     author.phrases.push(phrase);
     this.all.push(phrase);
     author.begin = next;
-    author.deleted = author.silent = slips.most = 0;
+    author.deleted = author.silent = author.formats = slips.most = 0;
   }
 
   // Whether the phrase would be long enough if it ended before `seq`.
@@ -230,13 +232,16 @@ class Phrases {
  * @param {Map<bigint, number[]>} cuts seqs of agents before which a phrase ends
  * @param {number} least the preferred minimum number of atoms in a phrase
  * @returns {{ all: { agent: bigint, next: number, second: number, atoms: number, deleted: number, end: number,
- *   began: { second: number, lamport: number }, slips: number }[], authors: Map<bigint, { words: number[] }> }}
+ *   began: { second: number, lamport: number }, slips: number, formats: number }[],
+ *   authors: Map<bigint, { words: number[] }> }}
  */
 export function phrasesOf(log, times, cuts, least) {
   const phrases = new Phrases(times, cuts, least);
   for (const run of runsOf(log)) {
     const author = phrases.author(run.agent), { seq, kind, atoms, other, from, to, at, size } = run;
-    author.run = { seq, lamport: run.lamport, silent: kind > UNDELETE };
+    // Notes begin with the list of what they refer to. If that is only the root, they set data such as the title.
+    const formats = kind === NOTES && !(log[at] === 1 && log[at + 1] === 0);
+    author.run = { seq, lamport: run.lamport, silent: kind > UNDELETE && !formats, formats };
     if (kind <= UNDELETE) {
       const { place } = author, slips = other === author.id && to === place.to && (run.backward || atoms === 1);
       phrases.name(author, other, from, to);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Finds the person behind each agent. Each page that somebody opens is an agent of its own. Agents with the same name
 // are one person. People without a name are guests, and two guests are two people.
-import { runsOf, UNDELETE } from "./phrases.js";
+import { NOTES, runsOf } from "./phrases.js";
 
 const GUEST = /^Guest( \d+)?$/; // as the editor page calls them
 const NOBODY = 1n << 63n; // agents from this id up wrote the initial text, for example after a renewal
@@ -14,7 +14,7 @@ const NOBODY = 1n << 63n; // agents from this id up wrote the initial text, for 
 export function whoWrote(log, authors) {
   const came = new Map(), guests = new Map();
   for (const { agent, kind, lamport } of runsOf(log))
-    if (kind <= UNDELETE && !came.has(agent) && (agent < NOBODY || authors.has(agent))) came.set(agent, lamport);
+    if (kind <= NOTES && !came.has(agent) && (agent < NOBODY || authors.has(agent))) came.set(agent, lamport);
   const agents = [...came].sort((a, b) => a[1] - b[1] || (a[0] < b[0] ? -1 : 1)).map(([agent]) => agent);
   return new Map(agents.map((agent) => {
     const name = authors.get(agent) ?? "Guest";

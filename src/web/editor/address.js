@@ -23,6 +23,13 @@ export function nameOf({ search }) {
   }
 }
 
+/** Removes `&find=WORD` from the address, and returns the word, or null. */
+export function takeMatch() {
+  const word = new URLSearchParams(location.search).get("find");
+  if (word !== null) history.replaceState(history.state, "", addressOf(nameOf(location)));
+  return word;
+}
+
 /** The URL of a link in a text, or null if it must not be opened. */
 export function urlOf(address) {
   try {

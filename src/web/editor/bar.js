@@ -1,14 +1,25 @@
 // SPDX-License-Identifier: MIT
 // The bar above an open document, and its menu.
+import { go } from "./address.js";
 import { wordCount } from "./count.js";
 import { hide, show } from "./dialogs.js";
 import { $ } from "./dom.js";
 import { named, showKeys } from "./keys_help.js";
+import { createDocument } from "./new_document.js";
+
+// Reads a plain text as Markdown. The original stays as it is, because a program may depend on every byte.
+async function copyFormatted({ heading, text }) {
+  const { parseMarkdown } = await import("./rich/markdown.js");
+  const name = await createDocument(heading.title, parseMarkdown(text));
+  if (name !== null) go(name);
+}
 
 // The menu's actions. Each closes the menu first, and some take the focus.
 function beginMenu(sheet) {
   const rows = {
     menu_outline: { act: () => sheet().editor.outline.openMenu() },
+    menu_share: { act: () => $("share").click() },
+    format_copy: { act: () => copyFormatted(sheet()), elsewhere: true },
     menu_history: { act: () => sheet().switchPast() },
     search: { act: () => sheet().search(), elsewhere: true },
     download: { act: () => sheet().download() },
@@ -46,6 +57,8 @@ export function beginBar(sheet) {
     $(id).addEventListener("click", () => show($(card), $(id)));
   $("menu").addEventListener("click", () => {
     $("menu_history").disabled = $("history").disabled;
+    $("menu_share").hidden = $("share").hidden;
+    $("format_copy").hidden = sheet()?.editor?.kind !== "plain" || sheet().locked;
     $("menu_count").textContent = sheet()?.visible ? wordCount(sheet().text, sheet().editor?.selectedText ?? "") : "";
   });
   addEventListener("keydown", (event) => onKey(event, sheet()));

@@ -110,6 +110,7 @@ export class Heading {
     }
     Object.assign($("title_field"), { title, placeholder: titleOf(doc.name) });
     $("headline").firstElementChild.textContent = $("headline_field").value;
+    $("headline").firstElementChild.setAttribute("aria-hidden", writes && !trashed); // the field has it, too
     $("name").textContent = title;
     document.title = `${title} · weft`;
     $("trashed").hidden = !trashed;

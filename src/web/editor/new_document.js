@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Starts a document. It gets a random name, and nothing is stored until the user types something.
+import { connect } from "../client/index.js";
 import { go } from "./address.js";
 import { remember, remembered } from "./dom.js";
-import { isRefusal, requestAny } from "./nodes.js";
+import { me } from "./me.js";
+import { isRefusal, nodes, requestAny } from "./nodes.js";
 import { notice } from "./notices.js";
-import { writablePattern } from "./passes.js";
+import { credentialsFor, writablePattern } from "./passes.js";
 import { randomName } from "./titles.js";
+import { letGo } from "./unsent.js";
 
 let started = null; // the name of the document that the user has just started
 
@@ -35,6 +38,22 @@ export async function newName() {
 export async function newDocument() {
   started = await newName();
   if (started !== null) go(started);
+}
+
+/** Creates a rich document from ProseMirror's JSON, even offline. Resolves to its name, or to null like newName(). */
+export async function createDocument(title, json) {
+  const name = await newName();
+  if (name === null) return null;
+  const doc = connect((await nodes()).urls, name,
+    { author: me.author, connect: !remembered("offline", false), ...credentialsFor(name) });
+  try {
+    await doc.ready;
+    doc.rich.replace({ ...json, attrs: { title } });
+    await doc.flush({ level: "kept" }).catch(() => {}); // without storage, it is only on its way to a node
+  } finally {
+    letGo(doc);
+  }
+  return name;
 }
 
 /** Whether newDocument() is opening this document. It is true only once. */

@@ -171,10 +171,9 @@ export class Past {
 
   async restore() {
     const { chosen } = this.list;
-    let changed = false;
-    const stop = this.doc.on("change", ({ origin }) => (changed ||= origin === "local"));
-    await this.doc.history.restore(chosen.version);
-    stop();
+    const { doc } = this, contentOf = () => JSON.stringify(doc.rich.toJSON()), before = contentOf();
+    await doc.history.restore(chosen.version);
+    const changed = contentOf() !== before;
     this.close();
     this.restored(whenOf(chosen), changed);
   }

@@ -6,7 +6,8 @@ import { clock, day, plural } from "./words.js";
 
 const KEYS = { ArrowUp: -1, ArrowDown: 1, Home: -Infinity, End: Infinity };
 
-function countOf({ added, removed, offline }) {
+function countOf({ added, removed, offline, formatting }) {
+  if (formatting) return element("small", {}, element("i", {}, "Formatting"));
   const words = [[added, "+", "more"], [removed, "−", "less"]].filter(([count]) => count > 0);
   const description = `${plural(added, "word")} added, ${removed.toLocaleString()} removed`;
   return element("small", {}, ...(offline ? [element("i", {}, "offline")] : []),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Restores a recovery copy from this device. A node restores the original operations, with authors and history, and
 // only once however many people ask. Without a node, the text is inserted as a new edit.
+import { kindOf } from "./kinds.js";
 
 const REQUEST_MS = 20000;
 const COME_MS = 5000; // for the restored text to arrive from the node
@@ -48,6 +49,25 @@ function setApart(text, at, length) {
   if (at > 0 && !isEnd(at - 1)) text.insert(at, gapIn(all));
 }
 
+const isFormatted = ({ type, marks, content = [] }) =>
+  marks?.length > 0 || !["doc", "paragraph", "text"].includes(type) || content.some(isFormatted);
+
+// A copy as ProseMirror's JSON; null if it is plain, or if it would make a plain text rich.
+function richContentOf(doc, copy) {
+  if (!copy.text.startsWith("\n")) return null;
+  const json = doc.rich.jsonOf(copy);
+  return kindOf(doc) === "rich" || (doc.text.length === 0 && isFormatted(json)) ? json : null;
+}
+
+// Adds a copy at the end, as a separate undo step.
+function append(doc, copy) {
+  const { length } = doc.text, json = richContentOf(doc, copy), isLine = ["", "\n"].includes(doc.text.toString().slice(-1));
+  doc.undo.stop();
+  if (json === null) doc.text.insert(length, isLine ? copy.text : gapIn(copy.text) + copy.text);
+  else if (length === 0) doc.rich.replace(json);
+  else doc.rich.replace({ type: "doc", content: [...doc.rich.toJSON().content, ...json.content] });
+}
+
 /** Restores a copy, unless someone else already has. Returns the index at which its text starts. */
 export async function restoreCopy(doc, copy) {
   const place = () => doc.text.toString().indexOf(copy.text);
@@ -58,10 +78,7 @@ export async function restoreCopy(doc, copy) {
   const done = requested && await Promise.race([requested, arrival(doc, isThere, requested).then(() => null)]);
   if (done !== false) await arrival(doc, isThere);
   if (doc.destroyed) return 0;
-  if (place() < 0 && !done) {
-    doc.undo.stop(); // a separate undo step
-    const { length } = doc.text, isLine = ["", "\n"].includes(doc.text.toString().slice(-1));
-    doc.text.insert(length, isLine ? copy.text : gapIn(copy.text) + copy.text);
-  } else if (place() >= 0) setApart(doc.text, place(), copy.text.length);
+  if (place() < 0 && !done) append(doc, copy);
+  else if (place() >= 0 && !doc.rich.isRich) setApart(doc.text, place(), copy.text.length);
   return Math.max(place(), 0); // others may have changed it already
 }

@@ -4,6 +4,7 @@ import { LineEnds, shown } from "../bindings/line_ends.js";
 import { connect } from "../client/index.js";
 import { readVersion } from "../client/versions.js";
 import { mayWrite, showAccess } from "./access.js";
+import { takeMatch } from "./address.js";
 import { watchSockets } from "./blocked.js";
 import { $, element } from "./dom.js";
 import { download } from "./download.js";
@@ -28,6 +29,7 @@ import { adviceOn, BLOCKED, isDangerous, remedyFor } from "./words.js";
 
 const ARRIVAL_MS = 3000; // after syncing; people who appear within this time were here first, and keep their colour
 
+const MATCH_MS = 5000;
 const YJS = "This document belongs to an app that uses Yjs. Open it there to read or edit it.";
 
 /** The state of a browser history entry that shows the document's history. */
@@ -102,6 +104,18 @@ export class Sheet {
     this.recovery.showCopies();
     this.updateKnown();
     this.showPast(history.state === PAST); // after a reload
+    const word = takeMatch();
+    if (word !== null && !doc.synced) await new Promise((done) => doc.on("synced", done)); // the copy here may be older
+    if (this.listening !== null) this.showMatch(word);
+  }
+
+  // Goes to a word that the list's search has found, and marks it briefly.
+  showMatch(word) {
+    const index = word ? this.doc.text.toString().indexOf(word) : -1, { editor } = this;
+    if (index < 0 || editor === null) return;
+    editor.highlight([{ index, length: word.length }]);
+    editor.goToHighlight(0);
+    setTimeout(() => editor === this.editor && this.listening !== null && editor.highlight([]), MATCH_MS);
   }
 
   // Creates the editor for the document's kind, which replaces one for the other kind. Resolves to it, or to null.

@@ -86,6 +86,7 @@ class Text {
 }
 
 export class Editor extends Text {
+  caret = Infinity; // writing continues at the end after a deleted document is restored
   #mode = "editing";
   #locked = false;
   #top = 0; // the scroll position while the editor is hidden
@@ -95,10 +96,14 @@ export class Editor extends Text {
     super();
     Object.assign(this, { sheet, doc: sheet.doc });
     this.mount("Text", behaviourOf(this), true);
+    this.editor.rich = this; // for tools
     this.toolbar = new Toolbar(this);
     this.outline = new Outline(this.editor);
     this.names = new Names(this.dom.appendChild(element("div", { className: "weft-names", "aria-hidden": "true" })));
-    this.sizes = new ResizeObserver(() => this.#drawNames());
+    this.sizes = new ResizeObserver(() => {
+      if (this.editor.isFocused && matchMedia("(pointer: coarse)").matches) this.editor.commands.scrollIntoView(); // a keyboard
+      this.#drawNames();
+    });
     this.sizes.observe($("paper"));
     this.editor.on("transaction", () => (this.#frame ||= requestAnimationFrame(() => this.#drawNames())));
     this.dom.addEventListener("mousedown", (event) => this.#onMouseDown(event));
@@ -131,10 +136,6 @@ export class Editor extends Text {
     this.find.close();
     this.dom.hidden = this.toolbar.element.hidden = hidden;
     if (!hidden) this.scrollTo({ top: this.#top });
-  }
-
-  get caret() {
-    return this.editor.state.selection.head;
   }
 
   get selectedText() {

@@ -5,8 +5,7 @@ import { TextSelection } from "@tiptap/pm/state";
 import chevronDown from "lucide-static/icons/chevron-down.svg";
 import chevronUp from "lucide-static/icons/chevron-up.svg";
 import x from "lucide-static/icons/x.svg";
-import { findNext, findPrev, getMatchHighlights, replaceAll, replaceNext, search, SearchQuery, setSearchState }
-  from "prosemirror-search";
+import { findNext, findPrev, getMatchHighlights, search, SearchQuery, setSearchState } from "prosemirror-search";
 import { $, element, icon } from "../dom.js";
 
 export const Search = Extension.create({ name: "search", addProseMirrorPlugins: () => [search()] });
@@ -16,7 +15,9 @@ const field = (label, properties) => element("input", { placeholder: label, "ari
 const button = (label, onclick) => element("button", { type: "button", onclick }, label);
 const iconButton = (label, svg, onclick) =>
   element("button", { type: "button", className: "icon", "aria-label": label, title: label, onclick }, icon(svg));
-const onEnter = (run) => (event) => event.key === "Enter" && !event.isComposing && run(event);
+const onEnter = (run) => (event) => {
+  if (event.key === "Enter" && !event.isComposing) run(event);
+};
 
 export class Find {
   // editor: a Tiptap editor with the extension Search.
@@ -24,12 +25,11 @@ export class Find {
     this.editor = editor;
     this.wanted = field("Find", { enterKeyHint: "search", oninput: () => this.#look(),
       onkeydown: onEnter(({ shiftKey }) => this.#run(shiftKey ? findPrev : findNext)) });
-    this.replacement = field("Replace with", { oninput: () => this.#setQuery(),
-      onkeydown: onEnter(() => this.#run(replaceNext)) });
+    this.replacement = field("Replace with", { onkeydown: onEnter(() => this.#replaceCurrent()) });
     this.count = element("span", { role: "status", className: "small quiet" });
     this.more = button("Replace", () => this.#showReplace(this.second.hidden));
-    this.second = element("div", {}, this.replacement, button("Replace this", () => this.#run(replaceNext)),
-      button("Replace all", () => this.#run(replaceAll)));
+    this.second = element("div", {}, this.replacement, button("Replace this", () => this.#replaceCurrent()),
+      button("Replace all", () => this.#replace(this.#matches)));
     this.element = element("div", { className: "finder", role: "search", onkeydown: (event) => this.#onKey(event) },
       element("div", {}, this.wanted, this.count, iconButton("Previous", chevronUp, () => this.#run(findPrev)),
         iconButton("Next", chevronDown, () => this.#run(findNext)), this.more,
@@ -72,15 +72,36 @@ export class Find {
   }
 
   #setQuery(search = this.wanted.value) {
-    // In a replacement, "$&" would stand for the match.
-    const query = new SearchQuery({ search, literal: true, replace: this.replacement.value.replaceAll("$", "$$$$") });
-    this.editor.view.dispatch(setSearchState(this.editor.state.tr, query));
+    this.editor.view.dispatch(setSearchState(this.editor.state.tr, new SearchQuery({ search, literal: true })));
+  }
+
+  get #matches() {
+    return getMatchHighlights(this.editor.state).find().sort((a, b) => a.from - b.from);
+  }
+
+  get #current() {
+    const { from, to } = this.editor.state.selection;
+    return this.#matches.filter((match) => match.from === from && match.to === to);
+  }
+
+  // The library's own commands would take "$1" in a replacement for a part of the match.
+  #replace(matches) {
+    const { tr } = this.editor.state, { undo } = this.editor.rich.doc;
+    for (const { from, to } of matches.reverse()) tr.insertText(this.replacement.value, from, to);
+    undo.stop();
+    this.editor.view.dispatch(tr);
+    undo.stop();
+  }
+
+  #replaceCurrent() {
+    this.#replace(this.#current);
+    this.#run(findNext);
   }
 
   // Selects the first match from where the current one begins, so that typing on stays with it.
   #look() {
     this.#setQuery();
-    const { state, view } = this.editor, matches = getMatchHighlights(state).find().sort((a, b) => a.from - b.from);
+    const { state, view } = this.editor, matches = this.#matches;
     const match = matches.find(({ from }) => from >= state.selection.from) ?? matches[0];
     if (match) view.dispatch(state.tr.setSelection(TextSelection.create(state.doc, match.from, match.to)));
     this.#reveal();
@@ -97,9 +118,8 @@ export class Find {
   }
 
   #update() {
-    const { state, isEditable } = this.editor, { from, to } = state.selection;
-    const matches = getMatchHighlights(state).find(), isAt = matches.some((each) => each.from === from && each.to === to);
-    const number = matches.filter((each) => each.from <= from).length;
+    const { state, isEditable } = this.editor, matches = this.#matches, isAt = this.#current.length > 0;
+    const number = matches.filter(({ from }) => from <= state.selection.from).length;
     const text = this.wanted.value === "" ? "" : matches.length === 0 ? "No results"
       : isAt ? `${number} of ${matches.length}` : `${matches.length} found`;
     if (this.count.textContent !== text) this.count.textContent = text;

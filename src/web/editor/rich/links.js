@@ -37,7 +37,7 @@ export function askLink(editor) {
   };
   const field = element("input", { value: editor.getAttributes("link").href ?? "", placeholder: "Link or document",
     "aria-label": "Link or document", autocomplete: "off", autocapitalize: "off", spellcheck: false, enterKeyHint: "done",
-    onkeydown: (event) => choices.onKey(event) && event.preventDefault(),
+    onkeydown: (event) => void (choices.onKey(event) && event.preventDefault()),
     async oninput() {
       const text = field.value.trim(), isAddress = addressFrom(text) !== null;
       wrong.textContent = "";

@@ -2,6 +2,7 @@
 // What a rich document can contain, and how it is drawn. Writing, viewing, history and print all use this list. The
 // names of its blocks, marks and attributes are those that nodes know (docs/reference/http-api.md).
 import { Extension } from "@tiptap/core";
+import { CodeBlock } from "@tiptap/extension-code-block";
 import { Highlight } from "@tiptap/extension-highlight";
 import { Image } from "@tiptap/extension-image";
 import { Link } from "@tiptap/extension-link";
@@ -12,6 +13,7 @@ import { Decoration, DecorationSet } from "@tiptap/pm/view";
 import { StarterKit } from "@tiptap/starter-kit";
 import { urlOf } from "../address.js";
 import { isRightToLeft } from "../direction.js";
+import { element, speak } from "../dom.js";
 
 const CELL_PX = 96; // the least width of a column; early.js has the same
 
@@ -28,24 +30,29 @@ export function perBlock(find) {
   };
 }
 
-const rightToLeft = perBlock((block) => !block.type.spec.code && isRightToLeft(block.textContent));
+// Blocks follow their first letter. A wide table scrolls: with the caret while it can be edited, otherwise with the focus.
+const kindsOfBlocks = perBlock((block) => {
+  const isTable = block.type.name === "table", isReversed = !block.type.spec.code && isRightToLeft(block.textContent);
+  return (isTable || isReversed) && { isTable, isReversed };
+});
 
-function directionsOf(doc) {
-  const blocks = rightToLeft(doc);
-  return blocks.length === 0 ? DecorationSet.empty : DecorationSet.create(doc,
-    blocks.map(({ block, pos }) => Decoration.node(pos, pos + block.nodeSize, { dir: "rtl" })));
-}
+const decorate = (doc, editable) => DecorationSet.create(doc, kindsOfBlocks(doc).map(({ block, pos, found }) =>
+  Decoration.node(pos, pos + block.nodeSize, {
+    ...(found.isReversed && { dir: "rtl" }),
+    ...(found.isTable && (editable ? { contenteditable: "inherit" } : { tabindex: "0" })),
+  })));
 
-const Direction = Extension.create({
-  name: "direction",
-  addProseMirrorPlugins: () => [new Plugin({
-    state: { init: (_, { doc }) => directionsOf(doc), apply: (tr, old) => (tr.docChanged ? directionsOf(tr.doc) : old) },
-    props: {
-      decorations(state) {
-        return this.getState(state);
-      },
-    },
-  })],
+const BlockAttributes = Extension.create({
+  name: "blockAttributes",
+  addProseMirrorPlugins() {
+    let last = {};
+    const decorations = ({ doc }) => {
+      const editable = this.editor.isEditable;
+      if (doc !== last.doc || editable !== last.editable) last = { doc, editable, set: decorate(doc, editable) };
+      return last.set;
+    };
+    return [new Plugin({ props: { decorations } })];
+  },
 });
 
 // Tiptap's link would also store a class and a target, which pasted HTML could set to anything.
@@ -58,19 +65,51 @@ const PlainLink = Link.extend({
   }),
 });
 
+// Pages on plain http have no navigator.clipboard.
+function copyText(text) {
+  const fill = (event) => {
+    event.clipboardData.setData("text/plain", text);
+    event.preventDefault();
+    event.stopPropagation();
+  };
+  addEventListener("copy", fill, true);
+  const isCopied = document.execCommand("copy");
+  removeEventListener("copy", fill, true);
+  return isCopied;
+}
+
+// The button's word is drawn by the style sheet, so that it is not a part of the text.
+const CopyableCode = CodeBlock.extend({
+  addNodeView: () => ({ node }) => {
+    const code = element("code"), button = element("button", {
+      type: "button", className: "copy", contentEditable: "false", "aria-label": "Copy", "data-shown": "Copy",
+      onmousedown: (event) => event.preventDefault(),
+      onclick: () => copyText(node.textContent) && speak(button.dataset.shown = "Copied"),
+      onpointerleave: () => (button.dataset.shown = "Copy"),
+    });
+    return {
+      dom: element("pre", { spellcheck: false }, button, code), contentDOM: code,
+      update: (next) => next.type === node.type && Boolean(node = next),
+      stopEvent: ({ target }) => target === button,
+      ignoreMutation: ({ type, target }) => type === "attributes" && target === button,
+    };
+  },
+});
+
 export const extensions = [
   StarterKit.configure({
     undoRedo: false, // undo is weft's
     trailingNode: false, // it appends a paragraph by itself, so every reader would write
     link: false,
-    codeBlock: { enableTabIndentation: true, tabSize: 2, HTMLAttributes: { spellcheck: "false" } },
+    codeBlock: false,
     dropcursor: { color: "var(--accent)", width: 2 },
   }),
   PlainLink.configure({ openOnClick: false, defaultProtocol: "https", isAllowedUri: (href) => urlOf(href) !== null }),
+  CopyableCode.configure({ enableTabIndentation: true, tabSize: 2 }),
   Highlight,
   Image.configure({ inline: true }), // as in Markdown
   TaskList,
   TaskItem.configure({ nested: true, a11y: { checkboxLabel: (item) => item.firstChild?.textContent.trim() || "Task" } }),
   TableKit.configure({ table: { resizable: true, cellMinWidth: CELL_PX } }),
-  Direction,
+  BlockAttributes,
 ];
