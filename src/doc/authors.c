@@ -54,6 +54,7 @@ struct receipt {
 
 /// What is known about one agent. The indexes may be NONE.
 struct record {
+    uint64_t agent;
     uint32_t claim;     // the row that names it
     uint32_t owner;     // the first trusted receipt of its owner
     uint32_t rival;     // that of another owner, if two nodes chose differently
@@ -75,7 +76,7 @@ struct authors_index {
 };
 
 static const uint8_t nobody[WEFT_PERSON_BYTES];
-static const struct record no_record = {NONE, NONE, NONE, NONE, NONE, NONE, false, false, false};
+static const struct record no_record = {0, NONE, NONE, NONE, NONE, NONE, NONE, false, false, false};
 
 static struct receipt *receipt_at(const struct authors_index *index, uint32_t at)
 {
@@ -210,6 +211,7 @@ static uint32_t add_record(struct authors_index *index, uint64_t agent)
         return at;
     at = index->records.count++;
     *record_at(index, at) = no_record;
+    record_at(index, at)->agent = agent;
     ordmap_put(&index->by_agent, agent, at);
     return at;
 }
@@ -406,11 +408,12 @@ static void describe(struct weft_author *author, const struct authors_index *ind
     const struct receipt *named = owner ? owner : covering(index, record->hearsay, atom.seq);
     const struct receipt *sender = find_sender(index, record, atom.seq, range);
     struct span name = named ? name_in(index, named) : claim_in(index, record);
-    if (!sender) // then what matters is who gave the name
+    bool was_sent = sender != NULL;
+    if (!was_sent) // then what matters is who gave the name
         sender = named ? receipt_at(index, named->passer) : find_claimant(index, record);
     struct span sender_name = name_in(index, sender);
     bool is_own = owner ? same_person(index, owner, sender)
-                        : sender_name.size > 0 && span_equal(name, sender_name);
+                        : was_sent && sender_name.size > 0 && span_equal(name, sender_name);
     const struct receipt *disclaimer =
         is_own ? find_disclaimer(index, record, atom.seq, sender) : NULL;
     if (disclaimer) {
@@ -525,6 +528,27 @@ bool authors_is_anonymous(struct span person)
 
 // -------------------------------------------------------------------------------- writing receipts
 
+// Appends a receipt to a document.
+// @param names The first atom, and for a range also the last.
+static enum weft_status append_receipt(struct weft_doc *doc, uint64_t recorder, uint8_t form,
+                                       const struct weft_id names[2], struct span person,
+                                       struct span name)
+{
+    struct weft_id own = {recorder, weft_doc_next_seq(doc, recorder)};
+    struct weft_buffer payload;
+    enum weft_status status = weft_doc_set_agent(doc, recorder);
+    if (status != WEFT_OK)
+        return status;
+    weft_buffer_init(&payload, &doc_rga(doc)->allocator);
+    bool failed = names_encode(&payload, own, names, form == FORM_OWNER ? 1 : 2) != WEFT_OK ||
+                  weft_buffer_append(&payload, &form, 1) != WEFT_OK ||
+                  weft_buffer_append(&payload, person.data, person.size) != WEFT_OK ||
+                  weft_buffer_append(&payload, name.data, name.size) != WEFT_OK;
+    status = failed ? WEFT_NO_MEMORY : labels_append(doc, WEFT_RUN_RECEIPT, &payload);
+    weft_buffer_finish(&payload);
+    return status;
+}
+
 // Returns whether a name only says that somebody is a guest, such as "Guest" or "Guest 12345".
 static bool is_plain_guest(struct span name)
 {
@@ -563,7 +587,7 @@ struct recording {
     struct weft_mark since;
     uint32_t end_row;          // the rows from here on are new receipts
     struct weft_buffer firsts; // struct weft_id each: the first atoms of rows that need a receipt
-    struct weft_buffer payload;
+    uint64_t recorder_end;     // the recorder's atoms from here on are new receipts
     struct weft_recorded recorded;
 };
 
@@ -587,9 +611,10 @@ static enum weft_status write_receipt(struct recording *recording, struct weft_i
     struct weft_doc *doc = recording->doc;
     const struct weft_sender *sender = recording->sender;
     const struct record *record = record_of(recording->index, first.agent);
-    struct weft_id names[] = {first, {first.agent, weft_doc_next_seq(doc, first.agent) - 1}};
-    struct weft_id own = {sender->recorder, weft_doc_next_seq(doc, sender->recorder)};
-    struct weft_buffer *payload = &recording->payload;
+    // Somebody may have written as the recorder. Their range must not cover the new receipts.
+    uint64_t end = first.agent == sender->recorder ? recording->recorder_end
+                                                   : weft_doc_next_seq(doc, first.agent);
+    struct weft_id names[] = {first, {first.agent, end - 1}};
     struct weft_author shown = {.name_size = 0};
     if (form == FORM_OWNER) {
         struct span none = {NULL, 0};
@@ -602,16 +627,8 @@ static enum weft_status write_receipt(struct recording *recording, struct weft_i
         recording->recorded.owned = first.agent;
     else
         recording->recorded.passed_on = first.agent;
-    payload->size = 0;
-    if (names_encode(payload, own, names, form == FORM_OWNER ? 1 : 2) != WEFT_OK ||
-        weft_buffer_append(payload, &form, 1) != WEFT_OK ||
-        weft_buffer_append(payload, sender->person, WEFT_PERSON_BYTES) != WEFT_OK ||
-        weft_buffer_append(payload, shown.name, shown.name_size) != WEFT_OK)
-        return WEFT_NO_MEMORY;
-    enum weft_status status = weft_doc_set_agent(doc, sender->recorder);
-    if (status != WEFT_OK)
-        return status;
-    return labels_append(doc, WEFT_RUN_RECEIPT, payload);
+    return append_receipt(doc, sender->recorder, form, names, recording->person,
+                          (struct span){shown.name, shown.name_size});
 }
 
 static bool is_owned(const struct recording *recording, uint64_t agent)
@@ -677,20 +694,83 @@ enum weft_status weft_doc_record_sender(struct weft_recorded *recorded_out, stru
                                   .sender = sender,
                                   .person = {sender->person, WEFT_PERSON_BYTES},
                                   .since = since,
-                                  .end_row = rga->log.ops.count};
+                                  .end_row = rga->log.ops.count,
+                                  .recorder_end = weft_doc_next_seq(doc, sender->recorder)};
     if ((sender->name_size > 0 && !weft_name_is_valid(sender->name, sender->name_size)) ||
         (sender->on_behalf_size > 0 &&
          !weft_name_is_valid(sender->on_behalf, sender->on_behalf_size)))
         return WEFT_INVALID;
     weft_buffer_init(&recording.firsts, &rga->allocator);
-    weft_buffer_init(&recording.payload, &rga->allocator);
     // The sender's own receipts come first, because they are trusted until they are covered.
     enum weft_status status = record_rows(&recording, true);
     if (status == WEFT_OK)
         status = record_rows(&recording, false);
     if (status == WEFT_OK)
         *recorded_out = recording.recorded;
-    weft_buffer_finish(&recording.payload);
     weft_buffer_finish(&recording.firsts);
+    return status;
+}
+
+// ------------------------------------------------------------------------------ after healing a fork
+
+// Returns whether a trusted receipt of a document says about some atoms what another receipt does.
+static bool has_receipt(const struct authors_index *index, uint8_t form,
+                        const struct weft_id names[2], struct span person)
+{
+    const struct record *record = record_of(index, names[0].agent);
+    if (form == FORM_OWNER)
+        return span_equal(person_in(index, covering(index, record->owner, names[0].seq)), person) ||
+               span_equal(person_in(index, covering(index, record->rival, names[0].seq)), person);
+    for (uint32_t at = record->ranges; at != NONE; at = receipt_at(index, at)->next) {
+        const struct receipt *range = receipt_at(index, at);
+        if (range->first <= names[0].seq && names[1].seq <= range->last &&
+            span_equal(person_in(index, range), person))
+            return true;
+    }
+    return false;
+}
+
+// Writes a receipt again for those of its atoms that are in one part, unless that is not necessary.
+static enum weft_status carry_receipt(struct weft_doc *to, uint64_t recorder,
+                                      const struct authors_index *from,
+                                      const struct receipt *receipt, struct authors_part part)
+{
+    struct authors_index *index;
+    uint64_t present = part.agent ? weft_doc_next_seq(to, part.agent) : 0;
+    uint64_t end = part.first + (part.count < present ? part.count : present);
+    uint64_t first = receipt->first > part.first ? receipt->first : part.first;
+    end = (uint64_t)receipt->last + 1 < end ? (uint64_t)receipt->last + 1 : end;
+    if (first >= end)
+        return WEFT_OK;
+    struct weft_id names[] = {{part.agent, first - part.first}, {part.agent, end - 1 - part.first}};
+    if (authors_open(&index, to) != WEFT_OK)
+        return WEFT_NO_MEMORY;
+    if (has_receipt(index, receipt->form, names, person_in(from, receipt)))
+        return WEFT_OK;
+    return append_receipt(to, recorder, receipt->form, names, person_in(from, receipt),
+                          name_in(from, receipt));
+}
+
+enum weft_status authors_carry(struct weft_doc *to, const struct weft_doc *from, uint64_t recorder,
+                               struct authors_part (*find_heir)(void *context, uint64_t agent),
+                               void *context)
+{
+    struct authors_index *index;
+    enum weft_status status = authors_open(&index, from);
+    if (status != WEFT_OK)
+        return status;
+    // Later receipts come first, because they decide whether earlier ones are trusted.
+    for (uint32_t at = index->receipts.count; at-- > 0 && status == WEFT_OK;) {
+        const struct receipt *receipt = receipt_at(index, at);
+        const struct record *about = record_at(index, receipt->about);
+        if (receipt->passer != NONE ||
+            (receipt->form == FORM_OWNER && at != about->owner && at != about->rival))
+            continue;
+        struct authors_part heir = find_heir(context, about->agent);
+        struct authors_part uncut = {.agent = about->agent, .count = heir.first};
+        status = carry_receipt(to, recorder, index, receipt, uncut);
+        if (status == WEFT_OK)
+            status = carry_receipt(to, recorder, index, receipt, heir);
+    }
     return status;
 }

@@ -26,4 +26,19 @@ struct authors_identity authors_identify(const struct authors_index *index, stru
 /// Returns whether the id of a person stands for somebody who has no credential.
 bool authors_is_anonymous(struct span person);
 
+/// Atoms of an agent that another document has as the first atoms of `agent`.
+struct authors_part {
+    uint64_t agent; // 0: it does not have them
+    uint64_t first; // their first seq in the original; UINT64_MAX if there are none
+    uint64_t count;
+};
+
+/// Writes the receipts that a rebuilt document needs, so that its atoms have the same owners and
+/// senders as in the original.
+/// @param find_heir Returns what became of an agent's atoms from its cut on.
+/// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
+enum weft_status authors_carry(struct weft_doc *to, const struct weft_doc *from, uint64_t recorder,
+                               struct authors_part (*find_heir)(void *context, uint64_t agent),
+                               void *context);
+
 #endif

@@ -19,6 +19,7 @@
 #include "crdt/chain.h"
 #include "crdt/names.h"
 #include "crdt/rga_same.h"
+#include "doc/authors.h"
 
 enum state { LANE_UNDECIDED, LANE_STAYS, LANE_GONE };
 
@@ -344,9 +345,8 @@ static enum weft_status run_all(struct rebuild *rebuild)
     struct weft_buffer history;
     weft_buffer_init(&history, &rebuild->from->memory->parent);
     enum weft_status status = weft_doc_delta_since(&history, rebuild->from, NULL, 0);
-    do {
-        status = status != WEFT_OK ? status : run_pass(rebuild, span_of_buffer(&history));
-    } while (status == WEFT_OK && rebuild->changed);
+    for (rebuild->changed = true; status == WEFT_OK && rebuild->changed;)
+        status = run_pass(rebuild, span_of_buffer(&history));
     weft_buffer_finish(&history);
     return status;
 }
@@ -364,8 +364,23 @@ static bool is_within(const struct rga *rga, const struct weft_buffer *cuts)
     return true;
 }
 
+static struct authors_part find_heir(void *context, uint64_t agent)
+{
+    const struct lane *lane = lane_of(context, agent);
+    return (struct authors_part){lane->state == LANE_STAYS ? lane->heir : 0, lane->cut,
+                                 lane->issued};
+}
+
 enum weft_status weft_doc_rebuild(struct weft_doc **doc_out, struct weft_rebuilt *rebuilt_out,
                                   struct weft_buffer *cuts, struct weft_doc *doc)
+{
+    return weft_doc_rebuild_recorded(doc_out, rebuilt_out, cuts, doc, 0);
+}
+
+enum weft_status weft_doc_rebuild_recorded(struct weft_doc **doc_out,
+                                           struct weft_rebuilt *rebuilt_out,
+                                           struct weft_buffer *cuts, struct weft_doc *doc,
+                                           uint64_t recorder)
 {
     const struct rga *from = doc_rga(doc);
     struct weft_allocator *parent = &doc->memory->parent;
@@ -380,6 +395,8 @@ enum weft_status weft_doc_rebuild(struct weft_doc **doc_out, struct weft_rebuilt
     weft_buffer_init(&rebuild.payload, parent);
     rebuild.lanes = memory_alloc(parent, size);
     enum weft_status status = rebuild.lanes ? run_all(&rebuild) : WEFT_NO_MEMORY;
+    if (status == WEFT_OK && recorder)
+        status = authors_carry(rebuild.to, doc, recorder, find_heir, &rebuild);
     weft_buffer_finish(&rebuild.payload);
     weft_buffer_finish(&rebuild.names);
     memory_free(parent, rebuild.lanes, rebuild.lanes ? size : 0);

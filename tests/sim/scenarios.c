@@ -586,7 +586,7 @@ static bool check_blame(void *context, const struct weft_span *span)
         struct span name = {author.name, author.name_size};
         blaming->verified += author.verified;
         blaming->passed_on += author.passed_on;
-        if (name.size > 0 && !author.passed_on && !span_equal(name, span_of_text(typist)))
+        if (!author.passed_on && !span_equal(name, span_of_text(typist)))
             world_fail(&cluster->world, "%.*s is blamed for what %s typed", (int)name.size,
                        (const char *)name.data, typist);
     }
@@ -604,6 +604,7 @@ static void impostors(struct cluster *cluster)
     for (uint32_t round = 0; round < 12 && !world->failed; round++) {
         uint32_t victim = (uint32_t)world_random(world, 3);
         uint32_t impostor = (victim + 1 + (uint32_t)world_random(world, 2)) % 3;
+        sim_clock_jump(&cluster->nodes[victim]->clock);
         type(cluster, victim, 4);
         settle(cluster, victim, 1);
         if (world_chance(world, 500))

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/endian.h"
 #include "node/access/audit.h"
 #include "node/access/principal.h"
 #include "node/basics/basics.h"
@@ -95,4 +96,21 @@ void sender_record(struct node *node, struct room *room, const struct sender *se
     if (recorded.passed_on)
         audit_record_once(node, who, with_agent(event, detail, recorded.passed_on),
                           AUDIT_REFUSED_MS);
+}
+
+enum weft_status sender_record_late(struct weft_doc *copy, struct weft_mark late)
+{
+    static const char name[] = "a recovery copy";
+    struct weft_sender sender = {.name = (const uint8_t *)name, .name_size = sizeof(name) - 1};
+    struct weft_recorded recorded;
+    struct weft_digest digest;
+    enum weft_status status = weft_doc_digest(&digest, copy);
+    if (status)
+        return status;
+    _Static_assert(sizeof(name) == PERSON_BYTES, "the name serves as an id that no person has");
+    memcpy(sender.person, name, PERSON_BYTES);
+    // The agent depends only on the copy, so restoring it twice adds nothing.
+    uint64_t hash = endian_get_u64(digest.bytes) + ((uint64_t)late.rows << 32 | late.length);
+    sender.recorder = (hash & ~WEFT_AGENT_RESERVED_BIT) | 1;
+    return weft_doc_record_sender(&recorded, copy, late, &sender);
 }

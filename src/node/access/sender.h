@@ -31,5 +31,9 @@ struct sender_edit {
 /// @param who For the audit log; may be NULL.
 void sender_record(struct node *node, struct room *room, const struct sender *sender,
                    const struct principal *who, const struct sender_edit *edit);
+/// Records the late edits of a recovery copy as passed on by that copy. Nobody has checked whose
+/// they are, because their document was gone when they arrived.
+/// @return as weft_doc_record_sender().
+WEFT_MUST_USE enum weft_status sender_record_late(struct weft_doc *copy, struct weft_mark late);
 
 #endif

@@ -10,6 +10,7 @@
 #include "node/cluster/members.h"
 #include "node/rooms/checkpoint.h"
 #include "node/rooms/epoch.h"
+#include "node/rooms/heal.h"
 #include "node/rooms/room.h"
 #include "node/rooms/stage.h"
 #include "node/storage/doc_store.h"
@@ -173,11 +174,11 @@ static void read_cuts(struct node *node, struct fetch *fetch, struct room *room)
 
 /// Removes everything beyond a cut from the document.
 /// @return false if memory runs out.
-static bool save_cuts(struct fetch *fetch, struct room *room)
+static bool save_cuts(struct node *node, struct fetch *fetch, struct room *room)
 {
     struct weft_rebuilt rebuilt;
     struct weft_doc *doc;
-    if (weft_doc_rebuild(&doc, &rebuilt, &room->cuts, fetch->doc))
+    if (heal_rebuild(&doc, &rebuilt, node, &room->cuts, fetch->doc))
         return false;
     if (doc) {
         weft_doc_destroy(fetch->doc);
@@ -267,8 +268,8 @@ static bool replay(struct node *node, struct fetch *fetch, struct room *room)
         return false;
     read_cuts(node, fetch, room);
     // If something is missing, another peer may have it. There may also be new cuts.
-    return save_cuts(fetch, room) && apply_tail(node, fetch, room, &missing) &&
-           (!missing || count_missing(fetch)) && save_cuts(fetch, room) &&
+    return save_cuts(node, fetch, room) && apply_tail(node, fetch, room, &missing) &&
+           (!missing || count_missing(fetch)) && save_cuts(node, fetch, room) &&
            save_rest(node, fetch, room);
 }
 

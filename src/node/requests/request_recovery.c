@@ -12,10 +12,12 @@
 #include <weft/version.h>
 
 #include "base/endian.h"
+#include "node/access/sender.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/erasure.h"
 #include "node/basics/json.h"
+#include "node/cluster/upgrade.h"
 #include "node/limits.h"
 #include "node/requests/request.h"
 #include "node/rooms/edit.h"
@@ -188,8 +190,12 @@ static enum weft_status gather(struct weft_doc **doc_out, struct times *times, s
                                const struct weft_doc_options *options, struct span delta)
 {
     struct span name = {options->name, options->name_size};
-    enum weft_status status = doc_store_recovery_document(
-        doc_out, times, &node->storage.doc_store, name, &options->epoch, RECOVERY_READ_BYTES);
+    struct weft_mark late;
+    enum weft_status status =
+        doc_store_recovery_document(doc_out, &late, times, &node->storage.doc_store, name,
+                                    &options->epoch, RECOVERY_READ_BYTES);
+    if (status == WEFT_OK && node->guard && upgrade_is_complete(node))
+        status = sender_record_late(*doc_out, late);
     if (delta.size == 0)
         return status;
     if (status == WEFT_NOT_FOUND)

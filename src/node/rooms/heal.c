@@ -205,6 +205,15 @@ static enum weft_status rebuild(struct node *node, struct room *room, struct wef
     return status;
 }
 
+enum weft_status heal_rebuild(struct weft_doc **doc_out, struct weft_rebuilt *rebuilt_out,
+                              struct node *node, struct weft_buffer *cuts, struct weft_doc *doc)
+{
+    // The agent is new each time, so that nobody can have forked it already.
+    bool has_receipts = weft_doc_stats(doc).payload_kinds & 1U << WEFT_RUN_RECEIPT;
+    return weft_doc_rebuild_recorded(doc_out, rebuilt_out, cuts, doc,
+                                     has_receipts ? node_agent(node) : 0);
+}
+
 static bool is_within(const struct room *room, struct weft_buffer *scratch,
                       const struct weft_buffer *cuts)
 {
@@ -225,7 +234,7 @@ static enum weft_status enter(struct node *node, struct room *room, struct weft_
     if (!room_on_disk(room) || room->epoch_notice || node->storage.pending->failed ||
         !journal_writable(node, NULL))
         return WEFT_BEHIND;
-    enum weft_status status = weft_doc_rebuild(&doc, &rebuilt, cuts, room->doc);
+    enum weft_status status = heal_rebuild(&doc, &rebuilt, node, cuts, room->doc);
     if (status)
         return status;
     if (doc) {

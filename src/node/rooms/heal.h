@@ -5,7 +5,14 @@
 #ifndef WEFT_NODE_HEAL_H
 #define WEFT_NODE_HEAL_H
 
+#include <weft/fork.h>
+
 #include "node/state.h"
+
+/// Works like weft_doc_rebuild(), and keeps the record of who sent what.
+WEFT_MUST_USE enum weft_status heal_rebuild(struct weft_doc **doc_out,
+                                            struct weft_rebuilt *rebuilt_out, struct node *node,
+                                            struct weft_buffer *cuts, struct weft_doc *doc);
 
 /// Merges cuts into the room's. If the document has operations beyond them, it is rebuilt and its
 /// clients join again. The room must have its document.

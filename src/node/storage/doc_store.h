@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include <weft/doc.h>
+#include <weft/labels.h>
 
 #include "base/bytes.h"
 #include "codec/record.h"
@@ -249,13 +250,14 @@ WEFT_MUST_USE enum weft_status doc_store_recoveries(
 /// Loads a recovery copy as a document of its epoch. Operations that depend on missing ones stay
 /// parked in it. Damaged parts are skipped.
 /// @param doc_out Owned by the caller.
+/// @param late_out Where the edits begin that arrived after the epoch had ended; may be NULL.
 /// @param times Receives the times when operations arrived, as far as known.
 /// @param bytes_max Limits the copy and the memory that it needs.
 /// @return as doc_store_recovery_text(); WEFT_MALFORMED if all parts are damaged.
 WEFT_MUST_USE enum weft_status
-doc_store_recovery_document(struct weft_doc **doc_out, struct times *times,
-                            const struct doc_store *doc_store, struct span name,
-                            const struct weft_epoch *epoch, uint64_t bytes_max);
+doc_store_recovery_document(struct weft_doc **doc_out, struct weft_mark *late_out,
+                            struct times *times, const struct doc_store *doc_store,
+                            struct span name, const struct weft_epoch *epoch, uint64_t bytes_max);
 /// Appends the text of a recovery copy. After an empty line come, one line per author, edits that
 /// have no place in the text, because they depend on something missing or on another branch, and
 /// text that was deleted from a removed branch. Damaged parts are skipped.

@@ -294,6 +294,7 @@ struct reading {
     uint64_t atoms;
     uint64_t bytes_max;        // also limits the atoms
     struct times *times;       // NULL: not needed
+    struct weft_mark whole;    // the end of the parts that are not late
     bool placed;               // all parts were applied, so what is missing now has no place
     struct weft_buffer cuts;   // of the document, if it is still in the copy's epoch
     struct weft_buffer pieces; // struct piece
@@ -374,6 +375,8 @@ static bool read_visit(void *context, struct span key, struct span value)
     reading->bytes += value.size;
     if (readable)
         read_part(reading, &record);
+    if (reading->doc && part < LATE_PART)
+        reading->whole = weft_doc_mark(reading->doc);
     if (reading->status == WEFT_OK && reading->bytes + memory_of(reading) > reading->bytes_max)
         reading->status = WEFT_LIMIT;
     return reading->status == WEFT_OK;
@@ -468,9 +471,10 @@ static enum weft_status put_text(struct weft_buffer *out, struct reading *readin
     return put_unplaced(out, reading);
 }
 
-enum weft_status doc_store_recovery_document(struct weft_doc **doc_out, struct times *times,
-                                             const struct doc_store *doc_store, struct span name,
-                                             const struct weft_epoch *epoch, uint64_t bytes_max)
+enum weft_status doc_store_recovery_document(struct weft_doc **doc_out, struct weft_mark *late_out,
+                                             struct times *times, const struct doc_store *doc_store,
+                                             struct span name, const struct weft_epoch *epoch,
+                                             uint64_t bytes_max)
 {
     struct reading reading = {.doc_store = doc_store,
                               .name = name,
@@ -484,6 +488,8 @@ enum weft_status doc_store_recovery_document(struct weft_doc **doc_out, struct t
         weft_doc_destroy(reading.doc);
     else
         *doc_out = reading.doc;
+    if (late_out)
+        *late_out = reading.whole;
     return status;
 }
 
@@ -549,7 +555,7 @@ static bool own_copy_covers(const struct doc_store *doc_store, struct span name,
         span_equal(own.delta, delta))
         return true;
     if (!find_part(&own, doc_store, name, copy, 0) ||
-        doc_store_recovery_document(&doc, NULL, doc_store, name, copy, IMPORT_CHECK_BYTES))
+        doc_store_recovery_document(&doc, NULL, NULL, doc_store, name, copy, IMPORT_CHECK_BYTES))
         return false;
     struct weft_id fork;
     bool covers =

@@ -198,6 +198,11 @@ Test(authors, naming_an_agent_without_receipts_is_marked)
     claim(eve, 12, 11, "Ada");
     send_as(EVE, eve, node);
     expect_shown(node, old, "Ada, passed on by Eve");
+    old = type(node, 13);
+    pull(eve, node);
+    claim(eve, 12, 13, "Eve");
+    send_as(EVE, eve, node);
+    expect_shown(node, old, "Eve, passed on by Eve");
 }
 
 Test(authors, two_nodes_that_chose_different_owners_show_both)
