@@ -45,6 +45,7 @@ struct totals {
     uint64_t steps;
     uint64_t virtual_us;
     uint64_t heal_us_max;
+    uint64_t slowest; // the seed that took so long
     uint64_t acks;
     uint64_t synced;
     uint64_t markers_bound;
@@ -53,7 +54,7 @@ struct totals {
     uint64_t set_aside;
 };
 
-static void add(struct totals *totals, const struct simulation_result *result)
+static void add(struct totals *totals, uint64_t seed, const struct simulation_result *result)
 {
     totals->steps += result->steps;
     totals->virtual_us += result->virtual_us;
@@ -63,8 +64,10 @@ static void add(struct totals *totals, const struct simulation_result *result)
     totals->markers_void += result->markers_void;
     totals->made_again += result->made_again;
     totals->set_aside += result->set_aside;
-    if (result->heal_us > totals->heal_us_max)
+    if (result->heal_us > totals->heal_us_max) {
         totals->heal_us_max = result->heal_us;
+        totals->slowest = seed;
+    }
 }
 
 static struct simulation_result run_seed(const struct simulation_options *options, bool twice)
@@ -121,19 +124,19 @@ static void run_apart(struct totals *totals, uint64_t seed, const struct simulat
     if (result.failed)
         totals->failed++;
     else
-        add(totals, &result);
+        add(totals, seed, &result);
 }
 
 static int summarize(const struct totals *totals, double seconds)
 {
     printf("sim: %llu seeds, %llu failed; %.0f s simulated in %.1f s, %llu happenings, %llu acks, "
            "%llu times synced, %llu characters bound by acks, %llu lost with their disks, "
-           "agreement after at most %.1f s\n",
+           "agreement after at most %.1f s (seed %llu)\n",
            (unsigned long long)totals->seeds, (unsigned long long)totals->failed,
            (double)totals->virtual_us / 1e6, seconds, (unsigned long long)totals->steps,
            (unsigned long long)totals->acks, (unsigned long long)totals->synced,
            (unsigned long long)totals->markers_bound, (unsigned long long)totals->markers_void,
-           (double)totals->heal_us_max / 1e6);
+           (double)totals->heal_us_max / 1e6, (unsigned long long)totals->slowest);
     if (totals->made_again > 0)
         printf("sim: of documents that were renewed while someone wrote in them, pages went on in "
                "%llu, and kept a copy of %llu\n",
@@ -231,7 +234,7 @@ static int run_one(const struct arguments *arguments)
         .verbose = arguments->verbose,
     };
     struct simulation_result result = run_seed(&options, true);
-    add(&totals, &result);
+    add(&totals, arguments->seed, &result);
     totals.failed = result.failed ? 1 : 0;
     return summarize(&totals, now_seconds() - began);
 }

@@ -212,6 +212,13 @@ struct barrier {
     uint32_t covered;
 };
 
+/// How far heartbeats have gone through the digests of all documents (digests.h).
+struct digest_sweep {
+    uint8_t name[RECORD_KEY_BYTES_MAX]; // of the last document
+    uint32_t size;                      // 0: the sweep starts over
+    bool moved;                         // the last step found a document
+};
+
 // --------------------------------------------------------------------------------------- the layer
 
 struct cluster {
@@ -239,6 +246,7 @@ struct cluster {
     bool synced_due;      // somebody waits to hear what is on this disk
     uint64_t synced_ms;   // last SYNCED sent
     uint32_t recent_sent; // position in storage.recent
+    struct digest_sweep sweep;
 
     struct catch_up catch_up;
     uint64_t adopted_number; // the last journal number when feeds were last adopted; 0: never

@@ -53,32 +53,58 @@ enum weft_status digests_of(struct node *node, struct span name, struct peer_dig
 // ----------------------------------------------------------------------------------------- sending
 
 /// Returns the digest of a quiet document, if it is known without loading it.
-static bool digest_to_send(struct node *node, struct document *document,
-                           struct peer_digest *item_out)
+static bool digest_to_send(struct node *node, struct span name, struct peer_digest *item_out)
 {
-    struct room *room = document->room;
+    const struct document *document = documents_find(node, name);
+    struct room *room = document ? document->room : NULL;
     struct doc_store_head head;
     if (room && room->doc) {
         return room_clean(room) && node->now_ms - room->changed_ms >= DIGEST_QUIET_MS &&
                digest_of_room(room, item_out) == WEFT_OK;
     }
-    if (room || doc_store_head(&head, &node->storage.doc_store, document_name(document)) ||
-        !head.current || head.structure_size == 0)
+    if (room || doc_store_head(&head, &node->storage.doc_store, name) || !head.current ||
+        head.structure_size == 0 || document_last(document) > head.through)
         return false;
-    if (document_last(document) > head.through)
-        return false;
-    *item_out = (struct peer_digest){document_name(document), head.epoch, head.digest};
+    *item_out = (struct peer_digest){name, head.epoch, head.digest};
     return true;
+}
+
+/// Moves the sweep to the first name after its position.
+static bool advance_sweep(void *context, struct span key, struct span value)
+{
+    struct digest_sweep *sweep = context;
+    (void)value;
+    if (key.size > sizeof(sweep->name) || span_equal(key, (struct span){sweep->name, sweep->size}))
+        return true;
+    memcpy(sweep->name, key.data, key.size);
+    sweep->size = (uint32_t)key.size;
+    sweep->moved = true;
+    return false;
+}
+
+/// Returns the name of the next stored document, or an empty one before it starts over.
+static struct span next_in_sweep(struct node *node)
+{
+    struct digest_sweep *sweep = &node->cluster.sweep;
+    struct digest_sweep from = *sweep;
+    sweep->moved = false;
+    if (node->store->scan(node->store, STORE_DOCUMENTS, (struct span){from.name, from.size},
+                          advance_sweep, sweep) ||
+        !sweep->moved)
+        sweep->size = 0;
+    return (struct span){sweep->name, sweep->size};
 }
 
 void digests_put(struct node *node, struct pack_writer *writer)
 {
     struct peer_digest items[DIGESTS_PER_HEARTBEAT];
-    uint32_t count = 0;
+    struct span swept = next_in_sweep(node);
+    uint32_t count = swept.size > 0 && digest_to_send(node, swept, &items[0]);
     for (uint32_t i = 0; i < DIGEST_RECENT_MAX && count < DIGESTS_PER_HEARTBEAT; i++) {
-        struct recent *recent =
-            &node->storage.recent[node->cluster.recent_sent++ % DIGEST_RECENT_MAX];
-        count += recent->document && digest_to_send(node, recent->document, &items[count]);
+        const struct document *document =
+            node->storage.recent[node->cluster.recent_sent++ % DIGEST_RECENT_MAX].document;
+        count += document && !span_equal(document_name(document), swept) &&
+                 digest_to_send(node, document_name(document), &items[count]);
     }
     pack_array(writer, count);
     for (uint32_t i = 0; i < count; i++)

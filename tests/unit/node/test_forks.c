@@ -604,3 +604,22 @@ Test(forks, returning_and_new_nodes_agree_with_the_nodes_that_healed)
     author_finish(&other);
     halves_finish(&halves);
 }
+
+Test(forks, nodes_agree_even_if_both_restart_while_they_heal)
+{
+    static const struct node_limits no_journal = {.journal_bytes_max = 1};
+    for (uint64_t ms = 0; ms < 8000; ms += 400) {
+        struct halves halves = {rig_start("a", &no_journal, NULL), NULL, .room_a = 0};
+        halves.b = rig_start("b", &no_journal, "a");
+        rig_mesh(1000);
+        fork_in_two_halves(&halves);
+        rig_mesh(ms);
+        rig_restart(halves.a);
+        rig_restart(halves.b);
+        rig_mesh(30000);
+        cr_expect(same_state(halves.a, halves.b), "restarted after %llu ms",
+                  (unsigned long long)ms);
+        halves_finish(&halves);
+        rig_finish_all();
+    }
+}
