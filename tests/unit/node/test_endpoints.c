@@ -193,33 +193,104 @@ static bool was_forbidden(struct rig *rig)
     return error && error->code == WIRE_FORBIDDEN;
 }
 
-Test(endpoints, each_message_about_a_document_needs_its_right)
+enum message_need { NEEDS_READ, NEEDS_WRITE, HAS_NO_EFFECT, NOT_FROM_CLIENTS };
+
+/// Returns what it takes for a message to show or change anything in a document. There is no
+/// default, so this does not compile until a new type of message has its case.
+static enum message_need need_of(enum wire_type type)
+{
+    switch (type) {
+    case WIRE_JOIN:
+    case WIRE_SYNC:
+    case WIRE_PRESENCE:
+        return NEEDS_READ;
+    case WIRE_DELTA:
+    case WIRE_ORPHANS:
+        return NEEDS_WRITE;
+    case WIRE_HELLO:
+    case WIRE_LEAVE:
+    case WIRE_PING:
+    case WIRE_AUTH:
+        return HAS_NO_EFFECT;
+    case WIRE_NODE_HELLO:
+    case WIRE_JOINED:
+    case WIRE_NODE_DELTA:
+    case WIRE_ACK:
+    case WIRE_SYNC_POINT:
+    case WIRE_NEW_EPOCH:
+    case WIRE_ERROR:
+    case WIRE_PONG:
+    case WIRE_RESYNC:
+    case WIRE_MOVE:
+    case WIRE_NODE_PRESENCE:
+    case WIRE_RIGHTS:
+    case WIRE_COMPRESSED_DELTA:
+        break;
+    }
+    return NOT_FROM_CLIENTS;
+}
+
+/// Takes the frames of a client, and returns whether any showed a document or a person in it.
+static bool sees_anything(struct rig *rig, uint32_t slot)
+{
+    bool sees = false;
+    rig_wait(rig, 100);
+    for (uint32_t i = 0; i < rig->frames.count; i++) {
+        const struct rig_bytes *frame = &rig->frames.items[i];
+        if (frame->tag != slot || frame->taken)
+            continue;
+        enum wire_type type = rig_take(rig, slot)->type;
+        sees |= type != WIRE_ERROR && type != WIRE_PONG && type != WIRE_NODE_HELLO;
+    }
+    return sees;
+}
+
+/// Sends a message about a document that a manager has open, after trying to join it. Returns
+/// whether the sender or the manager saw anything, or anything was stored.
+static bool has_effect(const char *credential, enum wire_type type)
 {
     struct rig *rig = rig_start_guarded("a", NULL);
+    struct author author;
+    author_init(&author, document, 5);
+    cr_assert_eq(weft_doc_insert(author.doc, WEFT_UTF8, 0, (const uint8_t *)"mine", 4), WEFT_OK);
+    cr_assert_eq(weft_doc_delta_since(&author.delta, author.doc, NULL, 0), WEFT_OK);
     cr_assert_eq(call_as(rig, MANAGER, &endpoint_put_text, document), 201);
-    for (size_t i = 0; i < PEOPLE; i++) {
-        const char *credential = people[i].credential;
-        bool reads = right_includes(people[i].to_notes, RIGHT_READ);
-        bool writes = right_includes(people[i].to_notes, RIGHT_WRITE);
-        struct author author;
-        author_init(&author, document, 5 + i);
-        rig_sign_in(rig, 0, credential);
-        if (reads) {
-            author_type(&author, rig, 0, rig_join(rig, 0, document), "mine");
-            cr_expect_eq(was_forbidden(rig), !writes, "DELTA for %s", credential);
-        } else {
-            join(rig, 0, document);
-            cr_expect(was_forbidden(rig), "JOIN for %s", credential);
+    rig_sign_in(rig, 1, MANAGER);
+    struct wire_message message = {.type = type,
+                                   .room = rig_join(rig, 1, document),
+                                   .ref = 9,
+                                   .number = 1,
+                                   .name = rig_text(document),
+                                   .vector = rig_text(""),
+                                   .deltas = {span_of_buffer(&author.delta)},
+                                   .delta_count = 1,
+                                   .has_state = true,
+                                   .state = rig_text("{}")};
+    rig_sign_in(rig, 0, credential);
+    if (type != WIRE_JOIN)
+        join(rig, 0, document);
+    rig_wait(rig, 5000); // the frames that follow a join
+    (void)sees_anything(rig, 0);
+    (void)sees_anything(rig, 1);
+    uint64_t recoveries = node_metrics(rig->node)->recoveries;
+    rig_send(rig, 0, &message);
+    bool effect = sees_anything(rig, 0) || sees_anything(rig, 1) ||
+                  node_metrics(rig->node)->recoveries > recoveries;
+    author_finish(&author);
+    rig_finish_all();
+    return effect;
+}
+
+Test(endpoints, each_message_needs_exactly_its_right)
+{
+    for (unsigned type = 1; type < 128; type++) {
+        enum message_need need = need_of((enum wire_type)type);
+        for (size_t i = 0; i < PEOPLE && need != NOT_FROM_CLIENTS; i++) {
+            enum right right = need == NEEDS_READ ? RIGHT_READ : RIGHT_WRITE;
+            bool allowed = need != HAS_NO_EFFECT && right_includes(people[i].to_notes, right);
+            cr_expect_eq(has_effect(people[i].credential, (enum wire_type)type), allowed,
+                         "type %u for %s", type, people[i].credential);
         }
-        rig_send(rig, 0,
-                 &(struct wire_message){.type = WIRE_ORPHANS,
-                                        .ref = 9,
-                                        .name = rig_text(document),
-                                        .deltas = {{author.delta.data, author.delta.size}}});
-        cr_expect_eq(was_forbidden(rig), !writes, "ORPHANS for %s", credential);
-        rig_step(rig, &(struct node_event){.kind = NODE_CLIENT_CLOSED,
-                                           .client = {0, rig->generation[0]}});
-        author_finish(&author);
     }
 }
 
