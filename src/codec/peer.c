@@ -157,7 +157,7 @@ void peer_put_person(struct pack_writer *writer, const struct peer_person *perso
 }
 
 static const struct pack_field notice_fields[] = {
-    FIELD(notice, serial, pack_kind_u64), FIELD(notice, document, document), {NULL, 0}};
+    FIELD(notice, serial, pack_kind_u64), FIELD(notice, document, document_or_empty), {NULL, 0}};
 
 static void read_notice(struct pack_reader *reader, void *value)
 {

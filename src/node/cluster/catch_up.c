@@ -288,6 +288,11 @@ static void request_copies(struct node *node)
     }
 }
 
+void catch_up_copies_requested(struct node *node)
+{
+    node->cluster.catch_up.copy_fetches++;
+}
+
 void catch_up_copies_fetched(struct node *node, bool must_repeat)
 {
     struct catch_up *catch_up = &node->cluster.catch_up;

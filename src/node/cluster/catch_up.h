@@ -66,7 +66,9 @@ void catch_up_exhausted(struct node *node, const struct member *member);
 bool catch_up_add_unreadable(struct node *node, struct span name);
 /// Forgets the unreadable documents, because a comparison has brought everything.
 void catch_up_clear_unreadable(struct node *node);
-/// Notes the end of a fetch of all recovery copies of a member.
+/// Notes the start of a fetch of all recovery copies of a member.
+void catch_up_copies_requested(struct node *node);
+/// Notes the end of such a fetch.
 /// @param must_repeat Whether it failed, and no other member was asked for the same.
 void catch_up_copies_fetched(struct node *node, bool must_repeat);
 

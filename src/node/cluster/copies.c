@@ -151,5 +151,7 @@ void copies_receive_notices(struct node *node, struct member *member, struct pee
             FETCH_ADDED)
             return;
         member->notice_serial = notice.serial;
+        if (notice.document.size == 0)
+            catch_up_copies_requested(node);
     }
 }

@@ -81,7 +81,8 @@ static enum edit_admission admit_to_room(struct node *node, struct room *room, s
     }
     int order = weft_epoch_compare(&entry->epoch, &room->head.epoch);
     struct span from = entry->kind == RECORD_EPOCH ? entry->delta : (struct span){0};
-    if (order > 0 && epoch_begin(node, room, &entry->epoch, false, from))
+    uint64_t wall_ms = entry->wall_ms ? entry->wall_ms : node->clock->wall_ms(node->clock);
+    if (order > 0 && epoch_begin_at(node, room, &entry->epoch, false, from, wall_ms))
         return EDIT_REFUSED;
     if (order > 0 && from.size > 0)
         renewal_expect_text(room, feed);

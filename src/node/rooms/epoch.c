@@ -113,20 +113,19 @@ void epoch_erase_copies(struct node *node, struct room *room)
 /// Copies the document to its recovery copy.
 /// @param renewed The epoch that continues with its text, or NULL.
 static enum weft_status save_whole(struct node *node, struct room *room,
-                                   const struct weft_epoch *renewed)
+                                   const struct weft_epoch *renewed, uint64_t wall_ms)
 {
     uint64_t parts = 0;
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_OK;
     enum weft_status status = doc_store_save_recovery_whole(
-        &parts, &node->storage.doc_store, document_name(room->document), NULL, room->doc,
-        node->clock->wall_ms(node->clock));
+        &parts, &node->storage.doc_store, document_name(room->document), NULL, room->doc, wall_ms);
     node->metrics.recoveries += parts;
     if (status == WEFT_OK && (renewed || times_count(&room->times) > 0)) {
         struct weft_epoch epoch = weft_doc_epoch(room->doc);
         status = doc_store_save_recovery_times(&node->storage.doc_store,
                                                document_name(room->document), &epoch, &room->times,
-                                               renewed, node->clock->wall_ms(node->clock));
+                                               renewed, wall_ms);
     }
     return status;
 }
@@ -166,6 +165,12 @@ static enum weft_status enter(struct node *node, struct room *room, const struct
 enum weft_status epoch_begin(struct node *node, struct room *room, const struct weft_epoch *epoch,
                              bool own, struct span from)
 {
+    return epoch_begin_at(node, room, epoch, own, from, node->clock->wall_ms(node->clock));
+}
+
+enum weft_status epoch_begin_at(struct node *node, struct room *room, const struct weft_epoch *epoch,
+                             bool own, struct span from, uint64_t wall_ms)
+{
     assert(room->doc);
     assert(weft_epoch_compare(epoch, &room->head.epoch) > 0); // epochs never go back
     struct weft_epoch before = room->head.epoch;
@@ -173,7 +178,7 @@ enum weft_status epoch_begin(struct node *node, struct room *room, const struct 
     bool renewed = from.size > 0 && epoch->counter == before.counter + 1;
     bool erased = room->is_file ? room->head.recorded : before.counter < erasure_before(epoch);
     stage_room(node, room);
-    enum weft_status status = erased ? WEFT_OK : save_whole(node, room, renewed ? epoch : NULL);
+    enum weft_status status = erased ? WEFT_OK : save_whole(node, room, renewed ? epoch : NULL, wall_ms);
     if (status)
         goto fail;
     status = doc_store_save_epoch(&node->storage.doc_store, name, &room->head, epoch,

@@ -30,6 +30,11 @@ WEFT_MUST_USE enum weft_status epoch_begin(struct node *node, struct room *room,
 /// Starts the next epoch with the same content, and leaves it to the caller to stage that content.
 /// If there is none, the document has no operations afterwards.
 WEFT_MUST_USE enum weft_status epoch_renew(struct node *node, struct room *room);
+/// Works like epoch_begin(), for an epoch that began earlier at another node.
+/// @param wall_ms The date of the recovery copy, in Unix time.
+WEFT_MUST_USE enum weft_status epoch_begin_at(struct node *node, struct room *room,
+                                           const struct weft_epoch *epoch, bool own,
+                                           struct span from, uint64_t wall_ms);
 /// Returns the epoch that follows the room's current one.
 struct weft_epoch epoch_next(struct node *node, const struct room *room, enum epoch_end end);
 /// Reads the current epoch of a document without loading it, even if that is not on disk yet.

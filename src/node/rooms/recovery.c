@@ -68,8 +68,10 @@ void recovery_announce(struct node *node, const struct room *room)
     while (old < count &&
            !span_equal((struct span){notices[old].name, notices[old].name_size}, name))
         old++;
-    if (old == RECOVERY_NOTICES_MAX)
+    if (old == RECOVERY_NOTICES_MAX) {
         old = 0;
+        notices[1].name_size = 0; // from now on it stands for all documents
+    }
     if (old < count) {
         count--;
         memmove(&notices[old], &notices[old + 1], (count - old) * sizeof(*notices));

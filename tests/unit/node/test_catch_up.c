@@ -426,6 +426,48 @@ Test(catch_up, late_edits_reach_the_copies_of_other_nodes_unless_they_were_erase
     }
 }
 
+Test(catch_up, late_edits_to_many_documents_reach_a_node_that_was_cut_off)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_put(a, document, "text");
+    rig_request(a, &endpoint_delete_document, document, "");
+    rig_mesh(3000);
+    partition(a, b, true);
+    hand_in_late_edit(a, "first");
+    put_notes(a, RECOVERY_NOTICES_MAX, "text");
+    for (unsigned i = 0; i < RECOVERY_NOTICES_MAX; i++) {
+        char name[24];
+        snprintf(name, sizeof(name), "note-%04u", i);
+        rig_request(a, &endpoint_delete_document, name, "");
+        rig_send(a, 0,
+                 &(struct wire_message){
+                     .type = WIRE_ORPHANS, .name = rig_text(name), .deltas = {rig_text("late")}});
+        rig_settle(a);
+    }
+    rig_mesh(20000);
+    partition(a, b, false);
+    rig_mesh(5000);
+    cr_assert(rig_keeps(b, "first"));
+}
+
+Test(catch_up, a_new_node_dates_a_recovery_copy_from_the_deletion)
+{
+    char listed[sizeof(((struct rig *)NULL)->response.body)];
+    struct rig *a = rig_start("a", NULL, NULL);
+    rig_put(a, document, "text");
+    rig_request(a, &endpoint_delete_document, document, "");
+    rig_request(a, &endpoint_list_copies, "", "");
+    strcpy(listed, a->response.body);
+    struct rig *b = rig_start("b", NULL, "a");
+    partition(a, b, true);
+    rig_mesh(20000);
+    partition(a, b, false);
+    rig_mesh(3000);
+    cr_assert_eq(rig_request(b, &endpoint_list_copies, "", ""), 200);
+    cr_assert_str_eq(b->response.body, listed);
+}
+
 // ----------------------------------------------------------------------------------------- members
 
 Test(catch_up, a_member_that_was_reinstalled_elsewhere_is_forgotten)
