@@ -711,7 +711,7 @@ enum weft_status weft_doc_record_sender(struct weft_recorded *recorded_out, stru
     return status;
 }
 
-// ------------------------------------------------------------------------------ after healing a fork
+// ---------------------------------------------------------------------------- after healing a fork
 
 // Returns whether a trusted receipt of a document says about some atoms what another receipt does.
 static bool has_receipt(const struct authors_index *index, uint8_t form,

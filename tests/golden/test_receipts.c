@@ -73,7 +73,8 @@ Test(golden, receipts)
         for (size_t i = 0; i < 3 && golden_has(&golden, parts[i]); i++)
             apply_receipt(doc, golden_bytes(&golden, parts[i]));
         for (uint64_t seq = 0; seq < TYPED; seq = author.end) {
-            cr_assert_eq(weft_doc_find_author(&author, doc, (struct weft_id){TYPIST, seq}), WEFT_OK);
+            cr_assert_eq(weft_doc_find_author(&author, doc, (struct weft_id){TYPIST, seq}),
+                         WEFT_OK);
             golden_say(&golden, "from %d \"%.*s\" person %02x%s", (int)seq, (int)author.name_size,
                        (const char *)author.name, author.person[0],
                        author.verified ? " verified" : "");

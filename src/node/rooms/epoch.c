@@ -123,9 +123,9 @@ static enum weft_status save_whole(struct node *node, struct room *room,
     node->metrics.recoveries += parts;
     if (status == WEFT_OK && (renewed || times_count(&room->times) > 0)) {
         struct weft_epoch epoch = weft_doc_epoch(room->doc);
-        status = doc_store_save_recovery_times(&node->storage.doc_store,
-                                               document_name(room->document), &epoch, &room->times,
-                                               renewed, wall_ms);
+        status =
+            doc_store_save_recovery_times(&node->storage.doc_store, document_name(room->document),
+                                          &epoch, &room->times, renewed, wall_ms);
     }
     return status;
 }
@@ -168,8 +168,9 @@ enum weft_status epoch_begin(struct node *node, struct room *room, const struct 
     return epoch_begin_at(node, room, epoch, own, from, node->clock->wall_ms(node->clock));
 }
 
-enum weft_status epoch_begin_at(struct node *node, struct room *room, const struct weft_epoch *epoch,
-                             bool own, struct span from, uint64_t wall_ms)
+enum weft_status epoch_begin_at(struct node *node, struct room *room,
+                                const struct weft_epoch *epoch, bool own, struct span from,
+                                uint64_t wall_ms)
 {
     assert(room->doc);
     assert(weft_epoch_compare(epoch, &room->head.epoch) > 0); // epochs never go back
@@ -178,7 +179,8 @@ enum weft_status epoch_begin_at(struct node *node, struct room *room, const stru
     bool renewed = from.size > 0 && epoch->counter == before.counter + 1;
     bool erased = room->is_file ? room->head.recorded : before.counter < erasure_before(epoch);
     stage_room(node, room);
-    enum weft_status status = erased ? WEFT_OK : save_whole(node, room, renewed ? epoch : NULL, wall_ms);
+    enum weft_status status =
+        erased ? WEFT_OK : save_whole(node, room, renewed ? epoch : NULL, wall_ms);
     if (status)
         goto fail;
     status = doc_store_save_epoch(&node->storage.doc_store, name, &room->head, epoch,

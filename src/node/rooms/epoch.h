@@ -33,8 +33,8 @@ WEFT_MUST_USE enum weft_status epoch_renew(struct node *node, struct room *room)
 /// Works like epoch_begin(), for an epoch that began earlier at another node.
 /// @param wall_ms The date of the recovery copy, in Unix time.
 WEFT_MUST_USE enum weft_status epoch_begin_at(struct node *node, struct room *room,
-                                           const struct weft_epoch *epoch, bool own,
-                                           struct span from, uint64_t wall_ms);
+                                              const struct weft_epoch *epoch, bool own,
+                                              struct span from, uint64_t wall_ms);
 /// Returns the epoch that follows the room's current one.
 struct weft_epoch epoch_next(struct node *node, const struct room *room, enum epoch_end end);
 /// Reads the current epoch of a document without loading it, even if that is not on disk yet.
