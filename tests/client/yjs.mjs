@@ -259,6 +259,7 @@ async function nodesRenewALogThatHasGrownUnlessItHasLabelsAndAppsDoNotNotice() {
   page.doc.on("epoch", (event) => noticed.push(event));
   for (const each of [labelled, page]) {
     const text = each.ydoc.getText("text");
+    each.doc.author = "Ada";
     text.insert(0, randomBytes(50000).toString("hex"));
     await each.doc.flush();
     if (each === labelled) await each.doc.history.label("large");
@@ -280,6 +281,7 @@ async function nodesRenewALogThatHasGrownUnlessItHasLabelsAndAppsDoNotNotice() {
 
   const { version } = await stateOf("grows.yjs");
   assert.equal(await post("grows.yjs", "restore", { body: version }), 422);
+  assert.equal(await post("labelled.yjs", "undo?author=Ada&since=2020-01-01"), 422);
   await assert.rejects(page.doc.history.restore(version), /no history/);
   await Promise.all([page, labelled].map(close));
 }

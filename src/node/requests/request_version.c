@@ -233,6 +233,10 @@ enum weft_status handle_undo_author(struct node *node, const struct request_para
     struct weft_buffer steps;
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
+    if (yjs_is_log(params->document)) {
+        node->requests.outcome.problem = YJS_NO_HISTORY;
+        return WEFT_RANGE;
+    }
     enum weft_status status = find_version_before(&node->version, room, params->after);
     if (status == WEFT_NO_MEMORY)
         return status;
