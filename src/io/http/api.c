@@ -421,6 +421,17 @@ static void handle_get_login(struct http_api *api, struct http_connection *conne
     http_link_respond_login(connection, &api->access);
 }
 
+static void handle_get_openapi(struct http_api *api, struct http_connection *connection,
+                               const struct request_params *params)
+{
+    (void)api;
+    (void)params;
+    http_respond(connection, &(struct http_response){.status = 200,
+                                                     .content_type = "application/json",
+                                                     .body = endpoints_openapi,
+                                                     .fields = "Cache-Control: no-cache\r\n"});
+}
+
 static void handle_create_pass(struct http_api *api, struct http_connection *connection,
                                const struct request_params *params)
 {
