@@ -95,6 +95,7 @@ extern const struct command access_revoke_command;
 extern const struct command access_admit_command;
 extern const struct command token_make_command;
 extern const struct command token_read_command;
+extern const struct command hook_command;
 extern const struct command check_command;
 extern const struct command copy_command;
 extern const struct command backup_command;

@@ -6,36 +6,21 @@
 // prints the difference.
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/utf8.h"
-#include "io/system/clock.h"
-#include "programs/cli/interrupt.h"
+#include "programs/cli/follow.h"
 #include "programs/cli/output.h"
-#include "programs/cli/remote.h"
 
 #define EXCERPT 120
-#define NODES_MAX 16
-#define RETRY_MS 200
-#define REACH_MS 10000             // for the first response from any node
-#define SILENCE_MS 45000           // a node sends at least a comment more often than this
-#define LINE_BYTES_MAX (64U << 20) // far more than any event that a node sends
 
 struct watch {
     const struct arguments *arguments;
-    const char *url; // of the current node
     uint64_t changes_left;
-    uint64_t received_ms; // when the last bytes arrived, or the attempt began
-    uint64_t started_ms;
-    struct weft_buffer line;     // the incomplete line of the stream
-    struct weft_buffer text;     // the document, if `has_text`
-    bool has_text;               // nodes do not send very long texts
-    json_t *epoch;               // NULL until the first event
-    json_t *digest;              // of the last event
-    const char *failure;         // why the command cannot continue, or NULL
-    char error[CURL_ERROR_SIZE]; // the last reported reason for a lost connection
+    struct weft_buffer text; // the document, if `has_text`
+    bool has_text;           // nodes do not send very long texts
+    json_t *epoch;           // NULL until the first event
+    json_t *digest;          // of the last event
 };
 
 // ----------------------------------------------------------------------------------------- changes
@@ -136,7 +121,7 @@ static void on_patches(struct watch *watch, const json_t *patches)
     }
 }
 
-static void on_text(struct watch *watch, const json_t *event)
+static void on_text(struct watch *watch, const json_t *event, const char *url)
 {
     json_t *epoch = json_object_get(event, "epoch");
     struct span text = span_of_json(json_object_get(event, "text"));
@@ -147,7 +132,7 @@ static void on_text(struct watch *watch, const json_t *event)
         watch->has_text = true;
     }
     if (!watch->epoch)
-        remark("watching at %s: %lld characters", watch->url, length);
+        remark("watching at %s: %lld characters", url, length);
     else if (watch->has_text && text.data)
         print_difference(watch, span_of_buffer(&watch->text), text);
     else if (!json_equal(watch->digest, json_object_get(event, "digest")))
@@ -156,141 +141,40 @@ static void on_text(struct watch *watch, const json_t *event)
     watch->epoch = json_incref(epoch);
     watch->text.size = 0;
     watch->has_text = text.data && !weft_buffer_append(&watch->text, text.data, text.size);
-    watch->error[0] = '\0';
 }
 
-/// Handles a line of the stream. An event has one line of data, whose fields show its kind.
-static void on_line(struct watch *watch, struct span line)
+/// Handles an event, whose fields show its kind.
+static int on_event(struct follow *follow, const json_t *event, const char *id)
 {
-    static const char data[] = "data: ";
-    if (line.size < strlen(data) || memcmp(line.data, data, strlen(data)) != 0)
-        return;
-    json_t *event = json_loadb((const char *)line.data + strlen(data), line.size - strlen(data),
-                               JSON_ALLOW_NUL, NULL);
-    if (!event)
-        watch->failure = "an event is not JSON; is this a weft node?";
-    else if (json_object_get(event, "patches"))
+    struct watch *watch = follow->context;
+    (void)id;
+    if (json_object_get(event, "patches"))
         on_patches(watch, json_object_get(event, "patches"));
     else if (json_object_get(event, "epoch"))
-        on_text(watch, event);
+        on_text(watch, event, follow->url);
     json_decref(watch->digest);
     watch->digest = json_incref(json_object_get(event, "digest"));
-    json_decref(event);
-}
-
-// ------------------------------------------------------------------------------------- connections
-
-static bool is_done(const struct watch *watch)
-{
-    return interrupted() || watch->changes_left == 0 || watch->failure || ferror(stdout);
-}
-
-static bool is_unreachable(const struct watch *watch)
-{
-    return !watch->epoch && clock_monotonic_ms() - watch->started_ms > REACH_MS;
-}
-
-static bool on_bytes(void *context, struct span bytes)
-{
-    struct watch *watch = context;
-    watch->received_ms = clock_monotonic_ms();
-    while (bytes.size > 0 && !watch->failure) {
-        const uint8_t *end = memchr(bytes.data, '\n', bytes.size);
-        size_t size = end ? (size_t)(end - bytes.data) + 1 : bytes.size;
-        if (watch->line.size + size > LINE_BYTES_MAX ||
-            weft_buffer_append(&watch->line, bytes.data, size)) {
-            watch->failure = "an event is too large";
-        } else if (end) {
-            on_line(watch, span_of_buffer(&watch->line));
-            watch->line.size = 0;
-        }
-        bytes = (struct span){bytes.data + size, bytes.size - size};
-    }
-    fflush(stdout);
-    return !is_done(watch);
-}
-
-static bool on_poll(void *context)
-{
-    const struct watch *watch = context;
-    uint64_t patience_ms = watch->epoch ? SILENCE_MS : REACH_MS / 2;
-    return !is_done(watch) && clock_monotonic_ms() - watch->received_ms < patience_ms;
-}
-
-/// Follows the document at one node until the connection ends.
-/// @return EXIT_FINE, or another code after printing why a retry cannot help.
-static int follow(struct watch *watch, struct remote *remote)
-{
-    struct remote_stream stream = {.receive = on_bytes, .poll = on_poll, .context = watch};
-    struct remote_request request = {
-        .path = {"/v1/docs/", arguments_word(watch->arguments, 1), "/changes"},
-        .accept = "text/event-stream"};
-    watch->url = remote->base;
-    watch->line.size = 0;
-    watch->received_ms = clock_monotonic_ms();
-    int code = remote_follow(remote, &request, &stream);
-    if (code != EXIT_FINE || is_done(watch))
-        return code;
-    if (remote->status > 200 && remote->status < 500 && remote->status != 429)
-        return remote_refusal(remote, &request);
-    if (remote->status > 200)
-        snprintf(stream.error, sizeof(stream.error), "not available (%ld)", remote->status);
-    else if (!on_poll(watch))
-        snprintf(stream.error, sizeof(stream.error), "the node is silent");
-    // Reports each reason once, not with every retry.
-    if (strcmp(watch->error, stream.error) != 0)
-        remark("%s: %s; retrying", watch->url, stream.error);
-    memcpy(watch->error, stream.error, sizeof(watch->error));
-    return EXIT_FINE;
-}
-
-static int follow_in_turn(struct watch *watch, struct remote *remotes, size_t count)
-{
-    interrupt_watch();
-    for (size_t i = 0; !is_done(watch); i = (i + 1) % count) {
-        int code = follow(watch, &remotes[i]);
-        if (code != EXIT_FINE)
-            return code;
-        if (!is_done(watch) && is_unreachable(watch))
-            return print_error(EXIT_UNREACHABLE, "%s: no answer", watch->url);
-        if (!is_done(watch) && i + 1 == count)
-            usleep(RETRY_MS * 1000);
-    }
-    if (watch->failure)
-        return print_error(EXIT_REFUSED, "%s: %s", watch->url, watch->failure);
-    return ferror(stdout) ? EXIT_REFUSED : EXIT_FINE;
+    follow->done = watch->changes_left == 0;
+    return fflush(stdout) != 0 || ferror(stdout) ? EXIT_REFUSED : EXIT_FINE;
 }
 
 static int run_watch(const struct arguments *arguments)
 {
-    struct watch watch = {
-        .arguments = arguments, .changes_left = UINT64_MAX, .started_ms = clock_monotonic_ms()};
-    struct remote remotes[NODES_MAX];
-    size_t count = 0;
-    char *rest = NULL;
-    char *urls = strdup(arguments_word(arguments, 0));
-    if (!urls)
-        return print_error(EXIT_REFUSED, "out of memory");
-    weft_buffer_init(&watch.line, NULL);
-    weft_buffer_init(&watch.text, NULL);
+    const char *name = arguments_word(arguments, 1);
+    struct watch watch = {.arguments = arguments, .changes_left = UINT64_MAX};
+    struct follow follow = {
+        .request.path = {"/v1/docs/", name, "/changes"}, .receive = on_event, .context = &watch};
     int code =
         arguments_number(&watch.changes_left, arguments, "changes", CONFIG_COUNT, 1, UINT64_MAX);
-    for (char *url = strtok_r(urls, ",", &rest); url && count < NODES_MAX && code == EXIT_FINE;
-         url = strtok_r(NULL, ",", &rest))
-        code = remote_init(&remotes[count++], url);
-    if (code == EXIT_FINE && count == 0)
-        code = print_error(EXIT_USAGE, "\"%s\" names no node", arguments_word(arguments, 0));
-    if (code == EXIT_FINE && arguments_word(arguments, 1)[0] == '\0')
-        code = print_error(EXIT_USAGE, "the name of the document is empty");
-    if (code == EXIT_FINE)
-        code = follow_in_turn(&watch, remotes, count);
-    while (count > 0)
-        remote_finish(&remotes[--count]);
+    if (code != EXIT_FINE)
+        return code;
+    if (name[0] == '\0')
+        return print_error(EXIT_USAGE, "the name of the document is empty");
+    weft_buffer_init(&watch.text, NULL);
+    code = follow_run(&follow, arguments);
     json_decref(watch.epoch);
     json_decref(watch.digest);
-    weft_buffer_finish(&watch.line);
     weft_buffer_finish(&watch.text);
-    free(urls);
     return code;
 }
 

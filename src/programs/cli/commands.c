@@ -51,6 +51,7 @@ const struct command *const commands[] = {
     &access_admit_command,
     &token_make_command,
     &token_read_command,
+    &hook_command,
     // nodes and their directories
     &check_command,
     &backup_command,

@@ -52,6 +52,22 @@ int remote_init(struct remote *remote, const char *source)
     return remote->curl ? EXIT_FINE : print_error(EXIT_REFUSED, NO_CURL);
 }
 
+int remote_init_other(struct remote *remote, const char *url)
+{
+    *remote = (struct remote){.directory_fd = -1, .other_url = url};
+    weft_buffer_init(&remote->body, NULL);
+    if (strncmp(url, "http://", 7) != 0 && strncmp(url, "https://", 8) != 0)
+        return print_error(EXIT_USAGE, "%.200s: must begin with http:// or https://", url);
+    // Messages show only the host, because the rest may be secret.
+    const char *host = strstr(url, "://") + 3;
+    const char *end = host + strcspn(host, "/?#");
+    const char *at = memchr(host, '@', (size_t)(end - host));
+    host = at ? at + 1 : host;
+    snprintf(remote->base, sizeof(remote->base), "%.*s", (int)(end - host), host);
+    remote->curl = curl_easy_init();
+    return remote->curl ? EXIT_FINE : print_error(EXIT_REFUSED, NO_CURL);
+}
+
 void remote_finish(struct remote *remote)
 {
     if (remote->curl)
@@ -107,6 +123,8 @@ static enum weft_status put_url(struct weft_buffer *url, const struct remote *re
                                 const struct remote_request *params)
 {
     const char *base = remote->socket[0] != '\0' ? "http://localhost" : remote->base;
+    if (remote->other_url)
+        base = remote->other_url;
     enum weft_status status = weft_buffer_append(url, base, strlen(base));
     for (size_t i = 0; params->path[i] && status == WEFT_OK; i++) {
         char *escaped = i % 2 != 0 ? curl_easy_escape(NULL, params->path[i], 0) : NULL;
@@ -117,14 +135,15 @@ static enum weft_status put_url(struct weft_buffer *url, const struct remote *re
     return status == WEFT_OK ? weft_buffer_append(url, "", 1) : status;
 }
 
-static struct curl_slist *make_fields(const struct remote_request *params)
+static struct curl_slist *make_fields(const struct remote *remote,
+                                      const struct remote_request *params)
 {
     char line[CREDENTIAL_BYTES_MAX + 64];
     struct span token = credential();
     snprintf(line, sizeof(line), "Accept: %s",
              params->accept ? params->accept : "application/json");
     struct curl_slist *fields = curl_slist_append(NULL, line);
-    if (token.size > 0) {
+    if (token.size > 0 && !remote->other_url) {
         snprintf(line, sizeof(line), "Authorization: Bearer %s", (const char *)token.data);
         fields = curl_slist_append(fields, line);
     }
@@ -162,7 +181,8 @@ static void set_options(struct remote *remote, const struct remote_request *para
     curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, REMOTE_STALL_S);
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_trust_environment(curl);
-    curl_easy_setopt(curl, CURLOPT_PROXY, ""); // always connect to the node directly
+    if (!remote->other_url)
+        curl_easy_setopt(curl, CURLOPT_PROXY, ""); // always connect to the node directly
     curl_easy_setopt(curl, CURLOPT_USERAGENT, "weft");
     if (remote->socket[0] != '\0')
         curl_easy_setopt(curl, CURLOPT_UNIX_SOCKET_PATH, remote->socket);
@@ -206,7 +226,7 @@ static CURLcode perform(struct remote *remote, const struct remote_request *requ
         weft_buffer_finish(&url);
         return CURLE_OUT_OF_MEMORY;
     }
-    struct curl_slist *fields = make_fields(request);
+    struct curl_slist *fields = make_fields(remote, request);
     remote->file = request->file;
     remote->body.size = 0;
     remote->etag[0] = remote->epoch[0] = remote->durability[0] = error_out[0] = '\0';
@@ -270,6 +290,8 @@ int remote_follow(struct remote *remote, const struct remote_request *request,
     remote->stream = stream;
     CURLcode code = perform(remote, request, stream->error);
     remote->stream = NULL;
+    if (remote->other_url && code != CURLE_URL_MALFORMAT)
+        return EXIT_FINE; // its owner may repair anything else
     switch (code) {
     case CURLE_OK:
         snprintf(stream->error, sizeof(stream->error), "the node closed the connection");

@@ -28,6 +28,7 @@ struct remote {
     char base[REMOTE_URL_BYTES];   // http://HOST:PORT without a slash at the end, or the directory
     char socket[LOCAL_PATH_BYTES]; // for a directory; otherwise empty
     int directory_fd;              // keeps `socket` valid
+    const char *other_url;         // see remote_init_other(); NULL for a node
     struct remote_stream *stream;  // during remote_follow()
     FILE *file;                    // of the current request
     // From the last answer:
@@ -54,7 +55,7 @@ struct remote_request {
     const char *accept;    // NULL: JSON
     const char *author;    // author of the edit, or NULL
     uint64_t replicas;     // wait until this many disks have it; 0: one is enough
-    const char *fields[3]; // more header lines; ends with NULL
+    const char *fields[5]; // more header lines; ends with NULL
     struct span body;      // for POST and PUT
     bool slow;             // the node may work for a long time before it responds
     FILE *file;            // receives the body of a 200 response instead of remote.body; NULL: none
@@ -65,6 +66,9 @@ struct remote_request {
 /// @return EXIT_FINE, or another code after printing the reason. Always call remote_finish()
 /// afterwards.
 int remote_init(struct remote *remote, const char *source);
+/// Like remote_init(), for a server that is not a node. Requests go to exactly this URL (borrowed),
+/// without the credential, and through a proxy if the environment names one.
+int remote_init_other(struct remote *remote, const char *url);
 void remote_finish(struct remote *remote);
 
 /// Sends a request and waits for the answer.

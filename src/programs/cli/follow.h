@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: MIT
+// Follows a stream of server-sent events. If the connection ends, it continues at the next node.
+// May include: programs/cli/, jansson.
+#ifndef WEFT_PROGRAMS_CLI_FOLLOW_H
+#define WEFT_PROGRAMS_CLI_FOLLOW_H
+
+#include "programs/cli/arguments.h"
+#include "programs/cli/remote.h"
+
+/// What to follow. The callback may change `request` and `done`.
+struct follow {
+    struct remote_request request; // for each connection
+    /// Handles an event. It may take as long as it needs.
+    /// @param data Borrowed; NULL if the event has none.
+    /// @param id Borrowed; NULL if the event has none.
+    /// @return EXIT_FINE, or another code after printing the reason.
+    int (*receive)(struct follow *follow, const json_t *data, const char *id);
+    void *context;
+    bool done;
+    const char *url; // of the current node; set by follow_run()
+};
+
+/// Follows the nodes in the first argument, which commas separate, until `done` is set or the
+/// program is interrupted. Fails if no node answers at the start, or if one refuses. When the token
+/// is refused, its file is read again, because it may have been replaced.
+/// @return EXIT_FINE, or another code after printing the reason.
+int follow_run(struct follow *follow, const struct arguments *arguments);
+
+#endif
