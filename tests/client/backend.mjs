@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: MIT
+// weft in a backend: a client generated from /v1/openapi.json, weft hook, and the examples in Python and for MCP.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { createHmac } from "node:crypto";
+import { once } from "node:events";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+import { Cluster, until } from "../browser/support/cluster.mjs";
+import { run } from "../browser/support/tap.mjs";
+
+const source = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
+const require = createRequire(source("src/web/package.json")), folder = mkdtempSync(join(tmpdir(), "weft-backend-"));
+const SECRET = "5e".repeat(32), HOOK_KEY = Buffer.alloc(32, 7), children = [];
+const put = (name, text) => writeFileSync(join(folder, name), text, { mode: 0o600 });
+put("jwt.secret", SECRET);
+put("hook.secret", `whsec_${HOOK_KEY.toString("base64")}\n`);
+symlinkSync(source("src/web/node_modules"), join(folder, "node_modules"));
+const cluster = await Cluster.start(1, { options: ["--auth-secret", join(folder, "jwt.secret")] });
+const [node] = cluster.nodes;
+
+function token(seconds = 3600, sub = "ada") {
+  const now = Math.floor(Date.now() / 1000), part = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
+  const claims = { aud: "weft", sub, name: sub, iat: now - 60, exp: now + seconds, weft: { "*": "manage" } };
+  const signed = `${part({ alg: "HS256" })}.${part(claims)}`;
+  return `${signed}.${createHmac("sha256", SECRET).update(signed).digest("base64url")}`;
+}
+
+async function request(method, name, body, { credential = token(), query = "", ...headers } = {}) {
+  const response = await fetch(`${node.origin}/v1/docs/${encodeURIComponent(name)}${query}`,
+    { method, body, headers: { Authorization: `Bearer ${credential}`, ...headers } });
+  assert(response.ok, `${method} ${name}: ${response.status}`);
+  return response.text();
+}
+
+function start(program, ...args) {
+  const child = spawn(program, args, { cwd: folder, env: { ...process.env, no_proxy: "*" } });
+  children.push(child);
+  Object.assign(child, { output: "", exited: once(child, "close") });
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (bytes) => (child.output += bytes));
+  return child;
+}
+
+const startHook = (...args) => start(process.env.WEFT_BINARY, "hook", node.origin, ...args);
+const readState = (name) => JSON.parse(readFileSync(join(folder, name), "utf8"));
+
+// ------------------------------------------------------------------------------------------------------------- OpenAPI
+
+async function theDescriptionIsValidAndHasEveryEndpoint() {
+  const api = await require("@apidevtools/swagger-parser").validate(await (await node.get("/v1/openapi.json")).json());
+  const table = readFileSync(source("src/node/endpoints.def"), "utf8");
+  const rows = [...table.matchAll(/^ENDPOINT\(\w+, \w+, (\w+), "(.*?)"/gm)];
+  assert(api.openapi === "3.1.0" && rows.length > 40);
+  for (const [, method, path] of rows)
+    assert(api.paths[path.replace("*", "{id}").replace("#", "{hash}")][method.toLowerCase()], `${method} ${path}`);
+}
+
+// A fetch() that checks each response against the description.
+function checkedFetch(api) {
+  const ajv = new (require("ajv/dist/2020"))({ strict: false, validateFormats: false });
+  return async (url, options) => {
+    const response = await fetch(url, options), { pathname } = new URL(url), method = options.method ?? "GET";
+    const path = [pathname, pathname.replace(/^(\/v1\/\w+\/)[^/]+/, "$1{id}")].find((each) => each in api.paths);
+    const { responses } = api.paths[path][method.toLowerCase()], type = response.headers.get("Content-Type");
+    const { content } = response.ok ? responses[response.status] : api.components.responses.Problem;
+    const schema = { ...content[type.split(";")[0]].schema, components: api.components };
+    if (type.includes("json"))
+      assert(ajv.validate(schema, await response.clone().json()), `${method} ${path}: ${ajv.errorsText()}`);
+    return response;
+  };
+}
+
+async function aGeneratedClientDrivesANode() {
+  const api = await (await node.get("/v1/openapi.json")).json(), outfile = join(folder, "generated.cjs");
+  put("openapi.json", JSON.stringify(api));
+  put("generated.ts", await require("oazapfts").generateSource(join(folder, "openapi.json"), { optimistic: true }));
+  require("esbuild").buildSync({ entryPoints: [join(folder, "generated.ts")], format: "cjs", outfile });
+  const client = require(outfile), id = "generated/plan";
+  Object.assign(client.defaults,
+    { baseUrl: node.origin, headers: { Authorization: `Bearer ${token()}` }, fetch: checkedFetch(api) });
+
+  const { version } = await client.putText(id, "Monday: cake");
+  await client.patchText(id, [{ find: "cake", replace: "tea" }, { append: "!" }, [0, 6, "Friday"]]);
+  assert.equal(await client.getText(id), "Friday: tea!");
+  await client.setLabel(id, "first", version);
+  assert.equal((await client.listLabels(id)).versions[0].label, "first");
+  assert.equal(await client.getText(id, { at: "first" }), "Monday: cake");
+  await client.patchData(id, { title: "Plan" });
+  const comment = await client.addComment(id, { from: 0, to: 6, body: "Which one?" });
+  await client.addComment(id, { thread: comment.id, body: "The next" });
+  assert.equal((await client.listComments(id)).comments[0].quote, "Friday");
+  assert.equal((await client.listDocuments({ prefix: "generated/", limit: 5 })).documents[0].title, "Plan");
+  await client.restoreVersion(id, version);
+  assert.equal((await client.getDigest(id)).length, 12);
+  await client.grant({ who: "bo", right: "read", pattern: id });
+  assert.match((await client.createLink({ document: id, right: "read" })).url, /#k=/);
+  await Promise.all([client.getTimes(id), client.getData(id), client.getRight(id), client.listAccess(),
+    client.listMembers(), client.listFiles(), client.getLogin(), client.createPass(token())]);
+  await client.deleteDocument(id);
+  await assert.rejects(client.getText(id), { status: 404 });
+  const [{ epoch }] = (await client.listCopies()).recovery;
+  assert.equal(await client.getCopy(id, epoch), "Monday: cake");
+}
+
+// ----------------------------------------------------------------------------------------------------------- weft hook
+
+// A server that records webhooks, and responds with its `status`.
+async function startTarget() {
+  const target = { status: 200, received: [] };
+  target.server = createServer(async (incoming, response) => {
+    let body = "";
+    for await (const bytes of incoming) body += bytes;
+    target.received.push({ ...JSON.parse(body), body, url: incoming.url, headers: incoming.headers,
+      status: target.status });
+    response.writeHead(target.status).end();
+  }).unref();
+  await once(target.server.listen(0, "127.0.0.1"), "listening");
+  target.url = `http://127.0.0.1:${target.server.address().port}/hook/?key=1`;
+  target.of = (name) => target.received.filter(({ data }) => data.document === name);
+  return target;
+}
+
+async function webhooksAreSignedRetriedAndResumedAfterAKill() {
+  const target = await startTarget();
+  const options = ["--to", target.url, "--token", "resumes.token", "--state", "resumes.json", "--prefix", "hook/"];
+  put("resumes.token", token());
+  await request("PUT", "hook/before", "old");
+  const first = startHook(...options);
+  await until("it has a position", () => readState("resumes.json").since);
+  target.status = 500;
+  await request("PUT", "other", "not reported");
+  await request("PUT", "hook/ä", "one");
+  await until("it retries", () => target.of("hook/ä").length >= 2);
+  const key = Buffer.from(readState("resumes.json").secret.replace("whsec_", ""), "base64");
+  for (const { headers, body, url, type } of target.received) {
+    const signed = `${target.received[0].headers["webhook-id"]}.${headers["webhook-timestamp"]}.${body}`;
+    assert.equal(headers["webhook-signature"], `v1,${createHmac("sha256", key).update(signed).digest("base64")}`);
+    assert.deepEqual([headers.authorization, url, type], [undefined, "/hook/?key=1", "document.changed"]);
+  }
+  first.kill("SIGKILL");
+  await first.exited;
+  await request("PUT", "hook/meanwhile", "two");
+  target.status = 204;
+  const second = startHook(...options);
+  await until("both arrive", () =>
+    ["hook/ä", "hook/meanwhile"].every((name) => target.of(name).some(({ status }) => status === 204)));
+  assert.deepEqual([...target.of("hook/before"), ...target.of("other")], []);
+  second.kill("SIGTERM");
+  assert.deepEqual(await second.exited, [0, null]);
+  assert.equal((await startHook(...options, "--to", "http://127.0.0.1:1").exited)[0], 2, "the state is another's");
+}
+
+async function theHookFailsAloudWhenItsTokenExpiresUnlessTheFileHasANewOne() {
+  const target = await startTarget();
+  const [expires, replaced] = [["expires", 2], ["replaced", 3600]].map(([name, seconds]) => {
+    put(`${name}.token`, token(seconds, name));
+    return startHook("--to", target.url, "--token", `${name}.token`, "--state", `${name}.json`);
+  });
+  await until("it follows", () => readState("replaced.json").since);
+  put("replaced.token", token());
+  assert((await fetch(`${node.origin}/v1/access/revoke`, // ends the old token at a moment of our choice
+    { method: "POST", body: '{"who": "replaced"}', headers: { Authorization: `Bearer ${token()}` } })).ok);
+  assert.equal((await expires.exited)[0], 4);
+  assert.match(expires.output, /401 unauthorized/);
+  await request("PUT", "later", "text");
+  await until("the other one goes on", () => target.of("later").length > 0 || assert.fail(replaced.output));
+  target.status = 410;
+  await request("PUT", "unwanted", "text");
+  assert.equal((await replaced.exited)[0], 4);
+}
+
+// ------------------------------------------------------------------------------------------------------------ examples
+
+async function thePythonBackendSignsTokensAndEditsWhenAWebhookComes() {
+  const backend = start("python3", source("docs/examples/backend.py"), node.origin, "0");
+  const url = await until("it listens", () => /^http\S+(?=\n)/.exec(backend.output)?.[0]);
+  const credential = await (await fetch(`${url}/token?user=Bo`)).text();
+  await request("PUT", "notes/team", "Due @today.", { credential });
+  const body = JSON.stringify({ type: "document.changed", data: { document: "notes/team" } });
+  const headers = { "webhook-id": "1", "webhook-timestamp": `${Math.floor(Date.now() / 1000)}`,
+    "webhook-signature": "v1,A" };
+  assert.equal((await fetch(`${url}/webhook`, { method: "POST", headers, body })).status, 401);
+  put("python.token", credential);
+  startHook("--to", `${url}/webhook`, "--token", "python.token", "--secret", "hook.secret", "--all");
+  await until("the date is there", async () => /^Due \d{4}-\d\d-\d\d\.$/.test(await request("GET", "notes/team")));
+}
+
+async function aModelListsSearchesReadsAndEditsThroughMcp() {
+  const { Client } = require("@modelcontextprotocol/sdk/client/index.js");
+  const { StdioClientTransport } = require("@modelcontextprotocol/sdk/client/stdio.js");
+  const client = new Client({ name: "test", version: "1" }), name = "mcp/plan", script = join(folder, "server.mjs");
+  const markdown = { "Content-Type": "text/markdown", Accept: "text/markdown" };
+  const call = async (tool, input) => {
+    const { isError, content: [{ text }] } = await client.callTool({ name: tool, arguments: input });
+    if (isError) throw new Error(text);
+    return JSON.parse(text);
+  };
+  copyFileSync(source("docs/examples/mcp/server.mjs"), script);
+  await request("PUT", name, "# Zeppelin\n\nCall **Ada**\n\nBuy tea", { ...markdown, query: "?rich=1" });
+  await client.connect(new StdioClientTransport({ command: process.execPath, args: [script, node.origin],
+    env: { WEFT_TOKEN: token() } }));
+  try {
+    assert.deepEqual((await call("list_documents", { prefix: "mcp/" })).documents.map((row) => row.name), [name]);
+    await until("it is found", async () =>
+      (await call("search_documents", { search: "zeppelin" })).documents[0].name === name);
+    await call("edit_document", { name, find: "**Ada**", replace: "*Bo*" });
+    await assert.rejects(call("edit_document", { name, find: "l", replace: "" }), /occurs 3 times/);
+    const { text, version } = await call("read_document", { name });
+    await request("PATCH", name, '{"append": " and milk"}', { "Content-Type": "application/json" }); // a person types
+    await call("write_document", { name, text: text.replace("Call", "Invite"), version });
+    assert.equal((await request("GET", name, undefined, markdown)).trim(),
+      "# Zeppelin\n\nInvite *Bo*\n\nBuy tea and milk");
+    await assert.rejects(call("write_document", { name, text: "without reading it" }), /412/);
+  } finally {
+    await client.close();
+  }
+}
+
+await run([
+  theDescriptionIsValidAndHasEveryEndpoint, aGeneratedClientDrivesANode, webhooksAreSignedRetriedAndResumedAfterAKill,
+  theHookFailsAloudWhenItsTokenExpiresUnlessTheFileHasANewOne, thePythonBackendSignsTokensAndEditsWhenAWebhookComes,
+  aModelListsSearchesReadsAndEditsThroughMcp,
+]);
+for (const child of children) child.kill();
+await Promise.all(children.map(({ exited }) => exited));
+await cluster.stop();
+rmSync(folder, { recursive: true });
