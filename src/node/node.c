@@ -19,6 +19,7 @@
 #include "node/cluster/catch_up.h"
 #include "node/cluster/cluster_id.h"
 #include "node/cluster/compare.h"
+#include "node/cluster/compare_checkpoint.h"
 #include "node/cluster/fetch.h"
 #include "node/cluster/gossip.h"
 #include "node/cluster/members.h"
@@ -159,7 +160,12 @@ static enum weft_status open_store(struct node *node, const struct node_config *
     if (status)
         return status;
     cluster_id_load(node, config);
-    return members_start(node, config);
+    status = members_start(node, config);
+    if (status)
+        return status;
+    catch_up_load(node);
+    compare_checkpoint_start(node);
+    return WEFT_OK;
 }
 
 enum weft_status node_create(struct node **node_out, const struct node_config *config)

@@ -40,14 +40,6 @@ void compare_finish(struct node *node)
     }
 }
 
-bool compare_any(const struct node *node)
-{
-    bool any = false;
-    for (uint32_t i = 0; i < COMPARISONS_MAX; i++)
-        any |= node->cluster.comparisons[i].incarnation != 0;
-    return any;
-}
-
 static void reset(struct node *node, struct comparison *comparison)
 {
     comparison->inflight = false;

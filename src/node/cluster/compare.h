@@ -21,8 +21,16 @@ void compare_init(struct node *node);
 void compare_finish(struct node *node);
 /// Gives up all comparisons, because a batch failed that may have had some of their documents.
 void compare_abort_all(struct node *node);
+
 /// Returns whether a comparison is in progress.
-bool compare_any(const struct node *node);
+static inline bool compare_any(const struct node *node)
+{
+    bool any = false;
+    for (uint32_t i = 0; i < COMPARISONS_MAX; i++)
+        any |= node->cluster.comparisons[i].incarnation != 0;
+    return any;
+}
+
 /// Asks for the next pages if possible, and ends comparisons whose documents have all been fetched.
 void compare_run(struct node *node);
 /// Handles a page from a member. Ignores it if no comparison with that member is in progress.

@@ -26,122 +26,11 @@
 #define FETCH_FAILURES_MAX 6U
 #define BATCH_SIZE_MIN 4U
 
-static struct span name_of(const struct fetch *fetch)
-{
-    return (struct span){fetch->name, fetch->name_size};
-}
-
-// -------------------------------------------------------------------------------------------- list
-
-static struct fetch *fetch_of(struct list_node *link)
-{
-    return LIST_ITEM(link, struct fetch, link);
-}
+// ------------------------------------------------------------------------------------------ ending
 
 static bool is_for_copies(const struct fetch *fetch)
 {
     return fetch->reason == FETCH_COPIES || fetch->reason == FETCH_LOCAL_COPIES;
-}
-
-void fetch_init_all(struct node *node)
-{
-    idmap_init(&node->cluster.fetch_index, &node->allocator);
-}
-
-enum fetch_outcome fetch_add(struct node *node, enum fetch_reason reason, uint64_t incarnation,
-                             struct span name, const struct weft_digest *digest)
-{
-    uint64_t hash = documents_hash(node, name);
-    struct fetch *first = idmap_find(&node->cluster.fetch_index, hash);
-    for (const struct fetch *other = first; other; other = other->chain)
-        if (other->reason == reason && other->incarnation == incarnation &&
-            span_equal(name_of(other), name))
-            return FETCH_THERE;
-    if (node->cluster.fetch_count >= FETCHES_WAITING_MAX) {
-        node->metrics.limit_hits++;
-        return FETCH_FULL;
-    }
-    struct fetch *fetch = node_alloc(node, sizeof(*fetch) + name.size);
-    if (!fetch)
-        return FETCH_FULL;
-    if (!first && idmap_set(&node->cluster.fetch_index, hash, fetch)) {
-        node_free(node, fetch, sizeof(*fetch) + name.size);
-        return FETCH_FULL;
-    }
-    if (first) {
-        fetch->chain = first->chain;
-        first->chain = fetch;
-    }
-    fetch->hash = hash;
-    fetch->reason = reason;
-    fetch->incarnation = incarnation;
-    fetch->requested_ms = node->now_ms;
-    weft_buffer_init(&fetch->forks, &node->allocator);
-    weft_buffer_init(&fetch->cursor, &node->allocator);
-    fetch->name_size = (uint32_t)name.size;
-    memcpy(fetch->name, name.data, name.size);
-    if (digest)
-        fetch->digest = *digest;
-    list_append(&node->cluster.fetches, &fetch->link);
-    node->cluster.fetch_count++;
-    pull_soon(node);
-    return FETCH_ADDED;
-}
-
-static void unindex(struct node *node, const struct fetch *fetch)
-{
-    struct idmap *index = &node->cluster.fetch_index;
-    struct fetch *before = idmap_find(index, fetch->hash);
-    if (before != fetch) {
-        while (before->chain != fetch)
-            before = before->chain;
-        before->chain = fetch->chain;
-        return;
-    }
-    idmap_remove(index, fetch->hash);
-    if (fetch->chain) {
-        enum weft_status status = idmap_set(index, fetch->hash, fetch->chain);
-        assert(status == WEFT_OK); // a slot has just become free
-    }
-}
-
-static void remove_fetch(struct node *node, struct fetch *fetch)
-{
-    assert(node->cluster.fetch_count > 0);
-    unindex(node, fetch);
-    list_remove(&node->cluster.fetches, &fetch->link);
-    node->cluster.fetch_count--;
-    weft_doc_destroy(fetch->doc);
-    weft_buffer_finish(&fetch->forks);
-    weft_buffer_finish(&fetch->cursor);
-    node_free(node, fetch, sizeof(*fetch) + fetch->name_size);
-}
-
-void fetch_cancel(struct node *node, uint64_t incarnation)
-{
-    for (struct fetch *fetch = fetch_of(node->cluster.fetches.first), *next; fetch; fetch = next) {
-        next = fetch_of(fetch->link.next);
-        if (fetch->reason == FETCH_COMPARE && fetch->incarnation == incarnation)
-            remove_fetch(node, fetch);
-    }
-}
-
-void fetch_finish_all(struct node *node)
-{
-    while (!list_is_empty(&node->cluster.fetches))
-        remove_fetch(node, fetch_of(node->cluster.fetches.first));
-    idmap_finish(&node->cluster.fetch_index);
-}
-
-void fetch_behind(struct node *node, struct span name)
-{
-    // If the list is full, it is added when the client asks again.
-    (void)fetch_add(node, FETCH_BEHIND, 0, name, NULL);
-}
-
-void fetch_damaged(struct node *node, struct room *room)
-{
-    (void)fetch_add(node, FETCH_DAMAGED, 0, document_name(room->document), NULL);
 }
 
 /// Compares the chains of a document that still differs after everything was fetched. One of its
@@ -151,10 +40,10 @@ static void compare_chains(struct node *node, const struct fetch *fetch)
     static const struct weft_digest none; // the other node cannot read it
     struct peer_digest own;
     if (memcmp(fetch->digest.bytes, none.bytes, sizeof(none.bytes)) != 0 &&
-        digests_of(node, name_of(fetch), &own) == WEFT_OK &&
+        digests_of(node, fetch_name(fetch), &own) == WEFT_OK &&
         memcmp(fetch->digest.bytes, own.digest.bytes, sizeof(own.digest.bytes)) != 0) {
         // If the list is full, it is added when digests are compared again.
-        (void)fetch_add(node, FETCH_CHAINS, fetch->incarnation, name_of(fetch), NULL);
+        (void)fetch_add(node, FETCH_CHAINS, fetch->incarnation, fetch_name(fetch), NULL);
     }
 }
 
@@ -162,18 +51,18 @@ static void compare_chains(struct node *node, const struct fetch *fetch)
 static void end(struct node *node, struct fetch *fetch, bool done)
 {
     if (done && fetch->reason == FETCH_DIGEST)
-        digests_fetched(node, name_of(fetch), &fetch->digest);
+        digests_fetched(node, fetch_name(fetch), &fetch->digest);
     if (done && (fetch->reason == FETCH_DIGEST || fetch->reason == FETCH_COMPARE))
         compare_chains(node, fetch);
     if (fetch->reason == FETCH_COMPARE && !done && fetch->refused)
-        compare_skipped(node, fetch->incarnation, name_of(fetch));
+        compare_skipped(node, fetch->incarnation, fetch_name(fetch));
     else if (fetch->reason == FETCH_COMPARE)
         compare_fetched(node, fetch->incarnation, done);
     if (is_for_copies(fetch) && fetch->name_size == 0)
         catch_up_copies_fetched(node, !done && fetch->reason == FETCH_COPIES);
     node->metrics.documents_fetched +=
         done && fetch->reason != FETCH_CHAINS && !is_for_copies(fetch);
-    remove_fetch(node, fetch);
+    fetch_remove(node, fetch);
 }
 
 /// Tries a fetch again later, or gives it up.
@@ -211,14 +100,14 @@ static enum weft_status read_version(struct node *node, struct fetch *fetch,
 {
     struct room *room;
     struct doc_store_head head;
-    if (!documents_find(node, name_of(fetch)) &&
-        doc_store_head(&head, &node->storage.doc_store, name_of(fetch)) == WEFT_OK &&
+    if (!documents_find(node, fetch_name(fetch)) &&
+        doc_store_head(&head, &node->storage.doc_store, fetch_name(fetch)) == WEFT_OK &&
         !head.recorded) {
         node->version.size = 0;
         *epoch_out = head.epoch;
         return WEFT_OK; // there is nothing to load
     }
-    enum weft_status status = room_open(node, name_of(fetch), &room);
+    enum weft_status status = room_open(node, fetch_name(fetch), &room);
     node->version.size = 0; // loading has used it
     if (status == WEFT_MALFORMED) {
         *epoch_out = fetch->doc ? weft_doc_epoch(fetch->doc) : (struct weft_epoch){0};
@@ -234,7 +123,7 @@ static enum weft_status request_chains(struct node *node, struct fetch *fetch,
                                        struct peer_message *request)
 {
     struct room *room;
-    enum weft_status status = room_open(node, name_of(fetch), &room);
+    enum weft_status status = room_open(node, fetch_name(fetch), &room);
     if (status)
         return status;
     status = chains_request(node, fetch, room, request);
@@ -264,7 +153,7 @@ static bool encode_request(struct node *node, struct fetch *fetch)
     }
     if (status == WEFT_OK) {
         request.self.incarnation = node->storage.incarnation;
-        request.document = name_of(fetch);
+        request.document = fetch_name(fetch);
         request.version = span_of_buffer(&node->version);
         struct pack_writer writer = node_begin_message(node, &request);
         status = pack_writer_end(&writer);
@@ -300,7 +189,7 @@ static bool is_coming(const struct node *node, const struct fetch *fetch)
          other = other->chain)
         if (other->ticket != 0 && other->reason == FETCH_COMPARE &&
             node->now_ms - other->requested_ms < FETCH_PATIENCE_MS &&
-            span_equal(name_of(other), name_of(fetch)))
+            span_equal(fetch_name(other), fetch_name(fetch)))
             return true;
     return false;
 }
@@ -309,7 +198,7 @@ static bool is_coming(const struct node *node, const struct fetch *fetch)
 static bool has_come(struct node *node, const struct fetch *fetch)
 {
     struct peer_digest own;
-    return fetch->reason == FETCH_COMPARE && digests_of(node, name_of(fetch), &own) == WEFT_OK &&
+    return fetch->reason == FETCH_COMPARE && digests_of(node, fetch_name(fetch), &own) == WEFT_OK &&
            memcmp(own.digest.bytes, fetch->digest.bytes, sizeof(own.digest.bytes)) == 0;
 }
 
@@ -318,7 +207,7 @@ static bool has_come(struct node *node, const struct fetch *fetch)
 static bool waits_for_disk(struct node *node, const struct fetch *fetch)
 {
     const struct document *document =
-        is_for_copies(fetch) ? documents_find(node, name_of(fetch)) : NULL;
+        is_for_copies(fetch) ? documents_find(node, fetch_name(fetch)) : NULL;
     return document && document->room && document->room->staged &&
            node->now_ms - fetch->requested_ms < FETCH_PATIENCE_MS;
 }
@@ -494,7 +383,7 @@ static void receive_chains(struct node *node, struct fetch *fetch,
                            const struct peer_message *message)
 {
     struct room *room;
-    enum weft_status status = room_open(node, name_of(fetch), &room);
+    enum weft_status status = room_open(node, fetch_name(fetch), &room);
     if (status == WEFT_OK)
         status = chains_take(node, fetch, room, message);
     if (status == WEFT_NOT_FOUND)
@@ -522,7 +411,7 @@ static void receive_document(struct node *node, struct fetch *fetch, const struc
                              const struct peer_message *message)
 {
     struct room *room;
-    enum weft_status status = room_open(node, name_of(fetch), &room);
+    enum weft_status status = room_open(node, fetch_name(fetch), &room);
     bool was_empty = status == WEFT_OK && weft_doc_stats(room->doc).atoms == 0;
     bool more = message->more;
     bool good = status == WEFT_OK          ? take_pieces(node, fetch, room, message, &more)
@@ -548,7 +437,7 @@ static void receive_document(struct node *node, struct fetch *fetch, const struc
     // A node that is copying fetches all recovery copies at the end.
     if (fetch->missed_epoch && !catch_up_is_copying(node) && member &&
         (member->flags & PEER_EXTENDED))
-        (void)fetch_add(node, FETCH_COPIES, member->incarnation, name_of(fetch), NULL);
+        (void)fetch_add(node, FETCH_COPIES, member->incarnation, fetch_name(fetch), NULL);
     end(node, fetch, true);
 }
 

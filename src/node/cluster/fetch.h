@@ -17,6 +17,17 @@
 
 enum fetch_outcome { FETCH_ADDED, FETCH_THERE, FETCH_FULL };
 
+static inline struct span fetch_name(const struct fetch *fetch)
+{
+    return (struct span){fetch->name, fetch->name_size};
+}
+
+/// Returns the fetch of a link in the list, or NULL for NULL.
+static inline struct fetch *fetch_of(struct list_node *link)
+{
+    return LIST_ITEM(link, struct fetch, link);
+}
+
 /// Adds a document to the list.
 /// @param incarnation The member to ask; 0: any.
 /// @param digest The one that the member has, or NULL.
@@ -24,6 +35,8 @@ enum fetch_outcome fetch_add(struct node *node, enum fetch_reason reason, uint64
                              struct span name, const struct weft_digest *digest);
 void fetch_behind(struct node *node, struct span name);
 void fetch_damaged(struct node *node, struct room *room);
+/// Removes a fetch from the list, and frees it.
+void fetch_remove(struct node *node, struct fetch *fetch);
 /// Starts the fetches that are due.
 void fetch_run(struct node *node);
 /// Handles the response to a pull.

@@ -6,9 +6,7 @@
 #include <string.h>
 
 #include "node/basics/basics.h"
-#include "node/cluster/catch_up.h"
 #include "node/cluster/cluster_id.h"
-#include "node/cluster/compare_checkpoint.h"
 #include "node/cluster/members_dial.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
@@ -379,10 +377,7 @@ enum weft_status members_start(struct node *node, const struct node_config *conf
     for (size_t i = 0; i < config->seed_count; i++)
         if (members_add_seed(node, config->seeds[i]))
             return WEFT_NO_MEMORY;
-    enum weft_status status = node->gossip_address[0] ? remember(node) : WEFT_OK;
-    catch_up_load(node);
-    compare_checkpoint_start(node);
-    return status;
+    return node->gossip_address[0] ? remember(node) : WEFT_OK;
 }
 
 /// Stores the members for the next start.

@@ -19,29 +19,6 @@
 #define RANGE_PATIENCE_MS 200U // until another member is asked as well
 #define STALLS_MAX 3U          // replies without a usable entry before documents are compared
 
-void pull_soon(struct node *node)
-{
-    node->cluster.pull_due = true;
-}
-
-uint64_t pull_send(struct node *node, enum pull_kind kind, struct member *member,
-                   struct span request)
-{
-    for (uint32_t i = 0; i < PULLS_MAX; i++) {
-        struct pull *pull = &node->cluster.pulls[i];
-        if (pull->ticket == 0) {
-            *pull = (struct pull){++node->cluster.next_ticket, kind, member->incarnation,
-                                  node->access.edits};
-            node->metrics.pulls_sent++;
-            node->transport->pull(node->transport, pull->ticket, span_of_text(member->pull_address),
-                                  request);
-            return pull->ticket;
-        }
-    }
-    node->metrics.limit_hits++;
-    return 0;
-}
-
 static void request_range(struct node *node, struct member *member)
 {
     struct peer_message request = {.type = PEER_PULL_RANGE, .bytes_max = PULL_BYTES};
@@ -83,11 +60,6 @@ void pull_schedule(struct node *node)
 }
 
 // ----------------------------------------------------------------------------------------- replies
-
-bool pull_has_no_memory(const struct node *node)
-{
-    return node->metrics.documents_bytes > node->limits.documents_bytes_max;
-}
 
 /// @return How many entries were added.
 /// @param stuck_out Whether the next one cannot be added now.
