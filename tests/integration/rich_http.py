@@ -237,7 +237,8 @@ def open_suggestions_count_as_rejected():
         put(node, "plan", JSON, json.dumps(content))
         before, markdown = get(node, "plan", JSON), get(node, "plan", MARKDOWN)
         equal(markdown, "It wäs here\n\nNext\n\n- milk\n", "Markdown")
-        equal(get(node, "plan", HTML), "<p>It wäs here</p>\n<p>Next</p>\n<ul>\n<li>\n<p>milk</p>\n</li>\n</ul>\n", "HTML")
+        equal(get(node, "plan", HTML),
+              "<p>It wäs here</p>\n<p>Next</p>\n<ul>\n<li>\n<p>milk</p>\n</li>\n</ul>\n", "HTML")
         put(node, "plan", MARKDOWN, markdown)
         equal(get(node, "plan", JSON), before, "suggestions after the same Markdown")
         put(node, "plan", MARKDOWN, markdown.replace("Next", "Next week"))

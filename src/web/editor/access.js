@@ -16,6 +16,7 @@ export function showAccess(access, shut, foreign) {
   $("history").disabled = access === "view" || !$("gone").hidden;
   $("sheet").dataset.access = access; // bar.css shows or hides parts of the bar by this
   $("reading").hidden = writes || shut;
+  $("reading").textContent = access === "comment" ? "Can comment" : "Read only";
   $("share").hidden = !mayWrite(access);
   $("past_bar").classList.toggle("reading", !writes);
   if (shut && !wasShut) showAccount().then(() => speak($("shut_title").textContent));

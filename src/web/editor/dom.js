@@ -49,3 +49,16 @@ export function remember(key, value) {
     // the page will ask again next time
   }
 }
+
+/** Copies a text to the clipboard, and returns whether that worked. Pages on plain http have no navigator.clipboard. */
+export function copyText(text) {
+  const fill = (event) => {
+    event.clipboardData.setData("text/plain", text);
+    event.preventDefault();
+    event.stopPropagation();
+  };
+  addEventListener("copy", fill, true);
+  const isCopied = document.execCommand("copy");
+  removeEventListener("copy", fill, true);
+  return isCopied;
+}

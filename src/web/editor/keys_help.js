@@ -28,6 +28,7 @@ const ROWS = [ // what, what to type, keys
   ["Paste as plain text", "", ["Mod-Shift-v"]],
   ["Undo, redo", "", ["Mod-z", "Mod-Shift-z"]],
   ["Find and replace", "", ["Mod-f"]],
+  ["Comment, or go to the comment at the caret", "", ["Mod-Alt-m"]],
   ["Print", "", ["Mod-p"]],
   ["Go to the toolbar", "", ["Alt-F10"]],
   ["Hear the save status (screen readers)", "", ["Mod-s"]],

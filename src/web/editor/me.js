@@ -63,9 +63,21 @@ function fill(isFirst) {
   for (const field of $("me_colors").querySelectorAll("input")) field.checked = field.value === me.color;
 }
 
+/** Whether the user is a guest who was never asked for their name. */
+export const needsName = () => !isNamed() && !remembered("asked", false);
+
+/** Asks for the name before something that will carry it. Resolves when the user has answered, or declined. */
+export function awaitName() {
+  $("me_card").classList.remove("beside");
+  fill(true);
+  show($("me_card"), button());
+  // If the question was open beside the text, that has just been closed, too.
+  return new Promise((done) => $("me_card").addEventListener("close", ({ target }) => target.open || done()));
+}
+
 /** Asks for the name once, beside the text, while people keep typing. */
 export function askName() {
-  if (isNamed() || remembered("asked", false) || $("me_card").open) return;
+  if (!needsName() || $("me_card").open) return;
   fill(true);
   $("me_card").classList.add("beside");
   showBeside($("me_card"), button());

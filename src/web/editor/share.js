@@ -105,6 +105,8 @@ export function offerShare(current) {
     $("share_title").textContent = `Share “${$("name").textContent}”`;
     $("share_stop").hidden = $("share_lasting").hidden = true;
     $("share_for").selectedIndex = 0;
+    $("label_comment").lastChild.textContent =
+      $("sheet").dataset.kind === "plain" ? "Read, see the history; plain text has no comments" : RIGHTS.comment[1];
     forever.hidden = forever.disabled = doc.access !== "manage";
     show($("sharing"));
     makeLinks(doc);

@@ -183,9 +183,9 @@ export class Sheet {
     this.updatePeople();
   }
 
-  // Readers are never asked. While the history is shown, there is no room for the question.
+  // Readers are never asked. While the history or a comment is shown, there is no room for the question.
   askName() {
-    if (!this.locked && this.past === null) askName();
+    if (!this.locked && this.past === null && !this.editor?.review?.openId) askName();
   }
 
   // Cursors move many times a second, so redraw only when the people change.

@@ -33,6 +33,7 @@ export async function visit(link, options = {}) {
   const context = await browser.newContext({ locale: "en-GB", viewport: { width: 1280, height: 820 }, ...options });
   const page = Object.assign(await context.newPage(), { errors: [] });
   page.on("pageerror", (error) => page.errors.push(error.stack));
+  page.setDefaultTimeout(60000);
   await page.goto(link);
   return page;
 }

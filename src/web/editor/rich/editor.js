@@ -15,8 +15,10 @@ import { Keys, Ticking } from "./keys.js";
 import { Links } from "./links.js";
 import { Outline } from "./outline.js";
 import { Paste } from "./paste.js";
+import { Review, Reviewing } from "./review.js";
 import { extensions } from "./schema.js";
 import { Slash } from "./slash.js";
+import { Suggesting } from "./suggesting.js";
 import { TableHandles } from "./tables.js";
 import { Toolbar } from "./toolbar.js";
 import { MODES } from "./tools.js";
@@ -29,6 +31,7 @@ const AROUND_PX = 64; // kept visible above and below the caret
 const behaviourOf = ({ doc, sheet }) => [
   Weft.configure({ document: doc, failed: (error) => sheet.onEditFailed(error) }),
   Placeholder.configure({ placeholder: EMPTY }), Paste.configure({ doc }), Keys, Ticking, Slash, Links, TableHandles,
+  Reviewing, Suggesting,
 ];
 
 // Marked ranges that move with the text.
@@ -97,6 +100,7 @@ export class Editor extends Text {
     Object.assign(this, { sheet, doc: sheet.doc });
     this.mount("Text", behaviourOf(this), true);
     this.editor.rich = this; // for tools
+    this.review = new Review(this);
     this.toolbar = new Toolbar(this);
     this.outline = new Outline(this.editor);
     this.names = new Names(this.dom.appendChild(element("div", { className: "weft-names", "aria-hidden": "true" })));
@@ -116,6 +120,7 @@ export class Editor extends Text {
 
   set mode(mode) {
     this.#mode = mode;
+    this.editor.storage.suggesting.on = mode === "suggesting";
     this.locked = this.#locked;
   }
 
@@ -128,6 +133,7 @@ export class Editor extends Text {
     this.#locked = locked;
     if (editable !== this.editor.options.editable) this.editor.setEditable(editable, false);
     this.toolbar.update();
+    this.review.refresh();
   }
 
   set hidden(hidden) {
@@ -189,6 +195,7 @@ export class Editor extends Text {
   destroy() {
     cancelAnimationFrame(this.#frame);
     this.sizes.disconnect();
+    this.review.destroy();
     super.destroy();
     this.toolbar.destroy();
     this.outline.destroy();

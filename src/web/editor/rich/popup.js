@@ -21,7 +21,10 @@ export const rowOf = (tool) => [...(tool.icon ? [icon(tool.icon)] : []), tool.la
   ...(tool.key ? [element("kbd", { "aria-hidden": "true" }, named(tool.key))] : [])];
 
 /** Whether a tool can be used now. See tools.js. */
-export const isEnabled = (tool, editor) => tool.enabled?.(editor) ?? editor.isEditable;
+export const isEnabled = (tool, editor) => !needsEditing(tool, editor) && (tool.enabled?.(editor) ?? editor.isEditable);
+
+/** Whether a tool is disabled because the user is suggesting. */
+export const needsEditing = (tool, editor) => editor.storage.suggesting.on && !tool.whileSuggesting;
 
 /** Opens a menu of tools. */
 export const openTools = (anchor, editor, tools) => openMenu(anchor, tools.map((tool) =>

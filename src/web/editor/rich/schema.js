@@ -13,7 +13,8 @@ import { Decoration, DecorationSet } from "@tiptap/pm/view";
 import { StarterKit } from "@tiptap/starter-kit";
 import { urlOf } from "../address.js";
 import { isRightToLeft } from "../direction.js";
-import { element, speak } from "../dom.js";
+import { copyText, element, speak } from "../dom.js";
+import { Suggestions } from "./suggestion_schema.js";
 
 const CELL_PX = 96; // the least width of a column; early.js has the same
 
@@ -65,21 +66,9 @@ const PlainLink = Link.extend({
   }),
 });
 
-// Pages on plain http have no navigator.clipboard.
-function copyText(text) {
-  const fill = (event) => {
-    event.clipboardData.setData("text/plain", text);
-    event.preventDefault();
-    event.stopPropagation();
-  };
-  addEventListener("copy", fill, true);
-  const isCopied = document.execCommand("copy");
-  removeEventListener("copy", fill, true);
-  return isCopied;
-}
-
 // The button's word is drawn by the style sheet, so that it is not a part of the text.
 const CopyableCode = CodeBlock.extend({
+  marks: "insertion deletion",
   addNodeView: () => ({ node }) => {
     const code = element("code"), button = element("button", {
       type: "button", className: "copy", contentEditable: "false", "aria-label": "Copy", "data-shown": "Copy",
@@ -96,8 +85,16 @@ const CopyableCode = CodeBlock.extend({
   },
 });
 
+// Code has no formatting, but it can be suggested.
+const Kit = StarterKit.extend({
+  addExtensions() {
+    const excludes = "code bold italic underline strike highlight link";
+    return this.parent().map((part) => (part.name === "code" ? part.extend({ excludes }) : part));
+  },
+});
+
 export const extensions = [
-  StarterKit.configure({
+  Kit.configure({
     undoRedo: false, // undo is weft's
     trailingNode: false, // it appends a paragraph by itself, so every reader would write
     link: false,
@@ -112,4 +109,5 @@ export const extensions = [
   TaskItem.configure({ nested: true, a11y: { checkboxLabel: (item) => item.firstChild?.textContent.trim() || "Task" } }),
   TableKit.configure({ table: { resizable: true, cellMinWidth: CELL_PX } }),
   BlockAttributes,
+  Suggestions,
 ];

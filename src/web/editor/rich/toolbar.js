@@ -3,7 +3,8 @@
 import chevronDown from "lucide-static/icons/chevron-down.svg";
 import { $, element, icon } from "../dom.js";
 import { named } from "../keys_help.js";
-import { isEnabled, openMenu, openTools } from "./popup.js";
+import { isEnabled, needsEditing, openMenu, openTools } from "./popup.js";
+import { ONLY_EDITING } from "./suggesting.js";
 import { MODES, PHONE_TOOLBAR, TOOLBAR, TOOLS } from "./tools.js";
 
 const PHONE = "(pointer: coarse) and (max-width: 44rem)"; // text.css and tools.css have the same
@@ -70,7 +71,8 @@ export class Toolbar {
     this.#frame = 0;
     for (const [tool, button] of this.#buttons) {
       setAttribute(button, "aria-disabled", !isEnabled(tool, editor));
-      setAttribute(button, "title", tool.key ? `${tool.label} (${named(tool.key)})` : tool.label);
+      const title = tool.key ? `${tool.label} (${named(tool.key)})` : tool.label;
+      setAttribute(button, "title", needsEditing(tool, editor) ? ONLY_EDITING : title);
       if (tool.active) setAttribute(button, "aria-pressed", tool.active(editor));
       if (!tool.shown || button.textContent.trim() === tool.shown(editor)) continue;
       button.firstChild.textContent = tool.shown(editor);

@@ -5,6 +5,7 @@
 //     run(editor)         applies it to a Tiptap editor; or `menu`, the tools that it offers
 //     active(editor)      optional: whether the selection has it already
 //     enabled(editor)     optional: whether it can be used now. Default: if the text can be edited
+//     whileSuggesting     optional: it can also be used in Suggesting
 import bold from "lucide-static/icons/bold.svg";
 import code from "lucide-static/icons/code.svg";
 import ellipsis from "lucide-static/icons/ellipsis.svg";
@@ -20,7 +21,9 @@ import listIndentDecrease from "lucide-static/icons/list-indent-decrease.svg";
 import listIndentIncrease from "lucide-static/icons/list-indent-increase.svg";
 import listOrdered from "lucide-static/icons/list-ordered.svg";
 import listTodo from "lucide-static/icons/list-todo.svg";
+import messageSquarePlus from "lucide-static/icons/message-square-plus.svg";
 import minus from "lucide-static/icons/minus.svg";
+import penLine from "lucide-static/icons/pen-line.svg";
 import pencil from "lucide-static/icons/pencil.svg";
 import redo2 from "lucide-static/icons/redo-2.svg";
 import removeFormatting from "lucide-static/icons/remove-formatting.svg";
@@ -62,8 +65,8 @@ const nesting = (name) => ({
 });
 
 export const TOOLS = {
-  undo: { label: "Undo", icon: undo2, key: "Mod-z", ...command("undo") },
-  redo: { label: "Redo", icon: redo2, key: "Mod-Shift-z", ...command("redo") },
+  undo: { label: "Undo", icon: undo2, key: "Mod-z", whileSuggesting: true, ...command("undo") },
+  redo: { label: "Redo", icon: redo2, key: "Mod-Shift-z", whileSuggesting: true, ...command("redo") },
   style: { label: "Style", menu: () => ["text", "heading1", "heading2", "heading3"].map((id) => TOOLS[id]),
     shown: (editor) => (editor.isActive("heading") ? `Heading ${editor.getAttributes("heading").level}` : "Text") },
   text: { label: "Text", icon: type, key: "Mod-Alt-0", run: command("setParagraph").run,
@@ -81,6 +84,8 @@ export const TOOLS = {
   tasks: { label: "Task list", icon: listTodo, key: "Mod-Shift-9", ...toggle("taskList") },
   table: { label: "Table", icon: table, run: command("insertTable", { rows: 3, cols: 3, withHeaderRow: true }).run,
     menu: (editor) => editor.isActive("table") && TABLE_TOOLS },
+  comment: { label: "Comment", icon: messageSquarePlus, key: "Mod-Alt-m", whileSuggesting: true,
+    run: ({ rich }) => rich.review.startComment(), enabled: ({ rich }) => rich.review.mayComment },
   more: { label: "More", icon: ellipsis, menu: () => MORE.map((id) => TOOLS[id]) },
   strike: { label: "Strikethrough", icon: strikethrough, key: "Mod-Shift-s", ...toggle("strike") },
   code: { label: "Code", icon: code, key: "Mod-e", ...toggle("code") },
@@ -95,11 +100,11 @@ export const TOOLS = {
 
 /** The toolbar's tools, in groups. */
 export const TOOLBAR = [["undo", "redo"], ["style"], ["bold", "italic", "underline", "highlight", "link"],
-  ["bullets", "numbers", "tasks"], ["table", "more"]];
+  ["bullets", "numbers", "tasks"], ["table", "comment", "more"]];
 
 /** The same above the keyboard of a phone, where the most useful ones come first. */
 export const PHONE_TOOLBAR = [["undo", "style", "bold"], ["bullets", "numbers", "tasks", "indent", "outdent"],
-  ["link", "table"], ["italic", "underline", "highlight", "redo", "more"]];
+  ["link", "comment", "table"], ["italic", "underline", "highlight", "redo", "more"]];
 
 const MORE = ["strike", "code", "quote", "codeBlock", "divider", "indent", "outdent", "clear"];
 
@@ -110,5 +115,6 @@ export const INSERT = ["heading1", "heading2", "heading3", "bullets", "numbers",
 /** The values of Editor.mode. In a mode with `locks`, the text cannot be changed. */
 export const MODES = {
   editing: { label: "Editing", icon: pencil },
+  suggesting: { label: "Suggesting", icon: penLine },
   viewing: { label: "Viewing", icon: eye, locks: true },
 };

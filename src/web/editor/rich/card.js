@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: MIT
+// The card of a thread of comments, of a suggestion with its replies, or of a comment that is being written.
+import check from "lucide-static/icons/check.svg";
+import ellipsis from "lucide-static/icons/ellipsis.svg";
+import x from "lucide-static/icons/x.svg";
+import { element, icon } from "../dom.js";
+import { disc } from "../people.js";
+import { ago } from "../words.js";
+import { openMenu } from "./popup.js";
+
+const BODY_MAX = 3000; // characters; a comment must fit into one note
+const SHOWN_MAX = 200; // characters of a suggestion
+
+const shorten = (text) => (text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text);
+
+export const button = (label, onclick, svg = null, className = "") =>
+  element("button", { type: "button", className, onclick }, ...(svg ? [icon(svg)] : []), label);
+
+export const iconButton = (label, onclick, svg) =>
+  element("button", { type: "button", className: "icon", "aria-label": label, title: label, onclick }, icon(svg));
+
+// A field with its buttons. send(text) returns whether it worked.
+function createForm({ label, action, value = "", send, cancel }) {
+  const field = element("textarea", { placeholder: label, "aria-label": label, dir: "auto", rows: 1, value,
+    maxLength: BODY_MAX, required: true, oninput: fit });
+  function fit() {
+    field.style.height = "";
+    if (field.value !== "") field.style.height = `${field.scrollHeight + 2}px`;
+  }
+  const clear = () => {
+    field.value = "";
+    fit();
+  };
+  const form = element("form", {
+    onsubmit(event) {
+      event.preventDefault();
+      if (field.value.trim() !== "" && send(field.value.trim())) clear();
+    },
+    onkeydown: ({ key, ctrlKey, metaKey }) => void (key === "Enter" && (ctrlKey || metaKey) && form.requestSubmit()),
+    onreset() {
+      clear();
+      cancel();
+    },
+  }, field, element("div", {}, element("button", { type: "reset" }, "Cancel"),
+    element("button", { className: "main" }, action)));
+  return Object.assign(form, { field, fit });
+}
+
+function describe({ insertion, deletion }) {
+  const added = element("ins", {}, shorten(insertion)), deleted = element("del", {}, shorten(deletion));
+  return !deletion ? ["Add ", added] : !insertion ? ["Delete ", deleted] : ["Replace ", deleted, " with ", added];
+}
+
+export class Card {
+  #content = element("div");
+  #shown = ""; // what #content shows, as JSON
+  #editor = null; // the form, while a comment is being edited
+
+  // review: see review.js. listed: the card is in the list, and not beside its text.
+  constructor(review, item, listed = false) {
+    Object.assign(this, { review, item, listed });
+    const action = item.isDraft ? "Comment" : "Reply";
+    this.form = createForm({ label: item.isDraft ? "Add a comment" : "Reply", action,
+      send: (body) => review.send(this.item, body), cancel: () => review.cancel(this.item) });
+    this.element = element("article", { className: item.isDraft ? "card draft" : "card", tabIndex: 0 }, this.#content,
+      this.form);
+    if (!listed) this.element.id = `card_${item.id}`;
+  }
+
+  /** Whether the user has written something here that is not sent. */
+  get hasDraft() {
+    return this.form.field.value !== "" || this.#editor !== null;
+  }
+
+  /** Shows the item's current state. What the user is writing stays. */
+  update(item = this.item) {
+    const { review, element: card } = this, { mayComment, mayDecide } = review;
+    const hasFocus = this.#content.contains(document.activeElement);
+    const headers = [item, ...item.messages].map(({ author, time }) => [review.personOf(author), time && ago(time)]);
+    const shown = JSON.stringify([{ ...item, from: 0, to: 0 }, mayComment, mayDecide, headers]);
+    this.item = item;
+    this.form.hidden = !this.hasDraft && (!mayComment || item.resolved || (this.listed && !item.isOrphan));
+    if (shown === this.#shown || this.#editor !== null) return;
+    this.#shown = shown;
+    card.setAttribute("aria-label", item.label);
+    this.#content.replaceChildren(...this.#quote(), ...this.#opening(),
+      ...item.messages.flatMap((message, index) => this.#message(message, index === 0 && !item.suggestion)));
+    if (hasFocus) card.focus({ preventScroll: true });
+  }
+
+  #quote() {
+    const { item, review } = this, quote = element("bdi", {}, item.quote);
+    if (!this.listed) return [];
+    if (item.isOrphan) return [element("p", { className: "quote" }, quote, element("em", {}, "The text was deleted."))];
+    return [item.resolved ? element("p", { className: "quote" }, quote)
+      : button(item.suggestion ? "Show in the text" : quote, () => review.reveal(item.id), null, "quote")];
+  }
+
+  #header({ author, time }, ...controls) {
+    const person = this.review.personOf(author);
+    return element("header", {}, disc(person, []), element("b", { dir: "auto" }, person.name),
+      element("small", {}, time ? ago(time) : ""), ...controls);
+  }
+
+  #menu(rows) {
+    const more = iconButton("More", () => openMenu(more, rows), ellipsis);
+    return rows.length > 0 ? [more] : [];
+  }
+
+  #linkRow() {
+    return { label: "Copy link", run: () => this.review.copyLink(this.item) };
+  }
+
+  #opening() {
+    const { item, review } = this;
+    const choice = (label, accept, svg) => button(label, () => review.decide(accept, item), svg);
+    if (item.isDraft) return [this.#header(item)];
+    if (!item.suggestion) return [];
+    const choices = element("div", { className: "choices" }, choice("Accept", true, check), choice("Reject", false, x));
+    return [this.#header(item, ...this.#menu([this.#linkRow()])), element("p", {}, ...describe(item.suggestion)),
+      ...(review.mayDecide ? [choices] : [])];
+  }
+
+  #message(message, isFirst) {
+    const { item, review } = this, body = element("p", { dir: "auto" }, message.body);
+    const own = [{ label: "Edit", run: () => this.#edit(message, body) },
+      { label: "Delete", run: () => review.remove(item, message) }];
+    const rows = [...(review.mayComment && review.isMine(message) ? own : []), ...(isFirst ? [this.#linkRow()] : [])];
+    const resolve = button(item.resolved ? "Reopen" : "Resolve", () => review.resolve(this.item, !item.resolved),
+      item.resolved ? null : check, "resolve");
+    return [this.#header(message, ...(isFirst && review.mayComment ? [resolve] : []), ...this.#menu(rows)), body];
+  }
+
+  #edit(message, body) {
+    const end = () => {
+      this.#editor = null;
+      this.#shown = "";
+      this.update();
+    };
+    const send = (text) => this.review.attempt((comments) => comments.edit(message.id, text)) && end();
+    const form = createForm({ label: "Edit comment", action: "Save", value: message.body, send, cancel: end });
+    this.#editor?.replaceWith(this.#editor.body);
+    body.replaceWith(this.#editor = Object.assign(form, { body, className: "editing" }));
+    form.fit();
+    queueMicrotask(() => form.field.focus()); // after the menu has given the focus back
+  }
+}

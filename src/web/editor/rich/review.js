@@ -1,0 +1,365 @@
+// SPDX-License-Identifier: MIT
+// Comments and suggestions in the rich editor: which there are, which one is open, and what people can do with them.
+// margin.js places their cards, and review_list.js lists them. Each is an item:
+//
+//     id, from, to, author, time, label, quote
+//     suggestion          see listSuggestions(); or null
+//     threads, messages   the ids of its threads (two people may reply to a suggestion at once), and their
+//                         [{ id, body, author, time }]
+//     resolved, isDraft, isOrphan (its text was deleted)
+import { Extension } from "@tiptap/core";
+import { Plugin, PluginKey, TextSelection } from "@tiptap/pm/state";
+import { Decoration, DecorationSet } from "@tiptap/pm/view";
+import { mayComment, mayWrite } from "../../bindings/access.js";
+import { addComment, comments } from "../../bindings/prosemirror.js";
+import { addressOf } from "../address.js";
+import { colorOf } from "../colors.js";
+import { hide } from "../dialogs.js";
+import { copyText, element, speak } from "../dom.js";
+import { awaitName, me, needsName, postponeQuestion } from "../me.js";
+import { notice } from "../notices.js";
+import { personOf } from "../people.js";
+import { Margin } from "./margin.js";
+import { ReviewList } from "./review_list.js";
+import { ALLOWED } from "./suggesting.js";
+import { decide, listSuggestions } from "./suggestions.js";
+
+const REST_MS = 200; // between a change of the text and the next drawing
+const CLOCK_MS = 60000; // times in words go stale
+const QUOTE_MAX = 200; // characters
+const LATIN_LAST = 0x36f; // the last code point of the Latin letters and their accents
+const DRAFT = "draft";
+const PART_OF_WORD = "[\\p{L}\\p{N}\\p{M}'’]*";
+
+const key = new PluginKey("review");
+
+/** Shows the decorations of a Review. */
+export const Reviewing = Extension.create({
+  name: "review",
+  addProseMirrorPlugins: () => [new Plugin({
+    key,
+    state: { init: () => DecorationSet.empty, apply: (tr, old) => tr.getMeta(key) ?? old.map(tr.mapping, tr.doc) },
+    props: { decorations: (state) => key.getState(state) },
+  })],
+});
+
+// Other programs can write anything into a comment's data and a suggestion's attributes.
+const timeOf = (time) => (Number.isFinite(time) && time > 0 && time < 2 ** 45 ? time : null);
+const textOf = (value) => (typeof value === "string" ? value : "");
+const messagesOf = (thread) => [thread, ...thread.replies].map(({ id, body, author, data }) =>
+  ({ id, body, author, time: timeOf(data?.time) }));
+const quoteOf = (doc, { from, to }) => doc.textBetween(from, Math.min(to, from + QUOTE_MAX), " ", "(image)");
+
+function wordAt($pos) {
+  const text = $pos.parent.textBetween(0, $pos.parent.content.size, "", " "), offset = $pos.parentOffset;
+  const [before] = text.slice(Math.max(offset - QUOTE_MAX, 0), offset).match(new RegExp(`${PART_OF_WORD}$`, "u"));
+  const [after] = text.slice(offset).match(new RegExp(`^${PART_OF_WORD}`, "u"));
+  return { from: $pos.pos - before.length, to: $pos.pos + after.length };
+}
+
+function decorationsOf({ id, from, to, suggestion }, isOpen) {
+  const attributes = { class: `${suggestion ? "suggested" : "commented"}${isOpen ? " open" : ""}`,
+    "aria-details": `card_${id}` };
+  const breaks = (suggestion?.breaks ?? []).map(({ pos, kind }) => Decoration.widget(pos,
+    () => element(kind === "insertion" ? "ins" : "del", { className: "break" }, "¶"), { key: kind, side: 1 }));
+  return from < to ? [Decoration.inline(from, to, attributes), ...breaks] : breaks;
+}
+
+export class Review {
+  items = []; // in the order of the text
+  openId = null;
+  #draft = null; // the range of the comment that is being written
+  #entered = null; // the id of the item that has the caret
+  #known = null; // the ids of all comments, once the document has arrived
+  #wanted = new URLSearchParams(location.search).get("comment");
+  #hasTyped = false;
+  #isTouch = false; // the last click in the text was a tap
+  #wasOpen = false; // it hit the item that was already open
+  #drawn = "[]";
+  #timer = 0;
+
+  // rich: the page's Editor.
+  constructor(rich) {
+    const { editor, doc, dom } = rich, refresh = () => this.refresh();
+    Object.assign(this, { rich, editor, doc });
+    this.list = new ReviewList(this);
+    this.margin = new Margin(this, dom);
+    this.clock = setInterval(refresh, CLOCK_MS);
+    this.listening = [...["comments", "access", "data", "synced"].map((event) => doc.on(event, refresh)),
+      doc.on("change", ({ origin }) => (this.#hasTyped ||= origin === "local"))];
+    editor.on("transaction", ({ transaction }) => this.#onTransaction(transaction));
+    editor.view.dom.addEventListener("keydown", (event) => this.#onKey(event));
+    editor.view.dom.addEventListener("pointerdown", (event) => (this.#isTouch = event.pointerType === "touch"));
+    editor.view.dom.addEventListener("mousedown", (event) => this.#onTap(event), { capture: true });
+    editor.view.dom.addEventListener("click", (event) => this.#onClick(event));
+  }
+
+  get mayComment() {
+    return mayComment(this.doc) && !this.rich.sheet.heading.trashed;
+  }
+
+  get mayDecide() {
+    return mayWrite(this.doc) && this.editor.isEditable;
+  }
+
+  /** With access control, nodes mark the names of guests. */
+  isMine = ({ author }) => author === me.author || author === `${me.author} (guest)`;
+
+  /** An author's name and colour. People who are here have the colour of their cursor. */
+  personOf(author) {
+    const { name } = personOf({ name: textOf(author).replace(/^Guest \d+( \(guest\))?$/, "") });
+    const here = this.isMine({ author }) ? me : this.doc.presence.others.find((other) => other.name === author);
+    return { name, color: here ? personOf(here).color : colorOf(name) };
+  }
+
+  // ----------------------------------------------------------------------------------------------------------- showing
+
+  /** Draws everything again soon. */
+  refresh() {
+    this.#timer ||= setTimeout(() => this.#draw(), REST_MS);
+  }
+
+  #read() {
+    const { state } = this.editor, { doc } = state, threads = comments(state);
+    const suggestions = listSuggestions(doc).map(({ id, from, to, author, time, ...suggestion }) => {
+      const own = threads.filter(({ data, resolved }) => data?.suggestion === id && !resolved);
+      return { id, from, to, author, time: timeOf(time), suggestion, threads: own };
+    });
+    const taken = new Set(suggestions.flatMap((item) => item.threads));
+    const others = threads.filter((thread) => !taken.has(thread)).map((thread) => {
+      const { id, from, to, author, resolved, data } = thread, isOrphan = from === to;
+      return { id, from, to, author, resolved, isOrphan, threads: [thread],
+        quote: isOrphan ? textOf(data?.quote) : quoteOf(doc, thread) };
+    });
+    const draft = this.#draft ? [{ ...this.#draft, id: DRAFT, author: me.author, isDraft: true, threads: [] }] : [];
+    return [...suggestions, ...others, ...draft].sort((a, b) => a.from - b.from).map(({ threads: own, ...item }) =>
+      ({ ...item, threads: own.map(({ id }) => id), messages: own.flatMap(messagesOf),
+        label: item.isDraft ? "New comment"
+          : `${item.suggestion ? "Suggestion" : "Comment"} by ${this.personOf(item.author).name}` }));
+  }
+
+  // The items that have a card beside the text. One stays while the user has a half-written reply in it.
+  get #shown() {
+    return this.items.filter(({ id, resolved, isOrphan }) =>
+      (!resolved && !isOrphan) || this.margin.cards.get(id)?.hasDraft);
+  }
+
+  #draw() {
+    const { view } = this.editor;
+    clearTimeout(this.#timer);
+    this.#timer = 0;
+    if (this.doc.destroyed || this.editor.isDestroyed) return;
+    this.#readSelection();
+    this.items = this.#read();
+    const shown = this.#shown;
+    if (!shown.some(({ id }) => id === this.openId)) this.openId = null;
+    if (this.#known === null && !this.#hasTyped && shown.length > 0) this.margin.makeRoom();
+    const drawn = JSON.stringify(shown.map(({ id, from, to, suggestion }) =>
+      [id, from, to, suggestion?.breaks, id === this.openId]));
+    if (view.composing) this.refresh(); // new decorations would disturb the input method
+    else if (drawn !== this.#drawn) {
+      this.#drawn = drawn;
+      view.dispatch(view.state.tr.setMeta(key, DecorationSet.create(view.state.doc,
+        shown.flatMap((item) => decorationsOf(item, item.id === this.openId)))));
+    }
+    this.margin.show(shown, this.openId);
+    this.list.update();
+    this.#announceNews();
+  }
+
+  #announceNews() {
+    const messages = this.items.flatMap((item) => item.messages), known = this.#known, wanted = this.#wanted;
+    if (known === null && !this.doc.synced) return;
+    this.#known = new Set(messages.map(({ id }) => id));
+    const news = known && messages.find((message) => !known.has(message.id) && !this.isMine(message));
+    if (news) speak(`${this.personOf(news.author).name} commented`);
+    if (wanted === null) return;
+    this.#wanted = null;
+    history.replaceState(history.state, "", addressOf(this.doc.name));
+    this.reveal(wanted);
+  }
+
+  /** Opens the card of an item; null closes it. */
+  open(id) {
+    if (id === this.openId) return;
+    if (id !== DRAFT && !this.margin.cards.get(DRAFT)?.hasDraft) this.#draft = null;
+    if (id !== null) postponeQuestion(); // it would cover the card
+    this.openId = id;
+    this.#draw();
+  }
+
+  /** Goes to an item's card, wherever it is. */
+  reveal(id) {
+    if (!this.items.some((item) => item.id === id)) return notice("review", "That comment is no longer here.");
+    if (!this.margin.cards.has(id)) return this.list.open(id);
+    hide(this.list.dialog, { elsewhere: true });
+    this.margin.makeRoom();
+    this.open(id);
+    this.margin.scrollTo(id);
+    const { form, element: card } = this.margin.cards.get(id);
+    (id === DRAFT ? form.field : card).focus({ preventScroll: true });
+  }
+
+  /** Returns from a card to the text. A phone would show its keyboard, so it only closes the card. */
+  leave() {
+    if (!this.margin.isWide || this.openId === DRAFT) this.open(null);
+    if (matchMedia("(pointer: fine)").matches && !this.list.dialog.open) this.rich.focus();
+  }
+
+  // ------------------------------------------------------------------------------------------------------------ events
+
+  // The browser reports a move of the caret in a later task. Redrawing before that would put the caret back.
+  #readSelection() {
+    const { view } = this.editor;
+    if (!view.composing && view.hasFocus()) document.dispatchEvent(new Event("selectionchange"));
+  }
+
+  // The smallest item around a range.
+  #itemAt({ from, to }) {
+    return this.#shown.filter((item) => item.from <= from && to <= item.to)
+      .sort((a, b) => (a.to - a.from) - (b.to - b.from))[0] ?? null;
+  }
+
+  #onTransaction({ docChanged, selectionSet, mapping }) {
+    if (docChanged) {
+      for (const range of this.#draft ? [...this.items, this.#draft] : this.items) {
+        range.from = mapping.map(range.from);
+        range.to = Math.max(range.from, mapping.map(range.to, -1));
+      }
+      if (this.items.length > 0) this.#drawn = null;
+      this.refresh();
+    }
+    if (docChanged || !selectionSet) return;
+    const item = this.#itemAt(this.editor.state.selection), id = item?.id ?? null;
+    if (id === this.#entered) return;
+    this.#entered = id;
+    speak(item?.label ?? "");
+    if (this.margin.isWide) queueMicrotask(() => this.open(id)); // not while the editor is updating
+  }
+
+  #itemUnder({ clientX: left, clientY: top, target }) {
+    const pos = target.closest(".commented, .suggested, .break") && this.editor.view.posAtCoords({ left, top })?.pos;
+    return pos ? this.#itemAt({ from: pos, to: pos }) : null;
+  }
+
+  // The first tap opens the card instead of the keyboard. The second one places the caret.
+  #onTap(event) {
+    const item = this.#itemUnder(event);
+    this.#wasOpen = item?.id === this.openId;
+    if (!this.#isTouch || this.margin.isWide || item === null || this.#wasOpen) return;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+    this.editor.view.dom.blur();
+  }
+
+  #onClick(event) {
+    const item = this.#itemUnder(event);
+    if (item === null || (this.#isTouch && this.#wasOpen && !this.margin.isWide)) return this.open(null);
+    if (!getSelection().isCollapsed && !this.#isTouch) return; // the user is selecting
+    this.margin.makeRoom();
+    this.open(item.id);
+    if (!this.margin.isWide) this.margin.scrollTo(item.id);
+  }
+
+  // On a Mac or with a non-Latin layout, the key has another name. With AltGr, it types a character such as µ.
+  #onKey(event) {
+    const { ctrlKey, metaKey, altKey, code, key: name } = event;
+    const isM = name.toLowerCase() === "m" || (code === "KeyM" && (metaKey || name.codePointAt(0) > LATIN_LAST));
+    if (!(ctrlKey || metaKey) || !altKey || !isM || (!metaKey && event.getModifierState("AltGraph"))) return;
+    event.preventDefault();
+    this.#readSelection();
+    const { selection } = this.editor.state, item = selection.empty && this.#itemAt(selection);
+    if (item) this.reveal(item.id);
+    else this.startComment();
+  }
+
+  // ------------------------------------------------------------------------------------------------------------- doing
+
+  /** Opens a card for a comment about the selection, or about the word at the caret. */
+  async startComment() {
+    const { selection } = this.editor.state, { from, to } = selection.$cursor ? wordAt(selection.$cursor) : selection;
+    if (!this.mayComment) return;
+    if (from === to) return notice("review", "Select the text that you want to comment on.");
+    this.#draft = { from, to };
+    if (needsName()) await awaitName();
+    if (this.editor.isDestroyed) return;
+    this.openId = DRAFT;
+    this.#draw();
+    this.reveal(DRAFT);
+  }
+
+  /** Calls change(doc.comments), and says so if that fails. Returns whether it worked. */
+  attempt(change) {
+    try {
+      change(this.doc.comments);
+    } catch (error) {
+      notice("review", `That didn't work. (${error.message.replace(/^weft: /, "")})`);
+      return false;
+    }
+    queueMicrotask(() => this.#draw()); // after the card has emptied its field
+    return true;
+  }
+
+  /** Adds a comment to an item. The first reply to a suggestion starts a thread about its text. */
+  send({ id, threads: [thread], suggestion, isDraft }, body) {
+    const time = Date.now();
+    if (thread) return this.attempt((all) => all.reply(thread, body, { time }));
+    const { state } = this.editor, range = this.items.find((item) => item.id === id);
+    const data = { time, quote: quoteOf(state.doc, range), ...(suggestion ? { suggestion: id } : {}) };
+    const selected = state.apply(state.tr.setSelection(TextSelection.create(state.doc, range.from, range.to)));
+    if (!addComment(body)(selected)) {
+      notice("review", "That text was deleted. Select some other text to comment on.");
+      return false;
+    }
+    if (!this.attempt(() => addComment(body, data)(selected, () => {}))) return false;
+    if (!isDraft) return true;
+    this.#draft = null;
+    this.leave();
+    if (this.margin.isWide) this.openId = this.doc.comments.list().at(-1).id;
+    return true;
+  }
+
+  cancel({ isDraft }) {
+    if (isDraft) this.#draft = null;
+    this.leave();
+    this.#draw();
+  }
+
+  remove({ threads, messages }, { id }) {
+    if (threads.includes(id) && messages.length > 1 && !confirm("Delete this comment and its replies?")) return;
+    if (this.attempt((all) => all.remove(id)) && threads.includes(id)) this.leave();
+  }
+
+  resolve({ id }, resolved) {
+    if (!this.attempt((all) => all.resolve(id, resolved)) || !resolved) return;
+    const Undo = (close) => {
+      close();
+      this.resolve({ id }, false);
+    };
+    if (!this.list.dialog.open) notice("review", "Comment resolved.", { actions: { Undo } });
+    this.leave();
+  }
+
+  /** Accepts or rejects a suggestion, or all of them, and resolves the replies. */
+  decide(accept, only = null) {
+    const { doc, editor: { view } } = this, items = only ? [only] : this.items.filter(({ suggestion }) => suggestion);
+    doc.undo.stop();
+    view.dispatch(decide(view.state.tr, accept, only?.id).setMeta(ALLOWED, true));
+    doc.undo.stop();
+    this.attempt((all) => items.flatMap(({ threads }) => threads).forEach((id) => all.resolve(id)));
+    this.leave();
+  }
+
+  copyLink({ id }) {
+    const link = new URL(`${addressOf(this.doc.name)}&comment=${encodeURIComponent(id)}`, location).href;
+    notice("review", copyText(link) ? "Link copied. It works for people who can open this document." : link);
+  }
+
+  destroy() {
+    clearTimeout(this.#timer);
+    clearInterval(this.clock);
+    for (const stop of this.listening) stop();
+    this.margin.destroy();
+    this.list.destroy();
+  }
+}

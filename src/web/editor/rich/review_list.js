@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: MIT
+// The bar's button for comments and suggestions, and the list that it opens.
+import messageSquare from "lucide-static/icons/message-square.svg";
+import { show } from "../dialogs.js";
+import { $, element, icon, remember, remembered } from "../dom.js";
+import { button, Card } from "./card.js";
+
+const SEEN_MAX = 2000; // ids that this browser remembers, of all documents
+
+export class ReviewList {
+  #cards = new Map();
+  #showsResolved = false;
+  #seen = new Set(remembered("seen", []));
+  #count = element("span");
+  #list = element("div", { className: "listed" });
+  #empty = element("p", { className: "quiet" });
+
+  // review: see review.js.
+  constructor(review) {
+    this.review = review;
+    this.button = element("button", { id: "comments", type: "button", title: "Comments and suggestions",
+      "aria-haspopup": "dialog", onclick: () => this.open() }, icon(messageSquare), this.#count);
+    this.tabs = ["Open", "Resolved"].map((label, index) => button(label, () => this.#choose(index === 1)));
+    this.all = element("div", { className: "choices" }, button("Accept all", () => review.decide(true)),
+      button("Reject all", () => review.decide(false)));
+    this.dialog = element("dialog", { id: "review", "aria-label": "Comments and suggestions" },
+      element("header", {}, ...this.tabs), this.all, this.#list, this.#empty);
+    $("history").before(this.button);
+    document.body.append(this.dialog);
+  }
+
+  /** id: of an item to show. */
+  open(id = null) {
+    show(this.dialog, $("menu")); // at the edge, where it covers the cards and not the text
+    this.#choose(this.review.items.some((item) => item.id === id && item.resolved));
+    this.#cards.get(id)?.element.focus();
+  }
+
+  #choose(resolved) {
+    this.#showsResolved = resolved;
+    this.update();
+  }
+
+  // The id of the latest thing that happened in an item, if the user has not seen it; otherwise null.
+  #newsOf(item) {
+    const last = item.messages.at(-1) ?? item;
+    return item.isDraft || this.review.isMine(last) || this.#seen.has(last.id) ? null : last.id;
+  }
+
+  #noteSeen(items) {
+    const news = items.map((item) => this.#newsOf(item)).filter(Boolean);
+    if (news.length === 0) return;
+    this.#seen = new Set([...remembered("seen", []), ...this.#seen, ...news]);
+    remember("seen", [...this.#seen].slice(-SEEN_MAX));
+  }
+
+  update() {
+    const { items, openId } = this.review, open = items.filter((item) => !item.resolved && !item.isDraft);
+    this.#noteSeen(this.dialog.open ? open : open.filter(({ id }) => id === openId));
+    const isNew = open.some((item) => this.#newsOf(item) !== null);
+    this.#count.textContent = open.length || "";
+    this.button.classList.toggle("new", isNew);
+    this.button.setAttribute("aria-label", `Comments and suggestions: ${open.length} open${isNew ? ", some new" : ""}`);
+    if (this.dialog.open) this.#draw(this.#showsResolved ? items.filter(({ resolved }) => resolved) : open);
+  }
+
+  #draw(items) {
+    const { review } = this, hadFocus = this.dialog.contains(document.activeElement);
+    this.#cards = new Map(items.map((item) => [item.id, this.#cards.get(item.id) ?? new Card(review, item, true)]));
+    for (const item of items) this.#cards.get(item.id).update(item);
+    const elements = [...this.#cards.values()].map((card) => card.element), { children } = this.#list;
+    if (elements.length !== children.length || elements.some((each, index) => each !== children[index]))
+      this.#list.replaceChildren(...elements);
+    this.tabs.forEach((tab, index) => tab.setAttribute("aria-pressed", index === Number(this.#showsResolved)));
+    this.all.hidden = !review.mayDecide || !items.some(({ suggestion }) => suggestion);
+    this.#empty.hidden = items.length > 0;
+    this.#empty.textContent = this.#showsResolved ? "No resolved comments."
+      : `No open comments.${review.mayComment ? " Select some text to add one." : ""}`;
+    if (hadFocus && !document.activeElement.closest("dialog")) this.tabs[Number(this.#showsResolved)].focus();
+  }
+
+  destroy() {
+    this.dialog.close();
+    this.dialog.remove();
+    this.button.remove();
+  }
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: MIT
+// The mode Suggesting turns typing, deleting, pasting and dropping into suggestions, and refuses every other change.
+import { Extension } from "@tiptap/core";
+import { Plugin, Selection, TextSelection } from "@tiptap/pm/state";
+import { ReplaceStep } from "@tiptap/pm/transform";
+import { fromDocument } from "../../bindings/prosemirror.js";
+import { me } from "../me.js";
+import { notice } from "../notices.js";
+import { randomName } from "../titles.js";
+import { endBefore, KINDS, linesOf, suggest, suggestionAt, textRange } from "./suggestions.js";
+
+export const ONLY_EDITING = "Switch to Editing to change this.";
+
+/** A transaction with this meta may change the text while the user is suggesting. */
+export const ALLOWED = "allowed while suggesting";
+
+const isAllowed = (tr) => !tr.docChanged || Boolean(tr.getMeta(ALLOWED) || tr.getMeta(fromDocument));
+const fresh = () => ({ id: randomName(), author: me.author, time: Date.now() });
+
+function refuse() {
+  notice("suggesting", ONLY_EDITING);
+  return true;
+}
+
+// Suggests one replacement. backward: the caret goes before what was deleted.
+function replace(view, from, to, lines, backward = false) {
+  const { tr } = view.state, range = textRange(tr.doc, from, to);
+  if (range === null) return refuse();
+  const end = suggest(tr, range.from, range.to, lines, fresh());
+  tr.setSelection(Selection.near(tr.doc.resolve(backward ? range.from : end)));
+  view.dispatch(tr.setMeta(ALLOWED, true).scrollIntoView());
+  return true;
+}
+
+const replaceSelection = (view, lines) => replace(view, view.state.selection.from, view.state.selection.to, lines);
+
+// Handles Backspace (-1) and Delete (1). Within a line, the browser knows best what they delete.
+function erase(view, direction) {
+  const { doc, selection: { from, to, empty, $cursor } } = view.state;
+  if (!empty) return replace(view, from, to, [], direction < 0);
+  if (direction < 0 ? $cursor?.nodeBefore : $cursor?.nodeAfter) return false;
+  const start = direction < 0 ? $cursor : $cursor && Selection.findFrom(doc.resolve($cursor.after()), 1)?.$cursor;
+  const end = start ? endBefore(doc, start.pos) : null;
+  return end === null || replace(view, end, start.pos, [], direction < 0);
+}
+
+// Returns a transaction that suggests what `original` does; null if that is more than changing text.
+function convert(original, { tr, selection }) {
+  const isText = (step) => step instanceof ReplaceStep && step.slice.content.content.every(({ isText }) => isText);
+  if (!original.steps.every(isText)) return null;
+  for (const [index, step] of original.steps.entries()) {
+    const back = original.mapping.slice(0, index).invert(), lines = linesOf(step.slice);
+    const range = textRange(tr.doc, ...[step.from, step.to].map((pos) => tr.mapping.map(back.map(pos))));
+    if (range === null) return null;
+    const end = suggest(tr, range.from, range.to, lines, fresh());
+    const isBackward = lines.length === 0 && !(selection.empty && selection.from === step.from);
+    tr.setSelection(Selection.near(tr.doc.resolve(isBackward ? range.from : end)));
+  }
+  if (original.scrolledIntoView) tr.scrollIntoView();
+  return tr.setMeta("composition", original.getMeta("composition")).setMeta(ALLOWED, true);
+}
+
+const handlers = {
+  handleKeyDown(view, { key, shiftKey, ctrlKey, metaKey }) {
+    if (key === "Backspace" || key === "Delete") return erase(view, key === "Delete" ? 1 : -1);
+    if (key !== "Enter" || ctrlKey || metaKey) return false;
+    return replaceSelection(view, shiftKey ? [[view.state.schema.nodes.hardBreak.create()]] : [[], []]);
+  },
+
+  handleTextInput(view, from, to, text) {
+    const { schema, storedMarks, doc } = view.state;
+    if (view.composing || text === "") return false;
+    return replace(view, from, to, [[schema.text(text, storedMarks ?? doc.resolve(from).marks())]]);
+  },
+
+  handlePaste: (view, event, slice) =>
+    (linesOf(slice).flat().length === 0 ? refuse() : replaceSelection(view, linesOf(slice))),
+
+  handleDrop(view, event, slice, moved) {
+    const { tr, selection } = view.state, lines = linesOf(slice);
+    const target = view.posAtCoords({ left: event.clientX, top: event.clientY });
+    const place = target && textRange(tr.doc, target.pos, target.pos);
+    if (!place || lines.flat().length === 0) return refuse();
+    if (moved) suggest(tr, selection.from, selection.to, [], fresh());
+    const pos = tr.mapping.map(place.from), end = suggest(tr, pos, pos, lines, fresh());
+    view.dispatch(tr.setSelection(TextSelection.create(tr.doc, end)).setMeta(ALLOWED, true));
+    view.focus();
+    return true;
+  },
+};
+
+const events = {
+  // An input method stops if its text moves into another element, so it must begin inside the mark.
+  compositionstart(view) {
+    if (!view.state.selection.empty) replaceSelection(view, []);
+    const { tr, doc, schema, selection: { from, $cursor } } = view.state;
+    if (!$cursor || $cursor.marks().some(({ type, attrs }) => type.name === "insertion" && attrs.author === me.author))
+      return;
+    const mark = schema.marks.insertion.create(suggestionAt(doc, from, from, fresh()));
+    view.dispatch(tr.setStoredMarks(mark.addToSet(schema.marks.deletion.removeFromSet($cursor.marks()))));
+  },
+
+  click(view, event) {
+    if (event.target.type !== "checkbox") return;
+    event.preventDefault();
+    refuse();
+  },
+};
+
+// In Editing, what is typed inside a suggestion is not a part of it.
+function leaveSuggestion(state) {
+  const marks = state.storedMarks ?? state.selection.$cursor?.marks() ?? [];
+  const others = marks.filter(({ type }) => !KINDS.includes(type.name));
+  return others.length < marks.length ? state.tr.setStoredMarks(others) : null;
+}
+
+export const Suggesting = Extension.create({
+  name: "suggesting",
+  priority: 2000, // before all keys and other ways to paste
+  addStorage: () => ({ on: false }),
+
+  dispatchTransaction({ transaction, next }) {
+    if (!this.storage.on || isAllowed(transaction)) return next(transaction);
+    const suggestion = convert(transaction, this.editor.state);
+    if (suggestion === null) refuse();
+    next(suggestion ?? this.editor.state.tr); // this also reverts what the browser has changed
+  },
+
+  addProseMirrorPlugins() {
+    const whileOn = (all) => Object.fromEntries(Object.entries(all).map(([name, handle]) =>
+      [name, (view, ...args) => this.storage.on && view.editable && handle(view, ...args)]));
+    return [new Plugin({
+      filterTransaction: (tr) => !this.storage.on || isAllowed(tr), // plugins append theirs without dispatching them
+      appendTransaction: (transactions, before, state) => (this.storage.on ? null : leaveSuggestion(state)),
+      props: { ...whileOn(handlers), handleDOMEvents: whileOn(events) },
+    })];
+  },
+});

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: MIT
+// Suggested changes of a ProseMirror document. Nothing here needs a browser.
+//
+// Suggested text has the mark `insertion` or `deletion`. A paragraph or heading has an attribute with one of these
+// names if the break before it is suggested. Both say which suggestion they belong to: { id, author, time }.
+// Text that one person suggested and another wants to delete has both.
+import { Selection, TextSelection } from "@tiptap/pm/state";
+
+export const KINDS = ["insertion", "deletion"];
+const ITEMS = ["listItem", "taskItem"];
+
+// The start of the table cell around a position; 0 outside of tables.
+function cellOf($pos) {
+  let { depth } = $pos;
+  while (depth > 0 && !$pos.node(depth).type.spec.isolating) depth--;
+  return $pos.start(depth);
+}
+
+/** Where the text before a block's text ends; null if the two cannot be joined. start: that of the block's text. */
+export function endBefore(doc, start) {
+  const $start = doc.resolve(start), $end = Selection.findFrom(doc.resolve(start - 1), -1)?.$cursor;
+  const joins = $end && [$start, $end].every(({ parent }) => "insertion" in parent.attrs);
+  return joins && cellOf($end) === cellOf($start) ? $end.pos : null;
+}
+
+// Lists the text and the breaks in a range: { from, to, node, insertion, deletion }. The node of a break is the block
+// after it, and its range is empty if nothing can be joined there any more.
+function piecesOf(doc, from = 0, to = doc.content.size) {
+  const pieces = [];
+  doc.nodesBetween(from, to, (node, pos) => {
+    if (node.isInline && from < to) {
+      const marks = Object.fromEntries(node.marks.map(({ type, attrs }) => [type.name, attrs]));
+      pieces.push({ ...marks, node, from: Math.max(pos, from), to: Math.min(pos + node.nodeSize, to) });
+    } else if (node.isTextblock && pos >= from) {
+      pieces.push({ ...node.attrs, node, from: endBefore(doc, pos + 1) ?? pos + 1, to: pos + 1 });
+    }
+  });
+  return pieces;
+}
+
+// Marks a piece as part of a suggestion. null removes the mark.
+function setKind(tr, { node, from, to }, kind, suggestion) {
+  const type = tr.doc.type.schema.marks[kind];
+  if (node.isTextblock) tr.setNodeAttribute(to - 1, kind, suggestion);
+  else if (suggestion) tr.addMark(from, to, type.create(suggestion));
+  else tr.removeMark(from, to, type);
+}
+
+// ---------------------------------------------------------------------------------------------------------- suggesting
+
+/** The suggestion that a change of a range belongs to: the author's own one beside it, or else `fresh`. */
+export function suggestionAt(doc, from, to, fresh) {
+  const before = doc.resolve(from), after = doc.resolve(to);
+  const next = after.nodeAfter ? null : Selection.findFrom(doc.resolve(after.after()), 1)?.$cursor;
+  const beside = [...before.nodeBefore ? piecesOf(doc, from - 1, from) : [before.parent.attrs],
+    ...after.nodeAfter ? piecesOf(doc, to, to + 1) : [next?.parent.attrs ?? {}]];
+  return beside.flatMap((piece) => KINDS.map((kind) => piece[kind])).find((each) => each?.author === fresh.author) ??
+    fresh;
+}
+
+// Inserts a suggested break, and returns the position after it.
+function split(tr, pos, suggestion) {
+  const $pos = tr.doc.resolve(pos), { parent } = $pos, { schema } = parent.type;
+  const type = $pos.nodeAfter ? parent.type : schema.nodes.paragraph, item = $pos.node(-1).type;
+  const types = [{ type, attrs: { ...parent.attrs, insertion: suggestion, deletion: null } }];
+  if (ITEMS.includes(item.name) && $pos.index(-1) === 0) types.unshift({ type: item });
+  tr.split(pos, types.length, types);
+  return pos + 2 * types.length;
+}
+
+/**
+ * Suggests replacing a range of the text. What the author has only suggested is really deleted.
+ *
+ * @param lines arrays of inline nodes, with a break between each two; empty to insert nothing
+ * @param fresh { id, author, time }, in case this starts a new suggestion
+ * @returns the position after the change
+ */
+export function suggest(tr, from, to, lines, fresh) {
+  const suggestion = suggestionAt(tr.doc, from, to, fresh), { schema } = tr.doc.type, first = tr.steps.length;
+  for (const piece of piecesOf(tr.doc, from, to).reverse()) {
+    if (piece.from === piece.to) continue;
+    if (piece.insertion?.author === fresh.author) tr.delete(piece.from, piece.to);
+    else if (!piece.deletion) setKind(tr, piece, "deletion", suggestion);
+  }
+  let pos = tr.mapping.slice(first).map(to);
+  if (lines.length === 0) return pos;
+  for (let next; schema.marks.deletion.isInSet((next = tr.doc.nodeAt(pos))?.marks ?? []);) // new text follows old text
+    pos += next.nodeSize - tr.doc.resolve(pos).textOffset;
+  const { type } = tr.doc.resolve(pos).parent, mark = schema.marks.insertion.create(suggestion);
+  const insert = (node) => {
+    if (type.spec.code && !node.isText) node = schema.text("\n");
+    const marks = type.allowedMarks(node.marks.filter((each) => !KINDS.includes(each.type.name)));
+    tr.insert(pos, node.mark(mark.addToSet(marks)));
+    pos += node.nodeSize;
+  };
+  lines.forEach((line, index) => {
+    if (index > 0 && type.spec.code) insert(schema.text("\n"));
+    else if (index > 0) pos = split(tr, pos, suggestion);
+    line.forEach(insert);
+  });
+  return pos;
+}
+
+/** The lines of a slice, for suggest(). Only text and line breaks can be suggested. */
+export function linesOf({ content }) {
+  const lines = [];
+  content.descendants((node) => {
+    if (node.isTextblock || (node.isInline && lines.length === 0)) lines.push([]);
+    const isDeleted = node.marks.some(({ type }) => type.name === "deletion");
+    if ((node.isText || node.type.name === "hardBreak") && !isDeleted) lines.at(-1).push(node);
+  });
+  return lines;
+}
+
+/** The part of a range that is text: { from, to }, or null if it has none. */
+export function textRange(doc, from, to) {
+  const range = TextSelection.between(doc.resolve(from), doc.resolve(to));
+  return range instanceof TextSelection && range.from >= from && range.to <= to ? range : null;
+}
+
+// ------------------------------------------------------------------------------------------------------------ deciding
+
+const marked = new WeakMap(); // blocks don't change, so each is searched only once
+
+function hasSuggestions(node) {
+  if (node.isInline) return node.marks.some(({ type }) => KINDS.includes(type.name));
+  if (!marked.has(node)) marked.set(node, KINDS.some((kind) => node.attrs[kind]) || node.children.some(hasSuggestions));
+  return marked.get(node);
+}
+
+function suggestedPieces(doc) {
+  const pieces = [];
+  doc.forEach((block, pos) => hasSuggestions(block) && pieces.push(piecesOf(doc, pos, pos + block.nodeSize)));
+  return pieces.flat().filter((piece) => piece.insertion || piece.deletion);
+}
+
+/**
+ * Lists the suggestions in the order of the text: { id, author, time, from, to, insertion, deletion, breaks }.
+ * `insertion` and `deletion` are their texts, and `breaks` is [{ pos, kind }].
+ */
+export function listSuggestions(doc) {
+  const found = new Map();
+  for (const { node, from, to, ...piece } of suggestedPieces(doc)) {
+    for (const kind of KINDS.filter((each) => piece[each])) {
+      const { author, time } = piece[kind], id = String(piece[kind].id);
+      if (!found.has(id)) found.set(id, { id, author, time, from, insertion: "", deletion: "", breaks: [] });
+      const suggestion = Object.assign(found.get(id), { to });
+      suggestion[kind] += node.text ?? (node.type.name === "image" ? "(image)" : "¶");
+      if (node.isTextblock) suggestion.breaks.push({ pos: from, kind });
+    }
+  }
+  return [...found.values()];
+}
+
+/** Accepts or rejects the suggestion with an id, or all of them. Returns the transform. */
+export function decide(tr, accept, id = null) {
+  const [kept, dropped] = accept ? KINDS : [...KINDS].reverse();
+  for (const piece of suggestedPieces(tr.doc).reverse()) {
+    const has = (kind) => piece[kind] && (id === null || String(piece[kind].id) === id);
+    if (has(dropped) && piece.from < piece.to) tr.delete(piece.from, piece.to);
+    else for (const kind of [kept, dropped].filter(has)) setKind(tr, piece, kind, null);
+  }
+  return tr;
+}

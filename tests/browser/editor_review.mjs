@@ -1,0 +1,333 @@
+// SPDX-License-Identifier: MIT
+// Comments and suggestions in the editor page, on a node with access control.
+import { until } from "./support/cluster.mjs";
+import { diagnostic, expect } from "./support/tap.mjs";
+import { becomes, colleague, inspect, leave, PHONE, request, runWithTeam, TEXT, visit, weft } from "./support/team.mjs";
+
+const BOOKING = `From March, members book rooms **online** instead of on the paper list. The form will be made \
+available to everyone on the first Monday of the month.
+
+## What changes
+
+- You see at once whether a room is free.
+- You can cancel up to 24 hours before at no cost.
+- The front desk still takes bookings by phone.
+
+## Rooms and prices
+
+| Room | Seats | Price a day |
+| --- | --- | --: |
+| Garden | 6 | €120 |
+| Hall | 60 | €400 |
+`;
+const OPEN = "#cards .card.open";
+
+const markdownOf = async (name) => (await request(name, "", { headers: { Accept: "text/markdown" } })).text();
+const commentsOf = async (name) => (await (await request(name, "/comments")).json()).comments;
+const texts = (page, selector) => page.locator(selector).allTextContents();
+const suggested = async (page) => Promise.all(["ins", "del"].map(async (tag) =>
+  (await texts(page, `${TEXT} ${tag}`)).join("")));
+const linesOf = (page) =>
+  page.$eval(TEXT, ({ editor: { state: { doc } } }) => doc.textBetween(0, doc.content.size, "|"));
+const showing = (page, words) => until(`the text has ${words}`, async () => (await linesOf(page)).includes(words));
+const press = (page, name, within = "body") => page.locator(within).getByRole("button", { name, exact: true }).click();
+
+async function create(name, body, ...people) {
+  await request(name, "?rich=1", { method: "PUT", body, headers: { "Content-Type": "text/markdown" } });
+  await request(name, "/data", { method: "PATCH", body: JSON.stringify({ title: "Room booking" }) });
+  const pages = [];
+  for (const [person, right, options] of people) pages.push(await colleague(person, right, name, options));
+  for (const page of pages) await page.waitForSelector(`${TEXT} p:not(.is-editor-empty)`);
+  return pages;
+}
+
+// Selects the first occurrence of some words, or puts the caret `offset` characters into them.
+const select = (page, words, offset = null) => page.$eval(TEXT, ({ editor }, [wanted, into]) => {
+  let from = null;
+  editor.state.doc.descendants((node, pos) => {
+    const at = node.isTextblock ? node.textContent.indexOf(wanted) : -1;
+    if (at >= 0) from ??= pos + 1 + at;
+  });
+  if (from === null) throw new Error(`no ${wanted} in ${editor.state.doc.textContent}`);
+  editor.view.dom.focus();
+  editor.commands.setTextSelection(into === null ? { from, to: from + wanted.length } : from + into);
+  editor.view.focus();
+}, [words, offset]);
+
+async function write(page, body) {
+  await page.waitForSelector("#cards textarea:focus");
+  await page.keyboard.type(body);
+  await page.keyboard.press("Control+Enter");
+  await page.waitForSelector(`#cards p:text-is("${body}")`, { state: "attached" });
+}
+
+async function comment(page, words, body) {
+  await select(page, words);
+  await page.keyboard.press("Control+Alt+m");
+  await write(page, body);
+}
+
+async function chooseMode(page, mode) {
+  await page.click("#mode");
+  await press(page, mode, "dialog[open]");
+  await page.waitForSelector(`#mode[value=${mode.toLowerCase()}]`);
+}
+
+async function setOffline(page, offline) {
+  await page.click("#menu");
+  await page.setChecked("#offline", offline);
+  await page.keyboard.press("Escape");
+  await page.waitForSelector("#menu_card", { state: "hidden" });
+}
+
+const paste = (page, html) => page.$eval(TEXT, (text, data) => {
+  const clipboardData = new DataTransfer();
+  clipboardData.setData("text/html", data);
+  text.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
+}, html);
+
+async function aReviewGoesFromCommentToResolutionAndSurvivesARestore() {
+  const [anna, chen, phone] = await create("booking", BOOKING, ["Anna", "manage"], ["Chen", "write"],
+    ["Berta", "write", PHONE]);
+  await request("booking", "/versions?label=yesterday", { method: "POST" });
+  await comment(chen, "up to 24 hours before", "Is a day enough? The hall is hard to fill at short notice.");
+  await becomes(() => anna.textContent("#spoken"), "Chen commented");
+  await comment(chen, "€400", "Does this include cleaning?");
+  await chooseMode(chen, "Suggesting");
+  await select(chen, "will be made available to everyone");
+  await chen.keyboard.type("opens");
+  await anna.waitForSelector("#cards >> text=Replace will be made available to everyone with opens");
+  await anna.waitForSelector("#comments.new:has-text('3')");
+  expect(await anna.locator(".reviewed").count() === 0, "the text moved under her hands");
+  expect(await markdownOf("booking") === BOOKING, "a suggestion changed the Markdown");
+  const guest = await visit(weft("link", "booking", "view"));
+  await guest.waitForSelector("#paper >> text=available to everyone on the first");
+  await guest.waitForSelector("[role=document]");
+  expect(!/opens|Chen|<del/.test(await guest.innerHTML("#sheet")), "a viewer sees the review");
+
+  await select(anna, "You can cancel");
+  await anna.keyboard.type("Members may cancel");
+  await showing(phone, "Members may cancel");
+  await phone.tap("li .commented");
+  await phone.waitForSelector("#cards h2 >> text=Comment 2 of 3");
+  expect(await phone.locator(`${TEXT}:focus`).count() === 0, "the keyboard came up");
+  await phone.tap(`${OPEN} textarea`);
+  await write(phone, "Could we say three days for the hall only?");
+  await inspect(phone, "review-phone");
+  await chen.click("li .commented");
+  await chen.waitForSelector(`${OPEN} >> text=three days`);
+  await inspect(chen, "review");
+  const boxes = await chen.$$eval("#cards .card, .commented.open", (all) =>
+    all.map((each) => each.getBoundingClientRect().toJSON()));
+  expect(Math.abs(boxes[0].top - boxes[2].top) < 24 && boxes[1].bottom < boxes[2].top && boxes[2].bottom < boxes[3].top,
+    `the cards are at ${JSON.stringify(boxes)}`);
+  await anna.click("#comments");
+  await inspect(anna, "review-list");
+  await anna.keyboard.press("Escape");
+  await anna.waitForSelector("#comments:not(.new)");
+
+  await press(phone, "Previous", "#cards");
+  await press(phone, "Accept", OPEN);
+  await until("it is accepted", async () => (await markdownOf("booking")).includes("The form opens on the first"));
+  await phone.tap("li .commented");
+  await press(phone, "Resolve", OPEN);
+  await anna.waitForSelector("#comments:has-text('1')");
+  await phone.tap(".notice:has-text('Comment resolved.') >> text=Undo");
+  await anna.waitForSelector("#comments:has-text('2')");
+
+  await anna.click("#history");
+  await anna.click("#past_list >> text=yesterday");
+  await anna.click("#past_restore");
+  await becomes(() => markdownOf("booking"), BOOKING);
+  await showing(chen, "You can cancel");
+  await becomes(async () => (await texts(chen, ".commented")).join(""), "up to 24 hours before€400");
+  expect((await commentsOf("booking"))[0].replies[0].author === "Berta", "the reply is gone");
+  await leave(anna, chen, phone, guest);
+}
+
+async function aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText() {
+  const [anna] = await create("thread", "The naïve plan is final.\n\nMore follows.\n", ["Anna", "write"]);
+  const guest = await visit(weft("link", "thread", "comment"), { permissions: ["clipboard-read"] });
+  await guest.waitForSelector("#reading >> text=Can comment");
+  await showing(guest, "naïve");
+  await select(guest, "naïve", 2);
+  await guest.keyboard.press("Control+Alt+m");
+  await guest.fill("#me_name", "Dana");
+  await guest.keyboard.press("Enter");
+  await guest.waitForSelector("#cards textarea:focus");
+  await guest.keyboard.type("Too <b>");
+  await select(anna, "The", 0);
+  await anna.keyboard.type("Note: ");
+  await showing(guest, "Note: The");
+  await select(guest, "follows", 1); // a half-written comment survives this
+  await guest.click("#cards textarea");
+  await guest.keyboard.press("End");
+  await guest.keyboard.type(" harsh");
+  await press(guest, "Comment", "#cards");
+  await becomes(async () => (await commentsOf("thread")).map(({ body, quote }) => [body, quote]),
+    [["Too <b> harsh", "naïve"]]);
+  await press(guest, "More", OPEN);
+  await press(guest, "Edit", "dialog[open]");
+  await guest.waitForSelector("#cards .editing textarea:focus");
+  await guest.keyboard.press("Control+a");
+  await write(guest, "Harsh");
+  await press(guest, "More", OPEN);
+  await press(guest, "Copy link", "dialog[open]");
+  await anna.goto(await guest.evaluate(() => navigator.clipboard.readText()));
+  await anna.waitForSelector(`${OPEN}:focus >> text=Harsh`);
+  await anna.keyboard.press("Escape");
+
+  await select(anna, "naïve", 1);
+  await becomes(() => anna.textContent("#spoken"), "Comment by Dana (guest)");
+  await anna.keyboard.press("Control+Alt+m");
+  await anna.waitForSelector(`[id="${await anna.getAttribute(".commented", "aria-details")}"]:focus`);
+  await press(anna, "More", OPEN);
+  await becomes(() => texts(anna, "dialog[open] button"), ["Copy link"]);
+  await anna.keyboard.press("Escape");
+  await select(anna, "naïve");
+  await anna.keyboard.press("Backspace");
+  await anna.click("#comments");
+  await anna.waitForSelector("#review .quote:has-text('naïve') >> text=The text was deleted.");
+  await press(anna, "Resolve", "#review");
+  await press(anna, "Resolved", "#review");
+  await press(anna, "Reopen", "#review");
+  await anna.keyboard.press("Escape");
+  await anna.waitForSelector(`${TEXT}:focus`);
+  await anna.keyboard.press("Control+z");
+  await guest.click(".commented");
+  await press(guest, "More", OPEN);
+  await press(guest, "Delete", "dialog[open]");
+  await becomes(() => commentsOf("thread"), []);
+  await leave(anna, guest);
+}
+
+const EVERYTHING = `# Plan
+
+One \`code\` and **bold** [link](https://example.org)
+
+- milk
+- eggs
+
+* [ ] call
+
+> quoted
+
+\`\`\`
+int a;
+\`\`\`
+
+---
+
+| a | b |
+| --- | --- |
+| c | d |
+`;
+const KEYS = ["x", "x", "Space", "Enter", "Enter", "Shift+Enter", "Control+Enter", "Backspace", "Backspace", "Delete",
+  "Control+Backspace", "Control+Delete", "Tab", "Shift+Tab", "Control+b", "Control+Alt+1", "Control+Shift+8",
+  "Control+x", "Control+v", "Control+z", "Control+Shift+z", "ArrowDown", "Shift+ArrowUp"];
+
+async function nothingChangesTheTextDirectlyWhileSuggesting() {
+  const [page] = await create("fuzz", EVERYTHING, ["Anna", "write"]);
+  const json = () => page.$eval(TEXT, ({ editor }) => editor.getJSON());
+  const before = await json(), markdown = await markdownOf("fuzz");
+  let seed = Number(process.env.WEFT_SEED ?? 1);
+  const random = (below) => (seed = (seed * 48271) % 2147483647) % below;
+  diagnostic(`WEFT_SEED=${seed}`);
+  await chooseMode(page, "Suggesting");
+  expect(await page.getAttribute("[name=bold]", "title") === "Switch to Editing to change this.", "bold is offered");
+  await page.click(`${TEXT} [type=checkbox]`);
+  expect(!await page.isChecked(`${TEXT} [type=checkbox]`), "a task was ticked");
+  for (let round = 0; round < 40; round++) {
+    await page.$eval(TEXT, ({ editor: { view, state } }, [at, length]) => {
+      const { size } = state.doc.content, $at = (pos) => state.doc.resolve(Math.min(pos, size));
+      const { constructor } = state.selection.constructor.atStart(state.doc);
+      view.focus();
+      view.dispatch(state.tr.setSelection(constructor.between($at(at % size), $at(at % size + length))));
+    }, [random(1000), random(3) === 0 ? random(15) : 0]);
+    const kind = random(8);
+    if (kind === 0) await paste(page, "<h1>T</h1><ul><li>u</li></ul><table><tr><td>v</table>");
+    else if (kind === 1) await page.keyboard.type(["# ", "**b** ", "a.org ", "--- "][random(4)]);
+    else for (let keys = 0; keys < 3; keys++) await page.keyboard.press(KEYS[random(KEYS.length)]);
+  }
+  await page.waitForSelector("#state:has-text('Saved')");
+  expect((await suggested(page)).every((text) => text.length > 10), `only ${await suggested(page)} was suggested`);
+  await becomes(() => markdownOf("fuzz"), markdown);
+  await page.click("#comments");
+  await press(page, "Reject all");
+  await becomes(json, before);
+  await leave(page);
+}
+
+async function breaksInputMethodsAndDropsAreSuggested() {
+  const [page] = await create("ways", "one two\n\nthree four\n", ["Anna", "write"]);
+  await chooseMode(page, "Suggesting");
+  await select(page, "one", 3);
+  for (const key of ["Enter", "a", "Backspace", "Backspace"]) await page.keyboard.press(key);
+  await becomes(async () => [await linesOf(page), await suggested(page)], ["one two|three four", ["", ""]]);
+  const input = await page.context().newCDPSession(page);
+  for (const text of ["k", "か", "かい"])
+    await input.send("Input.imeSetComposition", { text, selectionStart: text.length, selectionEnd: text.length });
+  await input.send("Input.insertText", { text: "会" });
+  await becomes(() => suggested(page), ["会", ""]);
+  await select(page, "three", 0);
+  for (const key of ["Backspace", "Backspace", "Backspace"]) await page.keyboard.press(key);
+  await becomes(() => texts(page, "#cards p"), ["Add 会", "Delete wo¶"]);
+  await select(page, "four");
+  await page.$eval(TEXT, (text) => {
+    const { view, state } = text.editor, dataTransfer = new DataTransfer();
+    const send = (type, pos) => text.dispatchEvent(new DragEvent(type, { dataTransfer, bubbles: true, cancelable: true,
+      clientX: view.coordsAtPos(pos).left + 1, clientY: view.coordsAtPos(pos).top + 5 }));
+    send("dragstart", state.selection.from + 1);
+    send("drop", 1);
+  });
+  await becomes(() => suggested(page), ["four会", "wo¶four"]);
+  await page.click("#comments");
+  await press(page, "Accept all");
+  await becomes(() => linesOf(page), "fourone会 tthree ");
+  await page.keyboard.press("Escape");
+  await page.waitForSelector(`${TEXT}:focus`);
+  await page.keyboard.press("Control+z");
+  await becomes(() => suggested(page), ["four会", "wo¶four"]);
+  await chooseMode(page, "Editing");
+  await select(page, "two", 2);
+  await page.keyboard.type("!?");
+  await becomes(() => markdownOf("ways"), "one tw!?o\n\nthree four\n");
+  await becomes(() => suggested(page), ["four会", "wo¶four"]);
+  await leave(page);
+}
+
+async function twoPeopleSuggestAndDecideAtOnce() {
+  const pages = await create("both", "red and green\n", ["Anna", "write"], ["Chen", "write"]), [anna, chen] = pages;
+  const apart = async (act, wanted) => {
+    await setOffline(chen, true);
+    for (const [index, page] of pages.entries()) await act(page, index);
+    await setOffline(chen, false);
+    for (const page of pages) await becomes(async () => [await linesOf(page), ...await suggested(page)], wanted);
+  };
+  await apart(async (page, index) => {
+    await chooseMode(page, "Suggesting");
+    await select(page, ["red", "green"][index]);
+    await page.keyboard.type(["pink", "blue"][index]);
+  }, ["redpink and greenblue", "pinkblue", "redgreen"]);
+  await anna.click("#cards >> text=blue");
+  await anna.click(`${OPEN} textarea`);
+  await write(anna, "Why?");
+  await chen.waitForSelector("#cards .card:has-text('with blue') >> text=Why?");
+  await apart((page) => press(page, "Accept", "#cards .card:has-text('pink')"),
+    ["pink and greenblue", "blue", "green"]);
+  // If one accepts and the other rejects, both texts go. Either of them can undo their part.
+  await apart((page, index) => press(page, ["Accept", "Reject"][index], "#cards"), ["pink and ", "", ""]);
+  await select(chen, "pink", 1);
+  await chen.keyboard.press("Control+z");
+  await becomes(() => markdownOf("both"), "pink and blue\n");
+  expect((await commentsOf("both"))[0].resolved, "the reply is still open");
+  await leave(...pages);
+}
+
+await runWithTeam([
+  aReviewGoesFromCommentToResolutionAndSurvivesARestore,
+  aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText,
+  nothingChangesTheTextDirectlyWhileSuggesting,
+  breaksInputMethodsAndDropsAreSuggested,
+  twoPeopleSuggestAndDecideAtOnce,
+]);
