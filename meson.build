@@ -48,6 +48,8 @@ sodium = dependency('libsodium')
 xxhash = dependency('libxxhash')
 uv = dependency('libuv')
 jansson = dependency('jansson')
+cmark = [dependency('libcmark-gfm'), cc.find_library('cmark-gfm-extensions')]
+sqlite = dependency('sqlite3', version: '>=3.35')
 zlib = dependency('zlib')
 inih = dependency('inih')
 # Its headers only: src/io/curl.c loads it when it is needed.

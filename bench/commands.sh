@@ -37,9 +37,17 @@ bench_web() {
   WEFT_BINARY=$PWD/build/weft WEFT_CORE=$PWD/build/src/web/core/weft_core.wasm exec node bench/web/web.mjs "$@"
 }
 
+bench_search() {
+  need "${packages_build[@]}" "${packages_web[@]}"
+  build
+  modules src/web
+  ninja_in build src/web/core/weft_core.wasm
+  WEFT_BINARY=$PWD/build/weft WEFT_CORE=$PWD/build/src/web/core/weft_core.wasm exec node bench/web/search.mjs "$@"
+}
+
 bench() {
   case ${1:-} in
-  compare | serve | web) "bench_$1" "${@:2}" ;;
+  compare | search | serve | web) "bench_$1" "${@:2}" ;;
   esac
   build
   exec build/weft bench "$@"

@@ -49,6 +49,16 @@ static inline struct span span_next(const struct weft_buffer *list, size_t *at)
     return item;
 }
 
+/// Does the same for a list in a span, and removes the item from it.
+static inline struct span span_take(struct span *list)
+{
+    uint32_t size;
+    memcpy(&size, list->data, sizeof(size));
+    struct span item = {list->data + sizeof(size), size};
+    *list = (struct span){item.data + size, list->size - sizeof(size) - size};
+    return item;
+}
+
 /// Appends an element to a list that span_next() reads.
 /// @return WEFT_OK, or WEFT_NO_MEMORY with the list unchanged.
 static inline enum weft_status span_push(struct weft_buffer *list, struct span element)

@@ -57,4 +57,14 @@ static inline uint32_t utf8_lead_size(uint8_t lead)
     return lead < 0x80 ? 1 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
 }
 
+/// Returns the character at the start of valid UTF-8.
+static inline uint32_t utf8_decode(const uint8_t *text)
+{
+    uint32_t size = utf8_lead_size(text[0]);
+    uint32_t c = size == 1 ? text[0] : text[0] & (0x7fU >> size);
+    for (uint32_t i = 1; i < size; i++)
+        c = c << 6 | (text[i] & 0x3fU);
+    return c;
+}
+
 #endif

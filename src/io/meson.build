@@ -63,6 +63,9 @@ io_sources = files(
   'peers/relay_connect.c',
   'peers/relay_conn.c',
   'peers/seal.c',
+  'search/index.c',
+  'search/search_sqlite.c',
+  'search/words.c',
   'store/backup.c',
   'store/dir.c',
   'store/env.c',
@@ -87,10 +90,10 @@ io_sources = files(
 io_lib = static_library('weft_io', io_sources,
   include_directories: root_inc,
   dependencies: [node_dep, lmdb, libwebsockets, nng, uv, sodium, xxhash, jansson, zlib, openssl, curl,
-    threads],
+    sqlite, threads],
   gnu_symbol_visibility: 'hidden')
 io_dep = declare_dependency(
   link_with: io_lib,
   include_directories: root_inc,
   dependencies: [node_dep, lmdb, libwebsockets, nng, uv, sodium, xxhash, jansson, zlib, openssl, curl,
-    threads])
+    sqlite, threads])

@@ -216,6 +216,18 @@
 #define DRAIN_MOVE_RETRY_MS 1000U
 #define DRAIN_CLOSE_MS 2000U // from MOVE to closing the remaining connections
 
+// ------------------------------------------------------------------------------------------ search
+
+#define SEARCH_PAUSE_MS 500U     // between two rounds of indexing
+#define SEARCH_PAUSE_LATE_MS 50U // the same while the index is behind
+#define SEARCH_ROUND_MS 10U      // time for one round
+// While people type in a document, it is indexed again after one of these times.
+#define SEARCH_REFRESH_MS 4000U       // if somebody has searched within SEARCH_IN_USE_MS
+#define SEARCH_REFRESH_IDLE_MS 30000U // otherwise; the next search indexes it first
+#define SEARCH_CHARACTERS_PER_MS 128U // a large document waits longer: 8 s for a megabyte
+#define SEARCH_REFRESH_MS_MAX 60000U
+#define SEARCH_IN_USE_MS 20000U
+
 // ---------------------------------------------------------------------------------------- requests
 
 #define AUTHORS_MAX 256U // people who edit over HTTP and have an agent, at the same time

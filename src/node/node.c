@@ -27,6 +27,7 @@
 #include "node/cluster/upgrade.h"
 #include "node/commit.h"
 #include "node/requests/request.h"
+#include "node/requests/search.h"
 #include "node/rooms/authors.h"
 #include "node/rooms/catalog.h"
 #include "node/rooms/room.h"
@@ -182,6 +183,7 @@ enum weft_status node_create(struct node **node_out, const struct node_config *c
         node_destroy(node);
         return status;
     }
+    search_start(node, config);
     access_list_refresh(node);
     node->pending_flags = 0; // nobody is connected yet
     cluster_id_check(node);
@@ -204,6 +206,7 @@ void node_destroy(struct node *node)
     struct weft_allocator allocator = node->allocator;
     client_finish_all(node);
     request_finish_all(node);
+    search_finish(node);
     fetch_finish_all(node);
     stage_end_both(node);
     struct queue_item item;

@@ -65,10 +65,11 @@ struct node_config {
     struct entropy *entropy;
     struct store *store;
     struct transport *transport;
-    struct guard *guard;        // NULL: everybody may do everything
-    bool insecure;              // no guard on purpose; the node shuts down if a member has one
-    struct span name;           // empty: use the stored name, or choose one and store it
-    struct span gossip_address; // tcp://HOST:PORT for other nodes; empty: no cluster
+    struct guard *guard;         // NULL: everybody may do everything
+    struct search_index *search; // NULL: only names, titles and first lines are searched
+    bool insecure;               // no guard on purpose; the node shuts down if a member has one
+    struct span name;            // empty: use the stored name, or choose one and store it
+    struct span gossip_address;  // tcp://HOST:PORT for other nodes; empty: no cluster
     struct span pull_address;
     struct span client_address; // http://HOST:PORT for browsers; empty: they cannot connect
     struct span build;          // version of the program, shown to the other members; may be empty
@@ -112,8 +113,9 @@ enum node_event_kind {
     NODE_PULL_REQUEST,     // answer, bytes
     NODE_PULL_RESPONSE,    // ticket, status, bytes
     NODE_COMMITTED,        // batch, status
-    NODE_TURN,             // every event that was ready has been handled
-    NODE_TICK,             // about every 100 ms; late_ms
+    NODE_SEARCHED, // request, status, bytes: names and excerpts for span_next(); ticket: `after`
+    NODE_TURN,     // every event that was ready has been handled
+    NODE_TICK,     // about every 100 ms; late_ms
 };
 
 /// How far the node takes a request. After a check alone, it responds only to refuse.
@@ -172,11 +174,12 @@ struct request_params {
     uint32_t wait_ms;    // reads: how long to wait for a commit before refusing; 0: no limit
     enum request_filter trashed; // for lists
     enum doc_format format;      // of the body of the request or of the response
-    bool rich;    // Markdown in the body creates a rich document, or converts a plain one
-    bool latest;  // a list starts with the latest change
-    bool head;    // only the size of the body is needed
-    bool trusted; // from the control socket: may do everything
-    bool json;    // the body is a msgpack array that io made from JSON; see codec/wire.h
+    bool rich;          // Markdown in the body creates a rich document, or converts a plain one
+    bool latest;        // a list starts with the latest change
+    bool without_index; // set by the node: the search index could not answer
+    bool head;          // only the size of the body is needed
+    bool trusted;       // from the control socket: may do everything
+    bool json;          // the body is a msgpack array that io made from JSON; see codec/wire.h
 };
 
 struct node_event {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The ports through which a node reaches the outside world: clock, entropy, store, transport and
-// guard.
+// The ports through which a node reaches the outside world: clock, entropy, store, transport,
+// guard and search index. The last two are optional.
 //
 // Each port is a table of functions whose first argument is the port itself. Each has a real
 // implementation in io/ and a simulated one in tests/sim; tests/contract runs the same tests on
@@ -210,6 +210,71 @@ struct transport {
     void (*pull)(struct transport *self, uint64_t ticket, struct span address, struct span request);
     /// Answers a NODE_PULL_REQUEST. Every request needs a response, even if it is empty.
     void (*respond_to_pull)(struct transport *self, struct pull_id response, struct span reply);
+};
+
+// ------------------------------------------------------------------------------------------ search
+
+/// Identifies the journal that an index follows. A stored index is kept only if the incarnation
+/// `previous` wrote it, and if it has nothing beyond `journal_last`.
+struct search_origin {
+    uint64_t previous;
+    uint64_t incarnation;
+    uint64_t journal_last;
+};
+
+enum search_state {
+    SEARCH_OCCUPIED, // it is being opened, or does something that takes long
+    SEARCH_READY,
+    SEARCH_FAILED, // it was deleted after an error, and a new one will follow
+};
+
+struct search_status {
+    enum search_state state;
+    uint64_t generation; // counts the indexes that were opened, from 1
+    uint64_t through;    // when this one was opened, it had the journal up to this number
+};
+
+/// What the index has of a document. A deleted one has no label, title or text.
+struct search_document {
+    struct span name;
+    struct span label; // the part of the name that is searched
+    struct span title;
+    struct span text;
+    uint64_t changed_ms;
+    uint64_t erased_before; // of its epoch; when it grows, all earlier text must leave the file
+    bool trashed;
+};
+
+/// Finds the documents in which each of `words` begins some word. Those that match by label and
+/// title alone come first, and then the latest.
+struct search_query {
+    struct request_id request;
+    struct span words;                  // untrusted UTF-8
+    struct span prefix;                 // of the names
+    const struct weft_buffer *patterns; // of the names, for span_next(); sorted, without overlaps
+    bool with_trashed;
+    bool with_others;
+    uint64_t after; // from the previous page; 0 for the first one
+    uint32_t limit;
+};
+
+/// A full-text index. Calls copy their arguments and never block, and take effect in their order.
+/// The simulator has none.
+struct search_index {
+    /// Starts to open the index. Called once.
+    void (*open)(struct search_index *self, struct search_origin origin);
+    /// The calls below go to the generation that this has returned last.
+    struct search_status (*status)(struct search_index *self);
+    /// Returns whether so much work is queued that put() should wait.
+    bool (*is_busy)(struct search_index *self);
+    /// Adds or replaces a document. commit() must follow.
+    /// @return WEFT_OK, WEFT_STORAGE (that generation has failed) or WEFT_NO_MEMORY.
+    enum weft_status (*put)(struct search_index *self, const struct search_document *document);
+    /// Saves the documents, and notes that the index has the journal up to `through`.
+    void (*commit)(struct search_index *self, uint64_t through);
+    /// Starts a query. NODE_SEARCHED follows if the result is WEFT_OK.
+    /// @return As put(), or WEFT_LIMIT if too many queries are waiting.
+    enum weft_status (*query)(struct search_index *self, const struct search_query *query);
 };
 
 // ------------------------------------------------------------------------------------------- guard

@@ -37,6 +37,7 @@
 #include "node/commit.h"
 #include "node/requests/changes.h"
 #include "node/requests/request.h"
+#include "node/requests/search.h"
 #include "node/requests/watch.h"
 #include "node/rooms/catalog.h"
 #include "node/rooms/checkpoint.h"
@@ -205,6 +206,7 @@ static void committed(struct node *node, const struct node_event *event)
     handle_pending_flags(node);
     node->opened = true;
     cluster_id_check(node);
+    search_update(node); // now, because a busy document has unsaved edits at all other times
     run_queue(node, false);
     commit_make_room(node);
     if (!node->storage.inflight)
@@ -238,6 +240,8 @@ static void tick(struct node *node, uint64_t late_ms)
     request_tick(node);
     fanout_notify_quiet(node);
     catalog_tick(node);
+    if (!node->storage.inflight)
+        search_update(node);
     room_evict(node);
     disk_tick(node);
     members_tick(node);
@@ -299,6 +303,9 @@ void node_step(struct node *node, const struct node_event *event)
         break;
     case NODE_COMMITTED:
         committed(node, event);
+        break;
+    case NODE_SEARCHED:
+        request_list_found(node, event);
         break;
     case NODE_TURN:
         end_turn(node);

@@ -206,8 +206,7 @@ def directories():
         for number in range(50):
             node.request("PUT", node.document(f"d{number}"), body=b"text " * 400)
         node.stop()
-        data = next(name for name in os.listdir(node.data)
-                    if os.path.getsize(os.path.join(node.data, name)) > 100000)
+        data = "data.mdb"
         size = os.path.getsize(os.path.join(node.data, data))
 
         def damaged(name, change):

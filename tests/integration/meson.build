@@ -56,6 +56,7 @@ scenarios = [
   ['past', 'past.py', {}, {}],
   ['rich_http', 'rich_http.py', {}, {}],
   ['files', 'files.py', {}, {}],
+  ['search', 'search.py', {}, {}],
   ['labels', 'labels.py', {}, {}],
   ['presence', 'presence.py', {}, {}],
   ['why', 'why.py', {}, {}],

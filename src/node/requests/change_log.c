@@ -42,8 +42,8 @@ uint32_t change_log_find(const struct change_log *log, uint64_t after)
     return low;
 }
 
-static enum weft_status append(struct change_log *log, struct node *node, uint64_t number,
-                               struct span name)
+enum weft_status change_log_append(struct change_log *log, struct node *node, uint64_t number,
+                                   struct span name)
 {
     assert(log->count == 0 || log->changes[log->count - 1].number <= number);
     if (node_grow(node, &log->changes, &log->capacity, log->count, sizeof(*log->changes)))
@@ -87,7 +87,7 @@ static bool visit(struct scan *scan, uint64_t number, struct span name, size_t s
     }
     scan->work += 1 + size / CHANGES_SCAN_BYTES;
     if (record_name_valid(name))
-        scan->status = append(scan->log, scan->node, number, name);
+        scan->status = change_log_append(scan->log, scan->node, number, name);
     scan->log->through = scan->status ? number - 1 : number;
     return scan->status == WEFT_OK;
 }

@@ -40,6 +40,11 @@ void change_log_finish(struct change_log *log, struct node *node);
 /// @return WEFT_OK, WEFT_STORAGE or WEFT_NO_MEMORY. After a failure, the log is valid but shorter.
 WEFT_MUST_USE enum weft_status change_log_scan(struct change_log *log, struct node *node);
 
+/// Adds a change whose number is not below those in the log.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status change_log_append(struct change_log *log, struct node *node,
+                                                 uint64_t number, struct span name);
+
 /// Returns the index of the first change after a journal number; `count` if there is none.
 uint32_t change_log_find(const struct change_log *log, uint64_t after);
 /// Returns the name of a change. It is borrowed until the next scan.

@@ -18,5 +18,6 @@ node_sources += files(
   'request_rich.c',
   'request_version.c',
   'response.c',
+  'search.c',
   'watch.c',
 )

@@ -17,6 +17,7 @@
 //   request_recovery.c recovery copies
 //   request_members.c  the cluster and this node
 //   base.c             version tokens, and editing an earlier version
+//   search.c           the search index
 //   download.c         a large text
 //   watch.c            the changes of one document
 //   changes.c          the names of documents that change
@@ -32,6 +33,8 @@ void request_received(struct node *node, struct request_id id, const struct requ
 /// Continues a stream whose requester can take more data.
 void request_writable(struct node *node, struct request_id id);
 void request_closed(struct node *node, struct request_id id);
+/// Responds to a search with what the index has found.
+void request_list_found(struct node *node, const struct node_event *event);
 /// Handles a request that waited in a queue; taken.
 void request_deferred(struct node *node, struct request *request);
 /// Notes that the pending batch is being written now, with the edits of its requests.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Lists documents by name, or with the latest change first. It loads none of them.
+// Lists documents by name, or with the latest change first. It loads none of them. A search goes
+// to the index (search.h), and uses the catalog only if the index cannot answer.
 //
 // There are two ways to find someone's latest documents: read the index of all recent changes and
 // skip the documents of others, or read all of their own documents and sort them. Which is cheaper
@@ -16,6 +17,7 @@
 #include "node/basics/json.h"
 #include "node/clients/here.h"
 #include "node/requests/request.h"
+#include "node/requests/search.h"
 #include "node/rooms/room.h"
 #include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
@@ -37,8 +39,9 @@ struct listing {
     struct node *node;
     const struct request_params *params;
     struct json *json;
-    struct span only;   // the only name to list; empty: all
-    struct span search; // in small letters; empty: all
+    struct span only;    // the only name to list; empty: all
+    struct span search;  // folded; empty: all
+    struct span excerpt; // of the document `only`
     uint32_t count;
     uint32_t limit;
     uint32_t visited;
@@ -120,6 +123,8 @@ static void put_summary(struct json *json, const struct row *row, uint64_t entry
         // The node was killed before it updated the catalog.
         shown.changed_by = shown.first_line = (struct span){0};
     }
+    if (shown.trashed && !may_read)
+        shown.first_line.size = 0;
     json_add_string(json, "kind", span_of_text(shown.rich ? "rich" : "plain"));
     json_add_optional(json, "title", shown.title);
     if (shown.trashed)
@@ -148,6 +153,7 @@ static void put_row(struct listing *listing, const struct row *row)
     put_state(json, row);
     json_add_u64(json, "changed_ms", entry_ms ? entry_ms : head->wall_ms);
     put_summary(json, row, entry_ms, right >= RIGHT_READ);
+    json_add_optional(json, "excerpt", listing->excerpt);
     if (right >= RIGHT_READ)
         here_put(listing->node, json, row->name);
     json_raw(json, "}");
@@ -155,16 +161,23 @@ static void put_row(struct listing *listing, const struct row *row)
 
 // ---------------------------------------------------------------------------------------- visiting
 
-/// Stays fast for texts such as "aaaa", because one page may search LIST_SCAN_MAX documents.
-static bool contains(struct span text, struct span search)
+/// Returns whether each word of the search is somewhere in the name, the title or the first line.
+/// This is how a node searches without its index.
+static bool matches(struct span search, struct span name, const struct doc_store_head *head)
 {
-    uint8_t folded[TEXT_BYTES_MAX];
-    if (search.size == 0)
-        return true;
-    if (text.size > sizeof(folded))
-        text.size = sizeof(folded);
-    fold_text(folded, text);
-    return memmem(folded, text.size, search.data, search.size) != NULL;
+    struct span parts[] = {search_name(name), head->title, head->first_line};
+    uint8_t folded[3 * (TEXT_BYTES_MAX + 1)];
+    size_t size = 0;
+    for (size_t i = 0; i < 3 && search.size > 0; i++) {
+        size += parts[i].size <= TEXT_BYTES_MAX ? fold_for_search(folded + size, parts[i]) : 0;
+        folded[size++] = ' ';
+    }
+    while (search.size > 0) {
+        struct span word = span_split(&search, ' ');
+        if (word.size > 0 && !memmem(folded, size, word.data, word.size))
+            return false;
+    }
+    return true;
 }
 
 static bool is_wanted(const struct listing *listing, const struct row *row)
@@ -177,10 +190,13 @@ static bool is_wanted(const struct listing *listing, const struct row *row)
         shown.title = summary_title(&heading);
         shown.trashed = heading.trashed;
     }
+    // Somebody who may only view a document cannot see its text while it is in the trash.
+    if (shown.trashed && listing->params->label.size > 0 &&
+        principal_right(listing->node, listing->params->who, row->name) < RIGHT_READ)
+        return false;
     return !row->empty && span_begins(row->name, listing->params->prefix) &&
            request_filter_allows(listing->params->trashed, shown.trashed) &&
-           (contains(row->name, listing->search) || contains(shown.title, listing->search) ||
-            contains(shown.first_line, listing->search));
+           matches(listing->search, row->name, &shown);
 }
 
 /// Writes a place as the value of `after`.
@@ -428,8 +444,22 @@ uint32_t request_list_limit(const struct request_params *params)
     return limit < LIST_MAX ? limit : LIST_MAX;
 }
 
-void handle_list_documents(struct node *node, struct request_id id,
-                           const struct request_params *params)
+/// Ends a list and responds with it.
+/// @param gap Why a search may have missed something; NULL if it has not.
+static void respond(struct node *node, struct request_id id, struct json *json, struct span next,
+                    const char *gap)
+{
+    request_put_next(json, next);
+    if (gap && !json->failed) {
+        json->out->size--; // reopens the object
+        json_add_string(json, "incomplete", span_of_text(gap));
+        json_raw(json, "}");
+    }
+    request_respond_json(node, id, 200, json, NULL, NULL);
+}
+
+static void list_catalog(struct node *node, struct request_id id,
+                         const struct request_params *params)
 {
     struct weft_buffer body;
     uint8_t search[LIST_SEARCH_BYTES_MAX];
@@ -438,17 +468,12 @@ void handle_list_documents(struct node *node, struct request_id id,
         request_refuse(node, id, WIRE_BAD_REQUEST, LIST_AFTER_WRONG);
         return;
     }
-    if (params->label.size > LIST_SEARCH_BYTES_MAX) {
-        request_refuse(node, id, WIRE_BAD_REQUEST, "search must have at most 256 bytes");
-        return;
-    }
-    fold_text(search, params->label);
     weft_buffer_init(&body, &node->allocator);
     struct json json = {&body, false};
     struct listing listing = {.node = node,
                               .json = &json,
                               .params = params,
-                              .search = {search, params->label.size},
+                              .search = {search, fold_for_search(search, params->label)},
                               .limit = request_list_limit(params),
                               .budget = UINT32_MAX};
     pass(&listing, after);
@@ -461,8 +486,75 @@ void handle_list_documents(struct node *node, struct request_id id,
         continue_later(&listing, id);
         return;
     }
-    listing.more |= listing.exhausted;
-    request_put_next(&json, listing.more ? (struct span){listing.last, listing.last_size}
-                                         : (struct span){0});
-    request_respond_json(node, id, 200, &json, NULL, NULL);
+    struct span next = {listing.last, listing.more || listing.exhausted ? listing.last_size : 0};
+    respond(node, id, &json, next, params->label.size > 0 ? search_gap(node) : NULL);
+}
+
+void request_list_found(struct node *node, const struct node_event *event)
+{
+    struct request *request = request_find(node, event->request);
+    struct weft_buffer body;
+    char next[MS_DIGITS_MAX + 1] = "";
+    if (!request)
+        return; // it was refused
+    if (request->gone) {
+        request_destroy(node, request);
+        return;
+    }
+    if (event->status) {
+        request->params.without_index = true;
+        request_enqueue(node, request, false);
+        return;
+    }
+    weft_buffer_init(&body, &node->allocator);
+    struct json json = {&body, false};
+    struct listing listing = {
+        .node = node, .json = &json, .params = &request->params, .limit = LIST_MAX};
+    json_raw(&json, "{\"documents\":[");
+    for (struct span hits = event->bytes; hits.size > 0;) {
+        // The list checks the right again, since it may have ended in the meantime.
+        listing.only = span_take(&hits);
+        listing.excerpt = span_take(&hits);
+        if (record_name_valid(listing.only) &&
+            doc_store_list(&node->storage.doc_store, (struct span){0}, listing.only, list_visit,
+                           &listing))
+            json.failed = true;
+    }
+    if (event->ticket > 0)
+        snprintf(next, sizeof(next), "%llu", (unsigned long long)event->ticket);
+    respond(node, request->id, &json, span_of_text(next), request->behind ? "indexing" : NULL);
+    request_destroy(node, request);
+}
+
+/// Parses the position at which a page from the search index ended, which is only a number.
+/// @return false if it is something else.
+static bool read_rank(uint64_t *rank_out, struct span after)
+{
+    *rank_out = 0;
+    for (size_t i = 0; i < after.size; i++) {
+        if (after.data[i] < '0' || after.data[i] > '9' || i + 1 == MS_DIGITS_MAX)
+            return false;
+        *rank_out = 10 * *rank_out + (uint64_t)(after.data[i] - '0');
+    }
+    return true;
+}
+
+void handle_list_documents(struct node *node, struct request_id id,
+                           const struct request_params *params)
+{
+    struct request_params latest = *params;
+    uint64_t rank;
+    latest.latest = true;
+    if (params->label.size == 0)
+        list_catalog(node, id, params);
+    else if (params->label.size > LIST_SEARCH_BYTES_MAX)
+        request_refuse(node, id, WIRE_BAD_REQUEST, "search must have at most 256 bytes");
+    else if (!read_rank(&rank, params->after))
+        list_catalog(node, id, &latest);
+    else if (search_submit(node, id, params, rank))
+        return;
+    else if (rank > 0)
+        request_refuse(node, id, WIRE_BEHIND, "the search index is not available; search again");
+    else
+        list_catalog(node, id, &latest);
 }

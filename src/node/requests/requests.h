@@ -9,6 +9,7 @@
 #include "base/list.h"
 #include "node/basics/idmap.h"
 #include "node/node.h"
+#include "node/requests/change_log.h"
 #include "node/rooms/rooms.h"
 
 enum request_state {
@@ -18,6 +19,7 @@ enum request_state {
     REQUEST_WATCHING,    // an event stream of one document
     REQUEST_FOLLOWING,   // an event stream of all documents
     REQUEST_DOWNLOADING, // a large text is sent in pieces
+    REQUEST_SEARCHING,   // waits for the search index
 };
 
 struct follower;
@@ -52,7 +54,9 @@ struct request {
     struct list_node stream; // in room->watchers or a list of requests.changes
     bool blocked;
     struct follower *follower; // REQUEST_FOLLOWING: what has been sent
-    bool behind;               // missed something while blocked, so it gets the whole text
+    // A stream missed something while blocked, so it gets the whole text. For REQUEST_SEARCHING,
+    // the index lacked some edits.
+    bool behind;
     struct room_reader reader; // REQUEST_DOWNLOADING
     size_t bytes_size;
     uint8_t bytes[];
@@ -71,7 +75,29 @@ struct request_outcome {
     struct weft_id comment; // that it created; agent 0: none
 };
 
+/// What the search index lacked after the last round.
+enum search_lag {
+    SEARCH_CURRENT,     // only edits of the last few seconds
+    SEARCH_LACKS_EDITS, // older edits, too
+    SEARCH_LACKS_NAMES, // perhaps whole documents
+};
+
+/// The state of search.h.
+struct search_feed {
+    struct search_index *index; // NULL: none
+    enum search_state state;    // of the index, as of the last round
+    uint64_t generation;        // the same
+    enum search_lag lag;
+    struct change_log log;    // the documents with changes that the index lacks
+    uint32_t late_count;      // how many of them are due
+    struct idmap stamps[2];   // hash of a name -> stamp (search.c), for this period and the last
+    uint64_t stamps_ms;       // when this period began
+    uint64_t round_ms;        // when the last round began
+    uint64_t in_use_until_ms; // somebody has searched lately
+};
+
 struct requests {
+    struct search_feed search;
     struct request_outcome outcome; // of the handler that ran last
     struct request_batch pending;
     struct request_batch inflight;

@@ -72,6 +72,7 @@ void set_command_name(const char *name);
 // One file for each command, or for two related ones.
 extern const struct command serve_command;
 extern const struct command ls_command;
+extern const struct command search_command;
 extern const struct command cat_command;
 extern const struct command put_command;
 extern const struct command rm_command;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// weft ls, weft cat, weft put, weft rm, weft recovery ls, weft recovery cat, weft recovery
-// restore.
+// weft ls, weft search, weft cat, weft put, weft rm, weft recovery ls, weft recovery cat, weft
+// recovery restore.
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -62,6 +62,82 @@ const struct command ls_command = {
     .positional_max = 1,
     .formatted = true,
     .run = run_ls,
+};
+
+// ------------------------------------------------------------------------------------------ search
+
+/// Prints the rows of all pages.
+/// @param gap_out Why the node may have missed something; unchanged if it has not.
+static int search_pages(struct remote *remote, const char *words, struct output *output,
+                        char gap_out[16])
+{
+    char after[512] = "";
+    do {
+        struct remote_request request = {.path = {"/v1/docs?search=", words, "&after=", after},
+                                         .subject = "search"};
+        json_t *page;
+        json_t *row;
+        size_t i;
+        int code = remote_json(remote, &page, &request);
+        if (code != EXIT_FINE)
+            return code;
+        json_array_foreach(json_object_get(page, "documents"), i, row)
+        {
+            output_row(output, json_pack("{s:O, s:O*, s:O*, s:O*}", "document",
+                                         json_object_get(row, "name"), "title",
+                                         json_object_get(row, "title"), "trashed",
+                                         json_object_get(row, "trashed"), "excerpt",
+                                         json_object_get(row, "excerpt")));
+        }
+        const char *gap = json_string_value(json_object_get(page, "incomplete"));
+        const char *next = json_string_value(json_object_get(page, "next"));
+        if (gap)
+            snprintf(gap_out, 16, "%s", gap);
+        snprintf(after, sizeof(after), "%s", next ? next : "");
+        json_decref(page);
+    } while (after[0] != '\0');
+    return EXIT_FINE;
+}
+
+static int run_search(const struct arguments *arguments)
+{
+    static const char *const columns[] = {"document", "title", "excerpt", NULL};
+    char words[LIST_SEARCH_BYTES_MAX + 2] = "";
+    char gap[16] = "";
+    struct remote remote;
+    struct output output;
+    size_t size = 0;
+    for (int i = 1; arguments_word(arguments, i) && size <= LIST_SEARCH_BYTES_MAX; i++)
+        size += (size_t)snprintf(words + size, sizeof(words) - size, "%s%s", i > 1 ? " " : "",
+                                 arguments_word(arguments, i));
+    if (size == 0 || size > LIST_SEARCH_BYTES_MAX)
+        return print_error(EXIT_USAGE, "the words must have 1 to %u bytes", LIST_SEARCH_BYTES_MAX);
+    int code = remote_init(&remote, arguments_word(arguments, 0));
+    if (code == EXIT_FINE) {
+        output_begin(&output, arguments, columns);
+        code = output_end(&output, search_pages(&remote, words, &output, gap));
+    }
+    remote_finish(&remote);
+    if (code != EXIT_FINE || gap[0] == '\0')
+        return code;
+    return print_error(EXIT_DIFFERENT, "there may be more, because %s",
+                       strcmp(gap, "off") == 0      ? "this node runs with --search off"
+                       : strcmp(gap, "failed") == 0 ? "the search index failed; see the node's log"
+                                                    : "the node is still indexing; try again soon");
+}
+
+const struct command search_command = {
+    .name = "search",
+    .arguments = "URL|DIR WORD...",
+    .summary = "Find the documents that have all these words in their title or text.",
+    .details = "Case and accents do not matter, and the beginning of a word is enough. DIR must be "
+               "that of a running node. The exit code is 1 if the node could not search all texts.",
+    .examples = {"weft search http://127.0.0.1:9338 caterer muller",
+                 "weft search ./data budget -o ndjson"},
+    .positional_min = 2,
+    .positional_max = 64,
+    .formatted = true,
+    .run = run_search,
 };
 
 // --------------------------------------------------------------------------------------------- cat

@@ -26,6 +26,7 @@ const struct command *const commands[] = {
     &serve_command,
     // documents
     &ls_command,
+    &search_command,
     &cat_command,
     &put_command,
     &rm_command,

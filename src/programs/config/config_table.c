@@ -75,6 +75,8 @@ static const struct config_option table[] = {
      .help = "let everybody who can reach this node read and change everything"},
     {"heartbeat", CONFIG_TIME, NUMBER(heartbeat_ms, 50, 60000, HEARTBEAT_MS), .value = "TIME",
      .help = "how often nodes tell each other that they are up"},
+    {"search", CONFIG_CHOICE, NUMBER(search, 0, 0, SERVE_SEARCH_ON), .choices = "on|off",
+     .value = "on|off", .help = "index all texts for searching; if off, only titles are searched"},
     {"audit", CONFIG_TEXT, .offset = FIELD(audit), .value = "FILE|stderr",
      .help = "log who signed in, was refused, deleted documents or changed rights, as JSON lines"},
     {"log_format", CONFIG_CHOICE, NUMBER(log_format, 0, 0, LOG_TEXT), .choices = "text|json",

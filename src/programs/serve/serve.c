@@ -123,6 +123,17 @@ static int open_store(struct serve *serve)
     return refuse(damaged ? SERVE_DAMAGED : SERVE_REFUSED, error, "");
 }
 
+static int open_search(struct serve *serve)
+{
+    const char *directory = serve->options->data_path;
+    if (serve->options->search == SERVE_SEARCH_OFF) {
+        search_sqlite_remove(directory); // or it would keep text that is erased from now on
+        return SERVE_DONE;
+    }
+    serve->search = search_sqlite_create(directory, &serve->loop, serve->log);
+    return serve->search ? SERVE_DONE : refuse(SERVE_REFUSED, "cannot start the search thread", "");
+}
+
 static int open_audit(struct serve *serve)
 {
     char error[SERVE_ERROR_BYTES];
@@ -297,6 +308,7 @@ static int open_node(struct serve *serve)
                                  .store = store_lmdb_port(serve->store),
                                  .transport = &serve->transport,
                                  .guard = !serve->access ? NULL : access_guard(serve->access),
+                                 .search = serve->search ? search_sqlite_port(serve->search) : NULL,
                                  .insecure = options->insecure,
                                  .name = span_of_text(options->node_name ? options->node_name : ""),
                                  .gossip_address = span_of_text(peers_gossip_address(serve->peers)),
@@ -340,6 +352,7 @@ static int open_all(struct serve *serve)
     code = code ? code : open_peers(serve);
     code = code || is_there ? code : open_store(serve);
     code = code ? code : open_access(serve);
+    code = code ? code : open_search(serve);
     return code ? code : open_node(serve);
 }
 
@@ -428,7 +441,9 @@ static void close_all(struct serve *serve, int code)
     http_api_destroy(serve->http);
     access_close(serve->access);
     peers_close(serve->peers);
-    if (!store_lmdb_stop(serve->store, SERVE_STORE_MS)) { // a running backup still wakes this loop
+    bool search_stopped = search_sqlite_destroy(serve->search, SERVE_SEARCH_MS);
+    // A running backup still wakes this loop.
+    if (!store_lmdb_stop(serve->store, SERVE_STORE_MS) || !search_stopped) {
         log_write(serve->log, NODE_LOG_WARNING, "ended_before_stored", "why=disk_does_not_answer");
         log_close(serve->log);
         _exit(code);

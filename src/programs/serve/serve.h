@@ -27,6 +27,7 @@
 #define SERVE_DATA_DEFAULT "./data"
 #define SERVE_DRAIN_MS 8000 // of ten seconds for the whole shutdown
 #define SERVE_STORE_MS 1000 // part of these, for writes that the disk did not finish before
+#define SERVE_SEARCH_MS 500 // the same for the search index
 
 /// Enough for every error text of this module.
 #define SERVE_ERROR_BYTES 1024
@@ -38,6 +39,8 @@ enum serve_exit {
     SERVE_REFUSED = 4, // refused by the system, another process or a safety rule
     SERVE_DAMAGED = 5, // the data directory is damaged or has a newer format
 };
+
+enum serve_search { SERVE_SEARCH_ON, SERVE_SEARCH_OFF };
 
 /// Texts are borrowed while serve_run() runs. NULL and 0 select the default.
 struct serve_options {
@@ -71,6 +74,7 @@ struct serve_options {
     const char *auth_groups_claim;
     bool auth_trust_email;
     bool insecure; // everybody who reaches this node may do everything
+    enum serve_search search;
     struct node_limits limits;
     uint64_t map_bytes_max; // greatest size of the data file
     uint32_t heartbeat_ms;  // between members

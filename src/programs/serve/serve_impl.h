@@ -21,6 +21,7 @@
 #include "io/log.h"
 #include "io/loop.h"
 #include "io/peers/peers.h"
+#include "io/search/search_sqlite.h"
 #include "io/store/store_lmdb.h"
 #include "io/tls/tls.h"
 #include "node/node.h"
@@ -47,8 +48,9 @@ struct serve {
     bool audit_fails;    // this was logged
     struct loop loop;
     struct store_lmdb *store;
-    struct access *access;     // NULL: everybody may do everything
-    char url[SERVE_URL_BYTES]; // the address at which people reach this node, for links
+    struct search_sqlite *search; // NULL: none
+    struct access *access;        // NULL: everybody may do everything
+    char url[SERVE_URL_BYTES];    // the address at which people reach this node, for links
     struct http_api *http;
     struct tls *tls; // NULL: none
     struct clients *clients;

@@ -1,0 +1,108 @@
+#!/usr/bin/env node
+// SPDX-License-Identifier: MIT
+// Measures searching: what the index costs while people type, and queries among many documents. Times are the node's
+// processor time, so that a busy machine changes little. docs/benchmarks.md explains each row.
+//
+//     search.mjs [DOCUMENTS]        default: 100000
+import { readFileSync, readdirSync, statSync } from "node:fs";
+import { Agent, request } from "node:http";
+import { Cluster, sleep, until } from "../../tests/browser/support/cluster.mjs";
+import { Device, seeded } from "../../tests/client/support.mjs";
+
+const DOCUMENTS = Number(process.argv[2] ?? 100000);
+const STORED_BYTES = 2000;
+const TYPED_BYTES = 10000;
+const TYPISTS = 20;
+const KEY_MS = 200;
+const TYPING_MS = 32000;
+
+// Word number n is about 1/n times as common as the first, as in real texts.
+const random = seeded(1), LETTERS = "eeeetttaaooiinnsshhrrdlcumwfgypbvk";
+const vocabulary = Array.from({ length: 50000 }, (_, rank) =>
+  Array.from({ length: 2 + Math.log(rank + 3) / 1.8 }, () => LETTERS[Math.floor(random() * LETTERS.length)]).join(""));
+const word = () => vocabulary[Math.floor(vocabulary.length ** random()) - 1];
+
+function prose(bytes) {
+  let text = "";
+  while (text.length < bytes) text += `${word()} `;
+  return text;
+}
+
+const agent = new Agent({ keepAlive: true });
+const put = (node, name, text) => new Promise((done, fail) => request(`${node.origin}/v1/docs/${name}`,
+  { method: "PUT", agent }, (response) => response.resume().on("end", done)).on("error", fail).end(text));
+const search = async (node, words, more = "") =>
+  (await fetch(`${node.origin}/v1/docs?limit=50&search=${encodeURIComponent(words)}${more}`)).json();
+const indexed = (node) => until("the index is complete", async () => !(await search(node, "x")).incomplete, 900000);
+
+const processorMs = ({ process: { pid } }) => readdirSync(`/proc/${pid}/task`).reduce((sum, thread) =>
+  sum + readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "ascii").split(" ")[0] / 1e6, 0);
+
+async function measure(node, work) {
+  const before = processorMs(node);
+  await work();
+  return processorMs(node) - before;
+}
+
+const report = (what, figure) => console.log(`| ${what} | ${figure} |`);
+
+/** Returns the processor time for TYPING_MS of typing, and how long it took to find a word that was typed then. */
+async function type(options, isSearching) {
+  const cluster = await Cluster.start(1, { options }), [node] = cluster.nodes, device = new Device(node);
+  const documents = [];
+  for (let i = 0; i < TYPISTS; i++) {
+    await put(node, `typed-${i}`, prose(TYPED_BYTES));
+    documents.push(await device.open(`typed-${i}`));
+  }
+  const timers = [];
+  for (const document of documents) {
+    const keys = [...prose(1000)];
+    timers.push(setInterval(() => document.text.insert(document.text.length, keys.shift()), KEY_MS));
+    await sleep(KEY_MS / TYPISTS);
+  }
+  if (isSearching) timers.push(setInterval(() => search(node, "nothing"), 10000));
+  await search(node, isSearching ? "nothing" : "");
+  const ms = await measure(node, () => sleep(TYPING_MS));
+  let foundMs = 0;
+  for (const marker of isSearching ? ["xylophone", "zither"] : []) { // the second comes at the worst moment
+    const began = Date.now();
+    documents[0].text.insert(0, `${marker} `);
+    await until("the word is found", async () => (await search(node, marker)).documents.length > 0);
+    foundMs = Date.now() - began;
+  }
+  timers.forEach(clearInterval);
+  await device.stop();
+  await cluster.stop();
+  return { ms, foundMs };
+}
+
+async function measureTyping() {
+  const off = await type(["--search", "off"], false), idle = await type([], false), used = await type([], true);
+  const more = ({ ms }) => `${Math.round(100 * (ms / off.ms - 1))} % more than ${Math.round(off.ms)} ms`;
+  report("typing, while nobody searches", more(idle));
+  report("typing, while people search", more(used));
+  report("an edit is found after at most", `${(used.foundMs / 1000).toFixed(1)} s`);
+}
+
+async function measureQueries() {
+  const cluster = await Cluster.start(1), [node] = cluster.nodes;
+  let next = 0;
+  const filling = await measure(node, async () => {
+    await Promise.all(Array.from({ length: 128 }, async () => {
+      while (next < DOCUMENTS) await put(node, `stored-${next++}`, prose(STORED_BYTES));
+    }));
+    await indexed(node);
+  });
+  report(`storing and indexing ${DOCUMENTS} documents`, `${Math.round(filling / 1000)} s`);
+  report("the index", `${Math.round(statSync(`${node.data}/search.db`).size / 1e6)} MB`);
+  for (const [what, words, more] of [
+    ["two rare words", `${vocabulary[2000]} ${vocabulary[3000]}`], ["one letter", "e"], ["three letters", "eet"],
+    ["a word that all documents have", vocabulary[0]], ["five common words", vocabulary.slice(0, 5).join(" ")],
+    ["that word, if only one document may be shown", vocabulary[0], "&prefix=stored-0"]])
+    report(what, `${Math.round(await measure(node, () => search(node, words, more)))} ms`);
+  await cluster.stop();
+}
+
+await measureTyping();
+if (DOCUMENTS > 0) await measureQueries();
+process.exit();

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: MIT
+// Implements io/search/words.h.
+#include "io/search/words.h"
+
+#include <limits.h>
+
+#include "base/fold.h"
+#include "base/spans.h"
+#include "base/utf8.h"
+
+#define EXCERPT_BEFORE 32U // characters before the match
+#define EXCERPT_AFTER 120U // characters from the match on
+#define ELLIPSIS "…"
+
+/// Receives a word and its place in the text, as in SQLite's xTokenize().
+typedef int word_visitor(void *context, int flags, const char *word, int size, int start, int end);
+
+struct splitting {
+    struct words *words;
+    word_visitor *visit;
+    void *context;
+};
+
+// --------------------------------------------------------------------------------------- splitting
+
+/// Returns whether a character is from a script without spaces between its words.
+static bool is_unspaced(const uint8_t *character)
+{
+    uint32_t c = utf8_decode(character);
+    return (c >= 0xe00 && c <= 0xeff) ||   // Thai and Lao
+           (c >= 0x1000 && c <= 0x109f) || // Burmese
+           (c >= 0x1780 && c <= 0x17ff) || // Khmer
+           (c >= 0x3000 && c <= 0x9fff) || // kana and ideographs
+           (c >= 0xac00 && c <= 0xd7ff) || // Korean has spaces, but not within compound words
+           (c >= 0xf900 && c <= 0xfaff) || (c >= 0xff66 && c <= 0xff9f) ||
+           (c >= 0x20000 && c <= 0x3ffff);
+}
+
+/// Folds a token of unicode61 further, and splits it where it has characters without spaces.
+static int split_token(void *context, int flags, const char *token, int size, int start, int end)
+{
+    const struct splitting *splitting = context;
+    struct weft_buffer *folded = &splitting->words->folded;
+    struct span text = {(const uint8_t *)token, (size_t)size};
+    if (utf8_is_ascii(text))
+        return splitting->visit(splitting->context, flags, token, size, start, end);
+    folded->size = 0;
+    if (!utf8_is_valid(text))
+        return SQLITE_CORRUPT;
+    if (weft_buffer_append(folded, token, text.size))
+        return SQLITE_NOMEM;
+    const uint8_t *all = folded->data;
+    size_t all_size = fold_for_search(folded->data, text);
+    int code = SQLITE_OK;
+    for (size_t at = 0; at < all_size && code == SQLITE_OK;) {
+        bool unspaced = is_unspaced(all + at);
+        size_t next = at + utf8_lead_size(all[at]);
+        while (!unspaced && next < all_size && !is_unspaced(all + next))
+            next += utf8_lead_size(all[next]);
+        bool paired = unspaced && next < all_size && is_unspaced(all + next);
+        size_t word_end = paired ? next + utf8_lead_size(all[next]) : next;
+        // Folding changes sizes, so the place is exact only for the first word of a token.
+        int word_start = start + (int)at < end ? start + (int)at : start;
+        code = splitting->visit(splitting->context, flags, (const char *)all + at,
+                                (int)(word_end - at), word_start, end);
+        at = next;
+    }
+    return code;
+}
+
+/// Visits the words of a text until `visit` returns anything but SQLITE_OK.
+static int visit_words(struct words *words, struct span text, word_visitor *visit, void *context)
+{
+    struct splitting splitting = {words, visit, context};
+    if (text.size == 0 || text.size > INT_MAX)
+        return SQLITE_OK;
+    return words->unicode.xTokenize(words->instance, &splitting, FTS5_TOKENIZE_DOCUMENT,
+                                    (const char *)text.data, (int)text.size, split_token);
+}
+
+// ----------------------------------------------------------------------------------- the tokenizer
+
+static int create_tokenizer(void *words, const char **arguments, int count, Fts5Tokenizer **out)
+{
+    (void)arguments;
+    (void)count;
+    *out = words;
+    return SQLITE_OK;
+}
+
+static void delete_tokenizer(Fts5Tokenizer *words)
+{
+    (void)words;
+}
+
+static int tokenize(Fts5Tokenizer *words, void *context, int flags, const char *text, int size,
+                    word_visitor *visit)
+{
+    if (flags & FTS5_TOKENIZE_QUERY) // words_split() has split it already
+        return visit(context, 0, text, size, 0, size);
+    return visit_words((struct words *)words, (struct span){(const uint8_t *)text, (size_t)size},
+                       visit, context);
+}
+
+int words_open(struct words *words, sqlite3 *db)
+{
+    // Marks belong to words, or scripts such as Devanagari would fall apart at each vowel.
+    const char *options[] = {"remove_diacritics", "2", "categories", "L* N* M* Co"};
+    fts5_tokenizer tokenizer = {create_tokenizer, delete_tokenizer, tokenize};
+    fts5_api *api = NULL;
+    sqlite3_stmt *statement;
+    void *context;
+    int code = sqlite3_prepare_v2(db, "SELECT fts5(?1)", -1, &statement, NULL);
+    if (code)
+        return code;
+    sqlite3_bind_pointer(statement, 1, (void *)&api, "fts5_api_ptr", NULL);
+    sqlite3_step(statement);
+    code = sqlite3_finalize(statement);
+    if (code || !api)
+        return code ? code : SQLITE_ERROR;
+    weft_buffer_init(&words->folded, NULL);
+    code = api->xFindTokenizer(api, "unicode61", &context, &words->unicode);
+    if (code)
+        return code;
+    code = words->unicode.xCreate(context, options, 4, &words->instance);
+    if (code)
+        return code;
+    return api->xCreateTokenizer(api, WORDS_TOKENIZER, words, &tokenizer, NULL);
+}
+
+void words_close(struct words *words)
+{
+    if (!words->instance)
+        return;
+    words->unicode.xDelete(words->instance);
+    weft_buffer_finish(&words->folded);
+    words->instance = NULL;
+}
+
+// ----------------------------------------------------------------------------------------- queries
+
+static int push_word(void *list, int flags, const char *word, int size, int start, int end)
+{
+    (void)flags;
+    (void)start;
+    (void)end;
+    return span_push(list, (struct span){(const uint8_t *)word, (size_t)size}) ? SQLITE_NOMEM
+                                                                               : SQLITE_OK;
+}
+
+int words_split(struct weft_buffer *list_out, struct words *words, struct span text)
+{
+    return visit_words(words, text, push_word, list_out);
+}
+
+struct finding {
+    const struct weft_buffer *list;
+    size_t start; // of the first match
+};
+
+static int find_word(void *context, int flags, const char *word, int size, int start, int end)
+{
+    struct finding *finding = context;
+    struct span found = {(const uint8_t *)word, (size_t)size};
+    (void)flags;
+    (void)end;
+    for (size_t at = 0; at < finding->list->size;) {
+        if (span_begins(found, span_next(finding->list, &at))) {
+            finding->start = (size_t)start;
+            return SQLITE_DONE;
+        }
+    }
+    return SQLITE_OK;
+}
+
+int words_missing(struct weft_buffer *list_out, struct words *words, struct span text,
+                  const struct weft_buffer *list)
+{
+    struct weft_buffer present;
+    weft_buffer_init(&present, NULL);
+    int code = words_split(&present, words, text);
+    for (size_t at = 0; at < list->size && code == SQLITE_OK;) {
+        struct span wanted = span_next(list, &at);
+        bool found = false;
+        for (size_t other = 0; other < present.size && !found;)
+            found = span_begins(span_next(&present, &other), wanted);
+        if (!found && span_push(list_out, wanted))
+            code = SQLITE_NOMEM;
+    }
+    weft_buffer_finish(&present);
+    return code;
+}
+
+// ---------------------------------------------------------------------------------------- excerpts
+
+static bool is_continuation(struct span text, size_t at)
+{
+    return at < text.size && (text.data[at] & 0xc0) == 0x80;
+}
+
+/// Moves by `count` characters, or to the last space on the way, so that no word is cut.
+/// @param step 1 or -1.
+static size_t move_by(struct span text, size_t from, int step, uint32_t count)
+{
+    size_t limit = step > 0 ? text.size : 0;
+    size_t space = SIZE_MAX;
+    size_t at = from;
+    while (at != limit && count > 0) {
+        at += (size_t)step;
+        count -= !is_continuation(text, at);
+        if (at < text.size && text.data[at] <= ' ')
+            space = at;
+    }
+    return at == limit || space == SIZE_MAX ? at : space;
+}
+
+/// Appends text with one space for each run of spaces, line ends and embeds.
+static enum weft_status append_line(struct weft_buffer *out, struct span text)
+{
+    enum weft_status status = WEFT_OK;
+    size_t start = out->size;
+    bool spaced = false;
+    for (size_t at = 0, size; at < text.size && status == WEFT_OK; at += size) {
+        uint32_t c = utf8_decode(text.data + at);
+        bool is_space = c <= ' ' || c == 0xfffc;
+        size = utf8_lead_size(text.data[at]);
+        if (!is_space && spaced && out->size > start)
+            status = weft_buffer_append(out, " ", 1);
+        if (!is_space && status == WEFT_OK)
+            status = weft_buffer_append(out, text.data + at, size);
+        spaced = is_space;
+    }
+    return status;
+}
+
+int words_excerpt(struct weft_buffer *out, struct words *words, struct span text,
+                  const struct weft_buffer *list)
+{
+    struct finding finding = {list, SIZE_MAX};
+    int code = visit_words(words, text, find_word, &finding);
+    if (finding.start == SIZE_MAX)
+        return code;
+    while (finding.start > 0 && is_continuation(text, finding.start))
+        finding.start--;
+    size_t start = move_by(text, finding.start, -1, EXCERPT_BEFORE);
+    size_t end = move_by(text, finding.start, 1, EXCERPT_AFTER);
+    struct span line = {text.data + start, end - start};
+    if (!utf8_is_valid(line))
+        return SQLITE_CORRUPT;
+    if ((start > 0 && weft_buffer_append(out, ELLIPSIS " ", strlen(ELLIPSIS " "))) ||
+        append_line(out, line) ||
+        (end < text.size && weft_buffer_append(out, " " ELLIPSIS, strlen(" " ELLIPSIS))))
+        return SQLITE_NOMEM;
+    return SQLITE_OK;
+}

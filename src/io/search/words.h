@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: MIT
+// Splits text into the words that the search index has, and finds them in a text again. SQLite's
+// tokenizer unicode61 knows what a letter is. Scripts without spaces have no words in that sense,
+// so each of their characters begins a word of two:
+//
+//   "Müller 会议室"  ->  muller  会议  议室  室
+//
+// A query is split in the same way, and each of its words must begin a word of the document. So
+// "议", "会议" and "会议室" all match, and the index needs no positions.
+// May include: base/, weft/, SQLite.
+#ifndef WEFT_IO_SEARCH_WORDS_H
+#define WEFT_IO_SEARCH_WORDS_H
+
+#include <sqlite3.h>
+
+#include "base/bytes.h"
+
+/// The name under which tables use the tokenizer.
+#define WORDS_TOKENIZER "weft"
+
+/// The tokenizer of one connection. Only that connection's thread may use it.
+struct words {
+    fts5_tokenizer unicode;
+    Fts5Tokenizer *instance;   // of `unicode`; NULL: not open
+    struct weft_buffer folded; // one word at a time
+};
+
+/// Registers the tokenizer. `words` must not move or be closed while the connection is in use.
+/// @return An SQLite result code.
+int words_open(struct words *words, sqlite3 *db);
+/// Does nothing for a struct that is zeroed or closed.
+void words_close(struct words *words);
+
+/// Appends the words of a query to a list that span_next() reads.
+/// @return An SQLite result code.
+int words_split(struct weft_buffer *list_out, struct words *words, struct span text);
+
+/// Appends those of the listed words that `text` lacks to another list.
+/// @return An SQLite result code.
+int words_missing(struct weft_buffer *list_out, struct words *words, struct span text,
+                  const struct weft_buffer *list);
+
+/// Appends one line of text around the first of the listed words, with an ellipsis for each end
+/// that was cut. Appends nothing if the text has none of them.
+/// @return An SQLite result code.
+int words_excerpt(struct weft_buffer *out, struct words *words, struct span text,
+                  const struct weft_buffer *list);
+
+#endif

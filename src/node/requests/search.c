@@ -1,0 +1,329 @@
+// SPDX-License-Identifier: MIT
+// Implements node/requests/search.h.
+#include "node/requests/search.h"
+
+#include <string.h>
+
+#include "base/spans.h"
+#include "node/access/principal.h"
+#include "node/basics/basics.h"
+#include "node/basics/erasure.h"
+#include "node/requests/request.h"
+#include "node/storage/documents.h"
+#include "node/storage/feeds.h"
+#include "node/storage/journal.h"
+#include "node/storage/summary.h"
+
+#define RANDOM_DIGITS 20U // after "d-", as in src/web/editor/titles.js
+#define STAMP_UNIT_MS 100U
+
+struct span search_name(struct span name)
+{
+    static const char digits[] = "0123456789abcdefghjkmnpqrstvwxyz";
+    if (name.size < 2 + RANDOM_DIGITS)
+        return name;
+    size_t start = name.size - 2 - RANDOM_DIGITS;
+    for (size_t i = start + 2; i < name.size; i++)
+        if (!memchr(digits, name.data[i], sizeof(digits) - 1))
+            return name;
+    return memcmp(name.data + start, "d-", 2) == 0 ? (struct span){name.data, start} : name;
+}
+
+void search_start(struct node *node, const struct node_config *config)
+{
+    struct search_feed *feed = &node->requests.search;
+    feed->index = config->search;
+    feed->lag = SEARCH_LACKS_NAMES;
+    change_log_init(&feed->log, node, 0);
+    idmap_init(&feed->stamps[0], &node->allocator);
+    idmap_init(&feed->stamps[1], &node->allocator);
+    // If the directory was copied while a node wrote to it, its files may not fit together.
+    struct search_origin origin = {.previous =
+                                       config->store_copied ? 0 : feeds_own(node)->continues,
+                                   .incarnation = node->storage.incarnation,
+                                   .journal_last = journal_synced(node)};
+    if (feed->index)
+        feed->index->open(feed->index, origin);
+}
+
+void search_finish(struct node *node)
+{
+    struct search_feed *feed = &node->requests.search;
+    if (!feed->index)
+        return;
+    change_log_finish(&feed->log, node);
+    idmap_finish(&feed->stamps[0]);
+    idmap_finish(&feed->stamps[1]);
+}
+
+// ------------------------------------------------------------------------------------------ stamps
+
+// A stamp says when the index last got a document (the low 16 bits, in STAMP_UNIT_MS), and has a
+// hash of its heading and epoch (the high 16 bits). The node remembers it for one or two periods of
+// SEARCH_REFRESH_MS_MAX.
+
+static uint32_t make_stamp(const struct node *node, const struct weft_doc *doc,
+                           const struct summary_heading *heading)
+{
+    uint64_t hash = documents_hash(node, summary_title(heading)) + heading->trashed +
+                    2 * weft_doc_epoch(doc).counter;
+    return (uint32_t)(hash % UINT16_MAX + 1) << 16 | (uint16_t)(node->now_ms / STAMP_UNIT_MS);
+}
+
+/// Returns a document's stamp; 0 if the index has not got it lately.
+static uint32_t find_stamp(const struct node *node, struct span name)
+{
+    const struct idmap *stamps = node->requests.search.stamps;
+    uint64_t hash = documents_hash(node, name);
+    void *stamp = idmap_find(&stamps[0], hash);
+    return (uint32_t)(uintptr_t)(stamp ? stamp : idmap_find(&stamps[1], hash));
+}
+
+static void forget_older_stamps(struct node *node)
+{
+    struct search_feed *feed = &node->requests.search;
+    idmap_finish(&feed->stamps[1]);
+    feed->stamps[1] = feed->stamps[0];
+    idmap_init(&feed->stamps[0], &node->allocator);
+    feed->stamps_ms = node->now_ms;
+}
+
+/// Returns whether a loaded document should be indexed again. Indexing costs far more than an edit,
+/// so a document in which people type has to wait, unless its heading or epoch has changed.
+static bool is_due(const struct node *node, const struct weft_doc *doc, uint32_t stamp)
+{
+    struct summary_heading heading;
+    bool in_use = node->now_ms < node->requests.search.in_use_until_ms;
+    uint64_t wait_ms = in_use ? SEARCH_REFRESH_MS : SEARCH_REFRESH_IDLE_MS;
+    uint64_t large_ms = weft_doc_length(doc, WEFT_SCALARS) / SEARCH_CHARACTERS_PER_MS;
+    summary_read_heading(&heading, doc);
+    uint32_t now = make_stamp(node, doc, &heading);
+    uint64_t age_ms = (uint64_t)(uint16_t)(now - stamp) * STAMP_UNIT_MS;
+    return now >> 16 != stamp >> 16 || age_ms >= SEARCH_REFRESH_MS_MAX ||
+           (age_ms >= wait_ms && age_ms >= large_ms);
+}
+
+// ---------------------------------------------------------------------------------------- indexing
+
+static enum weft_status put_document(struct node *node, struct span name,
+                                     const struct weft_doc *doc, uint64_t changed_ms)
+{
+    struct search_feed *feed = &node->requests.search;
+    struct summary_heading heading;
+    struct weft_buffer text;
+    struct weft_epoch epoch = weft_doc_epoch(doc);
+    bool exists = weft_doc_stats(doc).atoms > 0;
+    // The text of a Yjs document is an encoding of its updates.
+    bool is_yjs = name.size >= 4 && memcmp(name.data + name.size - 4, ".yjs", 4) == 0;
+    summary_read_heading(&heading, doc);
+    weft_buffer_init(&text, &node->allocator);
+    enum weft_status status = is_yjs ? WEFT_OK : weft_doc_text(&text, doc);
+    if (status)
+        goto out;
+    struct search_document document = {.name = name,
+                                       .label = exists ? search_name(name) : (struct span){0},
+                                       .title = summary_title(&heading),
+                                       .text = span_of_buffer(&text),
+                                       .changed_ms = changed_ms,
+                                       .erased_before = erasure_before(&epoch),
+                                       .trashed = heading.trashed};
+    status = feed->index->put(feed->index, &document);
+    if (status)
+        goto out;
+    status = idmap_set(&feed->stamps[0], documents_hash(node, name),
+                       (void *)(uintptr_t)make_stamp(node, doc, &heading));
+out:
+    weft_buffer_finish(&text);
+    return status;
+}
+
+/// Indexes a document that is not loaded. It gets no room, so that it pushes no other one out of
+/// memory.
+static enum weft_status put_stored(struct node *node, struct span name,
+                                   const struct document *document)
+{
+    static const uint64_t none;
+    uint32_t count = document ? document->tail_count : 0;
+    struct doc_store_head head;
+    struct weft_doc *doc;
+    enum weft_status status =
+        doc_store_load(&doc, &head, &node->storage.doc_store, name,
+                       count ? document_numbers(document) : &none, count, NULL);
+    if (status) // A damaged document is indexed when it changes again.
+        return status == WEFT_NO_MEMORY || status == WEFT_STORAGE ? status : WEFT_OK;
+    status = put_document(node, name, doc, head.wall_ms);
+    weft_doc_destroy(doc);
+    return status;
+}
+
+/// One pass over the documents that have changed.
+struct round {
+    uint64_t end_ms;
+    uint32_t put_count;
+    uint32_t late_count; // documents that are due, but were not indexed
+    enum search_lag lag;
+};
+
+static bool has_capacity(struct node *node, const struct round *round)
+{
+    struct search_index *index = node->requests.search.index;
+    return !index->is_busy(index) &&
+           (round->put_count == 0 || node->clock->now_ms(node->clock) < round->end_ms);
+}
+
+/// Indexes a changed document if it is due.
+/// @return Whether the index has its changes now.
+static bool update_document(struct node *node, struct round *round, struct span name)
+{
+    if (span_begins(name, span_of_text(ACCESS_SYSTEM)))
+        return true;
+    const struct document *document = documents_find(node, name);
+    const struct room *room =
+        document && document->room && document->room->doc ? document->room : NULL;
+    uint32_t stamp = find_stamp(node, name);
+    if (room && stamp && !is_due(node, room->doc, stamp))
+        return false;
+    bool is_clean = !room || room_clean(room); // nobody may find what is not on a disk yet
+    if (is_clean && round->lag != SEARCH_LACKS_NAMES && has_capacity(node, round)) {
+        uint64_t changed_ms = !room ? 0 : room->edited_ms ? room->edited_ms : room->head.wall_ms;
+        round->put_count++;
+        if ((room ? put_document(node, name, room->doc, changed_ms)
+                  : put_stored(node, name, document)) == WEFT_OK)
+            return true;
+    }
+    enum search_lag lag = is_clean && !stamp ? SEARCH_LACKS_NAMES : SEARCH_LACKS_EDITS;
+    round->lag = lag > round->lag ? lag : round->lag;
+    round->late_count++;
+    return false;
+}
+
+/// Indexes what is due, and leaves only the other documents in the log.
+static void update_documents(struct node *node, struct round *round)
+{
+    struct search_feed *feed = &node->requests.search;
+    struct change_log rest;
+    enum weft_status status = WEFT_OK;
+    change_log_init(&rest, node, feed->log.through);
+    for (uint32_t i = 0; i < feed->log.count && status == WEFT_OK; i++) {
+        const struct change *change = &feed->log.changes[i];
+        struct span name = change_log_name(&feed->log, change);
+        if (!change->superseded && !update_document(node, round, name))
+            status = change_log_append(&rest, node, change->number, name);
+    }
+    if (status) {
+        change_log_finish(&rest, node);
+        round->lag = SEARCH_LACKS_NAMES;
+        return;
+    }
+    change_log_finish(&feed->log, node);
+    feed->log = rest;
+}
+
+static void run_round(struct node *node)
+{
+    struct search_feed *feed = &node->requests.search;
+    struct search_status status = feed->index->status(feed->index);
+    struct round round = {.end_ms = node->clock->now_ms(node->clock) + SEARCH_ROUND_MS};
+    feed->state = status.state;
+    if (status.state != SEARCH_READY)
+        return;
+    if (status.generation != feed->generation) {
+        feed->generation = status.generation;
+        feed->late_count = 0;
+        change_log_finish(&feed->log, node);
+        change_log_init(&feed->log, node, status.through);
+        forget_older_stamps(node);
+        forget_older_stamps(node);
+    } else if (node->now_ms - feed->stamps_ms >= SEARCH_REFRESH_MS_MAX) {
+        forget_older_stamps(node);
+    }
+    node->store->release(node->store); // so that the view has everything that is on disk
+    uint32_t names_max = feed->log.latest.count + CHANGES_SCAN_MAX;
+    while (feed->late_count < CHANGES_SCAN_MAX && feed->log.latest.count < names_max &&
+           feed->log.through < journal_synced(node) &&
+           change_log_scan(&feed->log, node) == WEFT_OK &&
+           node->clock->now_ms(node->clock) < round.end_ms) {
+    }
+    if (feed->log.count > 0)
+        update_documents(node, &round);
+    feed->late_count = round.late_count;
+    feed->lag = feed->log.through < journal_synced(node) ? SEARCH_LACKS_NAMES : round.lag;
+    if (round.put_count > 0)
+        feed->index->commit(feed->index, feed->log.count > 0 ? feed->log.changes[0].number - 1
+                                                             : feed->log.through);
+}
+
+void search_update(struct node *node)
+{
+    struct search_feed *feed = &node->requests.search;
+    uint64_t pause_ms = feed->lag == SEARCH_CURRENT ? SEARCH_PAUSE_MS : SEARCH_PAUSE_LATE_MS;
+    if (!feed->index || !node->opened || node->draining || node->now_ms - feed->round_ms < pause_ms)
+        return;
+    feed->round_ms = node->now_ms;
+    run_round(node);
+}
+
+// ----------------------------------------------------------------------------------------- queries
+
+const char *search_gap(const struct node *node)
+{
+    const struct search_feed *feed = &node->requests.search;
+    return !feed->index ? "off" : feed->state == SEARCH_FAILED ? "failed" : "indexing";
+}
+
+/// Lists the patterns of all names that somebody may view, in order and without overlaps.
+/// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
+static enum weft_status list_patterns(struct weft_buffer *out, const struct node *node,
+                                      const struct principal *who)
+{
+    uint8_t passed[RECORD_NAME_BYTES_MAX + 2];
+    struct span after = {0};
+    struct span pattern;
+    for (uint32_t count = 0; principal_next(node, who, after, &pattern); count++) {
+        if (count == LIST_BUDGET_MAX)
+            return WEFT_LIMIT;
+        bool open = pattern.data[pattern.size - 1] == '*';
+        size_t size = pattern.size - open;
+        if (size > RECORD_NAME_BYTES_MAX) { // no name is so long: skip all that begin alike
+            size = RECORD_NAME_BYTES_MAX + 1;
+            open = true;
+        } else if (span_push(out, pattern)) {
+            return WEFT_NO_MEMORY;
+        }
+        memcpy(passed, pattern.data, size);
+        passed[size] = 0xff; // no name contains this byte
+        after = (struct span){passed, size + open};
+    }
+    return WEFT_OK;
+}
+
+bool search_submit(struct node *node, struct request_id id, const struct request_params *params,
+                   uint64_t after)
+{
+    struct search_feed *feed = &node->requests.search;
+    struct weft_buffer patterns;
+    if (!feed->index || params->without_index)
+        return false;
+    feed->in_use_until_ms = node->now_ms + SEARCH_IN_USE_MS;
+    run_round(node); // the index handles these documents before the query
+    if (feed->state != SEARCH_READY || (feed->lag == SEARCH_LACKS_NAMES && after == 0))
+        return false;
+    weft_buffer_init(&patterns, &node->allocator);
+    struct search_query query = {.request = id,
+                                 .words = params->label,
+                                 .prefix = params->prefix,
+                                 .patterns = &patterns,
+                                 .with_trashed = request_filter_allows(params->trashed, true),
+                                 .with_others = request_filter_allows(params->trashed, false),
+                                 .after = after,
+                                 .limit = request_list_limit(params)};
+    bool submitted = list_patterns(&patterns, node, params->who) == WEFT_OK &&
+                     feed->index->query(feed->index, &query) == WEFT_OK;
+    weft_buffer_finish(&patterns);
+    struct request *request = submitted ? request_create(node, id, params) : NULL;
+    if (request) {
+        request->state = REQUEST_SEARCHING;
+        request->behind = feed->lag != SEARCH_CURRENT;
+    }
+    return submitted;
+}

@@ -1,0 +1,202 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""Search in all texts, with real nodes and their SQLite files."""
+import json
+import os
+import pathlib
+import secrets
+import shutil
+import urllib.parse
+
+from support.cluster import Cluster, Failed, wait_until, weft
+from support.tap import run
+
+
+def expect(found, wanted, what):
+    if found != wanted:
+        raise Failed(f"{what}: {found!r} instead of {wanted!r}")
+
+
+def put(node, name, text, headers=None, **data):
+    """Writes a document's text, and the values of its root."""
+    headers = headers or {}
+    expect(node.request("PUT", node.document(name), body=text.encode(), headers=headers).status < 300, True, name)
+    if data:
+        set_data(node, name, headers, **data)
+
+
+def set_data(node, name, headers=None, **data):
+    response = node.request("PATCH", node.document(name, "/data"), body=json.dumps(data), headers=headers)
+    expect(response.status, 200, name)
+
+
+def request(node, words, headers=None, **parameters):
+    query = urllib.parse.urlencode({"search": words, **parameters}, quote_via=urllib.parse.quote)
+    return node.get(f"/v1/docs?{query}", headers=headers)
+
+
+def search(node, words, **options):
+    """Returns the first page that the node calls complete."""
+    def complete():
+        page = json.loads(request(node, words, **options).body)
+        return "documents" in page and "incomplete" not in page and page
+
+    return wait_until(complete, 60, lambda: f"a complete search for {words!r}; {node.tail()}")
+
+
+def names(page):
+    return [row["name"] for row in page["documents"]]
+
+
+def wait_for(node, words, wanted):
+    wait_until(lambda: names(search(node, words)) == wanted, 60, f"{wanted} to be found by {words!r}")
+
+
+def words_match_in_any_form():
+    """every word must begin a word of the title or text, whatever its case, accents or script"""
+    with Cluster(1) as cluster:
+        cluster.start()
+        node = cluster[0]
+        filler = "We talked about the budget for next year.\n\n" * 30
+        put(node, "minutes", f"{filler}Berta asks the caterer Müller & Söhne in Łódź, Hauptstraße 5.\n{filler}")
+        put(node, "scripts", "我们明天在会议室开会。データベースの設計 Ελληνικά हिन्दी cafe\u0301")
+        put(node, "handbook/d-0123456789abcdefghjk", "x", title="Résumé")
+        put(node, "drawing.yjs", "caterer")
+        for words, wanted in {
+            "muller CATERER": ["minutes"], "cat sohn": ["minutes"], "lodz hauptstrasse": ["minutes"],
+            "aterer": [], "caterer nothing": [], "会议": ["scripts"], "议": ["scripts"], "会议室": ["scripts"], "议会": [],
+            "ベース": ["scripts"], "ελληνικα": ["scripts"], "हिन्": ["scripts"], "café": ["scripts"],
+            "draw": ["drawing.yjs"], "b m": ["minutes"],
+            "resume handbook": ["handbook/d-0123456789abcdefghjk"], "0123": [], "minutes berta": ["minutes"],
+            # None of this is FTS5's syntax.
+            '"caterer': ["minutes"], "caterer OR x": [], "NOT": [], "text:caterer": [], "(^caterer*)-": ["minutes"],
+            "*": [], "\0'\\": [], "b " * 128: ["minutes"],
+        }.items():
+            expect(names(search(node, words)), wanted, words)
+        expect(request(node, "word " * 1000).status in (400, 414, 431), True, "a thousand words")
+        expect(request(node, "x", after="9" * 30).status, 400, "a position that is too large")
+        expect(search(node, "minutes muller")["documents"][0]["excerpt"][:52],
+               "… year. Berta asks the caterer Müller & Söhne in Łód", "the excerpt")
+        for place in (node.url, node.data):
+            expect(weft("search", place, "sohne", "berta").stdout.decode().split("\t")[:2], ["minutes", "-"], place)
+
+
+def titles_come_first_and_changes_are_followed():
+    """titles come first and match at once; edits, the trash and deletions are followed, also from another node"""
+    with Cluster(2) as cluster:
+        cluster.start()
+        node, other = cluster[0], cluster[1]
+        for name in "abcde":
+            put(node, name, "the party", **({"title": "Party"} if name in "bc" else {}))
+            search(node, "party")
+        pages = [search(node, "party", limit=1)]
+        while pages[-1]["next"]:
+            pages.append(search(node, "party", limit=1, after=pages[-1]["next"]))
+        expect([names(page) for page in pages], [["c"], ["b"], ["e"], ["d"], ["a"]], "the pages")
+        set_data(node, "a", title="Summer", trashed=True)
+        expect(names(json.loads(request(node, "summer").body)), ["a"], "a new title")
+        expect(names(search(node, "party", trashed=1)), ["a"], "the trash")
+        expect(names(search(node, "party", trashed=0, prefix="a")), [], "outside the trash")
+        node.request("DELETE", node.document("e"))
+        put(node, "d", "the picnic")
+        for each in cluster:
+            wait_for(each, "picnic", ["d"])
+            wait_until(lambda each=each: sorted(names(search(each, "party"))) == ["a", "b", "c"], 60,
+                       "deleted text to go")
+        other.stop()
+        put(node, "late", "picnic")
+        other.start()
+        wait_for(other, "picnic", ["late", "d"])
+
+
+def people_find_only_what_they_may_view():
+    """rights apply before paging, so that nothing shows what else there is"""
+    with Cluster(1) as cluster:
+        node = cluster[0]
+        secret = pathlib.Path(f"{node.data}.secret")
+        secret.write_text(secrets.token_hex(32))
+        secret.chmod(0o600)
+        node.options = [*node.options, "--auth-secret", str(secret)]
+        node.start()
+
+        def bearer(*grants):
+            token = weft("token", "make", "--secret", str(secret), "--sub", grants[0], *grants).stdout
+            return {"Authorization": f"Bearer {token.decode().strip()}"}
+
+        admin, guest = bearer("*=manage"), bearer("shared=view", "team/*=read", "team/a=write", "trashed=view")
+        for name in ("shared", "shared too", "team/a", "team", "team/b", "trashed", "vault"):
+            put(node, name, "salaries", admin)
+        set_data(node, "trashed", admin, trashed=True)
+        expect(len(names(search(node, "salaries", headers=admin))), 7, "what a manager finds")
+        page = search(node, "salaries", headers=guest, limit=3, trashed=0)
+        expect((sorted(names(page)), page["next"]), (["shared", "team/a", "team/b"], None), "what a guest finds")
+        expect("trashed" in names(search(node, "salaries", headers=guest)), False, "text in the trash, for a viewer")
+        expect(search(node, "vault", headers=guest), {"documents": [], "next": None}, "a name that is not shared")
+        expect(request(node, "salaries").status, 401, "without a credential")
+
+
+def has_text(node, text):
+    return any(text in path.read_bytes() for path in pathlib.Path(node.data).glob("search.db*"))
+
+
+def the_index_is_derived():
+    """a missing, damaged or foreign index is rebuilt, erased words leave its file, and --search off removes it"""
+    with Cluster(1) as cluster:
+        cluster.start()
+        node = cluster[0]
+        index = pathlib.Path(node.data, "search.db")
+        put(node, "plan", "First line\nxylophone", title="Überblick")
+        put(node, "patient", "Diagnosis: qwertitis " * 500)
+        wait_for(node, "qwertitis", ["patient"])
+        expect(has_text(node, b"wertitis"), True, "the word before it is erased")
+        weft("erase", node.url, "patient")
+        wait_until(lambda: not has_text(node, b"wertitis"), 60, "the erased word to leave the index")
+        backup = f"{node.data}.backup"
+        weft("backup", node.data, backup)
+        expect([name for name in os.listdir(backup) if name.startswith("search")], [], "the index in a backup")
+
+        def overwrite(start):
+            with open(index, "r+b") as file:
+                file.seek(start)
+                file.write(b"\xa5" * (index.stat().st_size - start))
+
+        for damage in (lambda: None, index.unlink, lambda: overwrite(0), lambda: overwrite(5 * 4096)):
+            node.stop()
+            damage()
+            node.start()
+            wait_for(node, "xylophone", ["plan"])
+        put(node, "plan", "First line\nzither")
+        wait_for(node, "zither", ["plan"])
+        node.kill()
+        shutil.copy(f"{backup}/data.mdb", node.data)  # the index is newer than these data
+        node.start()
+        expect(names(search(node, "xylophone")), ["plan"], "the text of the backup")
+
+        node.stop()
+        node.options = [*node.options, "--search", "off"]
+        node.start()
+        expect(index.exists(), False, "the index with --search off")
+        page = json.loads(request(node, "first uberblick").body)
+        expect((names(page), page["incomplete"]), (["plan"], "off"), "titles with --search off")
+        expect(weft("search", node.url, "xylophone", check=False).returncode, 1, "the exit code with --search off")
+
+
+def editing_goes_on_without_the_index():
+    """while the index cannot be written, edits are saved, titles are found, and searches say what is missing"""
+    with Cluster(1) as cluster:
+        cluster.start()
+        node = cluster[0]
+        node.stop()
+        index = pathlib.Path(node.data, "search.db")
+        index.unlink(missing_ok=True)
+        index.mkdir()
+        node.start()
+        put(node, "plan", "First line\nxylophone")
+        wait_until(lambda: json.loads(request(node, "plan").body).get("incomplete") == "failed", 60, "the failure")
+        expect(names(json.loads(request(node, "plan").body)), ["plan"], "names without the index")
+        index.rmdir()
+        wait_for(node, "xylophone", ["plan"])
+
+
+run(words_match_in_any_form, titles_come_first_and_changes_are_followed, people_find_only_what_they_may_view,
+    the_index_is_derived, editing_goes_on_without_the_index)
