@@ -63,6 +63,7 @@ scenarios = [
   ['times', 'times.py', {}, {}],
   ['http_edits', 'http_edits.py', {}, {}],
   ['programs', 'programs.py', {}, {}],
+  ['sync', 'sync.py', {}, {}],
   ['access', 'access.py', {}, {}],
   ['deploy', 'deploy.py', {}, {}],
   ['readme', 'readme.py', {}, {}],

@@ -75,6 +75,7 @@ extern const struct command ls_command;
 extern const struct command search_command;
 extern const struct command cat_command;
 extern const struct command put_command;
+extern const struct command sync_command;
 extern const struct command rm_command;
 extern const struct command dump_command;
 extern const struct command log_command;

@@ -29,6 +29,7 @@ const struct command *const commands[] = {
     &search_command,
     &cat_command,
     &put_command,
+    &sync_command,
     &rm_command,
     &dump_command,
     &log_command,

@@ -113,6 +113,7 @@ static size_t take_head(char *data, size_t size, size_t count, void *context)
     struct remote *remote = context;
     take_field(remote->etag, sizeof(remote->etag), "etag", data, size * count);
     take_field(remote->epoch, sizeof(remote->epoch), "x-weft-epoch", data, size * count);
+    take_field(remote->version, sizeof(remote->version), "x-weft-version", data, size * count);
     take_field(remote->durability, sizeof(remote->durability), "x-weft-durability", data,
                size * count);
     return size * count;
@@ -229,7 +230,8 @@ static CURLcode perform(struct remote *remote, const struct remote_request *requ
     struct curl_slist *fields = make_fields(remote, request);
     remote->file = request->file;
     remote->body.size = 0;
-    remote->etag[0] = remote->epoch[0] = remote->durability[0] = error_out[0] = '\0';
+    remote->etag[0] = remote->epoch[0] = remote->version[0] = remote->durability[0] = error_out[0] =
+        '\0';
     set_options(remote, request, (const char *)url.data);
     curl_easy_setopt(remote->curl, CURLOPT_HTTPHEADER, fields);
     curl_easy_setopt(remote->curl, CURLOPT_ERRORBUFFER, error_out);

@@ -34,8 +34,9 @@ struct remote {
     // From the last answer:
     long status;
     struct weft_buffer body;
-    char etag[40];       // digest in hex, or empty
+    char etag[64];       // digest in hex, and any format; or empty
     char epoch[52];      // in hex, or empty
+    char version[1024];  // the token for ?base=, or empty
     char durability[32]; // durable, replicated:N, or empty
 };
 

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: MIT
+// The folder of `weft sync`: its files, and one record for each of them in DIR/.weft. Nothing here
+// follows a symbolic link, or leaves the folder. Different threads may work on different files.
+//
+//   HASH.json   the record, a JSON object; HASH is that of the document's name
+//   HASH.file   the file's next text, until it takes the file's place
+//   HASH.next   the record that becomes valid at that moment
+//
+// So a file and its record change together, wherever the program is killed. Texts are JSON strings.
+// Functions that return an int return 0 or a value of errno. May include: base/, jansson.
+#ifndef WEFT_PROGRAMS_CLI_SYNC_FOLDER_H
+#define WEFT_PROGRAMS_CLI_SYNC_FOLDER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <jansson.h>
+
+struct sync_folder {
+    int root;    // a descriptor
+    int records; // the same for .weft
+};
+
+/// Opens a folder, and creates it if necessary. Waits until no other process has it open.
+/// Always call sync_folder_close() afterwards.
+int sync_folder_open(struct sync_folder *folder, const char *path);
+void sync_folder_close(struct sync_folder *folder);
+
+/// Returns whether a relative path may be synced: none of its parts is empty, too long or hidden,
+/// or named like an editor's temporary file.
+bool sync_folder_allows(const char *path);
+/// Finds the regular files that may be synced.
+/// @param paths An object; each path is added as a key. May be NULL.
+/// @return A hash that changes when any of these files does.
+uint64_t sync_folder_scan(const char *folder_path, json_t *paths);
+
+/// Reads a file.
+/// @param text_out Owned by the caller; NULL if there is no such file.
+/// @param base The text that it is likely to have, or NULL.
+/// @return Also EILSEQ (it is not text), EINVAL (it is no regular file) or EAGAIN (it is being
+/// written).
+int sync_folder_read(json_t **text_out, const struct sync_folder *folder, const char *path,
+                     const json_t *base);
+/// Replaces the file at the record's `path`, and saves the record.
+/// @param expected The text that the file must still have; NULL: it must not exist.
+/// @return Also EAGAIN: the file has changed, so nothing was done.
+int sync_folder_replace(const struct sync_folder *folder, json_t *record, const json_t *expected,
+                        const json_t *text);
+/// Removes a file.
+/// @return As sync_folder_replace().
+int sync_folder_remove(const struct sync_folder *folder, const char *path, const json_t *expected);
+
+/// Completes or discards interrupted replacements, and lists the records.
+/// @param paths An object; the `path` of each record is added under its `name`.
+int sync_folder_list_records(const struct sync_folder *folder, json_t *paths);
+/// Loads a document's record.
+/// @return Owned by the caller; NULL if there is none that can be read.
+json_t *sync_folder_load(const struct sync_folder *folder, const char *name);
+/// Saves a record under its `name`. If it has a `pending` edit, it survives a power loss.
+int sync_folder_save(const struct sync_folder *folder, const json_t *record);
+/// Removes a document's record.
+int sync_folder_forget(const struct sync_folder *folder, const char *name);
+
+#endif

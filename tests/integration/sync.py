@@ -1,0 +1,272 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""weft sync with real folders and nodes. tests/client/programs.mjs has a random test with crashes."""
+import contextlib
+import http.server
+import json
+import os
+import pathlib
+import pty
+import shutil
+import subprocess
+import threading
+import time
+
+from support.cluster import BINARY, Cluster, Failed, environment, wait_until, weft
+from support.tap import run, slow
+
+RANDOM = "d-3v7k0c9qhx2m5t8w1b4"
+
+
+def same(came, wanted):
+    if came != wanted:
+        raise Failed(f"{came!r} instead of {wanted!r}")
+
+
+@contextlib.contextmanager
+def node_and_folder():
+    with Cluster(1).start() as cluster:
+        folder = pathlib.Path(cluster.folder, "outside", "folder")
+        folder.mkdir(parents=True)
+        yield cluster[0], folder
+
+
+def sync(node, folder, *options, code=0):
+    """Returns what the command printed."""
+    result = weft("sync", node.url, str(folder), *options, check=False)
+    same((result.returncode, result.stderr.decode()), (code, result.stderr.decode()))
+    return result.stderr.decode()
+
+
+def start_sync(url, folder, *options, **arguments):
+    return subprocess.Popen([BINARY, "sync", url, str(folder), *options], env=environment(),
+                            **{"stderr": subprocess.DEVNULL, **arguments})
+
+
+def files(folder):
+    return {str(path.relative_to(folder)): path.read_text() for path in folder.rglob("*")
+            if path.is_file() and ".weft" not in path.parts}
+
+
+def names(node):
+    return [row["name"] for row in json.loads(node.get("/v1/docs?limit=1000").body)["documents"]]
+
+
+def put(node, name, text, query="", **data):
+    same(node.request("PUT", node.document(name, query), text.encode(), {"Content-Type": "text/markdown"}).status < 300, True)
+    if data:
+        same(node.request("PATCH", node.document(name, "/data"), json.dumps(data)).status, 200)
+
+
+def merging():
+    """edits on both sides merge: from a version, after a renewal, and without a common past"""
+    with node_and_folder() as (node, folder):
+        file = folder / "a.md"
+        put(node, "a.md", "same\nonly there\nend")
+        file.write_text("only here\nsame\nend\nmore")
+        file.chmod(0o751)
+        sync(node, folder)
+        same((file.read_text(), node.text("a.md")), ("only here\nsame\nonly there\nend\nmore",) * 2)
+        same(file.stat().st_mode & 0o777, 0o751)
+        for renews in (False, True):
+            put(node, "a.md", "Friday\nred boots\nfixd\ngone\nend\n")
+            sync(node, folder)
+            file.write_text("Friday at noon\nblue boots\nfixd\ngone\nend\nmine\n")
+            put(node, "a.md", "On Friday\nred boots too\nfixed\nend\n")
+            if renews:
+                node.request("POST", node.document("a.md", "/renew"))
+            sync(node, folder)
+            same((file.read_text(), node.text("a.md")), ("On Friday at noon\nblue boots too\nfixed\nend\nmine\n",) * 2)
+        same(sync(node, folder), "0 uploaded, 0 downloaded, 0 deleted\n")
+
+
+def a_node_that_lost_edits():
+    """what a node has lost is uploaded again, and not deleted from the folder"""
+    with node_and_folder() as (node, folder):
+        (folder / "a").write_text("one\n")
+        sync(node, folder)
+        node.stop()
+        shutil.copytree(node.data, node.data + "-backup", ignore=shutil.ignore_patterns("control", "edges"))
+        node.start()
+        wanted = {"a": "one\ntwo\n", "b": "new\n"}
+        for name, text in wanted.items():
+            (folder / name).write_text(text)
+        sync(node, folder)
+        node.stop()
+        same(sync(node, folder, code=3).count("\n"), 1)
+        node.data += "-backup"
+        node.start()
+        sync(node, folder, "--delete")
+        same((files(folder), {name: node.text(name) for name in names(node)}), (wanted, wanted))
+
+
+@contextlib.contextmanager
+def proxy(node, intercept):
+    """Passes requests on to a node. Drops the response if intercept(method, path) is true."""
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            fields = {key: value for key, value in self.headers.items() if key != "Host"}
+            response = node.request(self.command, self.path, body, fields)
+            if not intercept(self.command, self.path):
+                self.send_response_only(response.status)
+                for key, value in response.getheaders():
+                    self.send_header(key, value)
+                self.send_header("Connection", "close")
+                self.end_headers()
+                self.wfile.write(response.body)
+
+        do_PUT = do_GET
+
+    with http.server.ThreadingHTTPServer((node.address, 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        yield f"http://{node.address}:{server.server_port}"
+        server.shutdown()
+
+
+def lost_responses_and_late_edits():
+    """an edit whose response was lost counts once, and a file that changes during a sync keeps its change"""
+    with node_and_folder() as (node, folder):
+        file = folder / "a"
+        text = ""
+        for line, renews in (("created\n", False), ("edited\n", False), ("renewed\n", True)):
+            file.write_text(text := text + line)
+            with proxy(node, lambda method, _: method == "PUT") as url:
+                same(weft("sync", url, str(folder), check=False).returncode, 3)
+            same(node.text("a"), text)
+            if renews:
+                node.request("POST", node.document("a", "/renew"))
+            file.write_text(text := text + "later\n")
+            sync(node, folder)
+            same((file.read_text(), node.text("a")), (text, text))
+
+        def edit_once(_, path):
+            if path.startswith("/v1/docs/a") and "late edit" not in file.read_text():
+                file.write_text(text + "late edit\n")
+
+        put(node, "a", "first\n" + text)
+        with proxy(node, edit_once) as url:
+            weft("sync", url, str(folder))
+        same((file.read_text(), node.text("a")), (f"first\n{text}late edit\n",) * 2)
+
+
+def names_and_links():
+    """nothing outside the folder is read or written, and hidden, temporary and binary files stay where they are"""
+    with node_and_folder() as (node, folder):
+        outside = folder.parent
+        (outside / "secret").write_text("secret")
+        (folder / "link").symlink_to(outside)
+        (folder / "file-link").symlink_to(outside / "secret")
+        (folder / "folder").mkdir()
+        os.mkfifo(folder / "pipe")
+        local = {".a.swp": b"x", "a~": b"x", "#a#": b"x", "b.yjs": b"x", "latin": b"\xe4", "nul": b"a\0b", "line\nbreak": b"x"}
+        for name, content in local.items():
+            (folder / name).write_bytes(content)
+        remote = ["../up", f"{outside}/absolute", "x/../../up", "link/through", "file-link", ".git/hooks/x", "x//y", "x/",
+                  "..", "l" * 256, "folder", "pipe", "board.yjs", "both", "both/inner"]
+        for name in remote:
+            put(node, name, "remote")
+        put(node, "trashed", "remote", trashed=True)
+        for _ in range(2):
+            printed = sync(node, folder)
+        same("latin: skipped" in printed and "../up: skipped" in printed, True)
+        same((sorted(os.listdir(outside)), (outside / "secret").read_text()), (["folder", "secret"], "secret"))
+        same(set(os.listdir(folder)), {*local, ".weft", "link", "file-link", "folder", "pipe", "both"})
+        same(sorted(names(node)), sorted([*remote, "trashed"]))
+        same(node.text("file-link"), "remote")
+
+
+def rich_documents():
+    """rich documents are Markdown files, named by their titles if their names are random"""
+    with node_and_folder() as (node, folder):
+        (folder / "Mine.md").write_text("mine")
+        for name, title in ((f"team/{RANDOM}a", "Plan"), (f"team/{RANDOM}b", "Plan"), (f"{RANDOM}c", "../A/B"),
+                            (f"{RANDOM}d", "Mine"), (f"{RANDOM}e", None)):
+            put(node, name, "# Hello\n", "?rich=1", title=title)
+        sync(node, folder)
+        same(set(files(folder)), {"team/Plan.md", f"team/Plan ({RANDOM[2:]}b).md", "-A-B.md", "Mine.md",
+                                  f"Mine ({RANDOM[2:]}d).md", "Untitled.md"})
+        (folder / "team/Plan.md").write_text("# Hello\n\nA **bold** step\n")
+        put(node, f"team/{RANDOM}a", "# Hello again\n", title="New plan")
+        sync(node, folder)
+        same((folder / "team/Plan.md").read_text(), "# Hello again\n\nA **bold** step\n")
+        same((node.text(f"team/{RANDOM}a"), len(names(node))), ("\nHello again\nA bold step", 6))
+
+
+def deleting():
+    """only --delete deletes, and never something that the other side has changed"""
+    with node_and_folder() as (node, folder):
+        every = ["removed", "removed-edited", "deleted", "deleted-edited", "trashed"]
+        for name in every:
+            put(node, name, "old")
+        sync(node, folder)
+        (folder / "removed").unlink()
+        node.request("DELETE", node.document("deleted"))
+        put(node, "trashed", "old", trashed=True)
+        sync(node, folder)
+        same((files(folder), node.text("removed"), node.text("deleted")), (dict.fromkeys(every, "old"), "old", None))
+        for name in ("removed", "removed-edited"):
+            (folder / name).unlink()
+        put(node, "removed-edited", "new")
+        node.request("DELETE", node.document("deleted-edited"))
+        (folder / "deleted-edited").write_text("new")
+        sync(node, folder, "--delete")
+        same(files(folder), {"removed-edited": "new", "deleted-edited": "new"})
+        same((names(node), node.text("deleted-edited")), (["deleted-edited", "removed-edited", "trashed"], "new"))
+
+
+def many_files_twice_at_once():
+    """two runs at once import a folder once, and a terminal shows the progress of a slow run"""
+    with node_and_folder() as (node, folder):
+        for number in range(200):
+            (folder / f"{number}.txt").write_text(f"file {number}\n")
+        runs = [start_sync(node.url, folder) for _ in range(2)]
+        same([each.wait(120 * slow()) for each in runs], [0, 0])
+        terminal, inner = pty.openpty()
+        with proxy(node, lambda _, path: time.sleep(0.3 if path.endswith("/0.txt") else 0)) as url:
+            same(start_sync(url, folder.parent / "copy", stderr=inner).wait(120 * slow()), 0)
+        same(b" of 200 files" in os.read(terminal, 65536), True)
+        same(files(folder.parent / "copy"), {f"{number}.txt": f"file {number}\n" for number in range(200)})
+
+
+def watching():
+    """--watch follows both sides, and continues when its node returns"""
+    with node_and_folder() as (node, folder):
+        put(node, "a", "one\n")
+        watcher = start_sync(node.url, folder, "--watch")
+        try:
+            wait_until(lambda: files(folder) == {"a": "one\n"}, 30, "the first pass")
+            put(node, "a", "one\ntwo\n")
+            wait_until(lambda: files(folder) == {"a": "one\ntwo\n"}, 30, "the document's change")
+            node.kill()
+            (folder / "a").write_text("zero\none\ntwo\n")
+            node.start()
+            wait_until(lambda: node.text("a") == "zero\none\ntwo\n", 30, "the file's change")
+            watcher.terminate()
+            same(watcher.wait(30 * slow()), 0)
+        finally:
+            watcher.kill()
+
+
+def rights():
+    """a token that is not valid fails aloud, and people who may only view get updates but keep their changes"""
+    with Cluster(1) as cluster:
+        node, folder, secret = cluster[0], pathlib.Path(cluster.folder, "folder"), pathlib.Path(cluster.folder, "secret")
+        secret.write_text("0123456789abcdef" * 4)
+        secret.chmod(0o600)
+        node.options = ["--auth-secret", str(secret)]
+        node.start()
+        token = pathlib.Path(cluster.folder, "token")
+        token.write_bytes(weft("token", "make", "--secret", str(secret), "--sub", "eve", "*=view").stdout)
+        weft("put", node.data, "a", stdin=b"one\n")
+        sync(node, folder, "--token", str(token))
+        (folder / "a").write_text("one\nmine\n")
+        weft("put", node.data, "a", stdin=b"zero\none\n")
+        same("you may only view" in sync(node, folder, "--token", str(token), code=4), True)
+        same(files(folder), {"a": "zero\none\nmine\n"})
+        token.write_bytes(token.read_bytes()[:-5])
+        same("401" in sync(node, folder, "--token", str(token), "--watch", code=4), True)
+
+
+run(merging, a_node_that_lost_edits, lost_responses_and_late_edits, names_and_links, rich_documents, deleting,
+    many_files_twice_at_once, watching, rights)
