@@ -5,10 +5,16 @@
 #include <stddef.h>
 
 #include "doc/diff.h"
+#include "doc/diff_lines.h"
 
 enum {
     /// Two texts may have this many bytes in common by chance. A longer common piece always stays.
     CHANCE_MAX = 8,
+    /// The most work that diff_texts() does, and the most for all gaps between equal lines.
+    GAP_WORK_MAX = 1 << 23,
+    GAPS_WORK_MAX = 1 << 26,
+    /// Larger texts are not copied to find their equal lines.
+    BY_LINES_BYTES_MAX = 1 << 24,
 };
 
 struct collecting {
@@ -216,8 +222,106 @@ enum weft_status diff_words(struct weft_buffer *edits, struct span old_text, str
     return run(edits, old_text, new_text, false);
 }
 
+// ---------------------------------------------------------------------------------------- by lines
+
+/// Finds the lines that occur once in both texts. Each text gets one more line break, so that its
+/// last line can be one of them.
+static bool find_lines(struct diff_lines *lines, const struct weft_allocator *allocator,
+                       struct span old_text, struct span new_text)
+{
+    struct diff_box all = {0, (int32_t)old_text.size + 1, 0, (int32_t)new_text.size + 1};
+    struct weft_buffer both;
+    weft_buffer_init(&both, allocator);
+    bool found = !weft_buffer_append(&both, old_text.data, old_text.size) &&
+                 !weft_buffer_append(&both, "\n", 1) &&
+                 !weft_buffer_append(&both, new_text.data, new_text.size) &&
+                 !weft_buffer_append(&both, "\n", 1) &&
+                 diff_lines_find(lines, allocator,
+                                 (struct diff_pair){both.data, both.data + all.old_end, 1}, all);
+    weft_buffer_finish(&both);
+    return found;
+}
+
+/// Moves the border of a gap in front of the line break, if that begins the next line as in rich
+/// text, or if find_lines() has added it.
+static void place_border(int32_t *old_at, int32_t *new_at, struct span old_text,
+                         struct span new_text, bool rich)
+{
+    bool is_past_end = (size_t)*old_at > old_text.size || (size_t)*new_at > new_text.size;
+    if (is_past_end || (rich && *old_at > 0 && *new_at > 0)) {
+        --*old_at;
+        --*new_at;
+    }
+}
+
+/// Appends the edits for all gaps, unless that takes too much work.
+/// @return WEFT_OK, WEFT_LIMIT or WEFT_NO_MEMORY.
+static enum weft_status diff_gaps(struct weft_buffer *edits, struct diff_lines *lines,
+                                  struct span old_text, struct span new_text, bool rich)
+{
+    struct weft_buffer part;
+    enum weft_status status = WEFT_OK;
+    uint64_t work = 0;
+    weft_buffer_init(&part, &edits->allocator);
+    for (struct diff_box gap; status == WEFT_OK && diff_lines_next(lines, &gap);) {
+        place_border(&gap.old_start, &gap.new_start, old_text, new_text, rich);
+        place_border(&gap.old_end, &gap.new_end, old_text, new_text, rich);
+        struct span old = {old_text.data + gap.old_start, (size_t)(gap.old_end - gap.old_start)};
+        struct span new = {new_text.data + gap.new_start, (size_t)(gap.new_end - gap.new_start)};
+        if (span_equal(old, new))
+            continue;
+        uint64_t size = old.size > 0 && new.size > 0 ? old.size + new.size : 0;
+        work += size * size < GAP_WORK_MAX ? size * size : GAP_WORK_MAX;
+        part.size = 0;
+        status = work > GAPS_WORK_MAX ? WEFT_LIMIT : run(&part, old, new, rich);
+        if (status == WEFT_OK)
+            status = weft_buffer_append(edits, part.data, part.size);
+    }
+    weft_buffer_finish(&part);
+    return status;
+}
+
+static size_t count_deleted(const struct weft_buffer *edits)
+{
+    const struct diff_words_edit *all = (const void *)edits->data;
+    size_t size = 0;
+    for (size_t i = 0; i < edits->size / sizeof(*all); i++)
+        size += (size_t)(all[i].old_end - all[i].old_start);
+    return size;
+}
+
+static enum weft_status run_by_lines(struct weft_buffer *edits, struct span old_text,
+                                     struct span new_text, bool rich)
+{
+    struct diff_lines lines = {0};
+    struct weft_buffer by_lines;
+    enum weft_status status = run(edits, old_text, new_text, rich);
+    if (status || edits->size == 0 || old_text.size == 0 || new_text.size == 0 ||
+        old_text.size + new_text.size > BY_LINES_BYTES_MAX)
+        return status;
+    if (!find_lines(&lines, &edits->allocator, old_text, new_text))
+        return WEFT_NO_MEMORY;
+    weft_buffer_init(&by_lines, &edits->allocator);
+    status = diff_gaps(&by_lines, &lines, old_text, new_text, rich);
+    // A short line that has moved is no reason to write the long ones around it again.
+    if (status == WEFT_OK && by_lines.size > 0 &&
+        count_deleted(&by_lines) <= 2 * count_deleted(edits) + CHANCE_MAX) {
+        edits->size = 0;
+        status = weft_buffer_append(edits, by_lines.data, by_lines.size);
+    }
+    weft_buffer_finish(&by_lines);
+    diff_lines_finish(&lines, &edits->allocator);
+    return status == WEFT_LIMIT ? WEFT_OK : status;
+}
+
+enum weft_status diff_words_by_lines(struct weft_buffer *edits, struct span old_text,
+                                     struct span new_text)
+{
+    return run_by_lines(edits, old_text, new_text, false);
+}
+
 enum weft_status diff_words_rich(struct weft_buffer *edits, struct span old_text,
                                  struct span new_text)
 {
-    return run(edits, old_text, new_text, true);
+    return run_by_lines(edits, old_text, new_text, true);
 }

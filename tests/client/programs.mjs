@@ -36,7 +36,8 @@ function streamedWord(number) {
 async function aProgramStreamsWhilePeopleTypeAndIsUndone() {
   const cluster = await Cluster.start(2), { nodes } = cluster, people = [];
   try {
-    people.push(await Person.open(nodes[0], "minutes", { name: "Ada", content: "<p>Ada:</p><p>Ben:</p>" }));
+    const content = "<p>Ada:</p><p>Ben:</p><p>Summary:</p>";
+    people.push(await Person.open(nodes[0], "minutes", { name: "Ada", content }));
     await sync(...people);
     await cluster.equal("minutes");
     people.push(await Person.open(nodes[1], "minutes", { name: "Ben" }));
@@ -60,14 +61,16 @@ async function aProgramStreamsWhilePeopleTypeAndIsUndone() {
       }
       base = await sent;
     }
-    await cluster.equal("minutes");
+    await until("people see the last word", () => people.every(({ doc }) => doc.text.toString().includes("w1999")));
     await sync(ada, ben);
     ben.at("w1000|").run();
     ben.type("!");
     await sync(ada, ben);
+    await cluster.equal("minutes");
     const words = Array.from({ length: 2000 }, (_, number) => `w${number}`);
     assert.deepEqual(ada.doc.text.toString().match(/w\d+/g), words);
-    assert(ada.html.startsWith(`<p>Ada:${typed[0]}</p><p>Ben:${typed[1]}</p><h2><strong>w0</strong>`), ada.html);
+    const theirs = `<p>Ada:${typed[0]}</p><p>Ben:${typed[1]}</p>`;
+    assert(ada.html.startsWith(`${theirs}<p>Summary:</p><h2><strong>w0</strong>`), ada.html);
     const state = await (await nodes[0].get("/v1/docs/minutes/digest")).json();
     assert(state.agents < 10, `${state.agents} agents`);
 
@@ -75,9 +78,10 @@ async function aProgramStreamsWhilePeopleTypeAndIsUndone() {
       { env, stdio: "pipe" });
     for (const { gate } of people) gate.open();
     await until("only what people wrote is left", () =>
-      people.every(({ html }) => html === `<p>Ada:${typed[0]}</p><p>Ben:${typed[1]}!</p>`));
+      people.every(({ html }) => html === `${theirs}<p>Summary:!</p>`));
     const threads = (await (await nodes[1].get("/v1/docs/minutes/comments")).json()).comments;
-    assert.deepEqual(threads.map(({ body, quote }) => [body, quote]).sort(), comments.map((body) => [body, "Ada"]).sort());
+    assert.deepEqual(threads.map(({ body, quote }) => [body, quote]).sort(),
+      comments.map((body) => [body, "Ada"]).sort());
     assert.deepEqual([...ada.errors, ...ben.errors], []);
   } finally {
     for (const person of people) await person.close();
@@ -97,7 +101,8 @@ async function syncFolder(node, folder, killAfterMs) {
 async function twoFoldersAndAClientEndUpEqual() {
   const cluster = await Cluster.start(2), { nodes } = cluster, device = new Device(nodes);
   try {
-    const random = seeded(SEED), below = (count) => Math.floor(random() * count), pick = (all) => all[below(all.length)];
+    const random = seeded(SEED), below = (count) => Math.floor(random() * count);
+    const pick = (all) => all[below(all.length)];
     const names = ["a.md", "b.md", "sub/c.md"], folders = ["one", "two"].map((name) => join(cluster.folder, name));
     const added = Object.fromEntries(names.map((name) => [name, ["start"]]));
     for (const name of names) await nodes[0].put(name, "start\n");
@@ -108,17 +113,21 @@ async function twoFoldersAndAClientEndUpEqual() {
     for (const name of names) documents[name] = await device.open(name);
     await until("the client has the documents", () => names.every((name) => documents[name].synced));
 
-    // Lines have no letters in common, so a comparison of texts finds exactly the line that was added.
-    let letter = 0x4e00;
+    // The lines are short and alike, which tempts a comparison of texts to cut through them.
+    let number = 0;
     const addLine = (name, text) => {
-      const line = String.fromCharCode(letter++, letter++), lines = text.split("\n");
+      const line = `${pick(["", "line "])}${number++}`, lines = text.split("\n");
       added[name].push(line);
       return [lines.slice(0, below(lines.length)).reduce((sum, each) => sum + each.length + 1, 0), `${line}\n`];
     };
     for (let step = 0; step < STEPS; step++) {
       const name = pick(names), folder = pick(folders), node = pick(nodes), file = join(folder, name);
-      const text = readFileSync(file, "utf8"), [index, line] = addLine(name, text);
-      writeFileSync(`${file}~`, text.slice(0, index) + line + text.slice(index));
+      let text = readFileSync(file, "utf8");
+      for (let count = below(3); count >= 0; count--) {
+        const [index, line] = addLine(name, text);
+        text = text.slice(0, index) + line + text.slice(index);
+      }
+      writeFileSync(`${file}~`, text);
       renameSync(`${file}~`, file);
       if (below(2) === 0) documents[name].text.insert(...addLine(name, documents[name].text.toString()));
       const syncs = folders.map((each) => syncFolder(pick(nodes), each, random() * 2 * usualMs));

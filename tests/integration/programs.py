@@ -68,6 +68,10 @@ def a_stream_at_changing_nodes():
             token = put(cluster[number % 2], "d", text, token, Author="bot")
         same(cluster.wait_equal("d"), text.replace("Present:", "Present:0123456789"))
         same(cluster[0].digest("d")["agents"], 4)
+        token = read(cluster[0], "d")[1]
+        cluster[0].stop()
+        cluster[0].start()
+        same(read(cluster[0], "d")[1], token)  # now from the store, without loading the document
 
 
 def one_token_used_many_times():
@@ -93,6 +97,21 @@ def one_token_used_many_times():
         first.start()
         same(cluster.wait_equal("d"), "a 1\nb 2\nc 3\nd 4\n")
         same(json.loads(first.get("/v1/recovery").body)["recovery"], [])
+
+
+def unchanged_lines_stay_whole():
+    """if two edits add lines around the same short line, it is neither doubled nor cut apart"""
+    with Cluster(1).start() as cluster:
+        node = cluster[0]
+        for name, query, end in (("plain", "", "\n"), ("rich", "?rich=1", "\n\n")):
+            for base, *texts in ((["line 17"], ["line from a 18", "line from a 19", "line 17", "line 20"],
+                                  ["line 21", "line 17", "22"]),
+                                 (["22", "line 23"], ["line 26", "25", "22", "line 24", "line 23"],
+                                  ["29", "27", "22", "28", "line 23"])):
+                token = put(node, name, end.join(base) + end, kind=MARKDOWN, query=query)
+                for lines in texts:
+                    put(node, name, end.join(lines) + end, token, kind=MARKDOWN)
+                same(sorted(read(node, name, MARKDOWN)[0].strip().split(end)), sorted({*texts[0], *texts[1]}))
 
 
 def many_past_authors():
@@ -229,5 +248,5 @@ def undoing_an_author():
             same(weft("restore", node.url, "d", "--undo-author", author, "--since", when, check=False).returncode, 4)
 
 
-run(a_stream_at_changing_nodes, one_token_used_many_times, many_past_authors, bad_tokens, tokens_and_rights,
-    rich_formats, find_and_append, undoing_an_author)
+run(a_stream_at_changing_nodes, one_token_used_many_times, many_past_authors, unchanged_lines_stay_whole,
+    bad_tokens, tokens_and_rights, rich_formats, find_and_append, undoing_an_author)

@@ -53,7 +53,8 @@ def names(node):
 
 
 def put(node, name, text, query="", **data):
-    same(node.request("PUT", node.document(name, query), text.encode(), {"Content-Type": "text/markdown"}).status < 300, True)
+    response = node.request("PUT", node.document(name, query), text.encode(), {"Content-Type": "text/markdown"})
+    same(response.status < 300, True)
     if data:
         same(node.request("PATCH", node.document(name, "/data"), json.dumps(data)).status, 200)
 
@@ -118,7 +119,10 @@ def proxy(node, intercept):
 
         do_PUT = do_GET
 
-    with http.server.ThreadingHTTPServer((node.address, 0), Handler) as server:
+    class Server(http.server.ThreadingHTTPServer):
+        request_queue_size = 128
+
+    with Server((node.address, 0), Handler) as server:
         threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
         yield f"http://{node.address}:{server.server_port}"
         server.shutdown()
@@ -159,11 +163,12 @@ def names_and_links():
         (folder / "file-link").symlink_to(outside / "secret")
         (folder / "folder").mkdir()
         os.mkfifo(folder / "pipe")
-        local = {".a.swp": b"x", "a~": b"x", "#a#": b"x", "b.yjs": b"x", "latin": b"\xe4", "nul": b"a\0b", "line\nbreak": b"x"}
+        local = {".a.swp": b"x", "a~": b"x", "#a#": b"x", "b.yjs": b"x", "latin": b"\xe4", "nul": b"a\0b",
+                 "line\nbreak": b"x"}
         for name, content in local.items():
             (folder / name).write_bytes(content)
-        remote = ["../up", f"{outside}/absolute", "x/../../up", "link/through", "file-link", ".git/hooks/x", "x//y", "x/",
-                  "..", "l" * 256, "folder", "pipe", "board.yjs", "both", "both/inner"]
+        remote = ["../up", f"{outside}/absolute", "x/../../up", "link/through", "file-link", ".git/hooks/x", "x//y",
+                  "x/", "..", "l" * 256, "folder", "pipe", "board.yjs", "both", "both/inner"]
         for name in remote:
             put(node, name, "remote")
         put(node, "trashed", "remote", trashed=True)
@@ -224,8 +229,12 @@ def many_files_twice_at_once():
         same([each.wait(120 * slow()) for each in runs], [0, 0])
         terminal, inner = pty.openpty()
         with proxy(node, lambda _, path: time.sleep(0.3 if path.endswith("/0.txt") else 0)) as url:
-            same(start_sync(url, folder.parent / "copy", stderr=inner).wait(120 * slow()), 0)
-        same(b" of 200 files" in os.read(terminal, 65536), True)
+            export, shown = start_sync(url, folder.parent / "copy", stderr=inner), b""
+            os.close(inner)
+            with contextlib.suppress(OSError):  # a terminal reports its end as an error
+                while piece := os.read(terminal, 65536):
+                    shown += piece
+        same((export.wait(), b" of 200 files" in shown), (0, True))
         same(files(folder.parent / "copy"), {f"{number}.txt": f"file {number}\n" for number in range(200)})
 
 
@@ -251,12 +260,12 @@ def watching():
 def rights():
     """a token that is not valid fails aloud, and people who may only view get updates but keep their changes"""
     with Cluster(1) as cluster:
-        node, folder, secret = cluster[0], pathlib.Path(cluster.folder, "folder"), pathlib.Path(cluster.folder, "secret")
+        node = cluster[0]
+        folder, secret, token = (pathlib.Path(cluster.folder, name) for name in ("folder", "secret", "token"))
         secret.write_text("0123456789abcdef" * 4)
         secret.chmod(0o600)
         node.options = ["--auth-secret", str(secret)]
         node.start()
-        token = pathlib.Path(cluster.folder, "token")
         token.write_bytes(weft("token", "make", "--secret", str(secret), "--sub", "eve", "*=view").stdout)
         weft("put", node.data, "a", stdin=b"one\n")
         sync(node, folder, "--token", str(token))

@@ -8,7 +8,7 @@
 //   request_access.c   who may do what; the access list
 //   request_read.c     the text, the history and the digest
 //   request_edit.c     what all edits share; editing the text, and ending epochs
-//   request_patch.c    the changes of a PATCH
+//   request_patch.c    the changes of a PATCH, and of a PUT with a base
 //   request_list.c     the list of documents
 //   request_label.c    labels
 //   request_rich.c     Markdown, HTML and JSON; comments; small data
@@ -157,6 +157,11 @@ WEFT_MUST_USE enum weft_status request_change_text(struct node *node,
 /// to find does not fit) or WEFT_LIMIT; or an error of the edits themselves.
 WEFT_MUST_USE enum weft_status request_apply_patch(struct node *node, struct span body,
                                                    struct weft_doc *doc);
+
+/// Like weft_doc_replace_text(), but with diff_words_by_lines(). After an error, a part of the text
+/// may have changed.
+WEFT_MUST_USE enum weft_status request_replace_lines(struct node *node, struct span text,
+                                                     struct weft_doc *doc);
 
 /// Checks whether a document has exactly what creating it with this text gives, so that it was
 /// created before.

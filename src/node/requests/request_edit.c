@@ -47,8 +47,12 @@ enum weft_status request_change_text(struct node *node, const struct request_par
     enum weft_status status = weft_doc_set_agent(doc, agent);
     if (status)
         return status;
-    status = params->json ? request_apply_patch(node, params->body, doc)
-                          : weft_doc_replace_text(doc, params->body.data, params->body.size);
+    if (params->json)
+        status = request_apply_patch(node, params->body, doc);
+    else if (params->base.size > 0)
+        status = request_replace_lines(node, params->body, doc);
+    else
+        status = weft_doc_replace_text(doc, params->body.data, params->body.size);
     if (status)
         return status;
     return weft_doc_stats(doc).atoms > 0 ? WEFT_OK : begin_empty(doc, agent);

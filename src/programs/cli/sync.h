@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // What the threads of `weft sync` share (docs/decisions/0111). command_sync.c pairs documents with
-// files, and sync_file.c makes each pair equal. May include: programs/cli/, jansson.
+// files, and sync_file.c makes each pair equal. May include: programs/cli/, jansson, POSIX.
 #ifndef WEFT_PROGRAMS_CLI_SYNC_H
 #define WEFT_PROGRAMS_CLI_SYNC_H
 

@@ -189,7 +189,7 @@ static int read_all(json_t **text_out, int fd, size_t size)
     return error;
 }
 
-/// @param writer_out Whether somebody has the file open for writing; false if it has the text `base`.
+/// @param writer_out Whether somebody has it open for writing; false if its text is `base`.
 static int read_at(json_t **text_out, bool *writer_out, struct stat *status_out, int parent,
                    const char *leaf, const json_t *base)
 {

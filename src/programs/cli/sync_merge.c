@@ -27,28 +27,22 @@ static void put(struct writer *writer, struct span text)
 static bool begins_with_lines(struct span text, struct span lines)
 {
     return span_begins(text, lines) &&
-           (lines.size == 0 || lines.size == text.size || lines.data[lines.size - 1] == '\n' ||
-            text.data[lines.size] == '\n');
+           (lines.size == 0 || lines.size == text.size || lines.data[lines.size - 1] == '\n');
 }
 
-/// @param whole_lines Whether the two must not share a line.
-static void put_both(struct writer *writer, struct span local, struct span remote, bool whole_lines)
+static void put_both(struct writer *writer, struct span local, struct span remote)
 {
     if (begins_with_lines(local, remote)) {
         put(writer, local);
         return;
     }
     put(writer, remote);
-    if (begins_with_lines(remote, local))
-        return;
-    if (whole_lines && remote.data[remote.size - 1] != '\n')
-        put(writer, span_of_text("\n"));
-    put(writer, local);
+    if (!begins_with_lines(remote, local))
+        put(writer, local);
 }
 
 /// Writes the lines of both texts, and those that they have in common only once.
-static void put_union(struct writer *writer, struct span local, struct span remote,
-                      bool whole_lines)
+static void put_union(struct writer *writer, struct span local, struct span remote)
 {
     struct weft_allocator allocator = weft_allocator_libc();
     struct diff_box all = {0, (int32_t)local.size, 0, (int32_t)remote.size};
@@ -61,17 +55,37 @@ static void put_union(struct writer *writer, struct span local, struct span remo
     for (struct diff_box gap; diff_lines_next(&lines, &gap);)
         writer->failed |= weft_buffer_append(&gaps, &gap, sizeof(gap)) != WEFT_OK;
     if (gaps.size == 0)
-        put_both(writer, local, remote, whole_lines);
+        put_both(writer, local, remote);
     const uint8_t *at = local.data;
     for (size_t i = gaps.size / sizeof(all); i-- > 0;) {
         const struct diff_box *gap = (const struct diff_box *)(const void *)gaps.data + i;
         put(writer, between(at, local.data + gap->old_start));
         at = local.data + gap->old_end;
         put_both(writer, between(local.data + gap->old_start, at),
-                 between(remote.data + gap->new_start, remote.data + gap->new_end), whole_lines);
+                 between(remote.data + gap->new_start, remote.data + gap->new_end));
     }
     diff_lines_finish(&lines, &allocator);
     weft_buffer_finish(&gaps);
+}
+
+/// Like put_union(), for whole texts. Their last lines may lack a line break.
+static void put_all_lines(struct writer *writer, struct span local, struct span remote)
+{
+    struct span texts[] = {local, remote};
+    struct weft_buffer copies[2];
+    for (size_t i = 0; i < 2; i++) {
+        weft_buffer_init(&copies[i], NULL);
+        if (texts[i].size == 0 || texts[i].data[texts[i].size - 1] == '\n')
+            continue;
+        writer->failed |= weft_buffer_append(&copies[i], texts[i].data, texts[i].size) ||
+                          weft_buffer_append(&copies[i], "\n", 1);
+        texts[i] = span_of_buffer(&copies[i]);
+    }
+    put_union(writer, texts[0], texts[1]);
+    if (!writer->failed && copies[local.size > 0 ? 0 : 1].size > 0)
+        writer->out->size--; // the result ends as the file does, unless that is empty
+    weft_buffer_finish(&copies[0]);
+    weft_buffer_finish(&copies[1]);
 }
 
 // --------------------------------------------------------------------------- two texts and a base
@@ -138,7 +152,7 @@ static void put_edited(struct writer *writer, struct span base, struct side *loc
         else if (span_equal(theirs, between(start, end)))
             put(writer, ours);
         else
-            put_union(writer, ours, theirs, false);
+            put_union(writer, ours, theirs);
     }
     put(writer, between(end, base.data + base.size));
 }
@@ -146,19 +160,19 @@ static void put_edited(struct writer *writer, struct span base, struct side *loc
 enum weft_status sync_merge(struct weft_buffer *out, const struct span *base, struct span local,
                             struct span remote)
 {
-    struct writer writer = {out, local.size > INT32_MAX || remote.size > INT32_MAX};
+    struct writer writer = {out, local.size >= INT32_MAX || remote.size >= INT32_MAX};
     if (writer.failed)
         return WEFT_NO_MEMORY;
     if (!base) {
-        put_union(&writer, local, remote, true);
+        put_all_lines(&writer, local, remote);
         return writer.failed ? WEFT_NO_MEMORY : WEFT_OK;
     }
     struct side ours = {.old_at = base->data, .new_at = local.data};
     struct side theirs = {.old_at = base->data, .new_at = remote.data};
     weft_buffer_init(&ours.edits, NULL);
     weft_buffer_init(&theirs.edits, NULL);
-    writer.failed =
-        diff_words(&ours.edits, *base, local) || diff_words(&theirs.edits, *base, remote);
+    writer.failed = diff_words_by_lines(&ours.edits, *base, local) ||
+                    diff_words_by_lines(&theirs.edits, *base, remote);
     if (!writer.failed)
         put_edited(&writer, *base, &ours, &theirs);
     weft_buffer_finish(&ours.edits);

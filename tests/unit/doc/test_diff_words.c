@@ -105,3 +105,41 @@ Test(diff_words, the_edits_turn_any_text_into_any_other)
         cr_assert_str_eq(made, new_text, "round %d", round);
     }
 }
+
+/// Returns whether edits from the end to the start turn one text into the other.
+static bool is_correct(const struct weft_buffer *edits, struct span from, struct span to)
+{
+    const uint8_t *new_at = to.data;
+    const uint8_t *at = from.data;
+    for (size_t i = edits->size / sizeof(struct diff_words_edit); i-- > 0;) {
+        const struct diff_words_edit *edit = (const struct diff_words_edit *)edits->data + i;
+        if (edit->old_start < at || edit->new_start < new_at ||
+            !span_equal(between(at, edit->old_start), between(new_at, edit->new_start)))
+            return false;
+        at = edit->old_end;
+        new_at = edit->new_end;
+    }
+    return span_equal(between(at, from.data + from.size), between(new_at, to.data + to.size));
+}
+
+Test(diff_words, by_lines_is_correct_for_all_short_texts)
+{
+    enum { TEXTS = 1 + 3 + 9 + 27 + 81 }; // of up to four characters
+    char texts[TEXTS][5] = {""};
+    for (size_t i = 1; i < TEXTS; i++) {
+        size_t length = strlen(texts[(i - 1) / 3]);
+        memcpy(texts[i], texts[(i - 1) / 3], length);
+        texts[i][length] = "ab\n"[i % 3];
+    }
+    struct weft_buffer edits;
+    weft_buffer_init(&edits, NULL);
+    for (size_t i = 0; i < 2 * TEXTS * TEXTS; i++) {
+        struct span from = span_of_text(texts[i / 2 % TEXTS]);
+        struct span to = span_of_text(texts[i / 2 / TEXTS]);
+        edits.size = 0;
+        if ((i % 2 ? diff_words_rich : diff_words_by_lines)(&edits, from, to) ||
+            !is_correct(&edits, from, to))
+            cr_assert_fail("pair %zu", i);
+    }
+    weft_buffer_finish(&edits);
+}
