@@ -305,10 +305,15 @@ async function offlineWorkSurvivesRenewalsWithoutAProvider() {
   const laptop = new Device(node);
   await visit(laptop, "train.yjs", "start");
   await writeOffline(laptop, "train.yjs", "train ");
+  const offline = await laptop.open("train.yjs", { connect: false, rich: true });
+  offline.data.set("title", "Trip");
+  await laptop.close(offline);
   for (let times = 0; times < 2; times++) assert.equal(await post("train.yjs", "renew"), 200);
-  const doc = await laptop.open("train.yjs");
+  const doc = await laptop.open("train.yjs", { rich: true, connect: false });
+  doc.connect();
   await doc.flush();
   assert.equal(await readLog("train.yjs"), "train start");
+  assert.deepEqual(await (await node.get("/v1/docs/train.yjs/data")).json(), { title: "Trip" });
   await laptop.stop();
 }
 

@@ -173,11 +173,32 @@ export class Replication {
     if (erases(this.replica.epoch, FIRST_EPOCH)) this.#document.forgetCopies(this.isErased);
   }
 
+  // Finds this page's edits that a renewed text lacks: { changes, late }. `changes` is null if they can't be reapplied.
+  // `late` is the LateNotes, or null if no notes are missing. begun: a document with the initial text.
+  #lateInText(begun) {
+    const { doc, agent } = this.replica, { given } = this.#next, late = this.#lateNotes(begun, agent);
+    const changes = changesUpon(begun.text(), doc, agent, given, late);
+    return { changes, late: changes !== null && late?.prepare() ? late : null };
+  }
+
+  // The same for a Yjs log, where the edits of earlier pages can be reapplied too.
+  #lateInLog(begun, unsent) {
+    const agents = [...new Set(unsent.map(({ agent }) => agent))];
+    return { changes: agents.length > 0 ? lateLines(this.replica.doc.text(), this.#next.doc.text(), begun.length) : [],
+      late: agents.map((agent) => this.#lateNotes(begun, agent)).find((late) => late?.prepare()) };
+  }
+
+  #lateNotes(begun, agent) {
+    const { doc } = this.replica, { left, version } = this.#next.given;
+    const known = left.get(agent) ?? version.get(agent) ?? 0n;
+    return doc.nextSeq(agent) > known ? this.on.rich()?.lateNotes(doc, begun, agent, known) : null;
+  }
+
   // Swaps the replicas and keeps a recovery copy of the old one. A renewed document starts with the old text; edits
   // that came too late to be included are reapplied in the new replica.
   #takeNext() {
     this.hurry(); // the page may close before the copy is stored
-    const { replica } = this, { doc, epoch, agent } = replica, next = this.#next, { reason } = next.given;
+    const { replica } = this, { doc, epoch } = replica, next = this.#next, { reason } = next.given;
     const text = doc.text(), elsewhere = reason === "cluster", erased = !elsewhere && erases(next.epoch, epoch);
     const copy = erased ? null : copyOfReplica(replica, next.given);
     if (reason === REFUSED && copy !== null) this.#document.refused.push(copy);
@@ -185,16 +206,11 @@ export class Replication {
     applyBeginning(begun, next.doc);
     const isSame = sameEpoch(epoch, next.epoch), deleted = reason === "epoch" && !isSame && begun.length === 0;
     const renewed = !(elsewhere || erased || reason === REFUSED || begun.length === 0 || isSame);
-    const isLog = isYjsLog(name), unsent = replica.waiting([], next.given.version ?? new Map()).length > 0;
-    const goesOn = renewed && isSameLog(name, epoch, next.epoch) && (!unsent || mayWrite(this.right));
-    let changes = null, late = null;
-    if (goesOn) changes = unsent ? lateLines(text, next.doc.text(), begun.length) : [];
-    else if (renewed && !isLog) {
-      const known = next.given.left.get(agent) ?? next.given.version.get(agent) ?? 0n;
-      if (doc.nextSeq(agent) > known) late = this.on.rich()?.lateNotes(doc, begun, agent, known);
-      changes = changesUpon(begun.text(), doc, agent, next.given, late);
-    }
-    const reapplies = changes !== null && (late?.prepare() || changes.length > 0);
+    const unsent = replica.waiting([], next.given.version ?? new Map());
+    const goesOn = renewed && isSameLog(name, epoch, next.epoch) && (unsent.length === 0 || mayWrite(this.right));
+    const { changes = null, late = null } = goesOn ? this.#lateInLog(begun, unsent)
+      : renewed && !isYjsLog(name) ? this.#lateInText(begun) : {};
+    const reapplies = changes !== null && (late !== null || changes.length > 0);
     this.#next = null;
     this.#begin(next);
     this.persistence.setAside(replica, goesOn && !mayWrite(this.right) ? { discard: true } : copy ?? { reason });
