@@ -14,6 +14,7 @@
 #include "codec/record.h"
 #include "io/system/clock.h"
 #include "programs/cli/arguments.h"
+#include "programs/cli/follow.h"
 #include "programs/cli/interrupt.h"
 #include "programs/cli/sync.h"
 
@@ -22,9 +23,8 @@
 #define TITLE_BYTES_MAX 200
 #define RANDOM_LENGTH 22 // "d-" and 20 digits, as the editor page makes them
 #define BAR_WIDTH 30
-#define SCAN_MS 500      // between two looks at the folder
-#define RETRY_MS 5000    // after a pass that failed
-#define SILENCE_MS 60000 // after which a connection may be dead
+#define SCAN_MS 500   // between two looks at the folder
+#define RETRY_MS 5000 // after a pass that failed
 
 void sync_report(struct sync *sync, enum exit_code code, const char *subject, const char *message)
 {
@@ -290,72 +290,51 @@ static void print_counts(const struct sync *sync)
 
 struct watch {
     struct sync *sync;
-    uint64_t stamp;       // of the folder at the last pass
-    uint64_t due_ms;      // when a pass is needed even if no file changes; UINT64_MAX: never
-    uint64_t next_ms;     // nothing is done before this
-    uint64_t received_ms; // when the stream last had data; 0: not yet
-    bool is_offline;      // and the user has been told
+    uint64_t stamp;   // of the folder at the last pass
+    uint64_t due_ms;  // when a pass is needed even if no file changes; UINT64_MAX: never
+    uint64_t next_ms; // nothing is done before this
 };
 
-static bool on_changes(void *context, struct span bytes)
+static int on_changes(struct follow *follow, const json_t *data, const char *id)
 {
-    struct watch *watch = context;
-    if (watch->received_ms == 0 || memchr(bytes.data, '{', bytes.size))
-        watch->due_ms = 0; // the stream has begun, or names documents
-    if (watch->is_offline)
-        remark("connected again");
-    watch->is_offline = false;
-    watch->received_ms = clock_monotonic_ms();
-    return true;
+    struct watch *watch = follow->context;
+    (void)id;
+    if (data)
+        watch->due_ms = 0;
+    return EXIT_FINE;
 }
 
-static bool on_poll(void *context)
+static void on_poll(struct follow *follow, bool is_new)
 {
-    struct watch *watch = context;
+    struct watch *watch = follow->context;
     struct sync *sync = watch->sync;
     uint64_t start_ms = clock_monotonic_ms();
-    if (watch->received_ms == 0 || start_ms < watch->next_ms)
-        return !interrupted();
+    if (is_new)
+        watch->due_ms = 0; // documents may have changed before the stream began
+    if (start_ms < watch->next_ms)
+        return;
     if (start_ms >= watch->due_ms || sync_folder_scan(sync->directory, NULL) != watch->stamp) {
         int code = run_pass(sync, &watch->stamp);
         watch->due_ms = code == EXIT_FINE ? UINT64_MAX : clock_monotonic_ms() + RETRY_MS;
         if (sync->uploaded + sync->downloaded + sync->deleted > 0)
             print_counts(sync);
     }
-    // A large folder is looked at less often, so that this takes at most half of the time.
+    // A large folder is looked at less often, so that this does not take all the time.
     uint64_t end_ms = clock_monotonic_ms();
     uint64_t took_ms = end_ms - start_ms < RETRY_MS ? end_ms - start_ms : RETRY_MS;
     watch->next_ms = end_ms + (took_ms > SCAN_MS ? took_ms : SCAN_MS);
-    return !interrupted() && start_ms < watch->received_ms + SILENCE_MS;
 }
 
 /// Syncs whenever a file or a document changes, until the program is interrupted or refused.
-static int keep_watching(struct sync *sync, uint64_t stamp)
+static int keep_watching(struct sync *sync, const struct arguments *arguments)
 {
-    struct watch watch = {.sync = sync, .stamp = stamp};
-    struct remote_stream stream = {.receive = on_changes, .poll = on_poll, .context = &watch};
-    struct remote_request request = {.path = {"/v1/changes?since=now"},
-                                     .subject = "the changes of documents",
-                                     .accept = "text/event-stream"};
-    struct remote remote;
-    int code = remote_init(&remote, sync->url);
-    interrupt_watch();
-    while (code == EXIT_FINE && !interrupted()) {
-        watch.received_ms = 0;
-        code = remote_follow(&remote, &request, &stream);
-        if (code != EXIT_FINE || interrupted())
-            break;
-        if (remote.status >= 300 && remote.status < 500) {
-            code = remote_refusal(&remote, &request);
-            break;
-        }
-        if (remote.status != 200 && !watch.is_offline)
-            remark("%s does not answer; your changes will sync when it is back", remote.base);
-        watch.is_offline = remote.status != 200;
-        sleep(1);
-    }
-    remote_finish(&remote);
-    return code;
+    struct watch watch = {.sync = sync};
+    struct follow follow = {
+        .request = {.path = {"/v1/changes?since=now"}, .subject = "the changes of documents"},
+        .receive = on_changes,
+        .poll = on_poll,
+        .context = &watch};
+    return follow_run(&follow, arguments);
 }
 
 // ------------------------------------------------------------------------------------- the command
@@ -387,7 +366,7 @@ static int run_sync(const struct arguments *arguments)
     if (has_worked)
         print_counts(&sync);
     if (has_worked && arguments_has(arguments, "watch"))
-        code = keep_watching(&sync, stamp);
+        code = keep_watching(&sync, arguments);
     json_decref(sync.reported);
     return code;
 }

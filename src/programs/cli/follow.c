@@ -22,6 +22,8 @@ struct reader {
     const char *token_path;      // NULL: there is no file that can be read again
     uint64_t received_ms;        // when the last bytes were handled, or the attempt began
     bool reached;                // some node has responded
+    bool streams;                // the current one has
+    bool polled;                 // follow->poll was called for this connection
     struct weft_buffer event;    // the lines of the incomplete event
     int code;                    // why the command cannot continue
     char error[CURL_ERROR_SIZE]; // the last reported reason for a lost connection
@@ -53,7 +55,7 @@ static int on_event(struct reader *reader)
     if (data.size > 0 && !json)
         return print_error(EXIT_REFUSED, "%s: an event is not JSON; is this a weft node?",
                            follow->url);
-    reader->reached = true;
+    reader->reached = reader->streams = true;
     reader->error[0] = '\0';
     int code = json || id ? follow->receive(follow, json, id) : EXIT_FINE;
     json_decref(json);
@@ -82,7 +84,13 @@ static bool on_bytes(void *context, struct span bytes)
 
 static bool on_poll(void *context)
 {
-    const struct reader *reader = context;
+    struct reader *reader = context;
+    if (reader->streams && reader->follow->poll && !is_done(reader)) {
+        uint64_t start_ms = clock_monotonic_ms();
+        reader->follow->poll(reader->follow, !reader->polled);
+        reader->polled = true;
+        reader->received_ms += clock_monotonic_ms() - start_ms; // that time was no silence
+    }
     uint64_t patience_ms = reader->reached ? SILENCE_MS : REACH_MS / 2;
     return !is_done(reader) && clock_monotonic_ms() - reader->received_ms < patience_ms;
 }
@@ -106,6 +114,7 @@ static int follow_node(struct reader *reader, struct remote *remote)
     reader->event.size = 0;
     reader->received_ms = clock_monotonic_ms();
     int code = remote_follow(remote, &follow->request, &stream);
+    reader->streams = reader->polled = false;
     if (code != EXIT_FINE)
         return code;
     bool is_refused = remote->status == 401 || remote->status == 403;

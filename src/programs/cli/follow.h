@@ -15,6 +15,9 @@ struct follow {
     /// @param id Borrowed; NULL if the event has none.
     /// @return EXIT_FINE, or another code after printing the reason.
     int (*receive)(struct follow *follow, const json_t *data, const char *id);
+    /// Called at least once a second while a node is sending the stream. May be NULL.
+    /// @param is_new Whether this is the first call for the connection.
+    void (*poll)(struct follow *follow, bool is_new);
     void *context;
     bool done;
     const char *url; // of the current node; set by follow_run()
