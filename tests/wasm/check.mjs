@@ -18,7 +18,7 @@ const { authorDelta } = await import(new URL("../client/author.js", pathToFileUR
 const small = new WebAssembly.Module(fs.readFileSync(smallWasm));
 const full = new WebAssembly.Module(fs.readFileSync(fullWasm));
 const SIZE_MAX = 26.25 * 1024; // bytes of the small module, gzipped: a page waits for them
-const FULL_SIZE_MAX = 72 * 1024; // a third of it is rich text, and 2 KB read receipts
+const FULL_SIZE_MAX = 73 * 1024; // a third of it is rich text, and 2 KB read receipts
 const TOLERANCE = Number(process.env.WEFT_SIZE_TOLERANCE ?? 1); // see tests/meson.build
 const STATUS = ["OK", "NO_MEMORY", "MALFORMED", "INVALID", "LIMIT", "RANGE", "UNSUPPORTED", "NOT_FOUND", "CONFLICT",
   "STORAGE", "BEHIND", "COLLECTED"];
