@@ -160,7 +160,7 @@ assets.set("/", Buffer.from(assets.get("/").toString()
 const page = assets.get("/"), textAt = page.indexOf(TEXT);
 assets.set("/", Buffer.concat([page.subarray(0, textAt), page.subarray(textAt + TEXT.length)]));
 const policies = { "/cluster": policyOf("", ""), // pictures can come from anywhere
-  "/": policyOf(` 'sha256-${createHash("sha256").update(begin).digest("base64")}'`, " https:") };
+  "/": policyOf(` 'sha256-${createHash("sha256").update(begin).digest("base64")}'`, " blob: https:") };
 
 // The files that the pages need offline. A change to any of them changes the service worker.
 const offline = ["/", "/cluster", "/cluster.js", "/cluster.css", "/icon.svg", "/weft.webmanifest", "/weft_core_full.wasm",

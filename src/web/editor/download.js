@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: MIT
-// Saves a text as a file.
+// Saves a file on the user's device.
 import { element } from "./dom.js";
 
-const fileName = (name) => `${name.replace(/[\\/:*?"<>|]+/g, "-").replace(/^\.+$/, "document")}.md`;
+/** Replaces the characters of a title that a file's name cannot contain. */
+export const fileNameOf = (title) => title.replace(/[\\/:*?"<>|]+/g, "-").replace(/^\.+$/, "document");
 
-/** name: the document's name, which may contain characters that a file name cannot. */
-export function download(name, text) {
-  const url = URL.createObjectURL(new Blob([text], { type: "text/plain" }));
-  element("a", { href: url, download: fileName(name) }).click();
+/** The ending of an image file's name, without the dot. */
+export const extensionOf = ({ type }) => /^image\/(\w+)$/.exec(type)?.[1].replace("jpeg", "jpg") ?? "bin";
+
+export function saveFile(title, extension, blob) {
+  const url = URL.createObjectURL(blob);
+  element("a", { href: url, download: `${fileNameOf(title)}.${extension}` }).click();
   setTimeout(() => URL.revokeObjectURL(url), 1000);
 }
+
+/** Saves a plain text. */
+export const download = (title, text) => saveFile(title, "md", new Blob([text], { type: "text/plain" }));

@@ -40,14 +40,18 @@ export async function newDocument() {
   if (started !== null) go(started);
 }
 
-/** Creates a rich document from ProseMirror's JSON, even offline. Resolves to its name, or to null like newName(). */
-export async function createDocument(title, json) {
+/**
+ * Creates a rich document from ProseMirror's JSON, even offline. Resolves to its name, or to null like newName().
+ * addFiles(doc) is awaited first, and may change the JSON.
+ */
+export async function createDocument(title, json, addFiles = () => {}) {
   const name = await newName();
   if (name === null) return null;
   const doc = connect((await nodes()).urls, name,
     { author: me.author, connect: !remembered("offline", false), ...credentialsFor(name) });
   try {
     await doc.ready;
+    await addFiles(doc);
     doc.rich.replace({ ...json, attrs: { title } });
     await doc.flush({ level: "kept" }).catch(() => {}); // without storage, it is only on its way to a node
   } finally {

@@ -47,7 +47,7 @@ export class Past {
     try {
       const { Reader } = await loadKind(this.kind);
       if (this.stop.signal.aborted) return;
-      this.reader = new Reader("Text of this version");
+      this.reader = new Reader("Text of this version", doc);
       this.reader.show({ text: doc.text.toString(), json: this.kind === "rich" ? doc.rich.toJSON() : null });
       await this.load();
     } catch (error) {

@@ -301,10 +301,14 @@ export class Sheet {
     return this.past?.shown?.text ?? this.recovery.gone?.text ?? this.viewer?.text ?? this.doc.text.toString();
   }
 
-  download() {
+  async download() {
     const { shown } = this.past ?? {};
     const { title } = this.heading;
-    download(shown ? `${title}, ${shown.when}` : title, this.text);
+    const name = shown ? `${title}, ${shown.when}` : title, { visible } = this;
+    // If the formats cannot be loaded, the words can still be saved.
+    const formats = visible?.kind === "rich" && await import("./rich/export.js").catch(() => null);
+    if (formats) formats.askDownload(this.doc, name, visible.editor);
+    else download(name, this.text);
   }
 
   /** What shows the text right now, or null. */

@@ -40,7 +40,7 @@ export class Viewer {
     const isFirst = this.reader === null, place = endEarly();
     if (this.reader?.kind !== kind) {
       this.reader?.destroy();
-      this.reader = new Reader("Text");
+      this.reader = new Reader("Text", this.doc);
       $("sheet").dataset.kind = kind;
     }
     Object.assign(this, { text, json, tag });

@@ -11,6 +11,7 @@ import { Weft } from "../../bindings/tiptap.js";
 import { returnFocusWith } from "../dialogs.js";
 import { $, element, LEAVING } from "../dom.js";
 import { Find, Search } from "./find.js";
+import { ImageInput } from "./image_input.js";
 import { Keys, Ticking } from "./keys.js";
 import { Links } from "./links.js";
 import { Outline } from "./outline.js";
@@ -31,7 +32,7 @@ const AROUND_PX = 64; // kept visible above and below the caret
 const behaviourOf = ({ doc, sheet }) => [
   Weft.configure({ document: doc, failed: (error) => sheet.onEditFailed(error) }),
   Placeholder.configure({ placeholder: EMPTY }), Paste.configure({ doc }), Keys, Ticking, Slash, Links, TableHandles,
-  Reviewing, Suggesting,
+  ImageInput, Reviewing, Suggesting,
 ];
 
 // Marked ranges that move with the text.
@@ -58,6 +59,7 @@ class Text {
       editorProps: { scrollMargin: AROUND_PX, scrollThreshold: AROUND_PX / 2, attributes },
       editable,
     });
+    this.editor.storage.image.doc = this.doc;
     this.find = new Find(this.editor);
     returnFocusWith(this.editor.view.dom, () => this.focus());
   }
@@ -206,8 +208,10 @@ export class Reader extends Text {
   #text = "";
   #reformatted = [];
 
-  constructor(label) {
+  // doc: the client's document, which has the images.
+  constructor(label, doc) {
     super();
+    this.doc = doc;
     this.mount(label, [], false);
   }
 

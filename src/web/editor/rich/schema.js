@@ -4,7 +4,6 @@
 import { Extension } from "@tiptap/core";
 import { CodeBlock } from "@tiptap/extension-code-block";
 import { Highlight } from "@tiptap/extension-highlight";
-import { Image } from "@tiptap/extension-image";
 import { Link } from "@tiptap/extension-link";
 import { TaskItem, TaskList } from "@tiptap/extension-list";
 import { TableKit } from "@tiptap/extension-table";
@@ -14,6 +13,7 @@ import { StarterKit } from "@tiptap/starter-kit";
 import { urlOf } from "../address.js";
 import { isRightToLeft } from "../direction.js";
 import { copyText, element, speak } from "../dom.js";
+import { Image } from "./image.js";
 import { Suggestions } from "./suggestion_schema.js";
 
 const CELL_PX = 96; // the least width of a column; early.js has the same
@@ -104,7 +104,7 @@ export const extensions = [
   PlainLink.configure({ openOnClick: false, defaultProtocol: "https", isAllowedUri: (href) => urlOf(href) !== null }),
   CopyableCode.configure({ enableTabIndentation: true, tabSize: 2 }),
   Highlight,
-  Image.configure({ inline: true }), // as in Markdown
+  Image,
   TaskList,
   TaskItem.configure({ nested: true, a11y: { checkboxLabel: (item) => item.firstChild?.textContent.trim() || "Task" } }),
   TableKit.configure({ table: { resizable: true, cellMinWidth: CELL_PX } }),

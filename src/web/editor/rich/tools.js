@@ -14,6 +14,7 @@ import heading1 from "lucide-static/icons/heading-1.svg";
 import heading2 from "lucide-static/icons/heading-2.svg";
 import heading3 from "lucide-static/icons/heading-3.svg";
 import highlighter from "lucide-static/icons/highlighter.svg";
+import image from "lucide-static/icons/image.svg";
 import italic from "lucide-static/icons/italic.svg";
 import link from "lucide-static/icons/link.svg";
 import list from "lucide-static/icons/list.svg";
@@ -34,6 +35,7 @@ import textQuote from "lucide-static/icons/text-quote.svg";
 import type from "lucide-static/icons/type.svg";
 import underline from "lucide-static/icons/underline.svg";
 import undo2 from "lucide-static/icons/undo-2.svg";
+import { chooseImages } from "./image_input.js";
 import { askLink } from "./links.js";
 import { TABLE_TOOLS } from "./tables.js";
 
@@ -82,6 +84,7 @@ export const TOOLS = {
   bullets: { label: "Bulleted list", icon: list, key: "Mod-Shift-8", ...toggle("bulletList") },
   numbers: { label: "Numbered list", icon: listOrdered, key: "Mod-Shift-7", ...toggle("orderedList") },
   tasks: { label: "Task list", icon: listTodo, key: "Mod-Shift-9", ...toggle("taskList") },
+  image: { label: "Image", icon: image, run: chooseImages },
   table: { label: "Table", icon: table, run: command("insertTable", { rows: 3, cols: 3, withHeaderRow: true }).run,
     menu: (editor) => editor.isActive("table") && TABLE_TOOLS },
   comment: { label: "Comment", icon: messageSquarePlus, key: "Mod-Alt-m", whileSuggesting: true,
@@ -100,17 +103,17 @@ export const TOOLS = {
 
 /** The toolbar's tools, in groups. */
 export const TOOLBAR = [["undo", "redo"], ["style"], ["bold", "italic", "underline", "highlight", "link"],
-  ["bullets", "numbers", "tasks"], ["table", "comment", "more"]];
+  ["bullets", "numbers", "tasks"], ["image", "table", "comment", "more"]];
 
 /** The same above the keyboard of a phone, where the most useful ones come first. */
 export const PHONE_TOOLBAR = [["undo", "style", "bold"], ["bullets", "numbers", "tasks", "indent", "outdent"],
-  ["link", "comment", "table"], ["italic", "underline", "highlight", "redo", "more"]];
+  ["link", "image", "comment", "table"], ["italic", "underline", "highlight", "redo", "more"]];
 
 const MORE = ["strike", "code", "quote", "codeBlock", "divider", "indent", "outdent", "clear"];
 
 /** What typing `/` offers. */
-export const INSERT = ["heading1", "heading2", "heading3", "bullets", "numbers", "tasks", "table", "quote", "codeBlock",
-  "divider"];
+export const INSERT = ["heading1", "heading2", "heading3", "bullets", "numbers", "tasks", "image", "table", "quote",
+  "codeBlock", "divider"];
 
 /** The values of Editor.mode. In a mode with `locks`, the text cannot be changed. */
 export const MODES = {

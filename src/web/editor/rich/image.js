@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: MIT
+// How images are drawn, in all views. An image is a file of the document, with the address files/HASH, or it is on
+// another server. Adding and changing images is in image_input.js and image_tools.js, which are loaded on first use.
+import { Image as TiptapImage } from "@tiptap/extension-image";
+import { nameOf, ownNode, urlOf } from "../address.js";
+import { element, remember, remembered } from "../dom.js";
+import { personOf } from "../people.js";
+
+const RETRY_MS = 500; // doubles
+const RETRY_MAX_MS = 30000;
+const HOSTS_MAX = 200; // that this browser remembers
+
+/** The hash in the address of a file; undefined for other addresses. */
+export const hashOf = (src) => /^files\/([0-9a-f]{64})$/.exec(src)?.[1];
+
+/** The URL below which this node has its documents. */
+export const documentsUrl = () => `${ownNode()}/v1/docs/`;
+
+const pixels = (value) => (/^[1-9]\d{0,4}(\.\d+)?(px)?$/.test(value) ? Math.round(parseFloat(value)) : null);
+
+class ImageView {
+  dom = element("span", { className: "image" });
+  #stops = []; // end the wait for a file
+  #selection = null; // a promise of the function that removes the tools
+
+  constructor({ node, editor, getPos }) {
+    Object.assign(this, { editor, getPos, doc: editor.storage.image.doc });
+    this.image = element("img", { referrerPolicy: "no-referrer",
+      onerror: () => this.#showBox("This image can't be shown.") });
+    this.#setNode(node);
+    const src = String(node.attrs.src), url = urlOf(src);
+    if (hashOf(src)) this.#loadFile(hashOf(src), RETRY_MS);
+    else if (src.startsWith("data:image/") || url?.origin === location.origin) this.#show(src);
+    else if (url?.host) this.#offer(url);
+    else this.image.onerror();
+  }
+
+  #setNode(node) {
+    const { alt, title } = node.attrs, width = pixels(node.attrs.width), height = pixels(node.attrs.height);
+    this.node = node;
+    Object.assign(this.image, { alt: alt ?? "", title: title ?? "" });
+    Object.assign(this.dom.style, { width: width ? `${width}px` : "" });
+    this.dom.style.setProperty("--ratio", width && height ? `${width} / ${height}` : "auto");
+  }
+
+  #show(src) {
+    this.image.src = src;
+    this.#setContent(this.image);
+  }
+
+  #showBox(...content) {
+    this.#setContent(element("span", { className: "missing" }, ...content));
+  }
+
+  #setContent(content) {
+    this.dom.firstChild?.remove();
+    this.dom.prepend(content);
+  }
+
+  // The edit that adds an image usually arrives before its file does.
+  async #loadFile(hash, waitMs) {
+    const { doc } = this, adder = () => doc.presence.others.find(({ addsImage }) => addsImage);
+    this.#stopWaiting();
+    if (this.dom.firstChild === null) this.#showBox();
+    try {
+      this.#show(await doc.files.url(hash));
+    } catch (error) {
+      if (this.editor === null || doc.destroyed) return;
+      const person = adder(), retry = () => this.#loadFile(hash, RETRY_MS);
+      const timer = setTimeout(() => this.#loadFile(hash, Math.min(2 * waitMs, RETRY_MAX_MS)), waitMs);
+      this.#showBox(!error.reason ? "You'll see this image once you're online."
+        : person ? `${personOf(person).name} is adding an image…` : "This image hasn't arrived yet.");
+      this.#stops = [() => clearTimeout(timer), doc.on("status", retry),
+        doc.on("presence", () => adder()?.id !== person?.id && retry())];
+    }
+  }
+
+  #stopWaiting() {
+    for (const stop of this.#stops.splice(0)) stop();
+  }
+
+  // Another server learns about the reader, so its images load only on request. That holds for this document.
+  #offer(url) {
+    const key = `${url.host} ${this.doc.name}`, allowed = () => remembered("image_hosts", []);
+    url.protocol = "https:"; // the page allows no other images
+    if (allowed().includes(key)) return this.#show(url);
+    this.#showBox(`Image from ${url.host}`, element("button", { type: "button", onclick: () => {
+      remember("image_hosts", [...allowed(), key].slice(-HOSTS_MAX));
+      this.#show(url);
+    } }, "Show"));
+  }
+
+  update(node) {
+    if (node.type !== this.node.type || node.attrs.src !== this.node.attrs.src) return false;
+    this.#setNode(node);
+    return true;
+  }
+
+  selectNode() {
+    this.dom.classList.add("ProseMirror-selectednode");
+    if (this.editor.isEditable) this.#selection ??= import("./image_tools.js").then(({ showTools }) => showTools(this));
+  }
+
+  deselectNode() {
+    this.dom.classList.remove("ProseMirror-selectednode");
+    this.#selection?.then((remove) => remove());
+    this.#selection = null;
+  }
+
+  stopEvent({ target }) {
+    return target.matches?.("button, .grip") ?? false;
+  }
+
+  destroy() {
+    this.deselectNode();
+    this.#stopWaiting();
+    this.editor = null;
+  }
+}
+
+const size = (name) => ({ default: null, parseHTML: (image) => pixels(image.getAttribute(name)) });
+
+// The editor sets `storage.image.doc` to the client's document.
+export const Image = TiptapImage.extend({
+  addStorage: () => ({ doc: null }),
+  addAttributes() {
+    // A copied image has an address that works in other documents, too.
+    const renderHTML = ({ src }) =>
+      ({ src: hashOf(src) ? `${documentsUrl()}${encodeURIComponent(nameOf(location))}/${src}` : src });
+    return { ...this.parent(), src: { default: null, renderHTML }, width: size("width"), height: size("height") };
+  },
+  addNodeView: () => (props) => new ImageView(props),
+}).configure({ inline: true, allowBase64: true }); // inline, as in Markdown

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: MIT
+// Adds images to a rich text: by pasting, by dropping, or by choosing files. The text changes only once an image is
+// ready, so a refusal leaves it as it was.
+import { Extension } from "@tiptap/core";
+import { Fragment, Slice } from "@tiptap/pm/model";
+import { Plugin, TextSelection } from "@tiptap/pm/state";
+import { $, element } from "../dom.js";
+import { notice, unnotice } from "../notices.js";
+import { plural } from "../words.js";
+import { documentsUrl, hashOf } from "./image.js";
+
+const TYPES = "image/png,image/jpeg,image/gif,image/webp"; // a phone offers its camera, too
+
+// An image on another server stays there.
+const isElsewhere = (src) => /^https?:\/\//i.test(src) && !src.startsWith(documentsUrl());
+
+// Puts the result of make(images) in place of a range, wherever that is by then. `images` is the module ../images.js.
+async function insertLater(editor, { from, to }, make) {
+  const { doc } = editor.rich, isEditing = () => !editor.isDestroyed && editor.isEditable && editor.rich.mode === "editing";
+  const follow = ({ transaction, appendedTransactions }) => {
+    for (const { mapping } of [transaction, ...appendedTransactions]) {
+      to = mapping.map(to, -1);
+      from = Math.min(mapping.map(from), to);
+    }
+  };
+  if (!isEditing()) return notice("image", "Switch to Editing to add images.");
+  unnotice("image");
+  editor.on("transaction", follow);
+  try {
+    const slice = await make(await import("../images.js"));
+    if (slice.size === 0 || !isEditing()) return;
+    const { tr, selection } = editor.state, hasCaret = selection.from === from && selection.to === to;
+    // Code cannot contain images, so they follow it.
+    const $to = tr.doc.resolve(to);
+    if ($to.parent.type.spec.code && slice.content.firstChild.isInline) from = to = $to.after();
+    if (hasCaret && to === selection.to) tr.replaceSelection(slice);
+    else tr.replaceRange(from, to, slice);
+    if (hasCaret) tr.setSelection(TextSelection.near(tr.selection.$to)).scrollIntoView();
+    doc.undo.stop();
+    editor.view.dispatch(tr);
+    doc.undo.stop();
+    doc.presence.set({ addsImage: true });
+    doc.flush().then(() => doc.presence.set({ addsImage: undefined }), () => {});
+  } catch {
+    notice("image", "The image couldn't be added. Try again.");
+  } finally {
+    editor.off("transaction", follow);
+  }
+}
+
+const insertFiles = (editor, range, files) => insertLater(editor, range, async ({ addImage, Refusal }) => {
+  const nodes = [];
+  for (const file of files) {
+    try {
+      nodes.push(editor.schema.nodes.image.create(await addImage(editor.rich.doc, file)));
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      notice("image", error.message);
+    }
+  }
+  return new Slice(Fragment.from(nodes), 0, 0);
+});
+
+const insertSlice = (editor, range, slice) => insertLater(editor, range, async ({ adoptImages }) => {
+  const json = slice.toJSON(), lost = await adoptImages(editor.rich.doc, json);
+  if (lost > 0) {
+    notice("image", `${plural(lost, "image")} couldn't be pasted. ` +
+      `Save ${lost === 1 ? "it, then add it" : "them, then add them"} here.`);
+  }
+  // If only such images were pasted, the selection stays.
+  const result = Slice.fromJSON(editor.schema, json);
+  return lost > 0 && !hasContent(result) ? Slice.empty : result;
+});
+
+function hasNode({ content }, matches) {
+  let found = false;
+  content.descendants((node) => !(found ||= matches(node)));
+  return found;
+}
+
+const hasText = (slice) => hasNode(slice, (node) => node.isText && node.text.trim() !== "");
+const hasContent = (slice) => hasText(slice) || hasNode(slice, (node) => node.type.name === "image");
+
+// Handles what was pasted or dropped, if it has images. Office programs add a picture of the text, which is ignored.
+function receive(editor, range, data, slice) {
+  const files = [...data?.files ?? []];
+  const isForeign = ({ type, attrs: { src } }) => type.name === "image" && !hashOf(src) && !isElsewhere(src);
+  if (files.length > 0 && !(data.getData("text/html") && hasText(slice))) insertFiles(editor, range, files);
+  else if (editor.rich.mode === "editing" && hasNode(slice, isForeign)) insertSlice(editor, range, slice);
+  else return false;
+  return true;
+}
+
+/** Asks for files, and adds them at the selection. */
+export function chooseImages(editor) {
+  $("image_files")?.remove();
+  const input = element("input", { id: "image_files", type: "file", accept: TYPES, multiple: true, hidden: true,
+    onchange() {
+      if (editor.isDestroyed) return;
+      editor.view.focus();
+      insertFiles(editor, editor.state.selection, [...input.files]);
+    } });
+  document.body.append(input); // Safari forgets an input that is not in the page
+  input.click();
+}
+
+// A file that is dropped beside the text would replace the page.
+function acceptDropsAround(editor) {
+  const closed = new AbortController();
+  const listen = (type, act) => $("sheet").addEventListener(type, (event) => {
+    if (event.defaultPrevented || !event.dataTransfer.types.includes("Files")) return;
+    event.preventDefault();
+    if (!editor.rich.locked && !editor.rich.dom.hidden) act(event);
+  }, closed);
+  listen("dragover", () => {});
+  listen("drop", (event) => insertFiles(editor, placeOf(editor.view, event), [...event.dataTransfer.files]));
+  return { destroy: () => closed.abort() };
+}
+
+function placeOf(view, { clientX, clientY: top }) {
+  const { left, right } = view.dom.getBoundingClientRect(), { doc } = view.state;
+  const found = view.posAtCoords({ left: Math.min(Math.max(clientX, left + 1), right - 1), top });
+  const { to } = TextSelection.near(doc.resolve(found?.pos ?? doc.content.size), -1);
+  return { from: to, to };
+}
+
+export const ImageInput = Extension.create({
+  name: "imageInput",
+  priority: 150, // before other pasting, and before Enter splits the paragraph
+  addKeyboardShortcuts: () => ({
+    Enter({ editor }) {
+      if (editor.state.selection.node?.type.name !== "image") return false;
+      import("./image_tools.js").then(({ openImageMenu }) => openImageMenu(editor));
+      return true;
+    },
+  }),
+  addProseMirrorPlugins() {
+    const { editor } = this;
+    return [new Plugin({
+      view: () => acceptDropsAround(editor),
+      props: {
+        handlePaste: (view, event, slice) => receive(editor, view.state.selection, event.clipboardData, slice),
+        handleDrop: (view, event, slice) =>
+          !view.dragging && receive(editor, placeOf(view, event), event.dataTransfer, slice),
+      },
+    })];
+  },
+});

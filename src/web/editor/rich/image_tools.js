@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: MIT
+// The tools of a selected image: two handles for its width, and a card. Enter offers the same in a menu.
+import { hide, show } from "../dialogs.js";
+import { element } from "../dom.js";
+import { extensionOf, saveFile } from "../download.js";
+import { notice } from "../notices.js";
+import { hashOf } from "./image.js";
+import { openMenu, placeBeside } from "./popup.js";
+
+const WIDTH_MIN_PX = 32;
+const SIZES = { Small: 0.25, Medium: 0.5, Large: 0.75, "Full width": 1 }; // of the column
+
+const selected = ({ state: { selection } }) => (selection.node?.type.name === "image" ? selection.node : null);
+const domOf = ({ view }) => view.nodeDOM(view.state.selection.from);
+const mayChange = (editor) => editor.isEditable && editor.rich.mode === "editing";
+
+function update(editor, attrs) {
+  const { from } = editor.state.selection;
+  if (selected(editor)) editor.chain().focus().updateAttributes("image", attrs).setNodeSelection(from).run();
+}
+
+function resize(editor, width) {
+  const now = domOf(editor).getBoundingClientRect();
+  update(editor, { width: Math.round(width), height: Math.max(1, Math.round(width * now.height / now.width)) });
+}
+
+const sizesOf = (editor) => Object.entries(SIZES).map(([label, share]) =>
+  ({ label, disabled: !mayChange(editor), run: () => resize(editor, share * editor.view.dom.clientWidth) }));
+
+function describe(editor) {
+  const field = element("input", { value: selected(editor).attrs.alt ?? "", "aria-label": "Description", dir: "auto",
+    placeholder: "What does the image show?", autocomplete: "off", enterKeyHint: "done" });
+  const form = element("form", { onsubmit(event) {
+    event.preventDefault();
+    hide(dialog);
+    update(editor, { alt: field.value.trim() || null });
+  } }, field, element("button", { className: "main" }, "Apply"));
+  const dialog = element("dialog", { className: "popup linking", "aria-label": "Description", onclose() {
+    stop();
+    dialog.remove();
+  } }, form, element("p", { className: "small quiet" }, "Screen readers say this instead of showing the image."));
+  document.body.append(dialog);
+  show(dialog);
+  const stop = placeBeside(dialog, domOf(editor));
+}
+
+async function download(editor) {
+  const { src, alt } = selected(editor).attrs, blob = await editor.rich.doc.files.get(hashOf(src)).catch(() => null);
+  if (blob === null) notice("image", "This image isn't on this device yet.");
+  else saveFile(alt?.slice(0, 60) || "Image", extensionOf(blob), blob);
+}
+
+const actionsOf = (editor) => [
+  { label: "Description", disabled: !mayChange(editor), run: () => describe(editor) },
+  { label: "Download", disabled: !hashOf(selected(editor).attrs.src), run: () => download(editor) },
+  { label: "Delete", disabled: !mayChange(editor), run: () => editor.chain().focus().deleteSelection().run() },
+];
+
+export function openImageMenu(editor) {
+  if (!selected(editor)) return;
+  domOf(editor).setAttribute("aria-label", "Image"); // names the menu
+  openMenu(domOf(editor), [...actionsOf(editor), ...sizesOf(editor)]);
+  domOf(editor).removeAttribute("aria-label");
+}
+
+// side: 1 for the right edge, -1 for the left one. The document changes only when the handle is released.
+const gripOf = ({ editor, dom }, side) => element("span", {
+  className: side > 0 ? "grip right" : "grip left",
+  onpointerdown(event) {
+    const { target, clientX: startX } = event, before = dom.style.width, startWidth = dom.offsetWidth;
+    event.preventDefault();
+    target.setPointerCapture(event.pointerId);
+    target.onpointermove = ({ clientX }) =>
+      (dom.style.width = `${Math.max(WIDTH_MIN_PX, startWidth + side * (clientX - startX))}px`);
+    target.onlostpointercapture = () => {
+      const width = dom.offsetWidth;
+      target.onpointermove = null;
+      dom.style.width = before;
+      if (width !== startWidth) resize(editor, width);
+    };
+  },
+  onmousedown: (event) => event.preventDefault(), // or the image itself would be dragged
+});
+
+/** Shows the tools of an image's view. Returns a function that removes them. */
+export function showTools(view) {
+  const { editor, dom } = view;
+  if (editor === null || !selected(editor)) return () => {};
+  const size = { label: "Size", disabled: !mayChange(editor), run: ({ target }) => openMenu(target, sizesOf(editor)) };
+  const buttons = [size, ...actionsOf(editor)].filter(({ disabled }) => !disabled).map(({ label, run }) =>
+    element("button", { type: "button", "aria-label": label, onclick: run }, label));
+  const card = element("div", { className: "popup link-card image-card", role: "group", "aria-label": "Image",
+    hidden: buttons.length === 0, onmousedown: (event) => event.preventDefault() }, ...buttons);
+  const grips = mayChange(editor) ? [gripOf(view, -1), gripOf(view, 1)] : [];
+  dom.append(...grips);
+  editor.rich.dom.append(card);
+  const stop = placeBeside(card, dom);
+  return () => {
+    stop();
+    for (const part of [card, ...grips]) part.remove();
+  };
+}
