@@ -81,6 +81,7 @@ def files_reach_all_nodes():
         for query in "", "?sort=changed":
             rows = json.loads(new.get(f"/v1/docs{query}").body)["documents"]
             equal([row["name"] for row in rows], [name], "the list")
+        equal(json.loads(one.get("/v1/docs?search=" + hash_of(b"a")).body)["documents"], [], "a search")
         backup = os.path.join(cluster.folder, "backup")
         weft("backup", new.data, backup)
         equal(b" 1 documents" in weft("check", backup).stdout, True, "weft check")
@@ -149,6 +150,8 @@ def files_have_the_rights_of_their_document():
         equal([put(node, "d", PNG, headers=who).status for who in (None, stranger, viewer, writer)],
               [401, 403, 403, 201], "PUT")
         equal([get(node, "d", PNG, headers=who).status for who in (None, stranger, viewer)], [401, 403, 200], "GET")
+        node.request("PATCH", node.document("d", "/data"), '{"trashed":true}', writer)
+        equal([get(node, "d", PNG, headers=who).status for who in (viewer, writer)], [404, 200], "in the trash")
         equal(node.get("/v1/files", headers=writer).status, 403, "the list of all files")
 
 

@@ -157,9 +157,11 @@ static void respond_format(struct node *node, struct request_id id,
         request_respond_format(node, id, room->doc, params, &head, durability);
 }
 
-static bool is_trashed(const struct weft_doc *doc)
+bool request_is_hidden(const struct node *node, const struct request_params *params, const struct weft_doc *doc)
 {
     struct summary_heading heading;
+    if (!request_only_views(node, params))
+        return false;
     summary_read_heading(&heading, doc);
     return heading.trashed;
 }
@@ -169,7 +171,7 @@ void handle_get_text(struct node *node, struct request_id id, const struct reque
 {
     struct weft_buffer body;
     struct weft_digest digest;
-    if (request_only_views(node, params) && is_trashed(room->doc)) {
+    if (request_is_hidden(node, params, room->doc)) {
         request_refuse(node, id, WIRE_NO_DOCUMENT, "this document is in the trash");
         return;
     }

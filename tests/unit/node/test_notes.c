@@ -167,6 +167,28 @@ Test(notes, notes_wait_until_every_member_understands_them)
     author_finish(&author);
 }
 
+Test(notes, files_wait_until_every_member_understands_them)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    struct request_params params = {
+        .endpoint = &endpoint_put_file,
+        .document = rig_text("plain"),
+        .file = rig_text("bddd813c634239723171ef3fee98579b94964e3bb1cb3e427262c8c068d52319"),
+        .body = rig_text("abc")};
+    rig_mesh(2000);
+    members_find(a->node, b->node->storage.incarnation)->flags &= ~(uint32_t)PEER_KNOWS_NOTES;
+    rig_submit(a, &params);
+    cr_assert_not_null(strstr(a->response.body, "upgrading"));
+    cr_assert_eq(stored_format(a), RECORD_FORMAT_FIRST);
+    rig_mesh(2000);
+    rig_submit(a, &params);
+    rig_mesh(2000);
+    cr_assert_eq(a->response.status, 201);
+    cr_assert_eq(stored_format(a), RECORD_FORMAT_NOTES);
+    cr_assert_eq(stored_format(b), RECORD_FORMAT_NOTES);
+}
+
 Test(notes, a_member_that_is_down_counts_as_old_only_until_notes_are_in_use)
 {
     struct rig *a = rig_start("a", NULL, NULL);
