@@ -38,7 +38,7 @@ async function picture(page, type = "image/png", width = 300, height = 200) {
 }
 
 // how: "paste" or "drop". files: [{ name, bytes, padding }], which all claim to be PNG.
-const bring = (page, how, { files = [], html = "" }, target = TEXT) => page.$eval(target, (text, [type, list, markup]) => {
+const bring = (page, how, { files = [], html = "" }, at = TEXT) => page.$eval(at, (text, [type, list, markup]) => {
   const data = new DataTransfer(), { left, bottom } = text.getBoundingClientRect();
   for (const { name, bytes, padding = 0 } of list)
     data.items.add(new File([Uint8Array.from(bytes), new Uint8Array(padding)], name, { type: "image/png" }));
@@ -134,7 +134,8 @@ async function photosAreScaledAndLoseTheirLocation() {
 
 async function aSelectedImageHasTools() {
   const page = await write("tools", "Before"), bytes = await picture(page);
-  const stored = async () => (await storedImages("tools")).map(({ alt, width, height }) => [alt ?? null, width, height]);
+  const stored = async () =>
+    (await storedImages("tools")).map(({ alt, width, height }) => [alt ?? null, width, height]);
   await bring(page, "paste", { files: [{ bytes }] });
   await page.waitForSelector(".image img");
   await page.keyboard.type("After");
@@ -164,7 +165,8 @@ async function imagesInPastedHtmlBecomeFiles() {
   const page = await write("source", "Text"), data = (await picture(page)).toString("base64"), requests = [];
   await page.route("https://example.org/**", (route) => route.abort(requests.push(route.request().url()) && "failed"));
   await bring(page, "paste", { html: `<p>One<img src="data:image/png;base64,${data}" width="150"></p>
-    <p>Two<img src="file:///C:/a.png"><img src="data:image/svg+xml;base64,PHN2Zy8+"><img src="https://example.org/b.png">` });
+    <p>Two<img src="file:///C:/a.png"><img src="data:image/svg+xml;base64,PHN2Zy8+"><img
+    src="https://example.org/b.png">` });
   await page.waitForSelector("text=2 images couldn't be pasted. Save them, then add them here.");
   await becomes(async () => (await storedImages("source")).map(({ src, height }) => [src.slice(0, 6), height ?? 0]),
     [["files/", 100], ["https:", 0]]);
@@ -190,7 +192,8 @@ async function imagesInPastedHtmlBecomeFiles() {
 
 const SAMPLE = `## Plan
 
-Call **Ada** and *Ben* about [the lease](https://example.org/a?b=1&c=2), ~~not~~ \`a<b\`, 5\\*3 &lt;b&gt; a == b == c, C++ or C++.\\
+Call **Ada** and *Ben* about [the lease](https://example.org/a?b=1&c=2), ~~not~~ \`a<b\`,
+5\\*3 &lt;b&gt; a == b == c, C++ or C++.\\
 Next line
 
 \\# not a heading
@@ -248,7 +251,8 @@ async function whatIsDownloadedOfflineCanBeImportedAgain() {
   await switchOffline(page);
   await bring(page, "paste", { files: [{ bytes: await picture(page) }] });
   await becomes(() => shownWidths(page), [300]);
-  await page.$eval(TEXT, ({ editor }) => editor.commands.insertContentAt(0, '<table><tr><th colspan="2">Merged</th></tr>' +
+  await page.$eval(TEXT, ({ editor }) => editor.commands.insertContentAt(0,
+    '<table><tr><th colspan="2">Merged</th></tr>' +
     "<tr><td><ul><li>A list</li></ul></td><td><u>Underlined</u> <mark>marked</mark></td></tr></table>"));
   const original = await shownJson(page), files = [await download(page, "Markdown"), await download(page, "Web page")];
   assert.deepEqual(files.map((file) => file.name), ["Plan- A-B.zip", "Plan- A-B.html"]);
@@ -268,7 +272,8 @@ async function whatIsDownloadedOfflineCanBeImportedAgain() {
     names.push(nameOf(page));
   }
   await switchOffline(page);
-  for (const each of names) await becomes(async () => (await request(each, `/${imagesIn(original)[0].src}`)).status, 200);
+  for (const each of names)
+    await becomes(async () => (await request(each, `/${imagesIn(original)[0].src}`)).status, 200);
   await leave(page);
 }
 
@@ -284,7 +289,8 @@ async function severalFilesCanBeDroppedOnTheList() {
   await becomes(async () => {
     const { documents } = await (await fetch(`${node.origin}/v1/docs`,
       { headers: { Authorization: `Bearer ${node.key}` } })).json();
-    const rows = documents.filter(({ title }) => title?.startsWith("Dropped")).sort((a, b) => a.title.localeCompare(b.title));
+    const rows = documents.filter(({ title }) => title?.startsWith("Dropped"))
+      .sort((a, b) => a.title.localeCompare(b.title));
     return Promise.all(rows.map(async ({ name, kind }) => kind + await (await request(name)).text()));
   }, ["rich\n*a*\n\ncafé", "rich\n b", "rich\nc"]);
   await leave(page);

@@ -150,6 +150,7 @@ def files_have_the_rights_of_their_document():
         equal([put(node, "d", PNG, headers=who).status for who in (None, stranger, viewer, writer)],
               [401, 403, 403, 201], "PUT")
         equal([get(node, "d", PNG, headers=who).status for who in (None, stranger, viewer)], [401, 403, 200], "GET")
+        node.request("PUT", node.document("d"), "text", writer)
         node.request("PATCH", node.document("d", "/data"), '{"trashed":true}', writer)
         equal([get(node, "d", PNG, headers=who).status for who in (viewer, writer)], [404, 200], "in the trash")
         equal(node.get("/v1/files", headers=writer).status, 403, "the list of all files")

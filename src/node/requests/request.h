@@ -214,7 +214,8 @@ bool request_authorize(struct node *node, struct request_id id,
 /// Returns whether the requester may see nothing but the latest text, as with a link for viewing.
 bool request_only_views(const struct node *node, const struct request_params *params);
 /// Returns whether a document is in the trash, and the requester may only view it.
-bool request_is_hidden(const struct node *node, const struct request_params *params, const struct weft_doc *doc);
+bool request_is_hidden(const struct node *node, const struct request_params *params,
+                       const struct weft_doc *doc);
 /// Writes to the audit log what was done, if it records such events.
 void request_audit(struct node *node, const struct request_params *params, struct request_id id,
                    const struct weft_epoch *epoch, bool created);

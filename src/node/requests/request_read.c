@@ -157,7 +157,8 @@ static void respond_format(struct node *node, struct request_id id,
         request_respond_format(node, id, room->doc, params, &head, durability);
 }
 
-bool request_is_hidden(const struct node *node, const struct request_params *params, const struct weft_doc *doc)
+bool request_is_hidden(const struct node *node, const struct request_params *params,
+                       const struct weft_doc *doc)
 {
     struct summary_heading heading;
     if (!request_only_views(node, params))

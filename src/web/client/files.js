@@ -209,7 +209,8 @@ export class Files {
         return;
       }
       this.refuse(error);
-      this.#remove(hash);
+      if (error.reason === "epoch_mismatch") this.#remove(hash); // the document was erased
+      else await this.#save({ ...row, own: [] }); // this device may have the only copy
       this.#document.emit("error", Object.assign(error, { permanent: false, file: hash }));
     } finally {
       this.#sending = false;

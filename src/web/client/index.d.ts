@@ -65,6 +65,8 @@ export class WeftError extends Error {
   /** A code from docs/reference/wire-protocol.md, or 0 if the error arose in the client. */
   code: number;
   reason: string;
+  /** The hash of a file that a node has refused. */
+  file?: string;
   detail: string;
   permanent: boolean;
   retryAfterMs: number | null;

@@ -38,7 +38,7 @@ async function relocateImages(doc, json, addressOf) {
     else image.attrs = { ...image.attrs, src: addresses.get(src) };
   }
   if (missing > 0)
-    notice("download", `The download lacks ${plural(missing, "image")} that this device doesn't have.`, { tone: "bad" });
+    notice("download", `The download lacks ${plural(missing, "image")} that you don't have yet.`, { tone: "bad" });
 }
 
 async function saveMarkdown({ doc, title, json, schema }) {
@@ -64,9 +64,10 @@ async function saveWebPage({ doc, title, json, schema }) {
   await relocateImages(doc, json, dataUrlOf);
   body.innerHTML = getHTMLFromFragment(schema.nodeFromJSON(json).content, schema);
   body.prepend(element("h1", {}, title));
-  for (const block of body.children) if (block.localName !== "pre" && isRightToLeft(block.textContent)) block.dir = "rtl";
+  for (const block of body.children)
+    if (block.localName !== "pre" && isRightToLeft(block.textContent)) block.dir = "rtl";
   head.insertAdjacentHTML("afterbegin",
-    `<meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1"><style>${STYLE}</style>`);
+    `<meta charset="utf-8"><meta name="viewport" content="width=device-width"><style>${STYLE}</style>`);
   saveFile(title, "html", new Blob([`<!doctype html>\n${page.documentElement.outerHTML}\n`], { type: "text/html" }));
 }
 

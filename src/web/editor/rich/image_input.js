@@ -16,7 +16,8 @@ const isElsewhere = (src) => /^https?:\/\//i.test(src) && !src.startsWith(docume
 
 // Puts the result of make(images) in place of a range, wherever that is by then. `images` is the module ../images.js.
 async function insertLater(editor, { from, to }, make) {
-  const { doc } = editor.rich, isEditing = () => !editor.isDestroyed && editor.isEditable && editor.rich.mode === "editing";
+  const { doc } = editor.rich;
+  const isEditing = () => !editor.isDestroyed && editor.isEditable && editor.rich.mode === "editing";
   const follow = ({ transaction, appendedTransactions }) => {
     for (const { mapping } of [transaction, ...appendedTransactions]) {
       to = mapping.map(to, -1);
@@ -40,7 +41,7 @@ async function insertLater(editor, { from, to }, make) {
     editor.view.dispatch(tr);
     doc.undo.stop();
     doc.presence.set({ addsImage: true });
-    doc.flush().then(() => doc.presence.set({ addsImage: undefined }), () => {});
+    doc.flush().then(() => doc.presence.state && doc.presence.set({ addsImage: undefined }), () => {});
   } catch {
     notice("image", "The image couldn't be added. Try again.");
   } finally {

@@ -41,7 +41,8 @@ async function parse(path, blob) {
   const named = isHtml && new DOMParser().parseFromString(text, "text/html").title;
   let title = named || path.split("/").pop().replace(/( ?\(\d+\))?\.\w+$/, ""); // browsers number repeated downloads
   const [first] = json.content;
-  if (first?.type === "heading" && fileNameOf(wordsOf(first)) === fileNameOf(title)) title = wordsOf(json.content.shift());
+  if (first?.type === "heading" && fileNameOf(wordsOf(first)) === fileNameOf(title))
+    title = wordsOf(json.content.shift());
   if (json.content.length === 0) json.content.push(paragraphOf(""));
   return { title: title.slice(0, 200), json };
 }
@@ -88,6 +89,6 @@ export async function importFiles(files) {
   const { names, lost } = result;
   if (lost > 0) problems.push(`${plural(lost, "image")} couldn't be imported.`);
   if (names.length === 1 && location.search === "") go(names[0]);
-  notice("import", [...names.length > 0 ? [`Imported ${plural(names.length, "document")}.`] : [], ...problems].join(" "),
-    { tone: problems.length > 0 ? "bad" : "" });
+  const done = names.length > 0 ? [`Imported ${plural(names.length, "document")}.`] : [];
+  notice("import", [...done, ...problems].join(" "), { tone: problems.length > 0 ? "bad" : "" });
 }
