@@ -5,7 +5,7 @@
 //     bundle.mjs OUTPUT.c OUTPUT.bin OUTPUT.d CORE.wasm CORE_FULL.wasm
 //
 // OUTPUT.c has the table for web/web.h. OUTPUT.bin has all the bytes, which the C file includes directly, because a
-// compiler takes seconds to parse a megabyte of numbers. Each file is included twice, plain and gzipped. The files are
+// compiler takes seconds to parse a megabyte of numbers. Each file is included plain and compressed. The files are
 // also written to assets/ for inspection. The npm package is in weft-client/, and packed in weft-client.tgz. The output
 // is reproducible.
 import { execFileSync } from "node:child_process";
@@ -13,7 +13,7 @@ import { createHash } from "node:crypto";
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { constants, deflateRawSync, gzipSync } from "node:zlib";
+import { brotliCompressSync, constants, deflateRawSync, gzipSync } from "node:zlib";
 import { gzipAsync as gzipSlowly } from "@gfx/zopfli";
 import { build } from "esbuild";
 import { minify as minifyAgain } from "terser";
@@ -129,6 +129,11 @@ const smallest = (compress, bytes, options = {}) =>
     .reduce((least, each) => (each.length < least.length ? each : least));
 const gzipOf = (bytes) => smallest(gzipSync, bytes);
 
+// The editor's modules and its core are large, and a sixth smaller this way. Browsers accept it only over https, or from
+// their own machine.
+const brotliOf = (path, bytes) =>
+  (path.startsWith("/editor/") || path === "/weft_core_full.wasm" ? brotliCompressSync(bytes) : Buffer.alloc(0));
+
 // The same in two separately compressed parts. The node inserts its own blocks at the byte boundary between them.
 const GZIP_TRAILER_BYTES = 8;
 const gzipAround = (bytes, at) => [
@@ -191,10 +196,12 @@ const rows = [...assets].map(([path, bytes]) => {
   const at = size;
   mkdirSync(dirname(join(folder, name)), { recursive: true });
   writeFileSync(join(folder, name), bytes);
-  pieces.push(bytes, gzip);
-  size += bytes.length + gzip.length;
+  const brotli = brotliOf(path, bytes);
+  pieces.push(bytes, gzip, brotli);
+  size += bytes.length + gzip.length + brotli.length;
   return `    {"${path}", "${type}", "${hash}", ${policy},\n     {web_bytes + ${at}, ${bytes.length}}, ` +
-    `{web_bytes + ${at + bytes.length}, ${gzip.length}}, ${path === "/" ? `${textAt}, ${start.length}` : "0, 0"}},\n`;
+    `{web_bytes + ${at + bytes.length}, ${gzip.length}}, ${path === "/" ? `${textAt}, ${start.length}` : "0, 0"}, ` +
+    `{web_bytes + ${size - brotli.length}, ${brotli.length}}},\n`;
 });
 
 // The npm package. Its modules are not minified, so that stack traces are readable. Its client embeds the core.

@@ -24,18 +24,41 @@ static bool is_refused(struct span parameters)
     return true;
 }
 
-bool http_takes_gzip(struct span accept_encoding)
+/// Returns whether an Accept-Encoding field allows a coding.
+/// @param by_wildcard Whether "*" is enough.
+static bool takes_coding(struct span accept_encoding, const char *name, bool by_wildcard)
 {
     struct span rest = accept_encoding;
     bool any = false;
     while (rest.size > 0) {
         struct span item = http_trim(span_split(&rest, ','));
         struct span coding = http_trim(span_split(&item, ';'));
-        if (coding.size == 4 && strncasecmp((const char *)coding.data, "gzip", 4) == 0)
+        if (coding.size == strlen(name) && strncasecmp((const char *)coding.data, name, coding.size) == 0)
             return !is_refused(item);
         any = any || (span_is(coding, "*") && !is_refused(item));
     }
-    return any;
+    return any && by_wildcard;
+}
+
+bool http_takes_gzip(struct span accept_encoding)
+{
+    return takes_coding(accept_encoding, "gzip", true);
+}
+
+/// One form of a file, with what it adds to the tag and to the fields of a response.
+struct form {
+    struct span body;
+    const char *tag_suffix;
+    const char *field;
+};
+
+static struct form smallest_form(const struct http_asset *asset, struct span accept_encoding)
+{
+    if (asset->brotli.size > 0 && takes_coding(accept_encoding, "br", false))
+        return (struct form){asset->brotli, "-br", "Content-Encoding: br\r\n"};
+    if (asset->gzip.size > 0 && http_takes_gzip(accept_encoding))
+        return (struct form){asset->gzip, "-gzip", "Content-Encoding: gzip\r\n"};
+    return (struct form){asset->plain, "", ""};
 }
 
 /// Returns whether an If-None-Match field contains this tag, given without its quotes.
@@ -68,7 +91,7 @@ const struct http_asset *http_asset_find(const struct http_assets *assets, struc
 /// Writes the page's tag. If a browser is told that a page is unchanged, it keeps the old policy.
 /// So a page with other sources needs another tag.
 static void write_tag(char tag[TAG_BYTES], const struct http_asset *asset, const char *sources,
-                      bool gzip)
+                      const char *form_suffix)
 {
     char suffix[10] = "";
     if (asset->policy && sources[0] != '\0') {
@@ -80,7 +103,7 @@ static void write_tag(char tag[TAG_BYTES], const struct http_asset *asset, const
         snprintf(suffix, sizeof(suffix), "-%02x%02x%02x%02x", digest[0], digest[1], digest[2],
                  digest[3]);
     }
-    snprintf(tag, TAG_BYTES, "%s%s%s", asset->hash, suffix, gzip ? "-gzip" : "");
+    snprintf(tag, TAG_BYTES, "%s%s%s", asset->hash, suffix, form_suffix);
 }
 
 /// Writes who may embed a page and what it may load. Modules may be used by pages of others.
@@ -110,18 +133,18 @@ void http_asset_serve(const struct http_asset *asset, struct http_connection *co
 {
     char fields[HTTP_FIELDS_BYTES_MAX];
     char tag[TAG_BYTES];
-    bool gzip = asset->gzip.size > 0 && http_takes_gzip(head->fields[HTTP_ACCEPT_ENCODING]);
-    write_tag(tag, asset, sources, gzip);
+    struct form form = smallest_form(asset, head->fields[HTTP_ACCEPT_ENCODING]);
+    write_tag(tag, asset, sources, form.tag_suffix);
     bool same = http_names_tag(head->fields[HTTP_IF_NONE_MATCH], tag);
     int size = snprintf(fields, sizeof(fields),
                         "ETag: \"%s\"\r\nCache-Control: %s\r\nVary: Accept-Encoding\r\n%s", tag,
                         is_pinned(asset, head->query) ? "max-age=31536000, immutable" : "no-cache",
-                        gzip && !same ? "Content-Encoding: gzip\r\n" : "");
+                        same ? "" : form.field);
     write_policy(fields + size, sizeof(fields) - (size_t)size, asset, sources);
     http_respond(connection,
                  &(struct http_response){.status = same ? 304 : 200,
                                          .content_type = same ? NULL : asset->content_type,
-                                         .body = gzip ? asset->gzip : asset->plain,
+                                         .body = form.body,
                                          .fields = fields});
 }
 

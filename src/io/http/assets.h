@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Files that a node serves unchanged: its pages, and modules for pages on other servers.
 //
-//   GET /client.js                    ->  200, its text; compressed if the client accepts gzip
+//   GET /client.js                    ->  200, its text; compressed if the client accepts that
 //   If-None-Match: "its hash"         ->  304
 //   GET /client.js?v=its hash         ->  200, and browsers never ask again
 //
-// Nothing is computed for a request. The build creates both forms of a file and its hash. May
+// Nothing is computed for a request. The build creates all forms of a file and its hash. May
 // include: io/http/http.h, io/http/head.h.
 #ifndef WEFT_IO_HTTP_ASSETS_H
 #define WEFT_IO_HTTP_ASSETS_H
@@ -32,6 +32,7 @@ struct http_asset {
     struct span gzip;    // the same, compressed; empty if that would not be shorter
     size_t text_at;      // where page.h inserts a document's text, in `plain`; 0: nowhere
     size_t gzip_text_at; // the same in `gzip`, between two blocks that do not depend on each other
+    struct span brotli;  // smaller still; only the editor's large files have it
 };
 
 struct http_assets {

@@ -395,7 +395,7 @@ static void *run(void *argument)
 static const struct http_asset fake_assets[] = {
     {"/", "text/html; charset=utf-8", "0123456789abcdef0123456789abcdef", "connect-src 'self'",
      BYTES("<!doctype html>page"), BYTES(GZIP_START GZIP_END), sizeof("<!doctype html>") - 1,
-     sizeof(GZIP_START) - 1},
+     sizeof(GZIP_START) - 1, {NULL, 0}},
     {"/a.js",
      "text/javascript; charset=utf-8",
      "00000000000000000000000000000000",
@@ -403,7 +403,8 @@ static const struct http_asset fake_assets[] = {
      BYTES("export"),
      {NULL, 0},
      0,
-     0},
+     0,
+     BYTES("squeezed")},
 };
 
 /// Of this node, which has none, and of two others.

@@ -182,6 +182,9 @@ static void files_are_served_compressed_and_cached(void)
          NULL},
         {ASK("GET /a.js?v=1", "Accept-Encoding: gzip\r\n", ""),
          "Access-Control-Allow-Origin: *\r\n", "\r\n\r\nexport"},
+        {ASK("GET /a.js", "Accept-Encoding: gzip, br\r\n", ""), "Content-Encoding: br\r\n",
+         "\r\n\r\nsqueezed"},
+        {ASK("GET /a.js", "Accept-Encoding: *\r\n", ""), "\r\n\r\nexport", NULL},
         {ASK("GET /b.js", "", ""), "404 Not Found", "no such path"},
         {ASK("DELETE /a.js", "", ""), "405 Method Not Allowed", "Allow: GET, HEAD"},
     };

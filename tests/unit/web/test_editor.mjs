@@ -170,7 +170,8 @@ async function aPageLoadsEvenIfTheWorkerCannotReadItsCache() {
   const refuse = async () => { throw new Error("the operation is insecure"); };
   for (const open of [() => new Promise(() => {}), refuse]) {
     const listeners = {}, origin = "http://localhost";
-    runInNewContext(worker, { BUILD: "1", FILES: ["/"], URL, setTimeout, location: { origin }, caches: { open },
+    runInNewContext(worker, { BUILD: "1", FILES: ["./"], URL, setTimeout, caches: { open },
+      location: { origin, href: `${origin}/sw.js` },
       fetch: async ({ url }) => `the node's ${url}`,
       addEventListener: (name, listener) => (listeners[name] = listener) });
     const answer = await new Promise((respondWith) =>
@@ -183,7 +184,7 @@ async function linksFromAStrangerDoNotPushOutThePassesOfABrowser() {
   const can = (pass) => ({ [pass]: "write" }), held = (pass, name) => ({ pass, name, at: Date.now(), can: can(pass) });
   const eves = Array.from({ length: 15 }, (_, i) => held(`eve${i}`, "Eve"));
   let stored = JSON.stringify([...eves, held("mine"), { pass: "eve15" }, { pass: "new" }]);
-  const page = { location: { origin: "", search: "" },
+  const page = { location: new URL("http://localhost/"),
     localStorage: { getItem: (key) => (key === "weft.passes" ? stored : null), setItem: (_, text) => stored = text },
     fetch: async (_, { body: pass }) => Response.json({ pass, name: pass === "new" ? null : "Eve", can: can(pass) }) };
   for (const [name, value] of Object.entries(page)) Object.defineProperty(globalThis, name, { value });
