@@ -129,8 +129,8 @@ const smallest = (compress, bytes, options = {}) =>
     .reduce((least, each) => (each.length < least.length ? each : least));
 const gzipOf = (bytes) => smallest(gzipSync, bytes);
 
-// The editor's modules and its core are large, and a sixth smaller this way. Browsers accept it only over https, or from
-// their own machine.
+// The editor's modules and its core are large, and a sixth smaller this way. Browsers accept it only over https, or
+// from their own machine.
 const brotliOf = (path, bytes) =>
   (path.startsWith("/editor/") || path === "/weft_core_full.wasm" ? brotliCompressSync(bytes) : Buffer.alloc(0));
 
@@ -168,8 +168,8 @@ const policies = { "/cluster": policyOf("", ""), // pictures can come from anywh
   "/": policyOf(` 'sha256-${createHash("sha256").update(begin).digest("base64")}'`, " blob: https:") };
 
 // The files that the pages need offline. A change to any of them changes the service worker.
-const offline = ["/", "/cluster", "/cluster.js", "/cluster.css", "/icon.svg", "/weft.webmanifest", "/weft_core_full.wasm",
-  ...[...assets.keys()].filter((path) => path.startsWith("/editor/"))];
+const offline = ["/", "/cluster", "/cluster.js", "/cluster.css", "/icon.svg", "/weft.webmanifest",
+  "/weft_core_full.wasm", ...[...assets.keys()].filter((path) => path.startsWith("/editor/"))];
 const define = {
   FILES: JSON.stringify(offline.map((path) => (path.endsWith(".wasm") ? pinned(path) : `.${path}`))),
   BUILD: JSON.stringify(hashOf(offline.map((path) => hashOf(assets.get(path))).join(""))),

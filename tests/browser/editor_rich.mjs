@@ -7,8 +7,8 @@ import { becomes, colleague, inspect, leave, node, PHONE, request, runWithTeam, 
 
 const TEXT = "#paper .text[contenteditable=true]";
 const PAGE_BYTES_MAX = 290 * 1024; // with Brotli, until a rich document can be edited
-const SAMPLE = `From March, members book rooms **online** instead of on the paper list. In [the survey](https://example.org/survey), \
-two out of three asked for this.
+const SAMPLE = `From March, members book rooms **online** instead of on the paper list. In \
+[the survey](https://example.org/survey), two out of three asked for this.
 
 ## Rooms and prices
 
@@ -47,7 +47,8 @@ async function create(markdown = "", title = "") {
   const name = randomName();
   if (markdown !== "") await put(name, markdown);
   if (title !== "")
-    await request(name, "/data", { method: "PATCH", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ title }) });
+    await request(name, "/data",
+      { method: "PATCH", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ title }) });
   return name;
 }
 
@@ -140,7 +141,8 @@ async function notesCanBeWrittenWithTheKeyboardAlone() {
   await keyboard.press("Backspace");
   await becomes(() => page.locator(`${TEXT} > p`).last().textContent(), "- ");
   for (const key of ["Backspace", "Backspace", "Alt+F10"]) await keyboard.press(key);
-  while (await page.evaluate(() => document.activeElement.ariaLabel) !== "Task list") await keyboard.press("ArrowRight");
+  while (await page.evaluate(() => document.activeElement.ariaLabel) !== "Task list")
+    await keyboard.press("ArrowRight");
   await keyboard.press("Enter");
   await hasFocus(page);
   await keyboard.type("milk\neggs");
@@ -153,19 +155,27 @@ async function notesCanBeWrittenWithTheKeyboardAlone() {
   await leave(page);
 }
 
-const span = (text, style = "") => `<span style="font-size:11pt;font-family:Arial;color:#f00;font-weight:400;${style}">${text}</span>`;
-const wordItem = (level, sign, html) => `<p class=MsoListParagraph style='text-indent:-.25in;mso-list:l0 level${level} lfo1'>` +
-  `<![if !supportLists]><span><span style='mso-list:Ignore'>${sign}<span>&nbsp; </span></span></span><![endif]>${html}<o:p></o:p></p>\n`;
+const span = (text, style = "") =>
+  `<span style="font-size:11pt;font-family:Arial;color:#f00;font-weight:400;${style}">${text}</span>`;
+const wordItem = (level, sign, html) =>
+  `<p class=MsoListParagraph style='text-indent:-.25in;mso-list:l0 level${level} lfo1'>` +
+  `<![if !supportLists]><span><span style='mso-list:Ignore'>${sign}<span>&nbsp; </span></span></span><![endif]>` +
+  `${html}<o:p></o:p></p>\n`;
 const PASTES = [
-  [`<b style="font-weight:normal" id="docs-internal-guid-1"><h2>${span("Plan")}</h2><p>${span("Now", "font-weight:700")}${span(" see ")}` +
-    `<a href="https://example.org/" class="bar">${span("this", "text-decoration:underline")}</a></p><br><ul><li><p>${span("one")}</p></li>` +
-    `<ul><li><p>${span("two", "font-style:italic")}</p></li></ul></ul><ul><li role="checkbox" aria-checked="true"><img src="data:,">` +
+  [`<b style="font-weight:normal" id="docs-internal-guid-1"><h2>${span("Plan")}</h2>` +
+    `<p>${span("Now", "font-weight:700")}${span(" see ")}` +
+    `<a href="https://example.org/" class="bar">${span("this", "text-decoration:underline")}</a></p><br>` +
+    `<ul><li><p>${span("one")}</p></li>` +
+    `<ul><li><p>${span("two", "font-style:italic")}</p></li></ul></ul>` +
+    `<ul><li role="checkbox" aria-checked="true"><img src="data:,">` +
     `<p>${span("done", "text-decoration:line-through")}</p></li></ul></b>`,
   "## Plan\n\n**Now** see [this](https://example.org/)\n\n- one\n  - *two*\n\n* [x] done"],
   [`<html><head><style>p.MsoNormal {margin:0}</style></head><body><h1>Budget</h1>${wordItem(1, "1.", "Rent")}` +
-    `${wordItem(2, "o", "<b>Hall</b>")}${wordItem(1, "2.", '<a href="javascript:alert(1)">Food</a>')}<p class=MsoNormal>End</p></body></html>`,
+    `${wordItem(2, "o", "<b>Hall</b>")}` +
+    `${wordItem(1, "2.", '<a href="javascript:alert(1)">Food</a>')}<p class=MsoNormal>End</p></body></html>`,
   "# Budget\n\n1. Rent\n   - **Hall**\n2. Food\n\nEnd"],
-  ['<google-sheets-html-origin><table><colgroup><col width="20"><col width="20"></colgroup><tr><td>Room</td><td>Seats</td></tr>' +
+  ['<google-sheets-html-origin><table><colgroup><col width="20"><col width="20"></colgroup>' +
+    '<tr><td>Room</td><td>Seats</td></tr>' +
     "<tr><td>Hall</td><td>60</td></tr></table>", "| Room | Seats |\n| --- | --- |\n| Hall | 60 |"],
 ];
 
@@ -177,7 +187,8 @@ async function pastesKeepTheirStructureAndCopiesDoToo() {
     await page.keyboard.press("Control+A");
     const copied = await page.$eval(TEXT, (text) => {
       const clipboardData = new DataTransfer(), tagsIn = (root) =>
-        [...root.querySelectorAll("h1, h2, ul, ol, li, a, strong, em, table, td")].map((each) => each.localName + (each.href ?? ""));
+        [...root.querySelectorAll("h1, h2, ul, ol, li, a, strong, em, table, td")]
+          .map((each) => each.localName + (each.href ?? ""));
       text.dispatchEvent(new ClipboardEvent("copy", { clipboardData, bubbles: true, cancelable: true }));
       const { body } = new DOMParser().parseFromString(clipboardData.getData("text/html"), "text/html");
       return { shown: tagsIn(text).join(), html: tagsIn(body).join(), plain: clipboardData.getData("text/plain"),
@@ -306,7 +317,8 @@ async function printingCutsNothingOff() {
   await page.setViewportSize({ width: 640, height: 900 });
   await page.emulateMedia({ media: "print", colorScheme: "dark" });
   const printed = await page.evaluate(() => ({
-    start: document.body.innerText.trim().split(/\s+/).slice(0, 2).join(), color: getComputedStyle(document.querySelector("td")).color,
+    start: document.body.innerText.trim().split(/\s+/).slice(0, 2).join(),
+      color: getComputedStyle(document.querySelector("td")).color,
     cut: [...document.querySelectorAll("td, th, pre")].filter((each) =>
       each.getBoundingClientRect().right > 641 || each.scrollWidth > each.clientWidth + 1).length,
   }));
@@ -326,7 +338,8 @@ async function hebrewListsAndTablesRunFromRightToLeft() {
   const [outer, inner, first, second] = await Promise.all(["input", "ul ul input", "th", "th + th"].map(boxOf));
   expect(outer.x > inner.x + 12 && inner.x > 640, `the boxes are at ${outer.x} and ${inner.x}`);
   expect(first.x > second.x, "the first column is on the left");
-  expect(await page.$eval(`${TEXT} > p`, (english) => getComputedStyle(english).direction) === "ltr", "English turned, too");
+  expect(await page.$eval(`${TEXT} > p`, (english) => getComputedStyle(english).direction) === "ltr",
+    "English turned, too");
   await tool(page, "Table");
   await choose(page, "Insert column left");
   await becomes(() => page.locator(`${TEXT} th`).allTextContents(), ["חדר", "מחיר", "", ""]);
@@ -336,7 +349,8 @@ async function hebrewListsAndTablesRunFromRightToLeft() {
 async function japaneseIsComposedInABoldWordWhileAnotherPersonTypes() {
   const name = await create("A **bold** word"), anna = await write(name), ben = await write(name, "Ben");
   const ime = await anna.context().newCDPSession(anna);
-  const compose = (text) => ime.send("Input.imeSetComposition", { text, selectionStart: text.length, selectionEnd: text.length });
+  const compose = (text) =>
+    ime.send("Input.imeSetComposition", { text, selectionStart: text.length, selectionEnd: text.length });
   await select(anna, "bo", { after: true });
   await compose("に");
   await select(ben, "word", { after: true });
@@ -363,7 +377,8 @@ async function theHistoryMarksTextAndFormatting() {
   await page.waitForSelector("#past_list [aria-current] >> text=Formatting");
   await becomes(() => marked("reformatted"), ["two"]);
   await page.click("#past_list >> text=second");
-  await becomes(async () => [await marked("deleted"), await marked("inserted")].map((all) => /^(Mon|Fri)/.exec(all)?.[0]), ["Mon", "Fri"]);
+  await becomes(async () => [await marked("deleted"), await marked("inserted")]
+    .map((all) => /^(Mon|Fri)/.exec(all)?.[0]), ["Mon", "Fri"]);
   await inspect(page, "history");
   await page.click("#past_restore");
   await saved(name, "## Plan\n\nWe meet on Friday.\n\n- one\n- two");
@@ -393,13 +408,15 @@ async function aFormattedCopyLeavesThePlainTextAlone() {
   await page.click("#menu");
   await page.click("#format_copy");
   await page.waitForSelector(`${TEXT} em >> text=two`);
-  await saved(new URL(page.url()).searchParams.get("doc"), "# Plan\n\n- one\n- *two*\n\n![](https://example.org/a.png)");
+  await saved(new URL(page.url()).searchParams.get("doc"),
+    "# Plan\n\n- one\n- *two*\n\n![](https://example.org/a.png)");
   expect(await (await request("plan.md")).text() === text, "the original has changed");
   await leave(page);
 }
 
 async function everyViewIsAccessible() {
-  const name = await create(SAMPLE, "Room booking"), page = await write(name), berta = await write(name, "Berta", PHONE);
+  const name = await create(SAMPLE, "Room booking"), page = await write(name);
+  const berta = await write(name, "Berta", PHONE);
   await select(berta, "for this.", { after: true });
   await select(page, "on a phone", { after: true });
   await page.waitForSelector(".weft-names >> text=Berta");
@@ -422,7 +439,8 @@ async function everyViewIsAccessible() {
 }
 
 async function allHeadingsAreInTheOutlineAndTheAccessibilityTree() {
-  const sections = Array.from({ length: 60 }, (_, number) => `## Part ${number + 1}\n\n${"Some words. ".repeat(40)}\n\n`);
+  const sections = Array.from({ length: 60 }, (_, number) =>
+    `## Part ${number + 1}\n\n${"Some words. ".repeat(40)}\n\n`);
   const page = await write(await create(sections.join(""))), session = await page.context().newCDPSession(page);
   const { nodes } = await session.send("Accessibility.getFullAXTree");
   const headings = nodes.filter(({ role, name }) => role?.value === "heading" && /^Part/.test(name.value));
@@ -439,7 +457,8 @@ async function allHeadingsAreInTheOutlineAndTheAccessibilityTree() {
 }
 
 // Where each line of the text is on the screen.
-const linesOf = (page) => page.evaluate(() => [...document.querySelectorAll("#headline p, .text :is(p, h2, code)")].map((line) => {
+const linesOf = (page) => page.evaluate(() =>
+  [...document.querySelectorAll("#headline p, .text :is(p, h2, code)")].map((line) => {
   const { x, y, width, height } = line.getBoundingClientRect();
   return [line.textContent, ...[x, y, width, height].map(Math.round)].join(" ");
 }));

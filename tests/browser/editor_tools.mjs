@@ -37,7 +37,8 @@ async function aTouchScreenHasButtonsAboveItsKeyboard() {
   const page = await somebody(FOX, PHONE), start = `Shopping\n\n${"A line.\n\n".repeat(40)}`;
   await putRich("tapped", `${start}milk`);
   await openRich(page, cluster.nodes[0], "tapped");
-  const sizes = await page.$$eval(`${TOOLS} button`, (all) => all.map((each) => Math.min(each.offsetWidth, each.offsetHeight)));
+  const sizes = await page.$$eval(`${TOOLS} button`, (all) =>
+    all.map((each) => Math.min(each.offsetWidth, each.offsetHeight)));
   expect(Math.min(...sizes) >= 44, `a button is too small for a thumb: ${sizes}`);
   for (const [name, line] of [["Task list", "- [ ] milk"], ["Undo", "milk"], ["Redo", "- [ ] milk"]]) {
     await page.tap(tool(name));

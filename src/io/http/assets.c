@@ -33,7 +33,8 @@ static bool takes_coding(struct span accept_encoding, const char *name, bool by_
     while (rest.size > 0) {
         struct span item = http_trim(span_split(&rest, ','));
         struct span coding = http_trim(span_split(&item, ';'));
-        if (coding.size == strlen(name) && strncasecmp((const char *)coding.data, name, coding.size) == 0)
+        if (coding.size == strlen(name) &&
+            strncasecmp((const char *)coding.data, name, coding.size) == 0)
             return !is_refused(item);
         any = any || (span_is(coding, "*") && !is_refused(item));
     }

@@ -36,7 +36,8 @@ function beginMenu(sheet) {
 
 // Keys that work wherever the focus is in an open document.
 function onKey(event, sheet) {
-  const { key, altKey, ctrlKey, metaKey, shiftKey, target } = event, isMod = (ctrlKey || metaKey) && !altKey && !shiftKey;
+  const { key, altKey, ctrlKey, metaKey, shiftKey, target } = event;
+  const isMod = (ctrlKey || metaKey) && !altKey && !shiftKey;
   if (event.defaultPrevented || !sheet?.visible || target.closest("dialog")) return;
   if (isMod && key === "f") sheet.search();
   else if (isMod && key === "s") sheet.saving.speak();

@@ -38,7 +38,8 @@ function draw(name) {
   title.remove();
   early.className = "page";
   content.className = "text";
-  for (const table of content.querySelectorAll("table")) table.style.minWidth = `${CELL_PX * table.rows[0]?.cells.length}px`;
+  for (const table of content.querySelectorAll("table"))
+    table.style.minWidth = `${CELL_PX * table.rows[0]?.cells.length}px`;
   for (const block of content.children)
     if (block.localName !== "pre" && isRightToLeft(block.textContent)) block.dir = "rtl";
 }

@@ -36,8 +36,8 @@ export function saveEarly(name) {
 }
 
 /**
- * Removes the text. Returns the reader's place in it, or null if they were at the top: { top, line, below }. `top` is the
- * scroll position. `line` is the first visible line of a plain text, and `below` its distance from the upper edge.
+ * Removes the text. Returns the reader's place in it, or null if they were at the top: { top, line, below }. `top` is
+ * the scroll position. `line` is the first visible line of a plain text, and `below` its distance from the upper edge.
  */
 export function endEarly() {
   const early = $("early"), { scrollTop: top } = $("paper");

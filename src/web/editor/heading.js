@@ -101,7 +101,8 @@ export class Heading {
   }
 
   #show() {
-    if ($("early") !== null && !("title" in this.#data) && $("headline").firstElementChild.textContent) return; // loading
+    // The first frame has a title, which stays until the document is loaded.
+    if ($("early") !== null && !("title" in this.#data) && $("headline").firstElementChild.textContent) return;
     const { doc, title, trashed } = this, writes = mayWrite(doc.access) && this.#timer === null;
     const isUntitled = title === UNTITLED && isRandomName(doc.name) && !(this.#typed ?? this.#data.title);
     for (const field of fields()) {

@@ -6,5 +6,8 @@ import { isRandomName } from "./titles.js";
 export const kindOf = (doc) =>
   (doc.rich.isRich || (doc.text.length === 0 && isRandomName(doc.name)) ? "rich" : "plain");
 
-/** Resolves to { Editor, Reader }. Both kinds have the same methods; plain.js describes them. */
-export const loadKind = (kind) => (kind === "rich" ? import("./rich/editor.js") : import("./plain.js"));
+/** The modules that have been loaded, by kind. Each has an Editor and a Reader, as plain.js describes them. */
+export const loaded = {};
+
+export const loadKind = async (kind) =>
+  (loaded[kind] ??= await (kind === "rich" ? import("./rich/editor.js") : import("./plain.js")));

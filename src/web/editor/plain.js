@@ -2,6 +2,7 @@
 // The editor for plain documents: CodeMirror with line wrapping, right-to-left lines, search, and marked ranges that
 // move with the text. It is loaded only for those. rich/editor.js has the same two classes for rich documents.
 import { defaultKeymap, indentLess, insertTab } from "@codemirror/commands";
+import { indentUnit } from "@codemirror/language";
 import { getSearchQuery, openSearchPanel, search, searchKeymap, searchPanelOpen, setSearchQuery }
   from "@codemirror/search";
 import { Compartment, EditorState, Prec, StateEffect, StateField } from "@codemirror/state";
@@ -13,9 +14,7 @@ import { returnFocusWith } from "./dialogs.js";
 import { $, element, LEAVING } from "./dom.js";
 
 const PAUSE_MS = 200; // wait for a pause in typing: searching a long text takes a moment
-const READ_ONLY = [ // still within reach of keys and screen readers
-  EditorState.readOnly.of(true), EditorView.editable.of(false), EditorView.contentAttributes.of({ tabindex: "0" }),
-];
+const READ_ONLY = [EditorState.readOnly.of(true), EditorView.editable.of(false)];
 
 const setMarks = StateEffect.define();
 const marks = StateField.define({
@@ -78,7 +77,7 @@ class Text {
 
   constructor(label, text, extensions) {
     const view = new EditorView({ parent: $("paper"), doc: shown(text), extensions: [extensions, common,
-      EditorView.contentAttributes.of({ "aria-label": label, lang: "" })] });
+      EditorView.contentAttributes.of({ "aria-label": label, lang: "", tabindex: "0" })] });
     Object.assign(this, { view, dom: view.dom });
     returnFocusWith(view.contentDOM, () => refocus(view));
   }
@@ -109,7 +108,7 @@ export class Editor extends Text {
     const { doc } = sheet, lock = new Compartment();
     super("Text", doc.text.toString(), [
       weft(doc, { names: "beside", failed: () => sheet.onEditFailed() }), Prec.highest(lock.of([])),
-      dropCursor(), placeholder("Start writing."),
+      dropCursor(), placeholder("Start writing."), indentUnit.of("\t"),
       keymap.of([{ key: "Tab", run: insertTab, shift: indentLess }, ...defaultKeymap]),
       EditorView.contentAttributes.of({ spellcheck: "true", autocorrect: "on", autocapitalize: "sentences",
         "aria-description": LEAVING }),

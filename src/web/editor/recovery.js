@@ -102,17 +102,17 @@ export class Recovery {
       },
       startOver: () => {
         this.endOffer();
-        this.comeBack().then((editor) => editor?.focus()); // the user chose to write, so open a phone's keyboard too
+        this.comeBack(true); // the user chose to write, so open a phone's keyboard too
       },
     });
   }
 
   // The user chose to start over, or someone restored the document or wrote in it.
-  comeBack() {
-    if (this.gone === null || this.doc.destroyed) return null;
+  comeBack(writes = false) {
+    if (this.gone === null || this.doc.destroyed) return;
     this.gone = null;
     hideGone();
-    return this.begin();
+    this.begin(writes);
   }
 
   noteDeleter(others) {

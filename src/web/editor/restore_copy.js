@@ -61,7 +61,8 @@ function richContentOf(doc, copy) {
 
 // Adds a copy at the end, as a separate undo step.
 function append(doc, copy) {
-  const { length } = doc.text, json = richContentOf(doc, copy), isLine = ["", "\n"].includes(doc.text.toString().slice(-1));
+  const { length } = doc.text, json = richContentOf(doc, copy);
+  const isLine = ["", "\n"].includes(doc.text.toString().slice(-1));
   doc.undo.stop();
   if (json === null) doc.text.insert(length, isLine ? copy.text : gapIn(copy.text) + copy.text);
   else if (length === 0) doc.rich.replace(json);

@@ -10,7 +10,7 @@ import { $, element } from "./dom.js";
 import { download } from "./download.js";
 import { caughtUp, endEarly } from "./early_text.js";
 import { Heading } from "./heading.js";
-import { kindOf, loadKind } from "./kinds.js";
+import { kindOf, loaded, loadKind } from "./kinds.js";
 import { askName, me, postponeQuestion, takeFreeColor } from "./me.js";
 import { showMerged } from "./merged.js";
 import { clearNotices, notice, unnotice } from "./notices.js";
@@ -49,7 +49,7 @@ export class Sheet {
     this.foreign = name.endsWith(".yjs"); // typing would damage it
     this.restored = new Restored(doc, () => this.past === null && this.switchPast());
     this.recovery = new Recovery(doc, {
-      begin: () => this.begin(),
+      begin: (writes) => this.begin(writes),
       end: () => this.end(),
       restore: (copy, caret) => this.restoreCopy(copy, caret),
       replaced: () => {
@@ -61,7 +61,7 @@ export class Sheet {
       doc.on("change", () => { // runs before the editor updates, so the caret is still where it was before a deletion
         if (doc.text.length === 0 && this.editor !== null) this.caret = this.editor.caret;
       }),
-      doc.on("rich", () => this.editor !== null && this.editor.kind !== kindOf(doc) && this.begin()),
+      doc.on("rich", () => queueMicrotask(() => this.followKind())), // after the editor's own listener
       doc.on("change", ({ origin }) => origin === "local" && this.askName()),
       doc.on("access", () => this.updateAccess()),
       doc.on("loading", () => this.updateKnown()),
@@ -118,15 +118,21 @@ export class Sheet {
     setTimeout(() => editor === this.editor && this.listening !== null && editor.highlight([]), MATCH_MS);
   }
 
-  // Creates the editor for the document's kind, which replaces one for the other kind. Resolves to it, or to null.
-  begin() {
-    return this.begun = this.createEditor(++this.turn);
+  followKind() {
+    const { doc, editor, listening } = this;
+    if (listening !== null && !doc.destroyed && editor !== null && editor.kind !== kindOf(doc)) this.begin();
   }
 
-  async createEditor(turn) {
-    const kind = kindOf(this.doc), { Editor } = await loadKind(kind);
-    if (turn !== this.turn || this.doc.destroyed) return null;
-    if (kind !== kindOf(this.doc)) return this.begin();
+  // Creates the editor for the document's kind, which replaces one for the other kind. If its code is loaded, that
+  // happens at once, because a phone opens its keyboard only during a tap. writes: focus it, even on a phone.
+  begin(writes = false) {
+    return this.begun = this.createEditor(++this.turn, writes);
+  }
+
+  async createEditor(turn, writes) {
+    const kind = kindOf(this.doc), { Editor } = loaded[kind] ?? await loadKind(kind);
+    if (turn !== this.turn || this.doc.destroyed) return;
+    if (kind !== kindOf(this.doc)) return this.begin(writes);
     const place = endEarly(), hadFocus = this.editor?.dom.contains(document.activeElement);
     this.showPast(false);
     this.editor?.destroy();
@@ -134,10 +140,10 @@ export class Sheet {
     editor.dom.addEventListener("click", () => this.askName());
     $("sheet").dataset.kind = kind;
     this.updateAccess();
+    if (writes) editor.focus();
     await null; // the rich editor fills itself in a microtask
     if (place !== null) editor.scrollTo(place);
-    if (hadFocus || (matchMedia("(pointer: fine)").matches && !this.heading.hasFocus)) editor.focus();
-    return editor;
+    if (writes || hadFocus || (matchMedia("(pointer: fine)").matches && !this.heading.hasFocus)) editor.focus();
   }
 
   // Removes the editor. Returns where the caret was.
@@ -327,7 +333,7 @@ export class Sheet {
   layOut() {
     if (this.visible?.kind !== "plain" || $("printed") !== null) return;
     $("paper").append(element("div", { id: "printed" },
-      ...shown(this.text).split("\n").map((line) => element("p", {}, line || " "))));
+      ...shown(this.text).split("\n").map((line) => element("div", {}, line || element("br")))));
   }
 
   setOffline(offline) {

@@ -393,9 +393,15 @@ static void *run(void *argument)
 #define GZIP_END "\1\4\0\xfb\xffpage\x44\xec\x89\xac\x13\0\0\0"
 
 static const struct http_asset fake_assets[] = {
-    {"/", "text/html; charset=utf-8", "0123456789abcdef0123456789abcdef", "connect-src 'self'",
-     BYTES("<!doctype html>page"), BYTES(GZIP_START GZIP_END), sizeof("<!doctype html>") - 1,
-     sizeof(GZIP_START) - 1, {NULL, 0}},
+    {"/",
+     "text/html; charset=utf-8",
+     "0123456789abcdef0123456789abcdef",
+     "connect-src 'self'",
+     BYTES("<!doctype html>page"),
+     BYTES(GZIP_START GZIP_END),
+     sizeof("<!doctype html>") - 1,
+     sizeof(GZIP_START) - 1,
+     {NULL, 0}},
     {"/a.js",
      "text/javascript; charset=utf-8",
      "00000000000000000000000000000000",

@@ -12,8 +12,8 @@ export class Choices {
   // field: the element with the focus. choose(item) is called with the user's choice.
   constructor(label, field, choose) {
     Object.assign(this, { field, choose });
-    this.element = element("div", { id: "choices", className: "menu", role: "listbox", "aria-label": label, hidden: true,
-      onmousedown: (event) => event.preventDefault() });
+    this.element = element("div", { id: "choices", className: "menu", role: "listbox", "aria-label": label,
+      hidden: true, onmousedown: (event) => event.preventDefault() });
     field.setAttribute("aria-controls", "choices");
   }
 

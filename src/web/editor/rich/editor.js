@@ -52,10 +52,12 @@ class Text {
   // Creates the column in #paper, and the editor in it.
   mount(label, more, editable) {
     const parent = element("div"), attributes = { class: "text", "aria-label": label, lang: "", tabindex: "0",
-      ...(editable ? { role: "textbox", "aria-multiline": "true", "aria-description": LEAVING } : { role: "document" }) };
+      ...(editable ? { role: "textbox", "aria-multiline": "true", "aria-description": LEAVING }
+        : { role: "document" }) };
     this.dom = $("paper").appendChild(element("div", { className: "page" }, parent));
     this.editor = new Tiptap({
-      element: parent, extensions: [...extensions, Marks, Search, ...more], injectCSS: false, enablePasteRules: ["link"],
+      element: parent, extensions: [...extensions, Marks, Search, ...more], injectCSS: false,
+      enablePasteRules: ["link"],
       editorProps: { scrollMargin: AROUND_PX, scrollThreshold: AROUND_PX / 2, attributes },
       editable,
     });
@@ -107,7 +109,8 @@ export class Editor extends Text {
     this.outline = new Outline(this.editor);
     this.names = new Names(this.dom.appendChild(element("div", { className: "weft-names", "aria-hidden": "true" })));
     this.sizes = new ResizeObserver(() => {
-      if (this.editor.isFocused && matchMedia("(pointer: coarse)").matches) this.editor.commands.scrollIntoView(); // a keyboard
+      // A keyboard may have covered the caret.
+      if (this.editor.isFocused && matchMedia("(pointer: coarse)").matches) this.editor.commands.scrollIntoView();
       this.#drawNames();
     });
     this.sizes.observe($("paper"));
@@ -158,7 +161,8 @@ export class Editor extends Text {
   highlight(ranges) {
     const positionOf = positions(this.editor.state);
     this.setMarks(ranges.map(({ index, length }) => [positionOf(index), positionOf(index + length)])
-      .filter(([from, to]) => from !== null && from < to).map(([from, to]) => Decoration.inline(from, to, { class: "merged" })));
+      .filter(([from, to]) => from !== null && from < to)
+      .map(([from, to]) => Decoration.inline(from, to, { class: "merged" })));
   }
 
   goToHighlight(number) {

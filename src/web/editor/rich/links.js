@@ -36,7 +36,8 @@ export function askLink(editor) {
     setLink(editor, href, label);
   };
   const field = element("input", { value: editor.getAttributes("link").href ?? "", placeholder: "Link or document",
-    "aria-label": "Link or document", autocomplete: "off", autocapitalize: "off", spellcheck: false, enterKeyHint: "done",
+    "aria-label": "Link or document", autocomplete: "off", autocapitalize: "off", spellcheck: false,
+    enterKeyHint: "done",
     onkeydown: (event) => void (choices.onKey(event) && event.preventDefault()),
     async oninput() {
       const text = field.value.trim(), isAddress = addressFrom(text) !== null;
@@ -47,7 +48,8 @@ export function askLink(editor) {
       choices.show(rows.filter(({ trashed }) => !trashed).map(({ name, title }) =>
         ({ label: titleOf(name, title), href: addressOf(name).replace(/^[^?]*/, "") })), isAddress ? -1 : 0);
     } });
-  const choices = new Choices("Documents", field, finish), wrong = element("p", { className: "bad small", role: "alert" });
+  const choices = new Choices("Documents", field, finish);
+  const wrong = element("p", { className: "bad small", role: "alert" });
   const form = element("form", { onsubmit(event) {
     const label = field.value.trim(), href = addressFrom(label);
     event.preventDefault();

@@ -21,7 +21,7 @@ export class Outline {
     this.element = element("nav", { id: "outline", "aria-label": "Outline", hidden: true });
     $("paper").prepend(this.element);
     $("paper").addEventListener("scroll", () => this.#showCurrent(), { signal, passive: true });
-    $("sheet").addEventListener("input", () => this.update(), { signal }); // of the title
+    signal.addEventListener("abort", editor.rich.doc.on("data", () => this.update())); // it has the title
     editor.on("update", () => this.update());
   }
 
@@ -31,10 +31,14 @@ export class Outline {
 
   #draw() {
     const { state, view } = this.editor, headings = headingsOf(state.doc), title = $("headline");
-    const before = this.#entries, isSame = (entry, index) => ["label", "target"].every((key) => entry[key] === before[index][key]);
+    const before = this.#entries;
+    const isSame = (entry, index) => ["label", "target"].every((key) => entry[key] === before[index][key]);
     this.#timer = 0;
-    this.#entries = [{ label: title.firstElementChild.textContent, level: 1, target: title }, ...headings.map(({ block, pos, found }) =>
-      ({ label: found, level: block.attrs.level, target: view.nodeDOM(pos) }))].filter(({ label }) => label !== "");
+    this.#entries = [
+      { label: title.firstElementChild.textContent, level: 1, target: title },
+      ...headings.map(({ block, pos, found }) =>
+        ({ label: found, level: block.attrs.level, target: view.nodeDOM(pos) })),
+    ].filter(({ label }) => label !== "");
     this.element.hidden = $("menu_outline").hidden = headings.length < HEADINGS_MIN;
     if (before.length === this.#entries.length && this.#entries.every(isSame)) return;
     const top = Math.min(...headings.map(({ block }) => block.attrs.level));

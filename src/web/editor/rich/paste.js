@@ -6,6 +6,7 @@ import { Plugin } from "@tiptap/pm/state";
 import { element } from "../dom.js";
 import { notice, unnotice } from "../notices.js";
 
+const JUDGED = 10000; // characters that decide whether a text is Markdown
 const WORD_ITEM = /mso-list:\s*(l\d+) level(\d)/;
 const NUMBER = /^\(?(\d+|[a-z]+)[.)]|^\d/i;
 
@@ -35,7 +36,8 @@ function repairGoogleDocs(body) {
   // It underlines links by hand, and may route them through a redirect.
   for (const link of body.querySelectorAll("a[href]")) {
     for (const part of [link, ...link.querySelectorAll("[style]")]) part.style.textDecoration = "";
-    if (link.href.startsWith("https://www.google.com/url?")) link.href = new URL(link.href).searchParams.get("q") ?? link.href;
+    if (link.href.startsWith("https://www.google.com/url?"))
+      link.href = new URL(link.href).searchParams.get("q") ?? link.href;
   }
   for (const item of body.querySelectorAll("li[role=checkbox]")) {
     const checked = item.getAttribute("aria-checked") === "true";
@@ -46,7 +48,8 @@ function repairGoogleDocs(body) {
   }
   // It puts a nested list beside its item, and a line break between blocks for each empty line.
   for (const list of body.querySelectorAll("li + :is(ul, ol)")) list.previousElementSibling.append(list);
-  for (const gap of body.querySelectorAll("[id^=docs-internal-guid] > :is(p, ul, ol, div, h1, h2, h3) ~ br")) gap.remove();
+  for (const gap of body.querySelectorAll("[id^=docs-internal-guid] > :is(p, ul, ol, div, h1, h2, h3) ~ br"))
+    gap.remove();
 }
 
 /** Rewrites HTML from other programs so that the schema understands it. */
@@ -61,12 +64,15 @@ export function repairHtml(html) {
 }
 
 // One sign could be an accident, such as a comment in a script or a dash in an email.
-const MARKDOWN_SIGNS = [/^#{1,6} \S/m, /^ *[-*+] \S.*\n *[-*+] \S/m, /^ *\d+\. \S.*\n *\d+\. \S/m, /(^|\s)\*\*\S.*\S\*\*/m,
-  /^> \S/m, /(^|\s)`[^`\n]+`/m];
-const CERTAIN_MARKDOWN = /^```.*\n[^]*^```|\[[^\]\n]+\]\(https?:\S+\)|^\|?( *:?-{3,}:? *\|)+ *:?-{3,}|^ *[-*] \[[ x]\] \S/m;
+const MARKDOWN_SIGNS = [/^#{1,6} \S/m, /^ *[-*+] \S.*\n *[-*+] \S/m, /^ *\d+\. \S.*\n *\d+\. \S/m,
+  /(^|\s)\*\*\S.*\S\*\*/m, /^> \S/m, /(^|\s)`[^`\n]+`/m];
+const CERTAIN_MARKDOWN =
+  /^```.*\n[^]*^```|\[[^\]\n]+\]\(https?:\S+\)|^\|?( *:?-{3,}:? *\|)+ *:?-{3,}|^ *[-*] \[[ x]\] \S/m;
 
-export const isMarkdown = (text) =>
-  CERTAIN_MARKDOWN.test(text) || MARKDOWN_SIGNS.filter((sign) => sign.test(text)).length > 1;
+function isMarkdown(text) {
+  const start = text.slice(0, JUDGED);
+  return CERTAIN_MARKDOWN.test(start) || MARKDOWN_SIGNS.filter((sign) => sign.test(start)).length > 1;
+}
 
 async function pasteMarkdown(editor, doc, text) {
   const parse = await import("./markdown.js").then(({ parseMarkdown }) => parseMarkdown, () => null);

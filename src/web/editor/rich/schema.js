@@ -31,7 +31,8 @@ export function perBlock(find) {
   };
 }
 
-// Blocks follow their first letter. A wide table scrolls: with the caret while it can be edited, otherwise with the focus.
+// A block follows the direction of its first letter. Keys scroll a wide table by moving the caret in it, or, if it
+// cannot be edited, when it has the focus.
 const kindsOfBlocks = perBlock((block) => {
   const isTable = block.type.name === "table", isReversed = !block.type.spec.code && isRightToLeft(block.textContent);
   return (isTable || isReversed) && { isTable, isReversed };
@@ -106,7 +107,8 @@ export const extensions = [
   Highlight,
   Image,
   TaskList,
-  TaskItem.configure({ nested: true, a11y: { checkboxLabel: (item) => item.firstChild?.textContent.trim() || "Task" } }),
+  TaskItem.configure({ nested: true,
+    a11y: { checkboxLabel: (item) => item.firstChild?.textContent.trim() || "Task" } }),
   TableKit.configure({ table: { resizable: true, cellMinWidth: CELL_PX } }),
   BlockAttributes,
   Suggestions,

@@ -87,7 +87,8 @@ export class Toolbar {
   #chooseMode() {
     const { rich } = this;
     openMenu(this.mode, Object.entries(MODES).map(([id, mode]) =>
-      ({ ...mode, pressed: id === this.mode.value, disabled: rich.locked && !mode.locks, run: () => (rich.mode = id) })));
+      ({ ...mode, pressed: id === this.mode.value, disabled: rich.locked && !mode.locks,
+        run: () => (rich.mode = id) })));
   }
 
   #makeTabStop(button) {

@@ -82,7 +82,8 @@ export function reformatted(before, doc) {
   eachLine(before, (block, pos, text) => append(formats, text, formatOf(before, block, pos)));
   eachLine(doc, (block, pos, text) => {
     if (text !== "" && formats.get(text)?.includes(formatOf(doc, block, pos)) === false)
-      decorations.push(Decoration.node(pos, pos + block.nodeSize, { class: "reformatted", title: "Formatting changed" }));
+      decorations.push(Decoration.node(pos, pos + block.nodeSize,
+        { class: "reformatted", title: "Formatting changed" }));
   });
   return decorations;
 }
