@@ -48,7 +48,6 @@ sodium = dependency('libsodium')
 xxhash = dependency('libxxhash')
 uv = dependency('libuv')
 jansson = dependency('jansson')
-cmark = [dependency('libcmark-gfm'), cc.find_library('cmark-gfm-extensions')]
 sqlite = dependency('sqlite3', version: '>=3.35')
 zlib = dependency('zlib')
 inih = dependency('inih')
