@@ -245,8 +245,8 @@ struct search_document {
     bool trashed;
 };
 
-/// Finds the documents in which each of `words` begins some word. Those that match by label and
-/// title alone come first, and then the latest.
+/// Finds the documents in which each of `words` begins some word. Those with all of them in
+/// their label and title come first, then those with some; apart from that, the latest.
 struct search_query {
     struct request_id request;
     struct span words;                  // untrusted UTF-8

@@ -93,6 +93,12 @@ def titles_come_first_and_changes_are_followed():
         while pages[-1]["next"]:
             pages.append(search(node, "party", limit=1, after=pages[-1]["next"]))
         expect([names(page) for page in pages], [["c"], ["b"], ["e"], ["d"], ["a"]], "the pages")
+        put(node, "part", "party", title="The")
+        put(node, "whole", "x", title="The party")
+        put(node, "e", "the party!")
+        wait_for(node, "the party", ["whole", "part", "c", "b", "e", "d", "a"])
+        for name in ("part", "whole"):
+            node.request("DELETE", node.document(name))
         set_data(node, "a", title="Summer", trashed=True)
         expect(names(json.loads(request(node, "summer").body)), ["a"], "a new title")
         expect(names(search(node, "party", trashed=1)), ["a"], "the trash")

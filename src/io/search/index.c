@@ -14,10 +14,10 @@
 #include "io/search/words.h"
 
 #define FILE_NAME "search.db"
-#define FORMAT 1 // raise it when the tables or the words change, so that indexes are built again
-#define COUNTER_BITS 20
+#define FORMAT 2 // raise it when the tables or the words change, so that indexes are built again
+#define COUNTER_BITS 19
 #define CHANGED_MS_MAX ((1ULL << 42) - 2)
-#define IN_HEADING (1ULL << 62)         // in `after`: the page ended among the matching headings
+#define ID_END (1ULL << 61)             // all ids are below it; `after` is tier * ID_END + id
 #define FREE_BYTES_MIN (32U << 20)      // of the disk, which the index leaves to the store
 #define TEXT_CHARACTERS_MAX (64U << 20) // of one document; the rest is not indexed
 #define EXCERPT_BYTES_MAX (16U << 20)   // of text that one query reads; later rows get no excerpt
@@ -304,6 +304,9 @@ void index_interrupt(struct index *index)
 
 // ----------------------------------------------------------------------------------------- queries
 
+/// How many of a query's words are in a document's heading. Higher tiers come first.
+enum tier { TIER_NONE, TIER_SOME, TIER_ALL };
+
 /// A query that is being answered.
 struct page {
     struct index *index;
@@ -370,11 +373,13 @@ static int read_excerpt(struct page *page, uint64_t id)
     return code;
 }
 
-/// Adds a matching document to the page, unless it belongs to the other part of the ranking.
-static int add_hit(struct page *page, uint64_t id, struct span name, uint64_t part)
+/// Adds a matching document to the page, unless it belongs to another tier.
+static int add_hit(struct page *page, uint64_t id, struct span name, enum tier tier)
 {
     int code = read_missing(page, id);
-    if (code || (page->missing.size == 0) != (part == IN_HEADING))
+    size_t missing = page->missing.size;
+    enum tier own = missing == 0 ? TIER_ALL : missing < page->words.size ? TIER_SOME : TIER_NONE;
+    if (code || own != tier)
         return code;
     page->more = page->count == page->query->limit;
     if (page->more)
@@ -383,23 +388,35 @@ static int add_hit(struct page *page, uint64_t id, struct span name, uint64_t pa
     if (code)
         return code;
     page->count++;
-    page->last = part | id;
+    page->last = tier * ID_END + id;
     return span_push(page->hits, name) || span_push(page->hits, span_of_buffer(&page->excerpt))
                ? SQLITE_NOMEM
                : SQLITE_OK;
 }
 
-/// Continues the page with one part of the ranking: IN_HEADING, or 0 for all other matches.
-static int add_matches(struct page *page, uint64_t part, uint64_t below)
+/// Appends the words as prefixes, joined by an operator of FTS5. They have only letters, digits and
+/// marks, so they cannot end their quotes.
+static void append_words(sqlite3_str *expression, const struct page *page, const char *column,
+                         const char *between)
+{
+    for (size_t at = 0; at < page->words.size;) {
+        sqlite3_str_appendall(expression, at == 0 ? "(" : between);
+        struct span word = span_next(&page->words, &at);
+        sqlite3_str_appendf(expression, "%s\"%.*s\"*", column, (int)word.size, word.data);
+    }
+    sqlite3_str_appendall(expression, ")");
+}
+
+/// Continues the page with the matches of one tier whose ids are less than `below`.
+static int add_matches(struct page *page, enum tier tier, uint64_t below)
 {
     sqlite3_stmt *match = page->index->statements[MATCH];
     sqlite3_str *expression = sqlite3_str_new(NULL);
-    // Words have only letters, digits and marks, so they cannot end their quotes.
-    for (size_t at = 0; at < page->words.size;) {
-        struct span word = span_next(&page->words, &at);
-        sqlite3_str_appendf(expression, "%s\"%.*s\"* ", part == IN_HEADING ? "heading:" : "",
-                            (int)word.size, word.data);
+    if (tier == TIER_SOME) {
+        append_words(expression, page, "heading:", " OR ");
+        sqlite3_str_appendall(expression, " AND ");
     }
+    append_words(expression, page, tier == TIER_ALL ? "heading:" : "", " AND ");
     char *text = sqlite3_str_finish(expression);
     if (!text)
         return SQLITE_NOMEM;
@@ -408,7 +425,7 @@ static int add_matches(struct page *page, uint64_t part, uint64_t below)
     while (code == SQLITE_OK && !page->more && sqlite3_step(match) == SQLITE_ROW) {
         struct span name = column_text(match, 1);
         if (is_wanted(page, name, column_number(match, 2)))
-            code = add_hit(page, column_number(match, 0), name, part);
+            code = add_hit(page, column_number(match, 0), name, tier);
     }
     int stepped = sqlite3_reset(match);
     return code ? code : stepped;
@@ -418,7 +435,7 @@ int index_query(struct weft_buffer *hits_out, uint64_t *next_out, struct index *
                 const struct search_query *query)
 {
     struct page page = {.index = index, .query = query, .hits = hits_out};
-    bool in_headings = query->after == 0 || query->after >= IN_HEADING;
+    uint64_t after = query->after > 0 ? query->after : UINT64_MAX;
     weft_buffer_init(&page.words, NULL);
     weft_buffer_init(&page.patterns, NULL);
     weft_buffer_init(&page.missing, NULL);
@@ -431,11 +448,12 @@ int index_query(struct weft_buffer *hits_out, uint64_t *next_out, struct index *
     }
     if (code || page.words.size == 0 || page.patterns.size == 0)
         goto out;
-    if (in_headings)
-        code =
-            add_matches(&page, IN_HEADING, query->after ? query->after % IN_HEADING : IN_HEADING);
-    if (code == SQLITE_OK && !page.more)
-        code = add_matches(&page, 0, in_headings ? IN_HEADING : query->after);
+    for (int tier = TIER_ALL; tier >= TIER_NONE && code == SQLITE_OK && !page.more; tier--) {
+        uint64_t start = (uint64_t)tier * ID_END;
+        if (after > start)
+            code = add_matches(&page, (enum tier)tier,
+                               after - start < ID_END ? after - start : ID_END);
+    }
 out:
     *next_out = page.more ? page.last : 0;
     weft_buffer_finish(&page.words);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The file of the search index: an SQLite database with a full-text table (FTS5).
 //
-//   documents  id, name, trashed, erased_before      id = changed_ms << 20 | a counter
+//   documents  id, name, trashed, erased_before      id = changed_ms << 19 | a counter
 //   texts      id, heading (title and name), text    and for each word, the ids that have it
 //   state      incarnation, through, erasing
 //
