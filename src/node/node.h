@@ -158,7 +158,7 @@ struct request_params {
     struct span label;    // of a version, or the text that a list searches for
     struct span grantee;  // a subject, an email address, group:NAME or anyone
     struct span link_key; // the key or address of a link to revoke
-    struct span target;   // of an operation: a node's name, a directory, or an author to undo
+    struct span target;   // of an operation: a node, directory or author; or a new link as JSON
     struct span author;   // display name of the person who edits, or empty
     struct span base;     // the token of the version that the request starts from, or empty
     struct span if_match; // the digest in hex that the text must still have, or empty

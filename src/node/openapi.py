@@ -86,6 +86,8 @@ RESPONSES = {
     "get_copy": TEXT,
     "remove_copies": record({"removed": INTEGER, "refused": INTEGER}, problem=ANY),
     "list_access": record({"lines": array(STRING)}),
+    "list_people": record({"people": array(record({"name": STRING, "right": ref("Right"), "pattern": STRING},
+                                                  expires=INTEGER))}),
     "grant revoke admit": ref("AccessChange"),
     "get_right": record({"right": ref("Right")}),
     "create_link": record({"url": STRING}, expires=INTEGER),

@@ -411,7 +411,7 @@ static void handle_get_right(struct http_api *api, struct http_connection *conne
 static void handle_create_link(struct http_api *api, struct http_connection *connection,
                                const struct request_params *params)
 {
-    http_link_make(connection, &api->access, params->credential, params->body);
+    http_link_make(&api->requests, connection, &api->access, params);
 }
 
 static void handle_get_login(struct http_api *api, struct http_connection *connection,

@@ -12,6 +12,7 @@
 #include "codec/wire.h"
 #include "io/http/credential.h"
 #include "io/http/problem.h"
+#include "node/endpoints.h"
 
 static struct span text_of(const json_t *json, const char *name)
 {
@@ -112,9 +113,31 @@ void http_link_respond_login(struct http_connection *connection, const struct ht
                                   access->client, "scopes", access->scopes));
 }
 
-static void make(struct http_connection *connection, const struct http_access *access,
-                 struct span credential, struct access_link *link)
+/// Lets the node add a link with a name to its list of people. It responds with `json` afterwards.
+/// @param json Taken.
+static void record(struct http_requests *requests, struct http_connection *connection,
+                   const struct request_params *params, const char *key, json_t *json)
 {
+    char *text = json_dumps(json, JSON_COMPACT);
+    json_decref(json);
+    if (!text) {
+        http_problem(connection, 503, WIRE_INTERNAL, "this node is out of memory", NULL);
+        return;
+    }
+    http_requests_submit(requests, connection,
+                         &(struct request_params){.endpoint = &endpoint_record_invitation,
+                                                  .credential = params->credential,
+                                                  .trusted = params->trusted,
+                                                  .link_key = span_of_text(key),
+                                                  .target = span_of_text(text)});
+    free(text);
+}
+
+static void make(struct http_requests *requests, struct http_connection *connection,
+                 const struct http_access *access, const struct request_params *params,
+                 struct access_link *link)
+{
+    struct span credential = params->credential;
     char key[TICKET_TEXT_BYTES];
     char address[ACCESS_URL_BYTES];
     struct claims claims = {.link = false};
@@ -150,21 +173,26 @@ static void make(struct http_connection *connection, const struct http_access *a
                                             .detail = link->name,
                                             .right = right_name(link->right)});
         access_url(address, access->url, link->pattern, key);
-        respond(connection, json_pack("{s:s, s:o*}", "url", address, "expires",
-                                      end_ms ? json_integer((json_int_t)(end_ms / 1000)) : NULL));
+        json_t *json = json_pack("{s:s, s:o*}", "url", address, "expires",
+                                 end_ms ? json_integer((json_int_t)(end_ms / 1000)) : NULL);
+        if (link->name.size > 0)
+            record(requests, connection, params, key, json);
+        else
+            respond(connection, json);
     } else {
         http_problem(connection, 413, WIRE_TOO_LARGE, "the names are too long for a link", NULL);
     }
 }
 
-void http_link_make(struct http_connection *connection, const struct http_access *access,
-                    struct span credential, struct span body)
+void http_link_make(struct http_requests *requests, struct http_connection *connection,
+                    const struct http_access *access, const struct request_params *params)
 {
+    struct span body = params->body;
     struct access_link link;
     const char *why = "on this node everybody may do everything, so nobody needs a link";
     json_t *json = json_loadb((const char *)body.data, body.size, JSON_REJECT_DUPLICATES, NULL);
     if (access->access && read_link(&link, json, &why))
-        make(connection, access, credential, &link);
+        make(requests, connection, access, params, &link);
     else
         http_problem(connection, 400, WIRE_BAD_REQUEST, why, NULL);
     json_decref(json);

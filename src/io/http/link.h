@@ -6,12 +6,13 @@
 //   POST /v1/links  {"document": "notes/*", "right": "write", "name": "Berta", "for": 86400}
 //                               ->  {"url": "https://docs.example.org/#k=..."}
 //
-// May include: io/access/access.h, io/http/http.h, node/.
+// May include: io/access/access.h, io/http/, node/.
 #ifndef WEFT_IO_HTTP_LINK_H
 #define WEFT_IO_HTTP_LINK_H
 
 #include "io/access/access.h"
 #include "io/http/http.h"
+#include "io/http/requests.h"
 #include "node/node.h"
 #include "node/ports.h"
 
@@ -43,9 +44,8 @@ void http_link_respond_right(struct http_connection *connection, const struct ht
                              struct span credential, struct span document);
 /// Answers with the address at which people sign in.
 void http_link_respond_login(struct http_connection *connection, const struct http_access *access);
-/// Creates a link and responds with its address.
-/// @param body Its properties, as JSON.
-void http_link_make(struct http_connection *connection, const struct http_access *access,
-                    struct span credential, struct span body);
+/// Creates a link and responds with its address. The body has its properties, as JSON.
+void http_link_make(struct http_requests *requests, struct http_connection *connection,
+                    const struct http_access *access, const struct request_params *params);
 
 #endif

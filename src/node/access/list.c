@@ -158,6 +158,13 @@ bool access_list_locks_out(const struct access *access, struct span who)
     return range.first == range.end;
 }
 
+bool access_list_invitation_ended(const struct node *node, const struct rule *invitation)
+{
+    return invitation->time_ms <= node->clock->wall_ms(node->clock) ||
+           rules_grant_stamp(&node->access.rules, invitation->by, invitation->pattern) !=
+               invitation->id;
+}
+
 // ----------------------------------------------------------------------------------------- editing
 
 /// An edit of the list: it deletes the rules that are doomed, and appends `text`.
@@ -251,6 +258,7 @@ static void revoke(struct list_edit *edit, const struct rules *rules, struct spa
     if (key.whom != WHOM_PERSON)
         return;
     doom_all(edit, rules_find(rules, rule_key_of(who, RULE_ADMIT)));
+    doom_all(edit, rules_find(rules, rule_key_of(who, RULE_INVITE)));
     for (struct rule_range range = rules_find(rules, key); range.first < range.end; range.first++)
         replace_revocation(edit, *range.first, &time_ms);
     put_who(edit, "revoke ", who);
@@ -347,6 +355,28 @@ static void grant(struct list_edit *edit, const struct access *access,
     put_pattern(edit, change->pattern);
 }
 
+/// Notes a link with a name. It replaces the notes of links that have ended, or that give the same
+/// right and end no later.
+static void invite(struct list_edit *edit, const struct node *node,
+                   const struct access_change *change)
+{
+    const struct rules *rules = &node->access.rules;
+    struct rule_range range = rules_with_stem(
+        rules_find(rules, rule_key_of(change->who, RULE_INVITE)), pattern_stem(change->pattern));
+    for (; range.first < range.end; range.first++) {
+        struct rule *rule = *range.first;
+        if (access_list_invitation_ended(node, rule) ||
+            (span_equal(rule->pattern, change->pattern) && rule->right == change->right &&
+             rule->time_ms <= change->until_ms))
+            doom(edit, rule);
+    }
+    put_source(edit, rules, change);
+    put_who(edit, "invite ", change->who);
+    put_text(edit, " ");
+    put_text(edit, right_name(change->right));
+    put_pattern(edit, change->pattern);
+}
+
 static bool has_controls(struct span text)
 {
     for (size_t i = 0; i < text.size; i++)
@@ -360,11 +390,17 @@ static enum weft_status check_change(const struct access *access,
 {
     bool has_who = change->who.size > 0;
     bool has_pattern = change->pattern.size > 0;
-    bool complete = change->verb == ACCESS_GRANT    ? has_who && has_pattern
+    bool complete = change->verb == ACCESS_ADMIT    ? has_who
                     : change->verb == ACCESS_REVOKE ? has_who != has_pattern
-                                                    : has_who;
+                                                    : has_who && has_pattern;
     if (!complete || has_controls(change->who) || has_controls(change->pattern))
         return WEFT_MALFORMED; // a line break would start another rule
+    if (change->verb == ACCESS_INVITE) {
+        if (rule_key_of(change->who, RULE_INVITE).whom != WHOM_PERSON)
+            return WEFT_MALFORMED; // such a name could not be revoked
+        bool is_full = weft_doc_length(access->list->doc, WEFT_UTF8) > ACCESS_GRANT_BYTES_MAX;
+        return is_full ? WEFT_LIMIT : WEFT_OK;
+    }
     if (change->verb != ACCESS_GRANT || change->right == RIGHT_NONE)
         return WEFT_OK;
     bool shares = change->scope.size > 0;
@@ -448,6 +484,8 @@ enum weft_status access_list_edit(struct node *node, const struct access_change 
     doom_all(&edit, ended);
     if (change->verb == ACCESS_GRANT)
         grant(&edit, access, change);
+    else if (change->verb == ACCESS_INVITE)
+        invite(&edit, node, change);
     else if (change->verb == ACCESS_ADMIT)
         admit(&edit, access, change->who);
     else if (change->who.size > 0)

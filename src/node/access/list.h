@@ -7,6 +7,8 @@
 //   grant anyone view public/*
 //   until 1797778805000 0 by 17 grant 18 read notes/7       ends with 17's temporary right: at that
 //                                                           time, or when the stamp (0) changes
+//   until 18446744073709551615 0 by Berta by link:9f04c27d11e6a83b invite Berta write *
+//                                                only for lists: Berta has this link until it ends
 //   revoke 17 before 01797778805120              17 is locked out; earlier credentials are void
 //   admit 17 9127364512093847561                 ends the lockout by exactly these revocations
 //   revoke link:9f04c27d11e6a83b before 01797778805120      ends one link
@@ -29,10 +31,13 @@ void access_list_finish(struct node *node);
 bool access_list_admits_anyone(const struct node *node, enum right right);
 /// Returns whether a person was revoked, and has not been admitted since.
 bool access_list_locks_out(const struct access *access, struct span who);
+/// Returns whether the link of a RULE_INVITE has expired or was revoked.
+bool access_list_invitation_ended(const struct node *node, const struct rule *invitation);
 
 enum access_verb {
     ACCESS_GRANT,  // gives `who` a right to `pattern`; RIGHT_NONE takes it back
     ACCESS_REVOKE, // locks out `who`; without `who`, ends the links to `pattern`
+    ACCESS_INVITE, // notes that `who` has the link `by`
     ACCESS_ADMIT,  // ends the lockout of `who`
 };
 

@@ -106,7 +106,7 @@ static enum rule_kind read_grant(struct rule *rule, struct span line)
     return RULE_UNREADABLE;
 }
 
-/// Reads "TIME STAMP by NAME by NAME ... grant ...".
+/// Reads "TIME STAMP by NAME by NAME ... grant ...", or the same with "invite".
 static enum rule_kind read_temporary_grant(struct rule *rule, struct span line)
 {
     uint8_t *by = rule->bytes + rule->line.size;
@@ -118,6 +118,8 @@ static enum rule_kind read_temporary_grant(struct rule *rule, struct span line)
         rule->by.size += read_name(by + rule->by.size, &line);
         by[rule->by.size++] = '\n';
     }
+    if (span_is(word, "invite"))
+        return read_grant(rule, line) == RULE_GRANT ? RULE_INVITE : RULE_UNREADABLE;
     return span_is(word, "grant") ? read_grant(rule, line) : RULE_UNREADABLE;
 }
 
@@ -244,7 +246,9 @@ static bool is_indexed(const struct rule *rule, enum rule_order order)
     if (order == BY_KEY)
         return rule->key.kind != RULE_UNREADABLE;
     bool grant = rule->key.kind == RULE_GRANT || rule->key.kind == RULE_OPERATE;
-    return grant && (order == BY_PATTERN || rule->time_ms != RULE_FOREVER);
+    if (order == BY_PATTERN)
+        return grant;
+    return (grant || rule->key.kind == RULE_INVITE) && rule->time_ms != RULE_FOREVER;
 }
 
 static struct rule_range all_of(const struct rule_index *index)

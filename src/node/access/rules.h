@@ -26,6 +26,7 @@ enum rule_kind {
     RULE_OPERATE,    // the right to operate nodes
     RULE_REVOKE,     // of a person or of one link
     RULE_ADMIT,      // ends the lockout of a person
+    RULE_INVITE,     // only notes that a link with a name was made; it gives no right
     RULE_LINKS,      // revokes the links to documents
 };
 
@@ -64,7 +65,7 @@ struct rule_line {
 enum rule_order {
     BY_KEY,     // all readable rules
     BY_PATTERN, // the grants
-    BY_END,     // the grants that end
+    BY_END,     // the grants and invitations that end
     RULE_ORDERS
 };
 

@@ -225,6 +225,7 @@ struct grant request_grant_needs(struct node *node, const struct request_params 
 struct grant request_revoke_needs(struct node *node, const struct request_params *params);
 // Responses to errors of changing the access list.
 void request_refuse_grant(struct node *node, struct request_id id, enum weft_status status);
+void request_refuse_invitation(struct node *node, struct request_id id, enum weft_status status);
 void request_refuse_revoke(struct node *node, struct request_id id, enum weft_status status);
 /// Returns whether a request edits the access list.
 bool request_edits_list(const struct request_params *params);

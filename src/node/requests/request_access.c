@@ -349,10 +349,73 @@ void handle_list_access(struct node *node, struct request_id id,
     access_list_refresh(node);
     struct json json = {&body, !node->access.readable};
     json_raw(&json, "{\"lines\":[");
-    for (uint32_t i = 0; i < rules->line_count; i++) {
+    for (uint32_t i = 0, count = 0; i < rules->line_count; i++) {
         struct span line = rules->lines[i].rule->line;
-        json_raw(&json, i == 0 ? "\n" : ",\n");
+        if (rules->lines[i].rule->key.kind == RULE_INVITE)
+            continue; // it is no rule
+        json_raw(&json, count++ == 0 ? "\n" : ",\n");
         json_put_string(&json, span_split(&line, '\n'));
+    }
+    json_raw(&json, "]}");
+    request_respond_json(node, id, 200, &json, NULL, NULL);
+}
+
+enum weft_status handle_record_invitation(struct node *node, const struct request_params *params,
+                                          struct room *room, uint64_t agent)
+{
+    assert(room == node->access.list);
+    struct claims link;
+    if (!read_link(&link, node, params->link_key))
+        return WEFT_INVALID;
+    struct access_change change = {.verb = ACCESS_INVITE,
+                                   .who = link.subject,
+                                   .right = link.grants[0].right,
+                                   .pattern = link.grants[0].pattern,
+                                   .until_ms = link.expires_ms ? link.expires_ms : RULE_FOREVER,
+                                   .by = &link};
+    return access_list_edit(node, &change, agent);
+}
+
+void request_refuse_invitation(struct node *node, struct request_id id, enum weft_status status)
+{
+    if (status == WEFT_MALFORMED)
+        request_refuse(node, id, WIRE_BAD_REQUEST,
+                       "a person cannot be named anyone or group:..., and the document cannot have "
+                       "control characters");
+    else
+        request_refuse_grant(node, id, status);
+}
+
+/// Responds to create_link, whose response came with the request; taken.
+static void respond_invitation(struct node *node, struct request *request)
+{
+    if (!request->gone)
+        request_respond(node, request->id, 200, "application/json", request->params.target, NULL,
+                        NULL);
+    request_destroy(node, request);
+}
+
+void handle_list_people(struct node *node, struct request_id id,
+                        const struct request_params *params)
+{
+    (void)params;
+    const struct rules *rules = &node->access.rules;
+    struct weft_buffer body;
+    weft_buffer_init(&body, &node->allocator);
+    access_list_refresh(node);
+    struct json json = {&body, !node->access.readable};
+    json_raw(&json, "{\"people\":[");
+    for (uint32_t i = 0, count = 0; i < rules->line_count; i++) {
+        const struct rule *rule = rules->lines[i].rule;
+        if (rule->key.kind != RULE_INVITE || access_list_invitation_ended(node, rule))
+            continue;
+        json_raw(&json, count++ == 0 ? "\n{" : ",\n{");
+        json_add_string(&json, "name", rule->key.who);
+        json_add_string(&json, "right", span_of_text(right_name(rule->right)));
+        json_add_string(&json, "pattern", rule->pattern);
+        if (rule->time_ms != RULE_FOREVER)
+            json_add_u64(&json, "expires", rule->time_ms / 1000);
+        json_raw(&json, "}");
     }
     json_raw(&json, "]}");
     request_respond_json(node, id, 200, &json, NULL, NULL);
@@ -396,6 +459,11 @@ static bool is_new_kind(struct node *node, const struct request_params *params)
 
 bool request_respond_spread(struct node *node, struct request *request)
 {
+    if (request->params.endpoint == &endpoint_record_invitation) {
+        respond_invitation(node,
+                           request); // it changes no right, so no other node has to confirm it
+        return true;
+    }
     bool waits = spread_waits(node, request->list_edits) || node->now_ms < request->earliest_ms;
     if (waits && node->now_ms < request->deadline_ms && !request->gone)
         return false;
