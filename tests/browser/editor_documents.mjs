@@ -36,7 +36,7 @@ async function anOpenDocumentOffersARestoreOnlyWhenTextIsMissing() {
 const rows = (page) => page.$$eval("#documents li", (items) => items.map((item) =>
   [...item.querySelectorAll(".name, .line, .when")].map(({ textContent }) => textContent).join("|")));
 
-async function documentsAreFoundByNameOrFirstLineAndOpenUnderAnyName() {
+async function documentsAreFoundByNameOrTextAndOpenUnderAnyName() {
   const page = await come(0), [node, other] = cluster.nodes;
   for (const name of ["Plan", "Minutes of May", "Minutes of June"])
     await node.put(name, `# ${name}\n\n- [ ] Of ${name}`);
@@ -47,19 +47,16 @@ async function documentsAreFoundByNameOrFirstLineAndOpenUnderAnyName() {
   await page.goto(node.origin);
   await page.waitForSelector("#documents >> text=Plan");
   await page.fill("#wanted", "of ju");
-  const june = "Minutes of June|Of Minutes of June|Just now";
+  const june = "Minutes of June|# Minutes of June - [ ] Of Minutes of June|Just now";
   await until("one is left", async () => String(await rows(page)) === june);
   await page.fill("#wanted", "OF PLAN");
-  await until("its first line is looked at", async () => String(await rows(page)) === "Plan|Of Plan|Just now");
+  await until("its text is searched", async () => String(await rows(page)) === "Plan|# Plan - [ ] Of Plan|Just now");
   await page.unroute("**/v1/docs?*");
   await page.click("#documents a");
   await page.waitForSelector(CONTENT);
   expect(await page.textContent("#name") === "Plan", "another one is open");
   for (const name of ["..", "50 % of #1?", "Übersicht"]) {
-    await page.click("#sheet header a");
-    await page.fill("#wanted", name);
-    if (name === "..") await page.click("text=Create “..”");
-    else await page.keyboard.press("Enter");
+    await page.goto(`${node.origin}/?doc=${encodeURIComponent(name)}`);
     await page.waitForSelector(CONTENT);
     expect(await page.textContent("#name") === name, name);
     await page.click(CONTENT);
@@ -584,7 +581,7 @@ async function aLinkGrantsItsRightsAndIsRemovedFromTheAddressBar() {
 await runWithPeople([
   aLinkGrantsItsRightsAndIsRemovedFromTheAddressBar,
   anOpenDocumentOffersARestoreOnlyWhenTextIsMissing,
-  documentsAreFoundByNameOrFirstLineAndOpenUnderAnyName,
+  documentsAreFoundByNameOrTextAndOpenUnderAnyName,
   aDocumentIsDeletedForEveryoneAfterConfirmation,
   typingDuringADeletionDoesNotRecreateTheDocument,
   reopeningADeletedDocumentAsksWhatToDoWithIt,

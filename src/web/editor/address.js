@@ -41,8 +41,8 @@ export function urlOf(address) {
 }
 
 /** Opens a document, or the list, in this page. */
-export function go(name) {
-  history.pushState(null, "", addressOf(name));
+export function go(name, address = addressOf(name)) {
+  history.pushState(null, "", address);
   dispatchEvent(new PopStateEvent("popstate"));
 }
 
@@ -53,6 +53,6 @@ export function followLinks() {
     if (link?.origin !== location.origin || link.pathname !== homePath() || link.target !== "") return;
     if (button !== 0 || altKey || ctrlKey || metaKey || shiftKey) return;
     event.preventDefault();
-    go(nameOf(link));
+    go(nameOf(link), link.pathname + link.search);
   });
 }

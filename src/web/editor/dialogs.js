@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // All of the page's dialogs work alike. They open below their button, in the middle if they ask a question (class
 // "asks"), and from the bottom on phones. A click outside closes a dialog, and the caret returns to where it was.
+import { element } from "./dom.js";
 
 const GAP = 4; // pixels between a button and its dialog
 const EDGE = 8; // and between a dialog and the edge of the page
@@ -59,6 +60,25 @@ export function show(dialog, button = null) {
   dialog.returnValue = "";
   dialog.showModal();
   if (button !== null) place(dialog, button);
+}
+
+/** Creates a dialog in the middle of the page, and opens it. It is removed when it closes. */
+export function showOnce(title, properties, ...children) {
+  const dialog = element("dialog", { className: "asks", "aria-label": title, ...properties },
+    element("h2", {}, title), ...children);
+  dialog.addEventListener("close", () => dialog.remove());
+  document.body.append(dialog);
+  show(dialog);
+  return dialog;
+}
+
+/** Shows a form with Cancel and one more button. Resolves to whether the user chose that button. */
+export function showQuestion(title, children, label, { isDangerous = false } = {}) {
+  const buttons = element("div", { className: "row" },
+    element("button", { type: "button", onclick: () => dialog.close() }, "Cancel"),
+    element("button", { className: isDangerous ? "bad" : "main", value: "yes" }, label));
+  const dialog = showOnce(title, {}, element("form", { method: "dialog" }, ...children, buttons));
+  return new Promise((done) => dialog.addEventListener("close", () => done(dialog.returnValue === "yes")));
 }
 
 /** Opens a dialog that does not take the focus, so people can keep typing. Closing it returns to the text. */

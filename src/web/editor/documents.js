@@ -3,19 +3,26 @@
 import { IndexedDBStore } from "../client/index.js";
 import { inTime } from "../client/persistence.js";
 import { remember, remembered } from "./dom.js";
+import { hasWords } from "./matches.js";
 import { isRefusal, requestAny } from "./nodes.js";
-import { credentialsFor, database, entered } from "./passes.js";
+import { authorization, credentialsFor, database, entered } from "./passes.js";
+import { isRandomName, titleOf } from "./titles.js";
 
 const PAGES_MAX = 50; // the most pages to search
-const REMEMBERED = 50;
+const SEARCH_CHARACTERS = 64; // a node accepts 256 bytes
+const REMEMBERED = 500;
 const SYSTEM = ".weft/"; // documents of the nodes themselves, such as the access list
 
 /**
  * @typedef {object} Row a document, as GET /v1/docs returns it
  * @property {string} name
+ * @property {string} [title]
+ * @property {boolean} [trashed]
+ * @property {number} [comments]
  * @property {number} [changed_ms]
  * @property {string} [changed_by]
  * @property {string} [first_line]
+ * @property {string} [excerpt]
  * @property {{ name?: string, color?: string }[]} [here]
  * @property {boolean} [damaged]
  */
@@ -25,53 +32,77 @@ const query = (parameters) => Object.entries(parameters).map(([key, value]) =>
   `${key}=${encodeURIComponent(value)}`).join("&");
 
 // A page of results may be empty even though more follow.
-async function request(search, count) {
+async function request(search, count, inTrash) {
   const rows = [];
-  let after = "";
+  let after = "", gap = null;
   for (let page = 0; page < PAGES_MAX && after !== null && rows.length <= count; page++) {
-    const wanted = { sort: "changed", limit: count + 1 - rows.length, search, after };
-    const { documents, next } = await requestAny(`/v1/docs?${query(wanted)}`);
+    const wanted = { sort: "changed", limit: count + 1 - rows.length, trashed: Number(inTrash), after,
+      search: [...search].slice(0, SEARCH_CHARACTERS).join("") };
+    const { documents, next, incomplete } = await requestAny(`/v1/docs?${query(wanted)}`);
     rows.push(...documents.filter(({ name }) => !name.startsWith(SYSTEM)));
     after = next;
+    gap ??= incomplete;
   }
-  return rows;
+  return { rows, gap };
 }
 
-// Lists the documents on this device, with the details that a node last reported.
-async function lookHere(search) {
-  const known = remembered("listed", []), part = search.toLowerCase();
-  let names = [];
+// Remembers rows for the offline list. They replace earlier ones of the same documents.
+function rememberRows(rows) {
+  const before = remembered("listed", []), names = new Set(rows.map(({ name }) => name));
+  const brief = rows.map(({ here, excerpt, epoch, digest, ...row }) => row);
+  remember("listed", [...brief, ...before.filter(({ name }) => !names.has(name))].slice(0, REMEMBERED));
+}
+
+/** Remembers an open document's title, and whether it is in the trash. No node may know that yet. */
+export function rememberHeading({ name, data }) {
+  const row = remembered("listed", []).find((each) => each.name === name) ?? { name };
+  const title = data.get("title"), trashed = data.get("trashed") === true || undefined;
+  if (row.title !== title || row.trashed !== trashed) rememberRows([{ ...row, title, trashed }]);
+}
+
+// The names of the documents that this device has saved.
+async function savedNames() {
   try {
     const store = await inTime(IndexedDBStore.open({ database: database() }));
-    names = (await inTime(store.names())).filter((name) => !name.endsWith("\x01")); // those hold files
+    const names = await inTime(store.names());
     store.close();
+    return names.filter((name) => !name.endsWith("\x01")); // those hold files
   } catch {
-    // nothing is saved here
+    return []; // nothing is saved here
   }
-  const rows = [...known.filter(({ name }) => names.includes(name)),
-    ...names.filter((name) => !known.some((row) => row.name === name)).sort().map((name) => ({ name }))];
-  return rows.filter(({ name, first_line: line = "" }) => `${name}\n${line}`.toLowerCase().includes(part));
 }
 
 /**
- * Finds the first documents whose name or first line contains `search`.
- * @returns {Promise<{ rows: Row[], more: boolean, offline: boolean }>} `offline`: the rows come from this device
+ * Finds the first documents that have all words of `search`. Those with unsent edits were edited here most recently, so
+ * they come first.
+ * @returns {Promise<{ rows: Row[], more: boolean, offline: boolean, gap?: string }>} `offline`: the rows come from this
+ *   device. `gap`: why the node could not search all texts, as `incomplete` in its answer
  */
-export async function findDocuments(search, count) {
-  let rows = null;
-  if (!remembered("offline", false)) rows = await request(search, count).catch((error) => isRefusal(error) ? [] : null);
-  const offline = rows === null;
-  if (offline) rows = await lookHere(search);
-  else if (search === "") remember("listed", rows.slice(0, REMEMBERED).map(({ here, ...row }) => row));
-  return { rows: rows.slice(0, count), more: rows.length > count, offline };
+export async function findDocuments(search, count, inTrash = false) {
+  const answer = remembered("offline", false) ? null
+    : await request(search, count, inTrash).catch((error) => (isRefusal(error) ? { rows: [] } : null));
+  const offline = answer === null, names = offline ? await savedNames() : [];
+  const unsent = remembered("unsent", []), isSent = ({ name }) => !unsent.includes(name);
+  const known = new Map(remembered("listed", []).map((row) => [row.name, row]));
+  const rowOf = (name) => known.get(name) ?? { name };
+  const matches = ({ name, title }) => hasWords(`${titleOf(name, title)} ${isRandomName(name) ? "" : name}`, search);
+  const listed = answer?.rows ?? names.sort().map(rowOf).filter(matches)
+    .sort((a, b) => (b.changed_ms ?? 0) - (a.changed_ms ?? 0));
+  const first = unsent.map(rowOf).flatMap(({ name, title, trashed }) => {
+    const row = listed.find((each) => each.name === name);
+    return row || matches({ name, title }) ? [{ ...row, name, title, trashed }] : [];
+  });
+  if (!offline) rememberRows(listed.filter(isSent));
+  const rows = [...first, ...listed.filter(isSent)].filter(({ trashed = false }) => trashed === inTrash);
+  return { rows: rows.slice(0, count), more: rows.length > count, offline, gap: answer?.gap };
 }
 
-/** Whether a document with this name exists, as far as we can tell right now. */
-export async function isThere(name) {
-  const response = requestAny(`/v1/docs?${query({ prefix: name, limit: 1 })}`);
-  const { documents } = await response.catch(async () => ({ documents: (await lookHere("")).filter((row) =>
-    row.name === name) }));
-  return documents[0]?.name === name;
+/** Whether the user manages all documents of a node with access control. */
+export async function isManager() {
+  const headers = await authorization(true);
+  if (!headers.Authorization || remembered("offline", false)) return false;
+  const { right } = await fetch("v1/access/*", { headers }).then((response) => response.json()).catch(() => ({}));
+  return right === "manage";
 }
 
 /** Whether the user needs a link to open anything here. */

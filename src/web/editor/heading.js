@@ -3,6 +3,7 @@
 // and in the window, and above a rich text.
 import { mayWrite } from "./access.js";
 import { hide } from "./dialogs.js";
+import { rememberHeading } from "./documents.js";
 import { $, speak } from "./dom.js";
 import { takeStarted } from "./new_document.js";
 import { unnotice } from "./notices.js";
@@ -75,7 +76,9 @@ export class Heading {
   }
 
   #read() {
-    if (this.#timer === null) this.#take(this.doc.data.toJSON());
+    if (this.#timer !== null) return;
+    this.#take(this.doc.data.toJSON());
+    rememberHeading(this.doc);
   }
 
   async #poll() {

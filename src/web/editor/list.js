@@ -1,21 +1,34 @@
 // SPDX-License-Identifier: MIT
-// The list of documents, most recently changed first. Search matches any part of a name or first line.
+// The list of documents, most recently changed first, with its search and its trash.
+import ellipsis from "lucide-static/icons/ellipsis.svg";
+import fileText from "lucide-static/icons/file-text.svg";
+import messageSquare from "lucide-static/icons/message-square.svg";
 import { explainAccount, showAccount } from "./account.js";
-import { addressOf, go } from "./address.js";
-import { findDocuments, followDocuments, isStranger } from "./documents.js";
-import { $, element, remembered } from "./dom.js";
+import { addressOf } from "./address.js";
+import { findDocuments, followDocuments, isManager, isStranger } from "./documents.js";
+import { $, element, icon, remembered } from "./dom.js";
+import { firstMatch, withMarks } from "./matches.js";
 import { newDocument } from "./new_document.js";
+import { notice } from "./notices.js";
 import { disc, personOf } from "./people.js";
-import { ago, wrongWithName } from "./words.js";
+import { titleOf } from "./titles.js";
+import { ago, plural } from "./words.js";
 
 const SHOWN = 50; // rows at first, and with each "Show more"
 const DISCS = 3;
 const RENEW_MS = 5000; // people come and go even when no document changes
 const PATIENCE_MS = 300; // before the loading state is shown
+const INDEXING_MS = 1000; // before a search is repeated that the node could not complete yet
 const UNSENT = "Not sent yet";
+const GAPS = {
+  indexing: "The server is still reading some documents, so there may be more results.",
+  failed: "The server can't search whole texts right now. Only titles and first lines are searched.",
+  off: "This server only searches titles and first lines.",
+};
 
 let limit = SHOWN;
-let found = null; // what is shown: { search, rows, more, offline }; null: nothing was loaded yet
+let inTrash = false;
+let found = null; // what is shown: `search`, and the result of findDocuments(); null: nothing was loaded yet
 let requests = 0; // counts requests, so that only the latest answer is shown
 let loading = Promise.resolve(); // the latest request
 let underWay = 0;
@@ -29,7 +42,7 @@ function putHere(here) {
     name === one.name && color === one.color) === at); // once per person, not per tab
   if (people.length === 0) return [];
   return [...people.slice(0, DISCS).map((one) => disc(one, people)),
-    element("span", { className: "spoken" }, people.map(({ name }) => name).join(", ")), "here now"];
+    element("span", { className: "spoken" }, `${people.map(({ name }) => name).join(", ")} here now`)];
 }
 
 // Programs that give no name are named after their node, which is no help here. Neither are guests' numbers.
@@ -46,25 +59,46 @@ function whenOf({ name, damaged, changed_ms: changed = 0, changed_by: by = "" })
 const plain = (line) => line.replace(/^(#{1,6}|>|[-*+]( \[[ xX]\])?|\d+[.)]) +/, "")
   .replace(/(\*\*|~~|`)(.+?)\1/g, "$2");
 
+// Imports a module that is loaded on first use.
+const loadPart = (module, use) =>
+  module.then(use, () => notice("part", "That didn't load. Try again when you're online."));
+
+function createItem(name) {
+  const part = (className, tag = "span") => element(tag, { className });
+  const menu = element("button", { type: "button", className: "icon", "aria-haspopup": "dialog", onclick: () =>
+    loadPart(import("./list_menu.js"), ({ openRowMenu }) => openRowMenu(menu, item.row, found.offline, reload)) },
+  icon(ellipsis));
+  const item = element("li", { "data-name": name }, element("a", {}, icon(fileText), part("name", "bdi"),
+    part("line", "bdi"), element("span", { className: "facts" }, part("here"), part("comments"), part("when"))), menu);
+  return item;
+}
+
 // Updates only what has changed, so that selections and screen readers are not disturbed.
-function fill(item, { name, here = [], first_line: line = "", ...row }) {
-  const faces = JSON.stringify(here), when = whenOf({ name, ...row });
-  if (item.firstChild === null)
-    item.append(element("a", { href: addressOf(name) }, element("bdi", { className: "name" }, name),
-      element("span", { className: "here" }), element("bdi", { className: "line" }), element("span")));
-  const [, people, text, time] = item.firstChild.children;
-  if (people.dataset.people !== faces) people.replaceChildren(...putHere(here));
-  people.dataset.people = faces;
-  if (text.textContent !== plain(line)) text.textContent = plain(line);
-  if (time.textContent !== when) time.textContent = when;
-  time.className = when === UNSENT ? "when unsent" : "when";
+function fill(item, row) {
+  const { name, here = [], comments = 0, excerpt, first_line: line = "" } = item.row = row, { search } = found;
+  const title = titleOf(name, row.title), text = excerpt ?? (row.kind === "rich" ? line : plain(line));
+  const when = whenOf(row), match = firstMatch(excerpt ?? "", search);
+  const put = (selector, values, create) => {
+    const part = item.querySelector(selector), key = JSON.stringify(values);
+    if (part.key !== key) part.replaceChildren(...create());
+    part.key = key;
+  };
+  put(".name", [title, search], () => withMarks(title, search));
+  put(".line", [text, search], () => withMarks(text.replaceAll("\ufffc", ""), search));
+  put(".here", here, () => putHere(here));
+  put(".comments", comments, () => (comments === 0 ? [] : [icon(messageSquare), String(comments),
+    element("span", { className: "spoken" }, comments === 1 ? " open comment" : " open comments")]));
+  put(".when", when, () => [when]);
+  item.querySelector(".when").classList.toggle("unsent", when === UNSENT);
+  item.firstChild.href = addressOf(name) + (match === null ? "" : `&find=${encodeURIComponent(match)}`);
+  item.lastChild.setAttribute("aria-label", `Menu for ${title}`);
 }
 
 // Reuses the elements of documents that stay in the list, which preserves focus and selection.
 function putRows(rows) {
   const before = new Map([...$("documents").children].map((item) => [item.dataset.name, item]));
   const items = rows.map((row) => {
-    const item = before.get(row.name) ?? element("li", { "data-name": row.name });
+    const item = before.get(row.name) ?? createItem(row.name);
     fill(item, row);
     return item;
   });
@@ -84,51 +118,47 @@ function renewRows(rows) {
 
 // ---------------------------------------------------------------------------------------------------------- the list
 
-function showNote(offline, isEmpty) {
+// A live region would read its text out again if it were set to the same value.
+const say = (id, text) => $(id).textContent !== text && ($(id).textContent = text);
+
+function showNote({ search, offline, gap, rows }) {
   const isChosen = remembered("offline", false);
-  const here = isEmpty ? "" : " These documents are saved on this device.";
-  const note = offline ? `${isChosen ? "You're working offline." : "You're offline."}${here}` : "";
-  if ($("list_note").textContent !== note) $("list_note").textContent = note; // or it would be read out again
+  const here = search !== "" ? " Only titles on this device are searched."
+    : rows.length > 0 ? " These documents are saved on this device." : "";
+  const state = isChosen && search === "" ? "You're working offline." : "You're offline.";
+  say("list_note", offline ? state + here : GAPS[gap] ?? "");
   $("list_online").hidden = !isChosen;
 }
 
-function showNone(search, offline) {
-  const isNew = search === "" && !offline;
-  $("none_title").textContent = isNew ? "No documents yet" : search === "" ? "No documents on this device"
-    : `Nothing found for “${search}”`;
-  $("none_text").textContent = isNew ? "Write notes and plans with other people. Your documents will appear here."
-    : search === "" ? "You can start one now. It will be sent when you're back online."
-      : "Check the spelling, or start a new document.";
-  $("none_do").textContent = search === "" ? "New document" : `Create “${search}”`;
-  $("none_do").className = search === "" ? "main" : "";
-  $("none_do").hidden = found.stranger;
-  if (!found.stranger) return;
-  $("none_title").textContent = "Nothing has been shared with you yet";
-  $("none_text").textContent = explainAccount() ?? "You need a link to open a document. Ask someone to send you one.";
-}
-
-// Documents with unsent edits were edited here most recently, so they come first.
-function withUnsent({ search, rows }) {
-  const part = search.toLowerCase(), unsent = remembered("unsent", []);
-  const first = unsent.map((name) => rows.find((row) => row.name === name) ?? { name })
-    .filter((row) => rows.includes(row) || row.name.toLowerCase().includes(part));
-  return [...first, ...rows.filter((row) => !first.includes(row))];
+// The title and the text that replace an empty list.
+function explainNone({ search, offline, gap, stranger }) {
+  if (stranger) {
+    return ["Nothing has been shared with you yet",
+      explainAccount() ?? "You need a link to open a document. Ask someone to send you one."];
+  }
+  const nothing = gap === "indexing" ? "Nothing found yet" : "Nothing found";
+  if (search !== "") return [`${nothing} for “${search}”`, "Check the spelling, or try fewer words."];
+  if (inTrash) return ["The trash is empty", "Documents stay in the trash until a manager deletes them forever."];
+  return offline ? ["No documents on this device", "You can start one now. It will be sent when you're back online."]
+    : ["No documents yet", "Write notes and plans with other people. Your documents will appear here."];
 }
 
 /** Shows what was found. `still`: the rows keep their places. */
 function show(still) {
-  const { search, more, offline } = found, rows = withUnsent(found), isEmpty = rows.length === 0;
+  const { search, rows, more, stranger } = found;
   if (still) renewRows(rows);
   else putRows(rows);
-  const isShown = $("documents").childElementCount > 0;
-  $("documents").hidden = !isShown;
+  const count = $("documents").childElementCount;
+  $("documents").hidden = count === 0;
   $("documents").removeAttribute("aria-busy");
-  $("none").hidden = isShown;
+  $("none").hidden = count > 0;
   $("more").hidden = !more;
-  // An empty list has its own button for the first document, and nothing to search.
-  $("create").hidden = $("find").hidden = isEmpty && search === "";
-  showNote(offline, isEmpty);
-  if (isEmpty) showNone(search, offline);
+  $("create").hidden = $("import").hidden = $("find").hidden = $("list_tabs").hidden = stranger;
+  $("list_count").setAttribute("aria-live", search === "" ? "off" : "polite");
+  say("list_count", more ? `More than ${count} documents`
+    : count > 0 || search !== "" ? plural(count, "document") : "");
+  showNote(found);
+  [$("none_title").textContent, $("none_text").textContent] = explainNone(found);
 }
 
 function showLoading() {
@@ -137,21 +167,25 @@ function showLoading() {
   $("documents").hidden = false;
 }
 
-const isPointedAt = () => $("documents").matches(":hover, :focus-within");
+const isPointedAt = () => $("documents").matches(":hover, :focus-within") ||
+  document.querySelector("dialog:modal") !== null;
 
-/** `asks`: the user asked for different rows, as opposed to a background refresh. */
+/** `byUser`: the user asked for different rows, as opposed to a background refresh. */
 async function load(byUser) {
   const mine = ++requests, search = $("wanted").value.trim();
   const patience = found === null ? setTimeout(showLoading, PATIENCE_MS) : 0;
   underWay++;
-  const now = await findDocuments(search, limit);
+  const now = await findDocuments(search, limit, inTrash);
   underWay--;
   clearTimeout(patience);
   const stranger = now.rows.length === 0 && search === "" && !now.offline && await isStranger();
   if (mine !== requests) return;
   found = { search, stranger, ...now };
   show(!byUser && isPointedAt());
+  if (now.gap === "indexing") setTimeout(() => mine === requests && renew(), INDEXING_MS);
 }
+
+const reload = () => (loading = load(true));
 
 function renew() {
   if (!$("list").hidden && !document.hidden && underWay === 0) load(false);
@@ -166,36 +200,48 @@ function follow() {
   if (isSeen) renew();
 }
 
-// Enter opens the first match, or creates the document if there is none.
+// Enter opens the first match.
 async function open(event) {
   event.preventDefault();
   await loading;
-  const name = $("wanted").value.trim();
-  if (name === "") return;
-  const [first] = withUnsent(found);
-  create(first?.name ?? name);
+  if (found?.search) $("documents").querySelector("a")?.click();
 }
 
-function create(name) {
-  const wrong = wrongWithName(name);
-  $("list_wrong").textContent = wrong;
-  if (wrong !== "") return;
-  $("wanted").value = "";
-  go(name);
+function chooseTab(isTrash) {
+  inTrash = isTrash;
+  limit = SHOWN;
+  for (const tab of [$("tab_all"), $("tab_trash")]) {
+    const isChosen = (tab === $("tab_trash")) === isTrash;
+    tab.setAttribute("aria-selected", isChosen);
+    tab.tabIndex = isChosen ? 0 : -1;
+    if (isChosen) $("list_panel").setAttribute("aria-labelledby", tab.id);
+  }
+  reload();
+}
+
+function offerTabs() {
+  for (const [tab, other] of [[$("tab_all"), $("tab_trash")], [$("tab_trash"), $("tab_all")]]) {
+    tab.addEventListener("click", () => chooseTab(tab === $("tab_trash")));
+    tab.addEventListener("keydown", ({ key }) => {
+      if (key !== "ArrowLeft" && key !== "ArrowRight") return;
+      other.focus();
+      other.click();
+    });
+  }
 }
 
 /** `wrong`: why the requested document cannot be opened, or "". */
 export function showList(wrong) {
   showAccount();
   found = null;
-  limit = SHOWN;
+  isManager().then((manages) => ($("invite").hidden = !manages));
   document.title = "Documents";
   $("list_wrong").textContent = wrong;
   $("documents").replaceChildren();
   $("documents").hidden = $("none").hidden = true;
   $("wanted").value = "";
   if (matchMedia("(pointer: fine)").matches) $("wanted").focus(); // a phone would show its keyboard
-  loading = load(true);
+  chooseTab(false);
   follow();
 }
 
@@ -208,16 +254,17 @@ export function beginList() {
   $("wanted").addEventListener("input", () => {
     limit = SHOWN;
     $("list_wrong").textContent = "";
-    loading = load(true);
+    reload();
   });
   $("find").addEventListener("submit", open);
   $("create").addEventListener("click", newDocument);
-  $("none_do").addEventListener("click", () => (found.search === "" ? newDocument() : create(found.search)));
+  $("invite").addEventListener("click", () => loadPart(import("./invitations.js"), ({ showPeople }) => showPeople()));
+  offerTabs();
   $("list_online").addEventListener("click", () => $("offline").click());
   $("offline").addEventListener("change", () => renew());
   $("more").addEventListener("click", () => {
     limit += SHOWN;
-    loading = load(true);
+    reload();
   });
   for (const leaving of ["mouseleave", "focusout"])
     $("documents").addEventListener(leaving, () => setTimeout(() => found && !isPointedAt() && show(false)));

@@ -28,7 +28,8 @@ async function linkTo(doc, right, seconds) {
   return response.json();
 }
 
-async function copy(field, button) {
+/** Copies the link in a field, and says so on the button. */
+export async function copyLink(field, button) {
   field.select();
   // Only https pages have navigator.clipboard.
   const isCopied = await navigator.clipboard?.writeText(field.value).then(() => true, () => false) ||
@@ -47,7 +48,7 @@ function createRow(right, [name, meaning]) {
   return element("li", {},
     element("label", { id: `label_${right}`, htmlFor: field.id }, name, " ", element("small", {}, meaning)), field,
     button("Send", { hidden: !canSend, onclick: send }),
-    button("Copy link", { id: `share_${right}`, onclick: ({ target }) => copy(field, target) }));
+    button("Copy link", { id: `share_${right}`, onclick: ({ target }) => copyLink(field, target) }));
 }
 
 // links: one for each right, in order; the rows of the others are hidden. null: there are no links yet.

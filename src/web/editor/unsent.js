@@ -3,6 +3,7 @@
 // page was closed in between. Otherwise, text written on a trip would stay on this device until someone opened that
 // very document here again.
 import { connect } from "../client/index.js";
+import { rememberHeading } from "./documents.js";
 import { remember, remembered } from "./dom.js";
 import { credentialsFor, onlyViews } from "./passes.js";
 
@@ -40,6 +41,7 @@ export function noteOffline(offline) {
 /** Closes a document as soon as a node has all of its edits. */
 export async function letGo(doc) {
   doc.presence.set(null);
+  if (doc.richLoaded && doc.pending.count > 0) rememberHeading(doc);
   noteUnsent(doc.name, doc.pending.count > 0);
   if (doc.pending.count > 0) {
     left.add(doc);
