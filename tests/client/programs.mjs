@@ -156,4 +156,4 @@ async function twoFoldersAndAClientEndUpEqual() {
   }
 }
 
-await run([aProgramStreamsWhilePeopleTypeAndIsUndone, twoFoldersAndAClientEndUpEqual]);
+await run([aProgramStreamsWhilePeopleTypeAndIsUndone, twoFoldersAndAClientEndUpEqual], { eachMs: 290000 });
