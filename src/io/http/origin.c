@@ -8,6 +8,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "base/spans.h"
 #include "io/address.h"
 
 #define PORT_HTTP 80
@@ -69,7 +70,8 @@ bool http_url_is_valid(const char *url)
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~%/";
     struct origin origin;
     const char *path = url + origin_of_url(url).size;
-    bool is_api = strncmp(path, "/v1", 3) == 0 && (path[3] == '\0' || path[3] == '/');
+    size_t first_size = path[0] == '/' ? 1 + strcspn(path + 1, "/") : 0; // of its first segment
+    bool is_api = span_is((struct span){(const uint8_t *)path, first_size}, "/v1");
     return parse_origin(&origin, origin_of_url(url)) && path[strspn(path, allowed)] == '\0' &&
            !strstr(path, "//") && !is_api;
 }
