@@ -37,7 +37,10 @@ async function create(name, body, ...people) {
   await request(name, "/data", { method: "PATCH", body: JSON.stringify({ title: "Room booking" }) });
   const pages = [];
   for (const [person, right, options] of people) pages.push(await colleague(person, right, name, options));
-  for (const page of pages) await page.waitForSelector(`${TEXT} p:not(.is-editor-empty)`);
+  for (const page of pages) {
+    await page.waitForSelector(`${TEXT} p:not(.is-editor-empty)`);
+    await page.waitForSelector("#comments[aria-label]");
+  }
   return pages;
 }
 
@@ -90,6 +93,8 @@ async function aReviewGoesFromCommentToResolutionAndSurvivesARestore() {
   const [anna, chen, phone] = await create("booking", BOOKING, ["Anna", "manage"], ["Chen", "write"],
     ["Berta", "write", PHONE]);
   await request("booking", "/versions?label=yesterday", { method: "POST" });
+  await select(anna, "March", 1);
+  for (const key of ["x", "Backspace"]) await anna.keyboard.press(key);
   await comment(chen, "up to 24 hours before", "Is a day enough? The hall is hard to fill at short notice.");
   await becomes(() => anna.textContent("#spoken"), "Chen commented");
   await comment(chen, "€400", "Does this include cleaning?");
@@ -99,12 +104,13 @@ async function aReviewGoesFromCommentToResolutionAndSurvivesARestore() {
   await anna.waitForSelector("#cards >> text=Replace will be made available to everyone with opens");
   await anna.waitForSelector("#comments.new:has-text('3')");
   expect(await anna.locator(".reviewed").count() === 0, "the text moved under her hands");
-  expect(await markdownOf("booking") === BOOKING, "a suggestion changed the Markdown");
+  await becomes(() => markdownOf("booking"), BOOKING);
   const guest = await visit(weft("link", "booking", "view"));
   await guest.waitForSelector("#paper >> text=available to everyone on the first");
   await guest.waitForSelector("[role=document]");
   expect(!/opens|Chen|<del/.test(await guest.innerHTML("#sheet")), "a viewer sees the review");
 
+  await showing(phone, "opens");
   await select(anna, "You can cancel");
   await anna.keyboard.type("Members may cancel");
   await showing(phone, "Members may cancel");
@@ -122,6 +128,7 @@ async function aReviewGoesFromCommentToResolutionAndSurvivesARestore() {
   expect(Math.abs(boxes[0].top - boxes[2].top) < 24 && boxes[1].bottom < boxes[2].top && boxes[2].bottom < boxes[3].top,
     `the cards are at ${JSON.stringify(boxes)}`);
   await anna.click("#comments");
+  await anna.waitForSelector("#review >> text=three days");
   await inspect(anna, "review-list");
   await anna.keyboard.press("Escape");
   await anna.waitForSelector("#comments:not(.new)");
@@ -296,6 +303,20 @@ async function breaksInputMethodsAndDropsAreSuggested() {
   await leave(page);
 }
 
+async function aCommenterOnAPhoneAddsAComment() {
+  const [phone] = await create("small", BOOKING, ["Dana", "comment", PHONE]);
+  await select(phone, "front desk");
+  await phone.tap("#toolbar [name=comment]");
+  await phone.waitForSelector("#cards textarea:focus");
+  await phone.keyboard.type("Until when?");
+  await inspect(phone, "comment-phone");
+  await phone.tap("#cards .main");
+  await becomes(async () => (await commentsOf("small")).map(({ quote }) => quote), ["front desk"]);
+  await phone.waitForSelector("#cards", { state: "hidden" });
+  await inspect(phone, "commenter-phone");
+  await leave(phone);
+}
+
 async function twoPeopleSuggestAndDecideAtOnce() {
   const pages = await create("both", "red and green\n", ["Anna", "write"], ["Chen", "write"]), [anna, chen] = pages;
   const apart = async (act, wanted) => {
@@ -327,6 +348,7 @@ async function twoPeopleSuggestAndDecideAtOnce() {
 await runWithTeam([
   aReviewGoesFromCommentToResolutionAndSurvivesARestore,
   aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText,
+  aCommenterOnAPhoneAddsAComment,
   nothingChangesTheTextDirectlyWhileSuggesting,
   breaksInputMethodsAndDropsAreSuggested,
   twoPeopleSuggestAndDecideAtOnce,

@@ -25,7 +25,10 @@ export class Margin {
       iconButton("Next", () => this.#step(1), chevronDown)];
     this.element = element("aside", { id: "cards", "aria-label": "Comments and suggestions", hidden: true },
       element("header", {}, this.#title, ...this.steps, iconButton("Close", () => review.open(null), x)));
-    this.#wide.onchange = () => this.#attach();
+    this.#wide.onchange = () => {
+      this.#attach();
+      review.refresh();
+    };
     this.#attach();
     for (const each of [page, this.view.dom]) this.#sizes.observe(each);
   }
@@ -37,7 +40,6 @@ export class Margin {
   #attach() {
     if (this.isWide) this.page.append(this.element);
     else $("paper").after(this.element);
-    this.review.refresh();
   }
 
   /** Moves the text to the left. It stays there, so that nothing moves while the user types. */

@@ -25,6 +25,8 @@ import { ALLOWED } from "./suggesting.js";
 import { decide, listSuggestions } from "./suggestions.js";
 
 const REST_MS = 200; // between a change of the text and the next drawing
+const ITEM_MS = 4; // longer for each card, so that many of them do not slow down typing
+const OPENING_MS = 3000; // comments that arrive within this time were there before
 const CLOCK_MS = 60000; // times in words go stale
 const QUOTE_MAX = 200; // characters
 const LATIN_LAST = 0x36f; // the last code point of the Latin letters and their accents
@@ -70,9 +72,9 @@ export class Review {
   openId = null;
   #draft = null; // the range of the comment that is being written
   #entered = null; // the id of the item that has the caret
-  #known = null; // the ids of all comments, once the document has arrived
+  #known = null; // the ids of all comments at the last drawing
   #wanted = new URLSearchParams(location.search).get("comment");
-  #hasTyped = false;
+  #openingUntil = Date.now() + OPENING_MS; // until then, the text may move to make room for cards
   #isTouch = false; // the last click in the text was a tap
   #wasOpen = false; // it hit the item that was already open
   #drawn = "[]";
@@ -86,7 +88,8 @@ export class Review {
     this.margin = new Margin(this, dom);
     this.clock = setInterval(refresh, CLOCK_MS);
     this.listening = [...["comments", "access", "data", "synced"].map((event) => doc.on(event, refresh)),
-      doc.on("change", ({ origin }) => (this.#hasTyped ||= origin === "local"))];
+      doc.on("change", ({ origin }) => origin === "local" && (this.#openingUntil = 0))];
+    refresh();
     editor.on("transaction", ({ transaction }) => this.#onTransaction(transaction));
     editor.view.dom.addEventListener("keydown", (event) => this.#onKey(event));
     editor.view.dom.addEventListener("pointerdown", (event) => (this.#isTouch = event.pointerType === "touch"));
@@ -116,7 +119,7 @@ export class Review {
 
   /** Draws everything again soon. */
   refresh() {
-    this.#timer ||= setTimeout(() => this.#draw(), REST_MS);
+    this.#timer ||= setTimeout(() => this.#draw(), REST_MS + ITEM_MS * this.margin.cards.size);
   }
 
   #read() {
@@ -153,7 +156,7 @@ export class Review {
     this.items = this.#read();
     const shown = this.#shown;
     if (!shown.some(({ id }) => id === this.openId)) this.openId = null;
-    if (this.#known === null && !this.#hasTyped && shown.length > 0) this.margin.makeRoom();
+    if (Date.now() < this.#openingUntil && shown.length > 0) this.margin.makeRoom();
     const drawn = JSON.stringify(shown.map(({ id, from, to, suggestion }) =>
       [id, from, to, suggestion?.breaks, id === this.openId]));
     if (view.composing) this.refresh(); // new decorations would disturb the input method
@@ -165,15 +168,20 @@ export class Review {
     this.margin.show(shown, this.openId);
     this.list.update();
     this.#announceNews();
+    this.#followLink();
   }
 
   #announceNews() {
-    const messages = this.items.flatMap((item) => item.messages), known = this.#known, wanted = this.#wanted;
-    if (known === null && !this.doc.synced) return;
+    const messages = this.items.flatMap((item) => item.messages), known = this.#known;
     this.#known = new Set(messages.map(({ id }) => id));
     const news = known && messages.find((message) => !known.has(message.id) && !this.isMine(message));
     if (news) speak(`${this.personOf(news.author).name} commented`);
-    if (wanted === null) return;
+  }
+
+  // Opens the comment that the address names, as soon as it is here, or known to be gone.
+  #followLink() {
+    const wanted = this.#wanted;
+    if (wanted === null || !(this.doc.synced || this.items.some(({ id }) => id === wanted))) return;
     this.#wanted = null;
     history.replaceState(history.state, "", addressOf(this.doc.name));
     this.reveal(wanted);
