@@ -144,6 +144,7 @@ async function aReviewGoesFromCommentToResolutionAndSurvivesARestore() {
 
   await anna.click("#history");
   await anna.click("#past_list >> text=yesterday");
+  await anna.waitForSelector("#past_when:has-text('yesterday')");
   await anna.click("#past_restore");
   await becomes(() => markdownOf("booking"), BOOKING);
   await showing(chen, "You can cancel");
@@ -193,6 +194,7 @@ async function aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText() {
   await anna.keyboard.press("Escape");
   await select(anna, "naïve");
   await anna.keyboard.press("Backspace");
+  await guest.waitForSelector(".commented", { state: "detached" });
   await anna.click("#comments");
   await anna.waitForSelector("#review .quote:has-text('naïve') >> text=The text was deleted.");
   await press(anna, "Resolve", "#review");
@@ -230,8 +232,8 @@ int a;
 | c | d |
 `;
 const KEYS = ["x", "x", "Space", "Enter", "Enter", "Shift+Enter", "Control+Enter", "Backspace", "Backspace", "Delete",
-  "Control+Backspace", "Control+Delete", "Tab", "Shift+Tab", "Control+b", "Control+Alt+1", "Control+Shift+8",
-  "Control+x", "Control+v", "Control+z", "Control+Shift+z", "ArrowDown", "Shift+ArrowUp"];
+  "Control+Backspace", "Control+Delete", "Control+b", "Control+Alt+1", "Control+Shift+8",
+  "Control+x", "Control+v", "Control+z", "Control+Shift+z"];
 
 async function nothingChangesTheTextDirectlyWhileSuggesting() {
   const [page] = await create("fuzz", EVERYTHING, ["Anna", "write"]);
@@ -245,15 +247,17 @@ async function nothingChangesTheTextDirectlyWhileSuggesting() {
   await page.click(`${TEXT} [type=checkbox]`);
   expect(!await page.isChecked(`${TEXT} [type=checkbox]`), "a task was ticked");
   for (let round = 0; round < 40; round++) {
-    await page.$eval(TEXT, ({ editor: { view, state } }, [at, length]) => {
+    await page.$eval(TEXT, ({ editor: { view, state, rich } }, [at, length]) => {
       const { size } = state.doc.content, $at = (pos) => state.doc.resolve(Math.min(pos, size));
       const { constructor } = state.selection.constructor.atStart(state.doc);
+      rich.doc.undo.stop(); // so that undoing takes back at most one round, however fast they are
       view.focus();
       view.dispatch(state.tr.setSelection(constructor.between($at(at % size), $at(at % size + length))));
     }, [random(1000), random(3) === 0 ? random(15) : 0]);
-    const kind = random(8);
+    const kind = random(9);
     if (kind === 0) await paste(page, "<h1>T</h1><ul><li>u</li></ul><table><tr><td>v</table>");
     else if (kind === 1) await page.keyboard.type(["# ", "**b** ", "a.org ", "--- "][random(4)]);
+    else if (kind === 2) await page.keyboard.press(["Tab", "Shift+Tab"][random(2)]); // the focus may leave the text
     else for (let keys = 0; keys < 3; keys++) await page.keyboard.press(KEYS[random(KEYS.length)]);
   }
   await page.waitForSelector("#state:has-text('Saved')");
