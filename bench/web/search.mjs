@@ -80,7 +80,7 @@ async function measureTyping() {
   const off = await type(["--search", "off"], false), idle = await type([], false), used = await type([], true);
   const more = ({ ms }) => `${Math.round(100 * (ms / off.ms - 1))} % more than ${Math.round(off.ms)} ms`;
   report("typing, while nobody searches", more(idle));
-  report("typing, while people search", more(used));
+  report("typing, with a search every 10 s", more(used));
   report("an edit is found after at most", `${(used.foundMs / 1000).toFixed(1)} s`);
 }
 

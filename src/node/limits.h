@@ -222,11 +222,13 @@
 #define SEARCH_PAUSE_LATE_MS 50U // the same while the index is behind
 #define SEARCH_ROUND_MS 10U      // time for one round
 // While people type in a document, it is indexed again after one of these times.
-#define SEARCH_REFRESH_MS 4000U       // if somebody has searched within SEARCH_IN_USE_MS
-#define SEARCH_REFRESH_IDLE_MS 30000U // otherwise; the next search indexes it first
+#define SEARCH_REFRESH_MS 4000U       // before a query
+#define SEARCH_REFRESH_IDLE_MS 30000U // otherwise
 #define SEARCH_CHARACTERS_PER_MS 128U // a large document waits longer: 8 s for a megabyte
 #define SEARCH_REFRESH_MS_MAX 60000U
-#define SEARCH_IN_USE_MS 20000U
+// If a query finds that more documents are being edited, the shorter time applies for a while.
+#define SEARCH_EAGER_DOCUMENTS 32U
+#define SEARCH_EAGER_MS 20000U
 
 // ---------------------------------------------------------------------------------------- requests
 

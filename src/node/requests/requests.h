@@ -88,12 +88,12 @@ struct search_feed {
     enum search_state state;    // of the index, as of the last round
     uint64_t generation;        // the same
     enum search_lag lag;
-    struct change_log log;    // the documents with changes that the index lacks
-    uint32_t late_count;      // how many of them are due
-    struct idmap stamps[2];   // hash of a name -> stamp (search.c), for this period and the last
-    uint64_t stamps_ms;       // when this period began
-    uint64_t round_ms;        // when the last round began
-    uint64_t in_use_until_ms; // somebody has searched lately
+    struct change_log log;   // the documents with changes that the index lacks
+    uint32_t late_count;     // how many of them are due
+    struct idmap stamps[2];  // hash of a name -> stamp (search.c), for this period and the last
+    uint64_t stamps_ms;      // when this period began
+    uint64_t round_ms;       // when the last round began
+    uint64_t eager_until_ms; // until then, all rounds use SEARCH_REFRESH_MS
 };
 
 struct requests {

@@ -56,6 +56,15 @@ void search_finish(struct node *node)
     idmap_finish(&feed->stamps[1]);
 }
 
+/// One pass over the documents that have changed.
+struct round {
+    uint64_t end_ms;
+    uint64_t refresh_ms; // the age at which a text is due
+    uint32_t put_count;
+    uint32_t late_count; // documents that are due, but were not indexed
+    enum search_lag lag;
+};
+
 // ------------------------------------------------------------------------------------------ stamps
 
 // A stamp says when the index last got a document (the low 16 bits, in STAMP_UNIT_MS), and has a
@@ -90,17 +99,16 @@ static void forget_older_stamps(struct node *node)
 
 /// Returns whether a loaded document should be indexed again. Indexing costs far more than an edit,
 /// so a document in which people type has to wait, unless its heading or epoch has changed.
-static bool is_due(const struct node *node, const struct weft_doc *doc, uint32_t stamp)
+static bool is_due(const struct node *node, const struct round *round, const struct weft_doc *doc,
+                   uint32_t stamp)
 {
     struct summary_heading heading;
-    bool in_use = node->now_ms < node->requests.search.in_use_until_ms;
-    uint64_t wait_ms = in_use ? SEARCH_REFRESH_MS : SEARCH_REFRESH_IDLE_MS;
     uint64_t large_ms = weft_doc_length(doc, WEFT_SCALARS) / SEARCH_CHARACTERS_PER_MS;
     summary_read_heading(&heading, doc);
     uint32_t now = make_stamp(node, doc, &heading);
     uint64_t age_ms = (uint64_t)(uint16_t)(now - stamp) * STAMP_UNIT_MS;
     return now >> 16 != stamp >> 16 || age_ms >= SEARCH_REFRESH_MS_MAX ||
-           (age_ms >= wait_ms && age_ms >= large_ms);
+           (age_ms >= round->refresh_ms && age_ms >= large_ms);
 }
 
 // ---------------------------------------------------------------------------------------- indexing
@@ -156,14 +164,6 @@ static enum weft_status put_stored(struct node *node, struct span name,
     return status;
 }
 
-/// One pass over the documents that have changed.
-struct round {
-    uint64_t end_ms;
-    uint32_t put_count;
-    uint32_t late_count; // documents that are due, but were not indexed
-    enum search_lag lag;
-};
-
 static bool has_capacity(struct node *node, const struct round *round)
 {
     struct search_index *index = node->requests.search.index;
@@ -181,7 +181,7 @@ static bool update_document(struct node *node, struct round *round, struct span 
     const struct room *room =
         document && document->room && document->room->doc ? document->room : NULL;
     uint32_t stamp = find_stamp(node, name);
-    if (room && stamp && !is_due(node, room->doc, stamp))
+    if (room && stamp && !is_due(node, round, room->doc, stamp))
         return false;
     bool is_clean = !room || room_clean(room); // nobody may find what is not on a disk yet
     if (is_clean && round->lag != SEARCH_LACKS_NAMES && has_capacity(node, round)) {
@@ -219,14 +219,16 @@ static void update_documents(struct node *node, struct round *round)
     feed->log = rest;
 }
 
-static void run_round(struct node *node)
+/// @return How many documents it has passed to the index.
+static uint32_t run_round(struct node *node, uint64_t refresh_ms)
 {
     struct search_feed *feed = &node->requests.search;
     struct search_status status = feed->index->status(feed->index);
-    struct round round = {.end_ms = node->clock->now_ms(node->clock) + SEARCH_ROUND_MS};
+    struct round round = {.end_ms = node->clock->now_ms(node->clock) + SEARCH_ROUND_MS,
+                          .refresh_ms = refresh_ms};
     feed->state = status.state;
     if (status.state != SEARCH_READY)
-        return;
+        return 0;
     if (status.generation != feed->generation) {
         feed->generation = status.generation;
         feed->late_count = 0;
@@ -251,6 +253,7 @@ static void run_round(struct node *node)
     if (round.put_count > 0)
         feed->index->commit(feed->index, feed->log.count > 0 ? feed->log.changes[0].number - 1
                                                              : feed->log.through);
+    return round.put_count;
 }
 
 void search_update(struct node *node)
@@ -260,7 +263,8 @@ void search_update(struct node *node)
     if (!feed->index || !node->opened || node->draining || node->now_ms - feed->round_ms < pause_ms)
         return;
     feed->round_ms = node->now_ms;
-    run_round(node);
+    run_round(node,
+              node->now_ms < feed->eager_until_ms ? SEARCH_REFRESH_MS : SEARCH_REFRESH_IDLE_MS);
 }
 
 // ----------------------------------------------------------------------------------------- queries
@@ -304,8 +308,11 @@ bool search_submit(struct node *node, struct request_id id, const struct request
     struct weft_buffer patterns;
     if (!feed->index || params->without_index)
         return false;
-    feed->in_use_until_ms = node->now_ms + SEARCH_IN_USE_MS;
-    run_round(node); // the index handles these documents before the query
+    // The index handles these documents before the query. If so many are being edited that this
+    // would delay queries, the next rounds keep them up to date.
+    uint32_t put_count = run_round(node, SEARCH_REFRESH_MS);
+    if (put_count + feed->log.count > SEARCH_EAGER_DOCUMENTS)
+        feed->eager_until_ms = node->now_ms + SEARCH_EAGER_MS;
     if (feed->state != SEARCH_READY || (feed->lag == SEARCH_LACKS_NAMES && after == 0))
         return false;
     weft_buffer_init(&patterns, &node->allocator);
