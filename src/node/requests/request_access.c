@@ -382,6 +382,8 @@ void request_refuse_invitation(struct node *node, struct request_id id, enum wef
         request_refuse(node, id, WIRE_BAD_REQUEST,
                        "a person cannot be named anyone or group:..., and the document cannot have "
                        "control characters");
+    else if (status == WEFT_INVALID)
+        request_refuse(node, id, WIRE_BAD_REQUEST, "the link has expired already");
     else
         request_refuse_grant(node, id, status);
 }

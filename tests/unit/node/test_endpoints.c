@@ -35,6 +35,8 @@ static const struct requester {
 
 static bool names_document(const struct endpoint *row)
 {
+    if (row->flags & ENDPOINT_ACCESS_LIST)
+        return false;
     return row->path ? strchr(row->path, '*') != NULL : row->kind != ENDPOINT_NODE;
 }
 
