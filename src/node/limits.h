@@ -82,6 +82,8 @@
 #define BATCH_CHECKPOINT_BYTES (256U << 10)
 // A document that leaves memory is checkpointed if its uncheckpointed journal is larger.
 #define ROOM_EVICT_CHECKPOINT_BYTES (4U << 10)
+// What a loaded document takes besides its content: the room, its buffers and its place in tables.
+#define ROOM_OVERHEAD_BYTES 2560U
 #define ROOM_SHARE_BYTES_MIN (1U << 20) // memory that every document may use
 #define ROOMS_QUIET_PER_TICK 256U
 #define ROOMS_QUIET_MS 10U // time for these, since large documents take longer

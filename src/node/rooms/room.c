@@ -24,10 +24,11 @@ static void measure(struct node *node, struct room *room)
     struct weft_doc_stats stats = {0};
     if (room->doc)
         stats = weft_doc_stats(room->doc);
-    node->metrics.documents_bytes += stats.memory - room->memory;
+    size_t memory = room->doc ? stats.memory + ROOM_OVERHEAD_BYTES : 0;
+    node->metrics.documents_bytes += memory - room->memory;
     node->rooms.has_new_kinds |= (stats.payload_kinds & ROOMS_NEW_KINDS) != 0;
     node->rooms.has_new_kinds |= room->is_file && stats.atoms > 0; // 0.9 cannot read its name
-    room->memory = stats.memory;
+    room->memory = memory;
 }
 
 static void drop_points(struct room *room)

@@ -258,6 +258,20 @@ Test(catch_up, documents_come_in_batches_and_do_not_stay_in_the_memory_of_the_so
     cr_assert_eq(node_metrics(a->node)->documents_loaded, 0);
 }
 
+Test(catch_up, the_memory_limit_counts_most_of_what_small_documents_take)
+{
+    struct rig *a = rig_start("a", &no_journal, NULL);
+    put_notes(a, 2000, "text");
+    prune(a);
+    struct rig *b = rig_start("b", NULL, "a");
+    size_t before = b->memory.used;
+    rig_mesh(4000);
+    cr_assert_eq(node_metrics(b->node)->documents_loaded, 2000);
+    uint64_t counted = node_metrics(b->node)->documents_bytes;
+    cr_assert_lt(b->memory.used - before, counted + counted / 5, "%zu bytes, %llu counted",
+                 b->memory.used - before, (unsigned long long)counted);
+}
+
 // --------------------------------------------------------------------------------------- returning
 
 Test(catch_up, a_returning_node_serves_what_it_has_and_denies_nothing)
