@@ -14,7 +14,7 @@ const imagesIn = (json) => (json.type === "image" ? [json.attrs] : (json.content
 const storedImages = async (name) => imagesIn(await jsonOf(name));
 const shownWidths = (page) => page.$$eval("#paper .image img", (all) => all.map((image) => image.naturalWidth));
 const nameOf = (page) => new URL(page.url()).searchParams.get("doc");
-const saved = (page) => page.waitForSelector("#state:text-is('Saved')");
+const flush = (page, wanted) => page.$eval(TEXT, ({ editor }, level) => editor.rich.doc.flush({ level }), wanted);
 
 async function write(name, markdown, options) {
   await create(name, markdown);
@@ -59,7 +59,7 @@ async function aScreenshotPastedOfflineReachesColleaguesAndViewLinksOnly() {
   await switchOffline(first);
   await bring(first, "paste", { files: [{ bytes: await picture(first) }] });
   await becomes(() => shownWidths(first), [300]);
-  await first.waitForSelector("#state[title*='2 ']"); // the edit and the file are on this device
+  await flush(first, "kept");
   const page = Object.assign(await first.context().newPage(), { errors: first.errors });
   await first.close();
   await page.goto(address);
@@ -74,7 +74,7 @@ async function aScreenshotPastedOfflineReachesColleaguesAndViewLinksOnly() {
   assert.deepEqual(await other.$eval(".missing", (box) => [box.offsetWidth, box.offsetHeight]), [300, 200]);
   assert.notEqual(await page.textContent("#state"), "Saved");
   release();
-  await saved(page);
+  await page.waitForSelector("#state:text-is('Saved')");
   await becomes(() => shownWidths(other), [300]);
 
   const viewer = await visit(`${node.origin}/?doc=offline#k=${weft("link", "offline", "view").split("#k=")[1]}`);
@@ -171,7 +171,7 @@ async function imagesInPastedHtmlBecomeFiles() {
   await becomes(async () => (await storedImages("source")).map(({ src, height }) => [src.slice(0, 6), height ?? 0]),
     [["files/", 100], ["https:", 0]]);
   await page.waitForSelector("text=Image from example.org");
-  await saved(page);
+  await flush(page, "durable");
   await select(page, "all");
   const html = await page.$eval(TEXT, (text) => {
     const clipboardData = new DataTransfer();
