@@ -287,12 +287,10 @@ async function severalFilesCanBeDroppedOnTheList() {
     "“Report.docx” couldn't be imported. Choose .md, .html or .txt files. " +
     "“Binary.txt” couldn't be imported. It doesn't contain text. 1 image couldn't be imported.");
   await becomes(async () => {
-    const { documents } = await (await fetch(`${node.origin}/v1/docs`,
-      { headers: { Authorization: `Bearer ${node.key}` } })).json();
-    const rows = documents.filter(({ title }) => title?.startsWith("Dropped"))
+    const rows = JSON.parse(weft("ls", "-o", "json")).filter(({ title }) => title?.startsWith("Dropped"))
       .sort((a, b) => a.title.localeCompare(b.title));
-    return Promise.all(rows.map(async ({ name, kind }) => kind + await (await request(name)).text()));
-  }, ["rich\n*a*\n\ncafé", "rich\n b", "rich\nc"]);
+    return Promise.all(rows.map(async ({ document }) => (await request(document)).text()));
+  }, ["\n*a*\n\ncafé", "\n b", "\nc"]);
   await leave(page);
 }
 

@@ -7,7 +7,7 @@ import { element, remember, remembered } from "../dom.js";
 import { personOf } from "../people.js";
 
 const RETRY_MS = 500; // doubles
-const RETRY_MAX_MS = 30000;
+const RETRY_MAX_MS = 8000;
 const HOSTS_MAX = 200; // that this browser remembers
 
 /** The hash in the address of a file; undefined for other addresses. */
