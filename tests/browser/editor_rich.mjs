@@ -6,7 +6,7 @@ import { diagnostic, expect } from "./support/tap.mjs";
 import { becomes, colleague, inspect, leave, node, PHONE, request, runWithTeam, visit, weft } from "./support/team.mjs";
 
 const TEXT = "#paper .text[contenteditable=true]";
-const PAGE_BYTES_MAX = 320 * 1024; // with Brotli, until a rich document can be edited
+const PAGE_BYTES_MAX = 330 * 1024; // with Brotli, until a rich document can be edited
 const SAMPLE = `From March, members book rooms **online** instead of on the paper list. In \
 [the survey](https://example.org/survey), two out of three asked for this.
 

@@ -8,7 +8,7 @@ import re
 from html.parser import HTMLParser
 from urllib.parse import unquote
 
-from support.cluster import Cluster, Failed, weft
+from support.cluster import Cluster, Failed, wait_until, weft
 from support.tap import Skip, run, say, slow
 
 JSON, MARKDOWN, HTML = "application/vnd.weft.rich+json", "text/markdown", "text/html"
@@ -418,7 +418,30 @@ def examples_of_the_specification():
     equal((wrong, changed), ([], []), "examples that differ, at once and after a round trip")
 
 
-run(open_suggestions_count_as_rejected,
+def the_page_begins_with_html():
+    """the editor page has a rich document's title and beginning, up to what the editor draws differently"""
+    def beginning(name):
+        found = re.search(r'<div id="early"[^>]*><div>(.*?)</div></div>', node.get(f"/?doc={name}").body.decode(), re.S)
+        return found and found[1].replace("\n", "")
+
+    def shows(name, wanted):
+        wait_until(lambda: beginning(name) == wanted, 30, f"the page of {name} begins with {wanted[:80]}")
+
+    with Cluster(1) as cluster:
+        node, = cluster.start()
+        if node.get("/").status != 200:
+            raise Skip("this build has no pages")
+        put(node, "pictured", MARKDOWN, "> - **one** \\<b> ![](https://example.org/a.png) two\n> - three\n\nfour")
+        call(node, "PATCH", "pictured", "/data", {"title": "<i>"})
+        shows("pictured",
+              "<h1>&lt;i&gt;</h1><blockquote><ul><li><p><strong>one</strong> &lt;b&gt; </p></li></ul></blockquote>")
+        put(node, "long", MARKDOWN, f"- {'x' * 999}\n" * 50)
+        shows("long", "<h1></h1><ul>" + f"<li><p>{'x' * 999}</p></li>" * 5 + "<li></li></ul>")
+        put(node, "plain", "text/plain", "\n<b>", "")
+        shows("plain", "&lt;b>")
+
+
+run(the_page_begins_with_html, open_suggestions_count_as_rejected,
     markdown_survives_other_nodes_and_the_command_line, commands_show_notes,
     markdown_changes_only_what_it_can_express, small_changes_of_markdown_stay_small, written_markdown_means_the_same,
     plain_documents_stay_plain, each_format_has_an_etag, comments_and_data_work_in_plain_documents,

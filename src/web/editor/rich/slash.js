@@ -20,6 +20,7 @@ function render() {
       const { dom } = props.editor.view;
       choices = new Choices("Insert", dom, (tool) => current.command(tool));
       choices.element.classList.add("popup");
+      choices.element.tabIndex = 0; // it may have to scroll
       $("paper").append(choices.element);
       update(props);
       stop = placeBeside(choices.element, { contextElement: dom, getBoundingClientRect: props.clientRect });
