@@ -14,7 +14,7 @@ const STORED_BYTES = 2000;
 const TYPED_BYTES = 10000;
 const TYPISTS = 20;
 const KEY_MS = 200;
-const TYPING_MS = 32000;
+const TYPING_MS = 61000;
 
 // Word number n is about 1/n times as common as the first, as in real texts.
 const random = seeded(1), LETTERS = "eeeetttaaooiinnsshhrrdlcumwfgypbvk";

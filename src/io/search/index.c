@@ -448,9 +448,11 @@ int index_query(struct weft_buffer *hits_out, uint64_t *next_out, struct index *
     }
     if (code || page.words.size == 0 || page.patterns.size == 0)
         goto out;
+    struct span others = span_of_buffer(&page.words);
+    span_take(&others);
     for (int tier = TIER_ALL; tier >= TIER_NONE && code == SQLITE_OK && !page.more; tier--) {
         uint64_t start = (uint64_t)tier * ID_END;
-        if (after > start)
+        if (after > start && (tier != TIER_SOME || others.size > 0))
             code = add_matches(&page, (enum tier)tier,
                                after - start < ID_END ? after - start : ID_END);
     }

@@ -150,6 +150,7 @@ static int use_index(struct search_sqlite *search)
 static void *run_thread(void *context)
 {
     struct search_sqlite *search = context;
+    pthread_setname_np(pthread_self(), "search"); // so that top -H shows what the index costs
     uv_mutex_lock(&search->lock);
     while (search->origin.incarnation == 0 && !search->stopping)
         uv_cond_wait(&search->changed, &search->lock);
