@@ -51,8 +51,10 @@ async function enterNamespace() {
 const [, , folder] = process.argv, children = [];
 let browser, link, log = "";
 
-const weft = (args, options = {}) => execFileSync(process.env.WEFT_BINARY, args, { encoding: "utf8", stdio: "pipe", ...options,
-  env: { ...env, SSL_CERT_FILE: join(folder, "authority.pem"), ...(link && { WEFT_TOKEN: link }) } });
+const weft = (args, options = {}) => execFileSync(process.env.WEFT_BINARY, args, {
+  encoding: "utf8", stdio: "pipe", ...options,
+  env: { ...env, SSL_CERT_FILE: join(folder, "authority.pem"), ...(link && { WEFT_TOKEN: link }) },
+});
 
 function nginxConfig() {
   const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${name};`);

@@ -102,7 +102,7 @@ static void log_refused(struct http_api *api, struct span origin)
     log_printf(api->config.log, NODE_LOG_NOTICE, "origin_refused", "origin=%s %s", quoted, help);
 }
 
-/// Refuses a WebSocket handshake that has lost its Upgrade field on the way, and tells the operator.
+/// Refuses a WebSocket handshake that lost its Upgrade field on the way, and tells the operator.
 static void refuse_stripped(struct http_api *api, struct http_connection *connection)
 {
     uint64_t now_ms = loop_now_ms(api->config.loop);

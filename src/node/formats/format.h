@@ -34,7 +34,7 @@ WEFT_MUST_USE enum weft_status format_write(struct weft_buffer *out, const struc
                                             enum doc_format format, size_t size_max);
 
 /// Appends HTML for the editor page's first frame: the title in an <h1>, which may be empty, and
-/// about `length` characters of the text. It ends early at anything that the editor draws otherwise.
+/// about `length` characters of the text. It stops at anything that the editor draws otherwise.
 /// @return As format_write().
 WEFT_MUST_USE enum weft_status format_write_beginning(struct weft_buffer *out,
                                                       const struct weft_doc *doc, uint64_t length,
