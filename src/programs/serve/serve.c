@@ -448,6 +448,8 @@ static void close_all(struct serve *serve, int code)
         log_close(serve->log);
         _exit(code);
     }
+    if (serve->store) // the node may have read from it after its last turn
+        store_lmdb_port(serve->store)->release(store_lmdb_port(serve->store));
     store_lmdb_close(serve->store);
     uv_handle_t *handles[] = {
         (uv_handle_t *)&serve->watch,      (uv_handle_t *)&serve->signals[0],
