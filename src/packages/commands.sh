@@ -46,7 +46,7 @@ portable_build() {
   triplet=$(dpkg-architecture -a "$1" -q DEB_HOST_GNU_TYPE 2>/dev/null)
   command -v "$triplet-gcc" >/dev/null || need "gcc-${triplet/_/-}"
   sysroot "$folder" "$1"
-  cat >"$folder/cross.ini" <<EOT
+  [ -e "$folder/build/build.ninja" ] || cat >"$folder/cross.ini" <<EOT
 [binaries]
 c = ['$triplet-gcc', '--sysroot=$root', '-B$root/usr/lib/$triplet']
 ar = '$triplet-ar'

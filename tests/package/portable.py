@@ -56,10 +56,13 @@ def pipe(words, stdin=b""):
 
 
 def stop_nodes():
+    """Each must shut down cleanly."""
+    codes = []
     while len(running) > 1:
         process = running.pop()
         process.terminate()
-        process.wait()
+        codes.append(process.wait())
+    assert not any(codes), f"the nodes ended with {codes}"
 
 
 def start(root, *command, **how):
@@ -219,6 +222,10 @@ def start_image(name):
     return weft
 
 
+def agree(weft, *urls):
+    return pipe([*weft, "verify", "--all", "--nodes", ",".join(urls)]) is not None
+
+
 def on_port(port):
     return ["--listen", f"127.0.0.1:{port}", "--gossip", f"tcp://127.0.0.1:{port + 1}", "--admin",
             f"127.0.0.1:{port + 2}"]
@@ -234,7 +241,7 @@ def backup_leaves_the_image():
     try:
         pipe(words_for(root, ["weft", "backup", "restore", "-", "/data"], user=user), stream)
         start(root, "weft", "serve", "--data", "/data", "--new-cluster", *on_port(9348), user=user)
-        wait("both agree", lambda: pipe([*weft, "verify", "--all", "--nodes", f"{URL},http://127.0.0.1:9348"]))
+        wait("both agree", lambda: agree(weft, URL, "http://127.0.0.1:9348"))
         assert pipe([*weft, "cat", "http://127.0.0.1:9348", "notes"]) == b"Hello"
     finally:
         stop_nodes()
@@ -263,8 +270,7 @@ def arm64():
                                          "--join", "tcp://127.0.0.1:9339", *on_port(port)], stdout=subprocess.DEVNULL))
         wait("it has the documents", lambda e=emulated, at=url: pipe([*e, "cat", at, "notes"]))
         pipe([*emulated, "put", url, "rich", "--format", "markdown"], f"# Grüße 世界\n\nfrom **{port}**\n".encode())
-    urls = ",".join([URL, *(f"http://127.0.0.1:{port}" for port in nodes)])
-    wait("all agree", lambda: pipe([*weft, "verify", "--all", "--nodes", urls]))
+    wait("all agree", lambda: agree(weft, URL, *(f"http://127.0.0.1:{port}" for port in nodes)))
     pipe([*nodes[9358], "check", f"{SCRATCH}/9348"])
     stop_nodes()
 
