@@ -119,8 +119,7 @@ async function offlineEditsSyncEvenAfterLeavingTheDocument() {
       await page.evaluate(follow, "/");
       await page.waitForSelector("#documents li >> text=/on-the-way.*Not sent yet/");
       await page.waitForSelector("#list_note >> text=You're working offline");
-      await page.keyboard.type("another"); // where the caret is
-      await page.keyboard.press("Enter");
+      await page.evaluate(follow, "/?doc=another");
       await until("it is open", async () => await page.textContent("#name") === "another");
       await offline(page, false);
     } else { // the page is closed, and opened again some day
