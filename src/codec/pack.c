@@ -235,16 +235,27 @@ static bool pack_take_bool(struct pack_reader *reader)
     return value;
 }
 
-struct span pack_take_bin(struct pack_reader *reader)
+/// Reads an element with `read`; if it is of another type, skips it and returns an empty span.
+static struct span take_span(struct pack_reader *reader, struct span read(struct pack_reader *))
 {
     struct pack_reader before = *reader;
-    struct span value = pack_read_bin(reader);
+    struct span value = read(reader);
     if (reader->failed && !before.failed) {
         *reader = before;
         pack_skip(reader, 1);
         return (struct span){0};
     }
     return value;
+}
+
+struct span pack_take_bin(struct pack_reader *reader)
+{
+    return take_span(reader, pack_read_bin);
+}
+
+static struct span take_str(struct pack_reader *reader)
+{
+    return take_span(reader, pack_read_str);
 }
 
 struct span pack_read_bin_or_nil(struct pack_reader *reader)
@@ -460,6 +471,7 @@ KIND(bin, struct span, pack_read_bin, pack_bin)
 KIND(later_u32, uint32_t, (uint32_t)pack_take_u64, pack_u64)
 KIND(later_u64, uint64_t, pack_take_u64, pack_u64)
 KIND(later_bool, bool, pack_take_bool, pack_bool)
+KIND(later_str, struct span, take_str, pack_str)
 KIND(later_bin, struct span, pack_take_bin, pack_bin)
 
 void pack_read_fields(struct pack_reader *reader, void *value, const struct pack_field *fields,

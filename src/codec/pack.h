@@ -109,6 +109,7 @@ extern const struct pack_kind pack_kind_bin;
 extern const struct pack_kind pack_kind_later_u32;  // 0 if the element is of another type
 extern const struct pack_kind pack_kind_later_u64;  // the same
 extern const struct pack_kind pack_kind_later_bool; // the same
+extern const struct pack_kind pack_kind_later_str;  // the same
 extern const struct pack_kind pack_kind_later_bin;  // the same
 
 /// An element of an array and the position of its value in a struct. So the order of elements is

@@ -216,7 +216,7 @@ static const struct pack_field document_fields[] = {
     PACK_FIELD(record_document, listed, pack_kind_later_bool),
     PACK_FIELD(record_document, changed_by, pack_kind_str),
     PACK_FIELD(record_document, first_line, pack_kind_str),
-    PACK_FIELD(record_document, title, pack_kind_str),
+    PACK_FIELD(record_document, title, pack_kind_later_str),
     PACK_FIELD(record_document, trashed, pack_kind_bool),
     PACK_FIELD(record_document, rich, pack_kind_bool),
     PACK_FIELD(record_document, comments, pack_kind_u32),
