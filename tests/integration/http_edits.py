@@ -118,13 +118,15 @@ def the_node_serves_the_page_and_all_its_assets():
             own = base64.b64encode(hashlib.sha256(script.encode()).digest()).decode()
             expect(f"'sha256-{own}'" in policy, f"{policy} does not let the page's own script run")
         loads = re.findall(r"""<(?:link|script)[^>]*(?:src|href)="([^"]*)\"""", page)
-        expect(len(loads) >= 2 and all(load.startswith("/") for load in loads), loads)
-        for load in [*loads, "/sw.js"]:
-            expect(cluster[0].get(load).status == 200, load)
-        pinned = set(re.findall(r'"(/[\w.]+\?v=\w+)"', page))
-        expect(len(pinned) >= 2, pinned)
-        for load in pinned:
+        expect(len(loads) >= 2 and not any(load.startswith("/") for load in loads), f"not all relative: {loads}")
+        for load in [*loads, "sw.js"]:
+            expect(cluster[0].get("/" + load).status == 200, load)
+        modules = set(re.findall(r'"\.(/editor/[\w-]+\.js)"', page))  # their names contain a hash
+        pinned = set(re.findall(r'"\.(/[\w.]+\?v=\w+)"', page))
+        expect(len(modules) >= 2 and pinned, (modules, pinned))
+        for load in modules | pinned:
             expect("immutable" in cluster[0].get(load).getheader("Cache-Control"), load)
+        for load in pinned:
             other = cluster[0].get(load.split("=")[0] + "=" + "0" * 32)
             expect((other.status, other.getheader("Cache-Control")) == (200, "no-cache"), "another version is pinned")
 
