@@ -16,6 +16,18 @@
 // Not a delta: when the operations of the other parts arrived, and which epoch continues the text.
 #define TIMES_PART (LATE_PART - 1)
 
+// Each node divides a document into parts 0, 1, ... by itself, so equal numbers may stand for
+// different operations. A part from another node is stored as (number + 1) << 40 | hash, which
+// preserves the order and replaces nothing.
+#define IMPORT_SHIFT 40
+#define IMPORT_NUMBER_MAX (UINT64_C(1) << 21)
+
+static uint64_t imported_part(uint64_t number, struct span delta)
+{
+    return (number + 1) << IMPORT_SHIFT |
+           XXH3_64bits(delta.data, delta.size) >> (64 - IMPORT_SHIFT);
+}
+
 uint64_t doc_store_late_part(struct span delta)
 {
     return XXH3_64bits(delta.data, delta.size) | LATE_PART;
@@ -70,6 +82,10 @@ enum weft_status doc_store_save_recovery_whole(uint64_t *parts_out,
                                                const struct weft_doc *doc, uint64_t wall_ms)
 {
     struct doc_store_copy of_epoch = {.name = weft_doc_epoch(doc)};
+    struct doc_store_copy left_out = doc_store_left_out(&of_epoch.name);
+    // Nodes may begin that copy with different branches, and the first part decides which of them
+    // gets a place in its text. So a node's own parts must not come first.
+    bool is_shared = copy && weft_epoch_compare(&copy->name, &left_out.name) == 0;
     struct weft_delta_reader *reader = NULL;
     struct weft_buffer delta;
     uint64_t parts = 0;
@@ -80,8 +96,10 @@ enum weft_status doc_store_save_recovery_whole(uint64_t *parts_out,
         status = weft_delta_reader_next(&delta, reader, RECOVERY_PART_BYTES);
         if (status || delta.size == 0)
             break;
-        status = doc_store_save_recovery(doc_store, name, copy ? copy : &of_epoch, parts++,
-                                         (struct span){delta.data, delta.size}, wall_ms);
+        uint64_t part = is_shared ? imported_part(parts, span_of_buffer(&delta)) : parts;
+        status = doc_store_save_recovery(doc_store, name, copy ? copy : &of_epoch, part,
+                                         span_of_buffer(&delta), wall_ms);
+        parts++;
     }
     weft_delta_reader_destroy(reader);
     weft_buffer_finish(&delta);
@@ -519,11 +537,6 @@ enum weft_status doc_store_recovery_text(struct weft_buffer *text_out,
 
 // -------------------------------------------------------------------------------- from other nodes
 
-// Each node divides a document into parts 0, 1, ... by itself, so equal numbers may stand for
-// different operations. A part from another node is stored as (number + 1) << 40 | hash, which
-// preserves the order and replaces nothing.
-#define IMPORT_SHIFT 40
-#define IMPORT_NUMBER_MAX (UINT64_C(1) << 21)
 #define IMPORT_CHECK_BYTES (16U << 20) // a larger copy is not loaded to look for duplicates
 
 bool doc_store_is_local_part(uint64_t part, struct span value)
@@ -576,8 +589,7 @@ enum weft_status doc_store_import_recovery(const struct doc_store *doc_store, st
     if (record_recovery_decode(&record, value))
         return WEFT_MALFORMED;
     if (part < IMPORT_NUMBER_MAX)
-        part = (part + 1) << IMPORT_SHIFT |
-               XXH3_64bits(record.delta.data, record.delta.size) >> (64 - IMPORT_SHIFT);
+        part = imported_part(part, record.delta);
     if (find_part(&own, doc_store, name, copy, part)) {
         // Only the times can differ: the other node may know more of them, or of a renewal.
         bool knows_more =

@@ -7,9 +7,12 @@
 
 #include <weft/history.h>
 
+#include "node/basics/epoch_hex.h"
 #include "node/cluster/fetch.h"
 #include "node/rooms/recovery.h"
+#include "node/rooms/stage.h"
 #include "node/state.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 #include "rig.h"
 
@@ -622,4 +625,41 @@ Test(forks, nodes_agree_even_if_both_restart_while_they_heal)
         halves_finish(&halves);
         rig_finish_all();
     }
+}
+
+Test(forks, a_copy_that_nodes_began_with_different_branches_reads_the_same_at_all_of_them)
+{
+    static const char *const branches[] = {"alpha", "beta"};
+    struct rig *rigs[] = {rig_start("a", NULL, NULL), rig_start("b", NULL, "a")};
+    struct doc_store_copy copy = doc_store_left_out(&(struct weft_epoch){0});
+    char epoch[2 * WIRE_EPOCH_SIZE + 1];
+    rig_put(rigs[0], document, "text");
+    rig_mesh(1000);
+    for (size_t i = 0; i < 2; i++) {
+        struct node *node = rigs[i]->node;
+        struct room *room = documents_find(node, rig_text(document))->room;
+        struct author author;
+        uint64_t parts;
+        author_init(&author, document, 7);
+        cr_assert_eq(weft_doc_insert(author.doc, WEFT_UTF8, 0, (const uint8_t *)branches[i],
+                                     strlen(branches[i])),
+                     WEFT_OK);
+        cr_assert_eq(doc_store_save_recovery_whole(&parts, &node->storage.doc_store,
+                                                   rig_text(document), &copy, author.doc, 1),
+                     WEFT_OK);
+        stage_room(node, room);
+        recovery_announce(node, room);
+        rig_settle(rigs[i]);
+        author_finish(&author);
+    }
+    rig_mesh(20000);
+    epoch_hex(epoch, &copy.name);
+    for (size_t i = 0; i < 2; i++) {
+        rig_submit(rigs[i], &(struct request_params){.endpoint = &endpoint_get_copy,
+                                                     .document = rig_text(document),
+                                                     .after = rig_text(epoch)});
+        cr_assert_eq(rigs[i]->response.status, 200);
+    }
+    cr_expect_str_eq(rigs[0]->response.body, rigs[1]->response.body);
+    cr_expect(strstr(rigs[0]->response.body, "alpha") && strstr(rigs[0]->response.body, "beta"));
 }
