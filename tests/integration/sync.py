@@ -102,11 +102,15 @@ def a_node_that_lost_edits():
 
 
 @contextlib.contextmanager
-def proxy(node, intercept):
-    """Passes requests on to a node. Drops the response if intercept(method, path) is true."""
+def proxy(node, intercept, status=None):
+    """Passes requests on to a node. Drops the response if intercept(method, path) is true. With `status`, the proxy
+    answers each PUT by itself."""
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            if status and self.command == "PUT":
+                self.send_response_only(status)
+                return self.end_headers()
             fields = {key: value for key, value in self.headers.items() if key != "Host"}
             response = node.request(self.command, self.path, body, fields)
             if not intercept(self.command, self.path):
@@ -152,6 +156,38 @@ def lost_responses_and_late_edits():
         with proxy(node, edit_once) as url:
             weft("sync", url, str(folder))
         same((file.read_text(), node.text("a")), (f"first\n{text}late edit\n",) * 2)
+
+
+def responses_of_proxies():
+    """a proxy that answers instead of the node makes no edit count twice, and none count as saved"""
+    with node_and_folder() as (node, folder):
+        file = folder / "a"
+        file.write_text(text := "start\n")
+        sync(node, folder)
+        for status, has_arrived in ((200, False), (302, True), (429, True)):
+            file.write_text(text := f"{text}{status}\n")
+            if has_arrived:
+                with proxy(node, lambda method, _: method == "PUT") as url:
+                    same(weft("sync", url, str(folder), check=False).returncode, 3)
+            with proxy(node, lambda *_: False, status) as url:
+                same(weft("sync", url, str(folder), check=False).returncode, 4)
+            sync(node, folder)
+            same((file.read_text(), node.text("a")), (text, text))
+
+
+def markdown_that_does_not_fit():
+    """words that a rich document drops are saved and reported"""
+    with node_and_folder() as (node, folder):
+        file = folder / "a.md"
+        put(node, "a.md", "old words\n\nend\n", "?rich=1")
+        sync(node, folder)
+        put(node, "a.md", "old\n\nend\n")
+        file.write_bytes("\ufeffold words\r\n\r\nend __bold__\r\n".encode())
+        same((sync(node, folder), file.read_text()), ("1 uploaded, 1 downloaded, 0 deleted\n", "old\n\nend **bold**\n"))
+        file.write_text(text := "old\n\n[later]: https://example.org/paper\n")
+        printed = sync(node, folder)
+        [saved] = (folder / ".weft").glob("*.md")
+        same((saved.name in printed, saved.read_text(), file.read_text()), (True, text, "old\n"))
 
 
 def names_and_links():
@@ -277,5 +313,6 @@ def rights():
         same("401" in sync(node, folder, "--token", str(token), "--watch", code=4), True)
 
 
-run(merging, a_node_that_lost_edits, lost_responses_and_late_edits, names_and_links, rich_documents, deleting,
+run(merging, a_node_that_lost_edits, lost_responses_and_late_edits, responses_of_proxies,
+    markdown_that_does_not_fit, names_and_links, rich_documents, deleting,
     many_files_twice_at_once, watching, rights)

@@ -7,6 +7,7 @@
 #include "base/spans.h"
 #include "node/access/principal.h"
 #include "node/basics/basics.h"
+#include "node/basics/yjs.h"
 #include "node/basics/erasure.h"
 #include "node/requests/request.h"
 #include "node/storage/documents.h"
@@ -122,7 +123,7 @@ static enum weft_status put_document(struct node *node, struct span name,
     struct weft_epoch epoch = weft_doc_epoch(doc);
     bool exists = weft_doc_stats(doc).atoms > 0;
     // The text of a Yjs document is an encoding of its updates.
-    bool is_yjs = name.size >= 4 && memcmp(name.data + name.size - 4, ".yjs", 4) == 0;
+    bool is_yjs = yjs_is_log(name);
     summary_read_heading(&heading, doc);
     weft_buffer_init(&text, &node->allocator);
     enum weft_status status = is_yjs ? WEFT_OK : weft_doc_text(&text, doc);

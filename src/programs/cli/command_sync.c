@@ -13,6 +13,7 @@
 
 #include "codec/record.h"
 #include "io/system/clock.h"
+#include "node/basics/yjs.h"
 #include "programs/cli/arguments.h"
 #include "programs/cli/follow.h"
 #include "programs/cli/interrupt.h"
@@ -55,7 +56,7 @@ void sync_new_session(struct sync *sync)
 /// One pass. The members of type json_t are objects that serve as maps.
 struct pass {
     struct sync *sync;
-    json_t *files; // path -> true
+    json_t *files; // from sync_folder_scan()
     json_t *rows;  // name -> its row in the list
     json_t *paths; // name -> path, for each pair
     json_t *used;  // path -> true, for each pair
@@ -91,10 +92,10 @@ static int list_documents(struct pass *pass, struct remote *remote)
     return code;
 }
 
-static bool is_yjs(const char *name)
+static bool is_rich(const json_t *row)
 {
-    const char *dot = strrchr(name, '.');
-    return dot && strcmp(dot, ".yjs") == 0;
+    const char *kind = json_string_value(json_object_get(row, "kind"));
+    return kind && strcmp(kind, "rich") == 0;
 }
 
 static void add_pair(struct pass *pass, const char *name, const char *path)
@@ -145,15 +146,14 @@ static void pair_documents(struct pass *pass)
     for (void *at = json_object_iter(pass->rows); at; at = json_object_iter_next(pass->rows, at)) {
         const char *name = json_object_iter_key(at);
         const json_t *row = json_object_iter_value(at);
-        const char *kind = json_string_value(json_object_get(row, "kind"));
         bool is_titled = random_part(name) && !json_object_get(pass->files, name);
-        if (json_object_get(pass->paths, name) || is_yjs(name) ||
+        if (json_object_get(pass->paths, name) || yjs_is_log(span_of_text(name)) ||
             json_is_true(json_object_get(row, "trashed")))
             continue;
         if (!sync_folder_allows(name))
             sync_report(pass->sync, EXIT_FINE, name, "skipped: this is no name for a visible file");
         else if (is_titled &&
-                 (json_object_get(row, "title") || (kind && strcmp(kind, "rich") == 0)))
+                 (json_object_get(row, "title") || is_rich(row)))
             add_titled_pair(pass, name, row);
         else
             add_pair(pass, name, name);
@@ -169,9 +169,12 @@ static bool pair_all(struct pass *pass)
     for (void *at = json_object_iter(pass->files); at;
          at = json_object_iter_next(pass->files, at)) {
         const char *path = json_object_iter_key(at);
-        if (json_object_get(pass->used, path) || is_yjs(path))
+        if (json_object_get(pass->used, path) || yjs_is_log(span_of_text(path)))
             continue;
-        if (record_name_valid(span_of_text(path)))
+        int error = (int)json_integer_value(json_object_iter_value(at));
+        if (error)
+            sync_report(pass->sync, EXIT_REFUSED, path, strerror(error));
+        else if (record_name_valid(span_of_text(path)))
             add_pair(pass, path, path);
         else
             sync_report(pass->sync, EXIT_FINE, path, "skipped: this is no name for a document");
@@ -181,9 +184,9 @@ static bool pair_all(struct pass *pass)
          at = json_object_iter_next(pass->paths, at)) {
         const char *name = json_object_iter_key(at);
         const char *path = json_string_value(json_object_iter_value(at));
-        pass->pairs[pass->count++] =
-            (struct sync_pair){name, path, json_object_get(pass->rows, name),
-                               json_object_get(pass->files, path) != NULL};
+        const json_t *row = json_object_get(pass->rows, name);
+        pass->pairs[pass->count++] = (struct sync_pair){
+            name, path, row, json_object_get(pass->files, path) != NULL, is_rich(row)};
     }
     return pass->pairs != NULL;
 }

@@ -16,6 +16,7 @@ struct sync_pair {
     const char *path;
     const json_t *row; // in the node's list; NULL: not listed
     bool has_file;     // when the folder was scanned
+    bool is_rich;
 };
 
 /// The options, and the state of a pass over all pairs.

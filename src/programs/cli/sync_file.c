@@ -5,6 +5,7 @@
 //   text         what the file had when it was last read or written; missing at first
 //   version      the token of that text; without one, changes are merged by comparing texts
 //   digest       the document's ETag, if `text` was its whole text
+//   before       of a rich document: `text` before our edits, until their result has been read
 //   pending      {agent, text}: an edit of `version` that the node may or may not have received
 //
 // An edit is recorded before it is sent, and sent again until a node answers. Each try has the same
@@ -126,7 +127,8 @@ static enum outcome refused(struct job *job)
     char message[240];
     long status = job->remote->status;
     read_problem(detail, job, "detail");
-    snprintf(message, sizeof(message), "not synced: %ld %s", status, detail);
+    snprintf(message, sizeof(message), "not synced: %ld %s", status,
+             detail[0] != '\0' ? detail : "from something that is not a weft node");
     finish(job, status >= 502 && status <= 504 ? EXIT_UNREACHABLE : EXIT_REFUSED, message);
     if (status == 401)
         job->sync->stopped = true;
@@ -142,6 +144,19 @@ static void drop_version(struct job *job)
     if (strcmp(reason, "unknown_base") == 0)
         json_object_del(job->record, "text");
     json_object_del(job->record, "version");
+}
+
+/// Returns whether the last response is a node's success, and not one of a proxy or a login page.
+static bool has_succeeded(const struct job *job)
+{
+    return job->remote->status / 100 == 2 && job->remote->epoch[0] != '\0';
+}
+
+/// Returns whether a status is about an edit itself. After any other, an earlier try may count.
+static bool is_verdict(long status)
+{
+    return status == 400 || status == 409 || status == 410 || status == 412 || status == 413 ||
+           status == 415 || status == 422;
 }
 
 // ------------------------------------------------------------------------------------------- steps
@@ -162,9 +177,11 @@ static enum outcome send_pending(struct job *job, bool is_first)
     if (!call(job, request, base))
         return FINISHED;
     long status = job->remote->status;
-    if (status >= 500 || (!is_first && (status == 401 || status == 403)))
+    if (!has_succeeded(job) && !is_verdict(status) && !(is_first && status / 100 == 4))
         return refused(job); // it stays pending, because a node may have it
-    if (status < 300) {
+    if (has_succeeded(job)) {
+        if (job->pair->is_rich && get(job, "text") && !get(job, "before"))
+            json_object_set(job->record, "before", get(job, "text"));
         json_object_set(job->record, "text", text);
         set_string(job, "version", job->remote->version);
         json_object_del(job->record, "digest");
@@ -247,10 +264,29 @@ static json_t *merged_with(const struct job *job, json_t *remote)
     return merged;
 }
 
+/// Saves the uploaded Markdown if the document has not taken all of its new words.
+static int rescue_dropped(struct job *job)
+{
+    char name[SYNC_FOLDER_RESCUED_SIZE];
+    char message[200];
+    if (!get(job, "before") ||
+        !sync_merge_has_own_words(span_of_json(get(job, "text")), span_of_json(get(job, "before")),
+                                  span_of_buffer(&job->remote->body)))
+        return 0;
+    int error = sync_folder_rescue(name, &job->sync->folder, get(job, "text"));
+    snprintf(message, sizeof(message),
+             "the rich document cannot hold all of this Markdown; your text is in .weft/%s", name);
+    if (!error)
+        sync_report(job->sync, EXIT_FINE, job->pair->path, message);
+    return error;
+}
+
 /// Writes the text of the last response into the file, and makes it the base.
 static enum outcome accept_text(struct job *job)
 {
     struct remote *remote = job->remote;
+    if (check(job, rescue_dropped(job)) != CONTINUE)
+        return FINISHED;
     json_t *text = json_stringn(remote->body.size > 0 ? (const char *)remote->body.data : "",
                                 remote->body.size);
     json_t *merged = text ? merged_with(job, text) : NULL;
@@ -260,6 +296,7 @@ static enum outcome accept_text(struct job *job)
     }
     json_t *before = job->record;
     job->record = json_copy(before);
+    json_object_del(job->record, "before");
     json_object_set_new(job->record, "text", text);
     set_string(job, "version", remote->version);
     remote->etag[strcspn(remote->etag, "-")] = '\0';
@@ -296,7 +333,7 @@ static enum outcome download(struct job *job)
         if (!call(job, request, NULL))
             return FINISHED;
     }
-    if (job->remote->status == 200 && job->remote->epoch[0] != '\0')
+    if (has_succeeded(job))
         return accept_text(job);
     if (job->remote->status != 404 || get(job, "version"))
         return refused(job);

@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -136,6 +137,8 @@ static uint64_t scan(int fd, char path[PATH_MAX], int depth, json_t *paths)
     size_t length = strlen(path);
     uint64_t sum = 0;
     DIR *entries = fd < 0 ? NULL : fdopendir(fd);
+    if (!entries && errno != ENOENT && paths)
+        json_object_set_new_nocheck(paths, path, json_integer(errno));
     if (!entries && fd >= 0)
         close(fd);
     for (struct dirent *entry; entries && (entry = readdir(entries));) {
@@ -346,6 +349,16 @@ int sync_folder_remove(const struct sync_folder *folder, const char *path, const
         still_has(&status, parent, leaf, expected) ? error_of(unlinkat(parent, leaf, 0)) : EAGAIN;
     close(parent);
     return error;
+}
+
+int sync_folder_rescue(char name_out[SYNC_FOLDER_RESCUED_SIZE], const struct sync_folder *folder,
+                       const json_t *text)
+{
+    const char *bytes = json_string_value(text);
+    size_t size = json_string_length(text);
+    snprintf(name_out, SYNC_FOLDER_RESCUED_SIZE, "%016" PRIx64 ".md",
+             (uint64_t)XXH3_64bits(bytes, size));
+    return write_new(folder, name_out, bytes, size, NULL);
 }
 
 // ----------------------------------------------------------------------------------------- records

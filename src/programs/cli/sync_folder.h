@@ -5,6 +5,7 @@
 //   HASH.json   the record, a JSON object; HASH is that of the document's name
 //   HASH.file   the file's next text, until it takes the file's place
 //   HASH.next   the record that becomes valid at that moment
+//   HASH.md     Markdown that a document could not hold; HASH is that of the text
 //
 // So a file and its record change together, wherever the program is killed. Texts are JSON strings.
 // Functions that return an int return 0 or a value of errno. May include: base/, jansson.
@@ -15,6 +16,8 @@
 #include <stdint.h>
 
 #include <jansson.h>
+
+#define SYNC_FOLDER_RESCUED_SIZE 20
 
 struct sync_folder {
     int root;    // a descriptor
@@ -30,7 +33,8 @@ void sync_folder_close(struct sync_folder *folder);
 /// or named like an editor's temporary file.
 bool sync_folder_allows(const char *path);
 /// Finds the regular files that may be synced.
-/// @param paths An object; each path is added as a key. May be NULL.
+/// @param paths An object; each path is added as a key, with the value true. A folder that cannot
+/// be read is added with a slash at its end, and its errno as the value. May be NULL.
 /// @return A hash that changes when any of these files does.
 uint64_t sync_folder_scan(const char *folder_path, json_t *paths);
 
@@ -49,6 +53,10 @@ int sync_folder_replace(const struct sync_folder *folder, json_t *record, const 
 /// Removes a file.
 /// @return As sync_folder_replace().
 int sync_folder_remove(const struct sync_folder *folder, const char *path, const json_t *expected);
+/// Saves a text in .weft, where it stays until the user removes it.
+/// @param name_out The name of its file there.
+int sync_folder_rescue(char name_out[SYNC_FOLDER_RESCUED_SIZE], const struct sync_folder *folder,
+                       const json_t *text);
 
 /// Completes or discards interrupted replacements, and lists the records.
 /// @param paths An object; the `path` of each record is added under its `name`.

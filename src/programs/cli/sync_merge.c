@@ -2,6 +2,10 @@
 // Implements programs/cli/sync_merge.h.
 #include "programs/cli/sync_merge.h"
 
+#include <ctype.h>
+
+#include <jansson.h>
+
 #include "base/spans.h"
 #include "doc/diff_lines.h"
 #include "doc/diff_words.h"
@@ -178,4 +182,33 @@ enum weft_status sync_merge(struct weft_buffer *out, const struct span *base, st
     weft_buffer_finish(&ours.edits);
     weft_buffer_finish(&theirs.edits);
     return writer.failed ? WEFT_NO_MEMORY : WEFT_OK;
+}
+
+// ------------------------------------------------------------------------------------------- words
+
+/// Adds the words of a text to an object, as keys.
+static void add_words(json_t *words, struct span text)
+{
+    for (size_t start = 0, end = 0; end <= text.size; end++) {
+        if (end < text.size && (isalpha(text.data[end]) || text.data[end] >= 0x80))
+            continue;
+        if (end - start >= 3)
+            json_object_setn_nocheck(words, (const char *)text.data + start, end - start,
+                                     json_true());
+        start = end + 1;
+    }
+}
+
+bool sync_merge_has_own_words(struct span text, struct span first, struct span second)
+{
+    json_t *words = json_object();
+    add_words(words, first);
+    add_words(words, second);
+    size_t count = json_object_size(words);
+    if (span_begins(text, span_of_text("\xef\xbb\xbf"))) // a byte order mark
+        text = between(text.data + 3, text.data + text.size);
+    add_words(words, text);
+    bool has_own = json_object_size(words) > count;
+    json_decref(words);
+    return has_own;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Merges two texts that have no history in common. The result has no conflict markers: where both
 // texts changed the same place in different ways, it has both changes.
-// May include: base/, weft/, doc/.
+// May include: base/, weft/, doc/, jansson.
 #ifndef WEFT_PROGRAMS_CLI_SYNC_MERGE_H
 #define WEFT_PROGRAMS_CLI_SYNC_MERGE_H
 
@@ -16,5 +16,8 @@
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status sync_merge(struct weft_buffer *out, const struct span *base,
                                           struct span local, struct span remote);
+
+/// Returns whether a text has a word of three or more letters that two other texts both lack.
+bool sync_merge_has_own_words(struct span text, struct span first, struct span second);
 
 #endif
