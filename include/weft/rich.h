@@ -356,8 +356,9 @@ WEFT_API WEFT_MUST_USE enum weft_status weft_rich_insert_initial(struct weft_doc
 
 /// Fills an empty document with the current content of another one, as initial content: the text,
 /// its structure and marks, the values of the root and the comments, but no history.
-/// @return WEFT_OK, WEFT_CONFLICT (the document already has operations), WEFT_LIMIT or
-/// WEFT_NO_MEMORY. After the last two, the document may be incomplete and should be discarded.
+/// @return WEFT_OK, WEFT_CONFLICT (the document already has operations), WEFT_LIMIT (also as for
+/// weft_rich_visit()) or WEFT_NO_MEMORY. After the last two, the document may be incomplete and
+/// should be discarded.
 WEFT_API WEFT_MUST_USE enum weft_status weft_rich_copy_initial(struct weft_doc *doc,
                                                                const struct weft_doc *from);
 

@@ -36,6 +36,7 @@ struct copy {
     struct rich_paint paint;
     struct weft_id thread;   // the copy of the last thread
     enum weft_status status; // of copying comments
+    uint64_t budget;         // bytes of values that may still be copied
     struct weft_buffer text;
     struct weft_buffer subjects; // uint64_t each: the root, and each visible "\n" and U+FFFC
     struct weft_buffer boxes;    // struct copied_box for each note
@@ -59,6 +60,16 @@ static enum weft_status load_values(struct copy *copy, uint64_t subject)
 {
     copy->values.size = 0;
     return rich_index_values(&copy->values, NULL, copy->index, subject);
+}
+
+// Takes `values` from the budget. Returns false if they exceed it.
+static bool charge(struct copy *copy)
+{
+    uint64_t cost = rich_values_cost(rich_values_of(&copy->values));
+    if (cost > copy->budget)
+        return false;
+    copy->budget -= cost;
+    return true;
 }
 
 // ---------------------------------------------------------------------------- finding what matters
@@ -190,6 +201,8 @@ static enum weft_status write_box(struct copy *copy, uint32_t note)
         (box->order > 0 &&
          put_value(copy, rich_values_make(NOTES_ORDER, span_of_buffer(&copy->scratch))) != WEFT_OK))
         return WEFT_NO_MEMORY;
+    if (!charge(copy))
+        return WEFT_LIMIT;
     bool created = box->incomplete;
     box->incomplete = translate_values(copy);
     if (created)
@@ -201,6 +214,8 @@ static enum weft_status write_subject(struct copy *copy, uint64_t subject)
 {
     if (load_values(copy, subject) != WEFT_OK)
         return WEFT_NO_MEMORY;
+    if (!charge(copy))
+        return WEFT_LIMIT;
     translate_values(copy);
     return rich_writer_set_all(copy->writer, copy_of(copy, rich_index_id(copy->index, subject)),
                                rich_values_of(&copy->values));
@@ -215,6 +230,8 @@ static enum weft_status write_stretch(void *context, const struct rich_stretch *
         if (weft_buffer_append(&copy->values, &mark, sizeof(mark)) != WEFT_OK)
             return WEFT_NO_MEMORY;
     }
+    if (!charge(copy))
+        return WEFT_LIMIT;
     translate_values(copy);
     return rich_paint_range(&copy->paint, stretch->start, stretch->end,
                             (struct weft_rich_values){NULL, 0}, rich_values_of(&copy->values));
@@ -300,6 +317,8 @@ static enum weft_status write_comment(struct copy *copy, const struct weft_rich_
     if (weft_buffer_append(&copy->values, comment->values.all,
                            comment->values.count * sizeof(*comment->values.all)) != WEFT_OK)
         return WEFT_NO_MEMORY;
+    if (!charge(copy))
+        return WEFT_LIMIT;
     translate_values(copy);
     if (put_author(copy, comment->id) != WEFT_OK)
         return WEFT_NO_MEMORY;
@@ -352,6 +371,7 @@ static enum weft_status run(struct copy *copy)
     enum weft_status status = weft_doc_insert_initial(copy->doc, copy->text.data, copy->text.size);
     if (status != WEFT_OK || copy->index->notes.count == 0)
         return status;
+    copy->budget = rich_index_budget(copy->index, copy->text.size);
     status = write_kind(copy, WEFT_RUN_NOTES);
     if (status != WEFT_OK)
         return status;

@@ -164,8 +164,9 @@ static void offer(struct rich_index *index, struct rich_register *reg, uint32_t 
 static uint32_t winner_of(struct rich_index *index, uint32_t number)
 {
     struct rich_register *reg = pool_at(&index->registers, number);
-    if (reg->stale || reg->personal) {
+    if (reg->stale || (reg->personal && reg->judged != index->rows)) {
         reg->stale = false;
+        reg->judged = index->rows;
         reg->winner = RICH_NONE;
         for (uint32_t at = reg->newest; at != RICH_NONE; at = rich_pair_at(index, at)->older)
             offer(index, reg, at);

@@ -73,6 +73,7 @@ struct rich_note {
 struct rich_register {
     uint32_t newest; // the pair that arrived last
     uint32_t winner; // RICH_NONE: no pair is in force
+    uint32_t judged; // if it is personal: the rows of the log when `winner` was found
     bool stale;      // `winner` must be found again
     bool personal;   // only the author of a comment may change it, which receipts decide
 };
@@ -115,6 +116,13 @@ struct rich_index {
 /// @param index_out Owned by the document. Valid until the document changes.
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 enum weft_status rich_index_open(struct rich_index **index_out, const struct weft_doc *doc);
+
+/// Returns how many bytes of values a pass over the whole document may handle. A few notes can
+/// repeat a large value very often, so this is a limited multiple of the text and the notes.
+static inline uint64_t rich_index_budget(const struct rich_index *index, uint64_t text_size)
+{
+    return (32 << 20) + 32 * (text_size + index->rga->log.payload_bytes.size);
+}
 
 static inline struct rich_note *rich_note_at(const struct rich_index *index, uint32_t note)
 {

@@ -23,6 +23,15 @@ static inline struct weft_rich_values rich_values_of(const struct weft_buffer *b
                                      buffer->size / sizeof(struct weft_rich_value)};
 }
 
+/// Returns the bytes that values take from a rich_index_budget().
+static inline uint64_t rich_values_cost(struct weft_rich_values values)
+{
+    uint64_t size = 0;
+    for (size_t i = 0; i < values.count; i++)
+        size += 16 + values.all[i].key_size + values.all[i].json_size;
+    return size;
+}
+
 /// Returns whether a key has a meaning for weft, as opposed to the editor's attributes.
 static inline bool rich_values_is_reserved(const struct weft_rich_value *value)
 {

@@ -12,10 +12,7 @@
 #include "doc/rich_values.h"
 
 enum {
-    // What a visit may deliver, in bytes: this much, plus a multiple of the text and the notes.
-    BUDGET_BYTES = 32 << 20,
-    BUDGET_FACTOR = 32,
-    BUDGET_NODE_BYTES = 16, // charged for each node and each key
+    BUDGET_NODE_BYTES = 16, // charged for each node
     BUDGET_STEP_BYTES = 32, // charged for each box in the path of a line
     ROOT_BLOCK = 0,
 };
@@ -473,18 +470,10 @@ static const struct marked *find_stretch(const struct visit *visit, uint64_t pos
     return all + low;
 }
 
-static uint64_t size_of_values(struct weft_rich_values values)
-{
-    uint64_t size = 0;
-    for (size_t i = 0; i < values.count; i++)
-        size += BUDGET_NODE_BYTES + values.all[i].key_size + values.all[i].json_size;
-    return size;
-}
-
 static enum weft_status enter(struct visit *visit, const struct weft_rich_node *node)
 {
     if (!charge(visit,
-                BUDGET_NODE_BYTES + size_of_values(node->values) + size_of_values(node->marks)))
+                BUDGET_NODE_BYTES + rich_values_cost(node->values) + rich_values_cost(node->marks)))
         return WEFT_LIMIT;
     return visit->visitor->enter(visit->visitor->context, node);
 }
@@ -691,8 +680,7 @@ static enum weft_status run(struct visit *visit)
     enum weft_status status = weft_doc_text(&visit->text, visit->doc);
     if (status != WEFT_OK)
         return status;
-    uint64_t stored = (uint64_t)visit->text.size + visit->index->rga->log.payload_bytes.size;
-    visit->budget = BUDGET_BYTES + BUDGET_FACTOR * stored;
+    visit->budget = rich_index_budget(visit->index, visit->text.size);
     status = build(visit);
     if (status != WEFT_OK)
         return status;

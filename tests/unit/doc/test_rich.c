@@ -4,6 +4,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include <weft/weft.h>
 
@@ -532,8 +533,38 @@ Test(rich, a_document_that_repeats_large_values_is_refused_but_can_be_replaced)
         mark(ada, 0, 200, key, large);
     }
     cr_assert_lt(extent_of(ada, WEFT_LIMIT).nodes, 200);
+    for (uint64_t i = 0; i < 200; i += 2)
+        mark(ada, i, i + 1, "a0", NULL);
+    cr_assert_eq(weft_rich_copy_initial(bob, ada), WEFT_LIMIT);
     put(ada, DOC(P("new")));
     expect(ada, "paragraph('new')");
+}
+
+static bool count_comment(void *count, const struct weft_rich_comment *comment)
+{
+    (void)comment;
+    ++*(size_t *)count;
+    return true;
+}
+
+Test(rich, replies_to_a_comment_that_was_often_changed_are_listed_in_linear_time)
+{
+    struct weft_rich_writer *writer;
+    struct weft_id thread;
+    struct weft_id reply;
+    size_t count = 0;
+    type(ada, 0, "x");
+    OK(weft_rich_add_comment(&thread, ada, WEFT_UTF8, 0, 1, VALUES(JSON("body", "1"))));
+    OK(weft_rich_writer_create(&writer, ada, WEFT_RUN_COMMENTS));
+    for (int i = 0; i < 40000; i++)
+        if (weft_rich_set(writer, thread, VALUES(JSON("removed", "false"))) ||
+            weft_rich_new(&reply, writer, VALUES(REF("$parent", thread))))
+            cr_assert_fail();
+    commit(writer);
+    clock_t start = clock();
+    OK(weft_rich_comments(ada, WEFT_UTF8, count_comment, &count));
+    cr_assert_eq(count, 40001);
+    cr_assert_lt(clock() - start, 5 * CLOCKS_PER_SEC); // of the processor; it needs about 0.03
 }
 
 Test(rich, a_writer_refuses_bad_notes_and_a_document_that_has_changed)
