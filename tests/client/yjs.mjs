@@ -307,6 +307,13 @@ async function offlineWorkSurvivesRenewalsWithoutAProvider() {
   await writeOffline(laptop, "train.yjs", "train ");
   const offline = await laptop.open("train.yjs", { connect: false, rich: true });
   offline.data.set("title", "Trip");
+  assert.throws(() => offline.data.set("owner", "Ada"), /no data but title/);
+  assert.throws(() => offline.comments.add({ from: 0, to: 1, body: "Why?" }), /no comments/);
+  for (const [method, path, body] of [["PATCH", "data", { owner: "Ada" }],
+    ["POST", "comments", { from: 0, to: 1, body: "Why?" }]]) {
+    const response = await fetch(`${node.origin}/v1/docs/train.yjs/${path}`, { method, body: JSON.stringify(body) });
+    assert.equal(response.status, 422);
+  }
   await laptop.close(offline);
   for (let times = 0; times < 2; times++) assert.equal(await post("train.yjs", "renew"), 200);
   const doc = await laptop.open("train.yjs", { rich: true, connect: false });

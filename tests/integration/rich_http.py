@@ -354,6 +354,8 @@ def large_trees_are_refused():
             equal(call(node, "PUT", "large", "?rich=1", body, Content_Type=kind)[0], 413, str(body)[:60])
         put(node, "lines", "text/plain", "\n" * 300000, "")
         equal([call(node, "GET", "lines", Accept=kind)[0] for kind in (HTML, JSON, MARKDOWN)], [413, 413, 200], "GET")
+        call(node, "PUT", "returns", "", "\r" * 200001)
+        equal(call(node, "GET", "returns", Accept=HTML)[0], 413, "GET of many carriage returns")
         equal(call(node, "PUT", "lines", "", block("doc"), Content_Type=JSON)[0], 413, "PUT over many lines")
     with Cluster(1, ["--max-document-bytes", "64KiB"]).start() as (node,):
         equal(call(node, "PUT", "zeros", "?rich=1", "\0" * 30000, Content_Type=MARKDOWN)[0], 413, "text that grows")

@@ -11,6 +11,7 @@
 #include "base/spans.h"
 
 #define YJS_NO_HISTORY "a .yjs document has no history, so it can't be restored"
+#define YJS_NO_NOTES "a .yjs document takes no comments, and no data but title and trashed"
 #define YJS_LINEAGE_AT 12U // in the random bytes of an epoch, after those of an erasure
 #define YJS_LINEAGE_BYTES 4U
 

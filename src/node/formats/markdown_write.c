@@ -78,6 +78,7 @@ static struct span decode(struct writer *writer, struct span json)
 /// @param is_blank The line stays empty, so boxes that have not begun yet are left out.
 static void put_prefix(struct writer *writer, bool is_blank)
 {
+    static const uint8_t spaces[] = "           "; // as long as "999999999. "
     struct weft_buffer *out = writer->sink->out;
     size_t start = out->size;
     for (uint32_t i = 1; i <= writer->depth; i++) {
@@ -89,7 +90,7 @@ static void put_prefix(struct writer *writer, bool is_blank)
         else if (level->type == TYPE_QUOTE)
             print(writer, "> ");
         else
-            repeat(writer, " ", level->indent);
+            sink_put(writer->sink, (struct span){spaces, level->indent});
         level->marker[0] = '\0';
     }
     while (is_blank && out->size > start && out->data[out->size - 1] == ' ')

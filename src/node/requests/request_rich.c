@@ -12,6 +12,7 @@
 #include "base/json_scan.h"
 #include "base/spans.h"
 #include "node/basics/json.h"
+#include "node/basics/yjs.h"
 #include "node/formats/format.h"
 #include "node/requests/request.h"
 #include "node/storage/doc_store.h"
@@ -48,8 +49,12 @@ static bool is_rich(const struct weft_doc *doc)
 static void count_lines(void *context, const uint8_t *text, size_t size)
 {
     size_t *count = context;
-    for (size_t i = 0; i < size; i++)
-        *count += text[i] == '\n' || (text[i] == 0xef && memcmp(text + i, WEFT_RICH_EMBED, 3) == 0);
+    for (size_t i = 0; i < size; i++) {
+        // In Markdown, a carriage return by itself also ends a line of code.
+        bool is_return = text[i] == '\r' && (i + 1 == size || text[i + 1] != '\n');
+        *count += text[i] == '\n' || is_return ||
+                  (text[i] == 0xef && memcmp(text + i, WEFT_RICH_EMBED, 3) == 0);
+    }
 }
 
 /// Returns whether a document is small enough for a node to read or write it in this format.
@@ -300,8 +305,11 @@ enum weft_status handle_patch_data(struct node *node, const struct request_param
     if (status)
         return status;
     struct span rest = json_scan_trim(params->body);
-    for (struct span key, json; status == WEFT_OK && json_scan_next(&rest, &key, &json);)
-        status = set_data(node, writer, key, json);
+    for (struct span key, json; status == WEFT_OK && json_scan_next(&rest, &key, &json);) {
+        bool is_heading = span_is(key, "\"title\"") || span_is(key, "\"trashed\"");
+        status = is_heading || !yjs_is_log(params->document) ? set_data(node, writer, key, json)
+                                                             : refuse(node, WEFT_RANGE, YJS_NO_NOTES);
+    }
     if (status == WEFT_OK)
         status = refuse(node, weft_rich_commit(writer), NULL);
     weft_rich_writer_destroy(writer);
@@ -483,6 +491,8 @@ enum weft_status handle_add_comment(struct node *node, const struct request_para
 {
     if (weft_doc_stats(room->doc).atoms == 0)
         return WEFT_NOT_FOUND;
+    if (yjs_is_log(params->document))
+        return refuse(node, WEFT_RANGE, YJS_NO_NOTES);
     enum weft_status status = weft_doc_set_agent(room->doc, agent);
     if (status)
         return status;
