@@ -349,6 +349,19 @@ async function twoPeopleSuggestAndDecideAtOnce() {
   await leave(...pages);
 }
 
+async function ofHundredsOfCommentsOnlyTheNearOnesHaveCards() {
+  const post = (from) => request("many", "/comments",
+    { method: "POST", body: JSON.stringify({ from, to: from + 1, body: `Number ${from}.` }) });
+  await create("many", `${"x".repeat(310)}\n`);
+  for (let from = 1; from <= 310; from += 10) await Promise.all(Array.from({ length: 10 }, (_, i) => post(from + i)));
+  const anna = await colleague("Anna", "write", "many");
+  await anna.waitForSelector("#comments[aria-label*='310 open']");
+  await becomes(() => anna.locator("#cards .card").count(), 300);
+  await select(anna, "x", 310);
+  await anna.waitForSelector(`${OPEN} >> text=Number 310.`);
+  await leave(anna);
+}
+
 await runWithTeam([
   aReviewGoesFromCommentToResolutionAndSurvivesARestore,
   aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText,
@@ -356,4 +369,5 @@ await runWithTeam([
   nothingChangesTheTextDirectlyWhileSuggesting,
   breaksInputMethodsAndDropsAreSuggested,
   twoPeopleSuggestAndDecideAtOnce,
+  ofHundredsOfCommentsOnlyTheNearOnesHaveCards,
 ]);

@@ -6,6 +6,7 @@ import { Cluster, until } from "../browser/support/cluster.mjs";
 import { run } from "../browser/support/tap.mjs";
 import { binding, CURRENT, Extension, importExample, load, Node, OLDER, Person, StarterKit, sync } from "./editors.mjs";
 
+const { fitJson } = await import("../../src/web/bindings/prosemirror/fit.js");
 const { Plugin } = await load("prosemirror-state"), { Decoration, DecorationSet } = await load("prosemirror-view");
 const cluster = await Cluster.start(1), [node] = cluster.nodes;
 const everybody = [];
@@ -26,6 +27,12 @@ async function start(content, ...more) {
 async function allShow(people, html) {
   await sync(...people);
   for (const person of people) assert.deepEqual([person.html, person.errors], [html, []]);
+  people.forEach(assertJsonFitsAlike);
+}
+
+// The editor page shows old versions from their JSON.
+function assertJsonFitsAlike({ doc, editor }) {
+  assert.equal(String(fitJson(editor.schema, doc.rich.toJSON())), String(editor.state.doc));
 }
 
 const paragraphs = (...texts) => texts.map((text) => `<p>${text}</p>`).join("");
@@ -251,6 +258,80 @@ async function aChangeReadsOnlyTheLinesAroundIt() {
   }
 }
 
+// Returns a writer and a reader of an empty document. write(text, call) bypasses the editor; call gets the notes.
+async function startHostile() {
+  const extensions = [StarterKit.configure({ undoRedo: false, trailingNode: false }), ...CURRENT.slice(1, -2)];
+  const [eve, ben] = await Promise.all([0, 1].map(() => Person.open(node, `rich-${documents}`, { extensions })));
+  documents++;
+  everybody.push(eve, ben);
+  await sync(eve, ben);
+  eve.editor.destroy();
+  const { notes } = eve.doc.rich, write = (text, call) => {
+    eve.doc.transact(() => {
+      notes.delete(0, notes.length);
+      notes.insert(0, text);
+      notes.edit(() => call(notes));
+    });
+    return sync(eve, ben);
+  };
+  return { ben, write };
+}
+
+async function attributesThatCannotBeDrawnAreLeftOut() {
+  const { ben, write } = await startHostile();
+  await write("\none two\ufffc", (notes) => {
+    notes.set(notes.idAt(0), { $type: "paragraph" });
+    notes.mark("link", { href: 5 }, 1, "before", 4, "after");
+    notes.mark("link", { href: "https://a.example", target: { toString: 1 } }, 5, "before", 8, "after");
+    notes.set(notes.idAt(8), { $type: "image", alt: [{ toString: 1 }] });
+  });
+  assert.deepEqual([ben.editor.view.dom.textContent, ben.errors], ["one two", []]);
+  assertJsonFitsAlike(ben);
+}
+
+async function aTableWithAbsurdSpansIsShownAsItsText() {
+  const { ben, write } = await startHostile();
+  for (const spans of [{ colspan: 1e9 }, { rowspan: 1e9 }, { colspan: -1 }, { colspan: "x" }, { colspan: 2 }]) {
+    await write("\nx", (notes) => {
+      const $parent = notes.create({ $type: "tableRow", $parent: notes.create({ $type: "table" }) });
+      notes.set(notes.idAt(0), { $type: "paragraph", $parent: notes.create({ $type: "tableCell", $parent, ...spans }) });
+    });
+    assert.deepEqual([ben.html, ben.errors],
+      [spans.colspan === 2 ? '<table><tr><td colspan="2"><p>x</p></td></tr></table>' : "<p>x</p>", []]);
+    assertJsonFitsAlike(ben);
+  }
+}
+
+async function onlySoManyCommentsAreDrawnOnOneCharacter() {
+  const [ada, ben] = await start(`<p>${"x".repeat(200)}</p>`);
+  for (let from = 1; from <= 100; from++) ada.doc.comments.add({ from, to: 150, body: "here" });
+  ada.doc.comments.add({ from: 160, to: 170, body: "apart" });
+  await sync(ada, ben);
+  const drawn = () => ben.editor.state.plugins.find(({ spec }) => spec.binding).getState(ben.editor.state).decorations;
+  await until("the last comment is drawn", () => drawn().find(165, 165).length === 1);
+  assert.equal(drawn().find().filter(({ from, to }) => from < to).length, 65);
+}
+
+async function aDocumentThatRepeatsLargeValuesIsNotReadUntilItIsReplaced() {
+  const { ben, write } = await startHostile(), { notes } = ben.doc.rich, { values } = notes;
+  let reads = 0;
+  notes.values = (id) => (reads++, values.call(notes, id));
+  await write("\nx".repeat(3000), (notes) => {
+    for (let i = 0; i < 64; i++) notes.mark(`m${i}`, "a".repeat(10000), 0, "before", 6000, "after");
+    for (let i = 0; i < 6000; i += 2) notes.set(notes.idAt(i), { $type: "paragraph" });
+  });
+  assert.deepEqual([ben.editor.view.editable, ben.errors[0].tooComplex, reads < 100], [false, true, true]);
+  await write("\nx".repeat(3000), (notes) => {
+    for (let i = 0; i < 6000; i += 2) notes.mark("bold", {}, i, "before", i + 1, "after");
+    for (let i = 0; i < 64; i++) notes.mark(`m${i}`, "a".repeat(10000), 0, "before", 6000, "after");
+  });
+  assert.throws(() => notes.marks(0, 6000), /LIMIT/);
+  await write("fine", (notes) => {
+    for (let i = 0; i < 64; i++) notes.mark(`m${i}`, undefined, 0, "before", 4, "after");
+  });
+  assert.deepEqual([ben.editor.view.editable, ben.editor.getText()], [true, "fine"]);
+}
+
 await run([
   marksOverlapAndCoverWhatOthersTypeInside, boldGrowsAtItsEndButALinkDoesNot,
   splittingJoiningAndWrappingKeepWhatOthersType, anItemAddedToAListThatIsCutInTwoLandsInItsHalf,
@@ -258,7 +339,9 @@ await run([
   anOlderSchemaDestroysNothing, readingNeverWrites, peopleWhoStartFromTheSameContentGetItOnce, commentsStayOnTheirText,
   caretsFollowTheirTextAndOthersSeeThem, remoteChangesKeepDecorations, editsOnALineThatIsBeingComposedWait,
   aTopNodeMayHoldTextDirectly, aValueThatIsTooLargeIsReportedAndTheRestIsKept, aYjsDocumentMovesToWeft,
-  editsBesideCharactersOfTwoUnitsArrive, aChangeReadsOnlyTheLinesAroundIt,
+  editsBesideCharactersOfTwoUnitsArrive, aChangeReadsOnlyTheLinesAroundIt, attributesThatCannotBeDrawnAreLeftOut,
+  aTableWithAbsurdSpansIsShownAsItsText, onlySoManyCommentsAreDrawnOnOneCharacter,
+  aDocumentThatRepeatsLargeValuesIsNotReadUntilItIsReplaced,
 ]);
 for (const person of everybody) await person.close();
 await cluster.stop();

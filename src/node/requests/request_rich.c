@@ -307,8 +307,9 @@ enum weft_status handle_patch_data(struct node *node, const struct request_param
     struct span rest = json_scan_trim(params->body);
     for (struct span key, json; status == WEFT_OK && json_scan_next(&rest, &key, &json);) {
         bool is_heading = span_is(key, "\"title\"") || span_is(key, "\"trashed\"");
-        status = is_heading || !yjs_is_log(params->document) ? set_data(node, writer, key, json)
-                                                             : refuse(node, WEFT_RANGE, YJS_NO_NOTES);
+        status = is_heading || !yjs_is_log(params->document)
+                     ? set_data(node, writer, key, json)
+                     : refuse(node, WEFT_RANGE, YJS_NO_NOTES);
     }
     if (status == WEFT_OK)
         status = refuse(node, weft_rich_commit(writer), NULL);

@@ -152,8 +152,7 @@ static void pair_documents(struct pass *pass)
             continue;
         if (!sync_folder_allows(name))
             sync_report(pass->sync, EXIT_FINE, name, "skipped: this is no name for a visible file");
-        else if (is_titled &&
-                 (json_object_get(row, "title") || is_rich(row)))
+        else if (is_titled && (json_object_get(row, "title") || is_rich(row)))
             add_titled_pair(pass, name, row);
         else
             add_pair(pass, name, name);

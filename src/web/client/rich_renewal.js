@@ -11,11 +11,12 @@ const COMPARISONS_MAX = 100; // each reads the whole document
 
 // Gives each comment a key that is the same before and after a renewal.
 function byKey(comments) {
-  const keys = new Map(), found = new Map();
+  const keys = new Map(), counts = new Map(), found = new Map();
   for (const comment of comments) {
     const { id, thread, from, to, author } = comment;
-    let key = JSON.stringify([keys.get(thread) ?? [from, to], author]);
-    while (found.has(key)) key += "+";
+    const place = JSON.stringify([keys.get(thread) ?? [from, to], author]), count = counts.get(place) ?? 0;
+    const key = place + count;
+    counts.set(place, count + 1);
     keys.set(id, key);
     found.set(key, comment);
   }

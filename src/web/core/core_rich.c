@@ -12,7 +12,10 @@
 
 // ------------------------------------------------------------------------------------------ output
 
-// A visitor's output. Running out of memory ends the visit.
+// A few notes can repeat a large value or a long path very often, and JavaScript parses each copy.
+#define OUTPUT_BYTES_MAX (48U << 20)
+
+// A visitor's output. An error ends the visit.
 struct output {
     const struct weft_doc *doc;
     struct weft_buffer *buffer;
@@ -31,6 +34,8 @@ static enum weft_status output_end(const struct output *out, enum weft_status st
 
 static void put_bytes(struct output *out, const void *bytes, size_t size)
 {
+    if (out->status == WEFT_OK && out->buffer->size > OUTPUT_BYTES_MAX)
+        out->status = WEFT_LIMIT;
     if (out->status == WEFT_OK)
         out->status = weft_buffer_append(out->buffer, bytes, size);
 }

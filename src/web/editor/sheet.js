@@ -260,8 +260,9 @@ export class Sheet {
     this.updateAccess();
   }
 
-  onEditFailed() {
-    notice("edit", "Something went wrong. Your change was undone.");
+  onEditFailed(error) {
+    notice("edit", error?.tooComplex ? "This document has too much formatting to be shown."
+      : "Something went wrong. Your change was undone.");
   }
 
   onError(error) {

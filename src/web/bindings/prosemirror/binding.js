@@ -61,6 +61,7 @@ export class Binding {
   #stops = []; // functions that remove listeners
   #busy = false;
   #hidden = false;
+  #wasReady = true; // at the last update; start() updates the view itself
   #typedAt = 0;
   #timer = null;
 
@@ -119,6 +120,8 @@ export class Binding {
       const changes = takeChanges(this.view.state);
       if (changes.some(({ wanted }) => wanted)) this.#guard(() => this.#write(changes));
       this.#guard(() => this.#show(reveal));
+      if (this.#wasReady !== this.ready) this.dispatch(this.view.state.tr); // the view then checks `editable`
+      this.#wasReady = this.ready;
     } finally {
       this.#busy = false;
     }
@@ -186,7 +189,12 @@ export class Binding {
     const all = changes.all || this.#shadow === null;
     if (all) this.#selection = null;
     this.#shadow = null;
-    this.#outline.update({ ...changes, all });
+    try {
+      this.#outline.update({ ...changes, all });
+    } catch (error) {
+      if (error.status !== "LIMIT") throw error;
+      throw Object.assign(new Error("weft: the document has too much formatting to be shown"), { tooComplex: true });
+    }
     this.#shadow = this.#fitter.fit(this.#outline.root);
     if (this.#fitter.hidden && !this.#hidden)
       this.settings.failed(new Error("weft: some blocks are hidden, because the editor's schema has no room for them"));

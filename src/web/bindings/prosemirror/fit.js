@@ -6,29 +6,45 @@
 //     an unknown line                    is shown as a paragraph
 //     an unknown embed                   is shown as its character
 //     unknown marks and attributes       are not shown
+//     attributes that cannot be drawn    have their defaults
 //
 // The result is a shadow of the editor's document: { node, source, children, parent }. `source` is a line or box of the
 // outline, or null for a filler. `children` is null for a textblock. Unchanged sources keep their shadows;
 // `within` is the type of parent in which a shadow can be used again as it is.
-import { Fragment, Mark } from "prosemirror-model";
+import { Fragment, Mark, MarkType } from "prosemirror-model";
 import { sameHead, sameTail } from "./common.js";
-import { NO_VALUES } from "./outline.js";
+import { EMBED, NO_VALUES } from "./outline.js";
 
 const REFITTED_MAX = 64; // if more children of a box change, fitting all of them costs little more
+
+// Few schemas validate their attributes, and an exception while drawing would break the editor of every reader.
+function canDraw(type, attrs) {
+  try {
+    Object.values(attrs).join(); // as the DOM converts them
+    if (type instanceof MarkType) type.spec.toDOM?.(type.create(attrs), true);
+    else if (!type.spec.tableRole) type.spec.toDOM?.(type.createAndFill(attrs) ?? type.create(attrs));
+    return true;
+  } catch {
+    return false;
+  }
+}
 
 /** The attributes that a node type or mark type takes from stored values; null if it refuses them. */
 export function attrsOf(type, values) {
   const attrs = Object.create(null);
+  let isUnusual = false;
   try {
     for (const [name, attr] of Object.entries(type.attrs)) {
       const stored = values !== null && Object.hasOwn(values, name);
-      attrs[name] = stored ? values[name] : attr.hasDefault ? attr.default : null; // null is not stored
-      attr.validate?.(attrs[name]);
+      const value = attrs[name] = stored ? values[name] : attr.hasDefault ? attr.default : null; // null is not stored
+      attr.validate?.(value);
+      if (stored && value !== null)
+        isUnusual ||= typeof value === "object" || typeof value !== typeof (attr.default ?? "");
     }
-    return attrs;
   } catch {
     return null;
   }
+  return isUnusual && !canDraw(type, attrs) ? attrsOf(type, NO_VALUES) : attrs;
 }
 
 /** The mark for a stored key and value; null if the schema has none. */
@@ -82,9 +98,23 @@ const nodesOf = (shadows) => Fragment.fromArray(shadows.map(({ node }) => node))
 const fillers = ({ content }) => content.map((node) => makeShadow(node, null, node.isTextblock ? null
   : fillers(node.content)));
 
-// Such a table is valid in its schema, but prosemirror-tables cannot work with it.
-const isEmptyTable = ({ type, content }) =>
-  type.spec.tableRole === "table" && content.content.every((row) => row.childCount === 0);
+// Returns whether a table has valid spans, and no more holes than the core allows in a grid.
+function isCompact(rows) {
+  let cells = 0, width = 0, covered = 0;
+  for (const row of rows) {
+    let columns = 0;
+    for (const { attrs: { colspan = 1, rowspan = 1 } } of row.content.content) {
+      if (![colspan, rowspan].every((span) => Number.isInteger(span) && span > 0)) return false;
+      [cells, columns, covered] = [cells + 1, columns + colspan, covered + colspan * rowspan];
+    }
+    width = Math.max(width, columns);
+  }
+  return Math.max(covered, width * rows.length) <= 1024 + 16 * cells;
+}
+
+// Such a table is valid in its schema, but prosemirror-tables would fail or hang. The core has checked the grids.
+const isBadTable = ({ node: { type, content: { content: rows } }, source }) => type.spec.tableRole === "table" &&
+  (rows.every((row) => row.childCount === 0) || (source.values.$shape !== "table" && !isCompact(rows)));
 
 // Puts a shadow into the wrappers that its place requires; null if they cannot be completed.
 function wrapped(shadow, wrappers) {
@@ -224,7 +254,7 @@ export class Fitter {
       if (!wrappers || wrappers.some(({ spec }) => spec.tableRole)) continue;
       const marks = marksOf(wrappers.at(-1) ?? parent, source.values.$marks);
       const { shadow: own, rest } = this.#fitAs(source, type, attrs, marks);
-      const outer = own && !isEmptyTable(own.node) && wrapped(own, wrappers);
+      const outer = own && !isBadTable(own) && wrapped(own, wrappers);
       if (!outer) {
         source.fitted = null;
         source.refused = [...source.refused ?? [], type]; // or nested refusals would take exponential time
@@ -267,3 +297,19 @@ export function adopt(shadow, node) {
   shadow.node = node;
   return true;
 }
+
+// Converts a node of ProseMirror's JSON into a line or box like those of an outline.
+function sourceOf(schema, { type, attrs, marks, content = [] }) {
+  const marksIn = (all = []) => Object.fromEntries(all.map((mark, i) => [`${mark.type}/${i}`, mark.attrs ?? {}]));
+  const values = { ...attrs, $type: type, $marks: marksIn(marks), ...content.length === 0 && { $shape: "leaf" } };
+  const isLine = content.length === 0 ? schema.nodes[type]?.spec.tableRole !== "row"
+    : content.some((child) => schema.nodes[child.type]?.isInline) ||
+      (schema.nodes[type]?.isTextblock && !content.some((child) => schema.nodes[child.type]));
+  if (!isLine) return { values, children: content.map((child) => sourceOf(schema, child)) };
+  return { values, pieces: content.map((child) => ({ text: child.text ?? EMBED, marks: marksIn(child.marks),
+    embed: child.text ? null : { ...child.attrs, $type: child.type, $content: child.content } })) };
+}
+
+/** Returns a valid document for the JSON of doc.rich.toJSON() or of a node, which may not fit the schema. */
+export const fitJson = (schema, json) =>
+  new Fitter(schema).fit({ values: NO_VALUES, children: json.content.map((block) => sourceOf(schema, block)) }).node;

@@ -13,6 +13,7 @@ export const EMBED = "\ufffc";
 export const NO_VALUES = Object.freeze(Object.create(null));
 
 const SPLICED_LINES_MAX = 64; // a splice takes time for each sibling, so regrouping is faster beyond this
+const UNCHECKED_MAX = 4096; // characters that are read before the core has confirmed that the tree is not too large
 const TABLE_SHAPES = new Set(["table", "row", "column", "cell"]);
 
 /** Identifies a line. Text without a "\n" of its own is known by the leaf before it, or by nothing. */
@@ -113,6 +114,7 @@ export class Outline {
     }
     const work = { regroup: false, covered: -1 };
     const moved = this.#updateBoxes(boxes, work);
+    if (ranges.reduce((sum, { from, to }) => sum + to - from, 0) > UNCHECKED_MAX) this.#notes.structure();
     for (const { from, to } of [...ranges, ...moved].sort((a, b) => a.from - b.from))
       if (to > work.covered) this.#reread(Math.max(from, work.covered), to, work);
     if (work.regroup) this.#regroup();
@@ -127,6 +129,7 @@ export class Outline {
 
   #readAll() {
     const notes = this.#notes, { length } = notes;
+    const structure = notes.structure(); // first, because it throws if the lines repeat too many large values
     const offset = this.#flat && length > 0 && notes.lines(0, 0).length === 0 ? 1 : 0; // skip a leading "\n"
     const found = this.#flat ? [{ id: null, after: null, offset, path: [], start: offset, end: length }]
       : notes.lines(0, length);
@@ -135,7 +138,7 @@ export class Outline {
     this.#boxes.clear();
     this.#link(this.#head, lines, null);
     if (this.#flat) this.root = makeBox("root", notes.values("root"), lines);
-    else this.#regroup();
+    else this.#regroup(structure);
   }
 
   #valuesOf(id) {
@@ -155,7 +158,7 @@ export class Outline {
   }
 
   // Builds all boxes anew from the core's structure. The lines and their shadows stay.
-  #regroup() {
+  #regroup(structure = this.#notes.structure()) {
     const fragile = this.#fragile = new Set();
     const build = ({ id, after, cell, children }, parent) => {
       if (!children) return this.#lines.get(keyOf({ id, after }));
@@ -165,7 +168,7 @@ export class Outline {
       return makeBox(id, cell ? { ...values, ...cell } : values, children.map((child) => build(child, id)));
     };
     for (let line = this.#head.next; line; line = line.next) line.parent = null;
-    const children = this.#notes.structure().map((child) => build(child, null));
+    const children = structure.map((child) => build(child, null));
     this.root = makeBox("root", this.#notes.values("root"), children);
     for (let line = this.#head.next; line; line = line.next) {
       let node = line.parent, depth = line.path.length;

@@ -9,6 +9,7 @@ import { Caret, styles } from "../caret.js";
 import { key } from "./keys.js";
 
 const SETTLE_MS = 100; // the delay between a change of the text and placing the decorations again
+const OVERLAP_MAX = 64; // comments that are drawn on one character; drawing takes time for each pair of them
 const NAME_MAX = 40; // characters of a name that are shown
 
 const STYLES = {
@@ -88,8 +89,15 @@ export class Overlay {
   }
 
   #commentDecorations() {
-    return this.#comments.filter(({ from, to }) => from !== null && from < to).map(({ id, from, to }) =>
-      Decoration.inline(from, to, { class: "weft-comment", "data-comment": id }));
+    const decorations = [];
+    let ends = [];
+    for (const { id, from, to } of [...this.#comments].sort((a, b) => a.from - b.from)) {
+      ends = ends.filter((end) => end > from);
+      if (from === null || !(from < to) || ends.length === OVERLAP_MAX) continue;
+      ends.push(to);
+      decorations.push(Decoration.inline(from, to, { class: "weft-comment", "data-comment": id }));
+    }
+    return decorations;
   }
 
   #caretDecorations(people) {

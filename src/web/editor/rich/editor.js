@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // The editor for rich documents: Tiptap, bound to the document by weft's own binding. It is loaded only for those.
 // ../plain.js has the same two classes for plain documents, and describes their methods.
-import { Editor as Tiptap, Extension, rewriteUnknownContent } from "@tiptap/core";
+import { Editor as Tiptap, Extension } from "@tiptap/core";
 import { Placeholder } from "@tiptap/extensions";
 import { Plugin, PluginKey, Selection } from "@tiptap/pm/state";
 import { Decoration, DecorationSet } from "@tiptap/pm/view";
 import { Names } from "../../bindings/caret_names.js";
 import { positions } from "../../bindings/prosemirror.js";
+import { fitJson } from "../../bindings/prosemirror/fit.js";
 import { Weft } from "../../bindings/tiptap.js";
 import { returnFocusWith } from "../dialogs.js";
 import { $, element, LEAVING } from "../dom.js";
@@ -219,17 +220,11 @@ export class Reader extends Text {
     this.mount(label, [], false);
   }
 
-  // Another program may have written blocks and marks that this page does not know.
-  #parse(json) {
-    const { schema } = this.editor, known = rewriteUnknownContent(structuredClone(json), schema).json;
-    return known.content?.length > 0 ? schema.nodeFromJSON(known) : schema.topNodeType.createAndFill();
-  }
-
   /** content: { text, json }, and optionally `before`, the JSON of an earlier version, to compare the formatting. */
   show({ text, json, before }) {
-    const { state, view } = this.editor, doc = this.#parse(json);
+    const { schema, state, view } = this.editor, doc = fitJson(schema, json);
     this.#text = text;
-    this.#reformatted = before ? reformatted(this.#parse(before), doc) : [];
+    this.#reformatted = before ? reformatted(fitJson(schema, before), doc) : [];
     view.updateState(state.apply(state.tr.replaceWith(0, state.doc.content.size, doc.content)));
   }
 

@@ -26,6 +26,7 @@ import { decide, listSuggestions } from "./suggestions.js";
 
 const REST_MS = 200; // between a change of the text and the next drawing
 const ITEM_MS = 4; // longer for each card, so that many of them do not slow down typing
+const CARDS_MAX = 300; // around the open card or the caret; thousands would stall the page, and the list has them all
 const OPENING_MS = 3000; // comments that arrive within this time were there before
 const CLOCK_MS = 60000; // times in words go stale
 const QUOTE_MAX = 200; // characters
@@ -141,10 +142,16 @@ export class Review {
           : `${item.suggestion ? "Suggestion" : "Comment"} by ${this.personOf(item.author).name}` }));
   }
 
+  #hasDraft = ({ id }) => this.margin.cards.get(id)?.hasDraft;
+  #belongsInMargin = (item) => (!item.resolved && !item.isOrphan) || this.#hasDraft(item);
+
   // The items that have a card beside the text. One stays while the user has a half-written reply in it.
   get #shown() {
-    return this.items.filter(({ id, resolved, isOrphan }) =>
-      (!resolved && !isOrphan) || this.margin.cards.get(id)?.hasDraft);
+    const all = this.items.filter(this.#belongsInMargin), caret = this.editor.state.selection.from;
+    const open = all.findIndex(({ id }) => id === this.openId);
+    const middle = open >= 0 ? open : all.findLastIndex(({ from }) => from <= caret);
+    const first = Math.max(0, Math.min(middle - CARDS_MAX / 2, all.length - CARDS_MAX));
+    return all.filter((item, index) => (index >= first && index < first + CARDS_MAX) || this.#hasDraft(item));
   }
 
   #draw() {
@@ -198,8 +205,9 @@ export class Review {
 
   /** Goes to an item's card, wherever it is. */
   reveal(id) {
-    if (!this.items.some((item) => item.id === id)) return notice("review", "That comment is no longer here.");
-    if (!this.margin.cards.has(id)) return this.list.open(id);
+    const item = this.items.find((each) => each.id === id);
+    if (!item) return notice("review", "That comment is no longer here.");
+    if (!this.#belongsInMargin(item)) return this.list.open(id);
     hide(this.list.dialog, { elsewhere: true });
     this.margin.makeRoom();
     this.open(id);
