@@ -294,7 +294,8 @@ async function aTableWithAbsurdSpansIsShownAsItsText() {
   for (const spans of [{ colspan: 1e9 }, { rowspan: 1e9 }, { colspan: -1 }, { colspan: "x" }, { colspan: 2 }]) {
     await write("\nx", (notes) => {
       const $parent = notes.create({ $type: "tableRow", $parent: notes.create({ $type: "table" }) });
-      notes.set(notes.idAt(0), { $type: "paragraph", $parent: notes.create({ $type: "tableCell", $parent, ...spans }) });
+      const cell = notes.create({ $type: "tableCell", $parent, ...spans });
+      notes.set(notes.idAt(0), { $type: "paragraph", $parent: cell });
     });
     assert.deepEqual([ben.html, ben.errors],
       [spans.colspan === 2 ? '<table><tr><td colspan="2"><p>x</p></td></tr></table>' : "<p>x</p>", []]);
