@@ -216,15 +216,15 @@ async function linksLeadToAddressesAndDocuments() {
   const link = async (words, typed) => {
     await select(page, words);
     await page.keyboard.press("Control+k");
-    await page.getByLabel("Link or document").fill(typed);
+    await page.fill("dialog[open] [aria-label='Link or document']", typed);
   };
   await link("one", "javascript:alert(1)");
   await page.keyboard.press("Enter");
   await page.waitForSelector("dialog[open] >> text=Enter a web or email address");
-  await page.getByLabel("Link or document").fill("example.org/a");
+  await page.fill("dialog[open] [aria-label='Link or document']", "example.org/a");
   await page.keyboard.press("Enter");
   await link("two", "Tide");
-  await page.click("#choices >> text=Tide tables");
+  await page.click("dialog[open] #choices >> text=Tide tables");
   await select(page, "three");
   await paste(page, { "text/plain": "https://example.org/b" });
   await saved(name, `[one](https://example.org/a) [two](?doc=${target}) [three](https://example.org/b)`);
@@ -257,6 +257,7 @@ async function findIgnoresFormattingAndReplacesAllInOneStep() {
   await becomes(() => page.textContent(TEXT), "$& for two. $& for you. More $&.");
   await page.keyboard.press("Escape");
   await page.keyboard.press("Control+z");
+  await becomes(() => page.textContent(TEXT), "Tea for two. Tea for you. More tea.");
   await saved(name, text);
   await page.goto(`${node.origin}/?doc=${name}&find=More`);
   await page.waitForSelector(".merged >> text=More");
@@ -330,7 +331,9 @@ async function hebrewListsAndTablesRunFromRightToLeft() {
   const page = await write(await create());
   await page.keyboard.type("[] תקציב\nאולם");
   await page.keyboard.press("Tab");
-  await page.keyboard.type("\n\n\nEnglish\n/table\nחדר");
+  await page.keyboard.type("\n\n\nEnglish\n/table");
+  await page.waitForSelector("#choices [aria-selected=true] >> text=Table");
+  await page.keyboard.type("\nחדר");
   await page.keyboard.press("Tab");
   await page.keyboard.type("מחיר");
   const boxOf = (selector) => page.locator(`${TEXT} ${selector}`).first().boundingBox();

@@ -29,7 +29,6 @@ import { adviceOn, BLOCKED, isDangerous, remedyFor } from "./words.js";
 
 const ARRIVAL_MS = 3000; // after syncing; people who appear within this time were here first, and keep their colour
 
-const MATCH_MS = 5000;
 const YJS = "This document belongs to an app that uses Yjs. Open it there to read or edit it.";
 
 /** The state of a browser history entry that shows the document's history. */
@@ -109,13 +108,14 @@ export class Sheet {
     if (this.listening !== null) this.showMatch(word);
   }
 
-  // Goes to a word that the list's search has found, and marks it briefly.
+  // Goes to a word that the list's search has found, and marks it until the user does something.
   showMatch(word) {
     const index = word ? this.doc.text.toString().indexOf(word) : -1, { editor } = this;
     if (index < 0 || editor === null) return;
     editor.highlight([{ index, length: word.length }]);
     editor.goToHighlight(0);
-    setTimeout(() => editor === this.editor && this.listening !== null && editor.highlight([]), MATCH_MS);
+    for (const event of ["click", "keydown"])
+      editor.dom.addEventListener(event, () => editor.highlight([]), { once: true });
   }
 
   followKind() {
