@@ -106,6 +106,7 @@ async function aManagerInvitesAndRemovesPeople() {
   await choose(dana, (await titles(dana))[0], "Move to trash");
   await dana.waitForSelector("text=You can't edit this document.");
   expect(!await dana.isVisible("#invite"), "somebody who manages nothing is offered People");
+  for (const button of ["#create", "#import"]) await dana.waitForSelector(button, { state: "hidden" });
   const headers = { Authorization: `Bearer ${link.split("#k=")[1]}` };
   expect((await fetch(new URL("v1/people", link), { headers })).status === 403, "she can read the list of people");
 

@@ -8,7 +8,7 @@ import { addressOf } from "./address.js";
 import { findDocuments, followDocuments, isManager, isStranger } from "./documents.js";
 import { $, element, icon, remembered } from "./dom.js";
 import { firstMatch, withMarks } from "./matches.js";
-import { newDocument } from "./new_document.js";
+import { mayCreate, newDocument } from "./new_document.js";
 import { notice } from "./notices.js";
 import { disc, personOf } from "./people.js";
 import { titleOf } from "./titles.js";
@@ -33,6 +33,7 @@ let requests = 0; // counts requests, so that only the latest answer is shown
 let loading = Promise.resolve(); // the latest request
 let underWay = 0;
 let unfollow = null;
+let creates = true; // the user may create documents
 
 // -------------------------------------------------------------------------------------------------------------- rows
 
@@ -153,7 +154,8 @@ function show(still) {
   $("documents").removeAttribute("aria-busy");
   $("none").hidden = count > 0;
   $("more").hidden = !more;
-  $("create").hidden = $("import").hidden = $("find").hidden = $("list_tabs").hidden = stranger;
+  $("create").hidden = $("import").hidden = stranger || !creates;
+  $("find").hidden = $("list_tabs").hidden = stranger;
   $("list_count").setAttribute("aria-live", search === "" ? "off" : "polite");
   say("list_count", more ? `More than ${count} documents`
     : count > 0 || search !== "" ? plural(count, "document") : "");
@@ -235,6 +237,10 @@ export function showList(wrong) {
   showAccount();
   found = null;
   isManager().then((manages) => ($("invite").hidden = !manages));
+  mayCreate().then((may) => {
+    creates = may;
+    $("create").hidden = $("import").hidden = !may || found?.stranger === true;
+  });
   document.title = "Documents";
   $("list_wrong").textContent = wrong;
   $("documents").replaceChildren();

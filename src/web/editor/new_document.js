@@ -26,6 +26,9 @@ async function findPattern() {
   }
 }
 
+/** Resolves to whether the user may create documents. */
+export const mayCreate = async () => await findPattern() !== null;
+
 /** Resolves to an unused name that the user may write to. If there is none, it says so and resolves to null. */
 export async function newName() {
   const pattern = await findPattern();
