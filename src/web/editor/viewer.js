@@ -41,8 +41,8 @@ export class Viewer {
     if (this.reader?.kind !== kind) {
       this.reader?.destroy();
       this.reader = new Reader("Text", this.doc);
-      $("sheet").dataset.kind = kind;
     }
+    $("sheet").dataset.kind = text === "" ? "" : kind; // an empty or trashed document may be of either kind
     Object.assign(this, { text, json, tag });
     this.reader.show({ text, json });
     if (place !== null) this.reader.scrollTo(place);
