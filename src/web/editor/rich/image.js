@@ -16,6 +16,9 @@ export const hashOf = (src) => /^files\/([0-9a-f]{64})$/.exec(src)?.[1];
 /** The URL below which this node has its documents. */
 export const documentsUrl = () => `${ownNode()}/v1/docs/`;
 
+// Any other address of this node would be requested with the reader's rights, and might never finish loading.
+const isFileHere = (url) => url?.href.startsWith(documentsUrl()) && /\/files\/[0-9a-f]{64}$/.test(url.pathname);
+
 const pixels = (value) => (/^[1-9]\d{0,4}(\.\d+)?(px)?$/.test(value) ? Math.round(parseFloat(value)) : null);
 
 class ImageView {
@@ -30,7 +33,7 @@ class ImageView {
     this.#setNode(node);
     const src = String(node.attrs.src), url = urlOf(src);
     if (hashOf(src)) this.#loadFile(hashOf(src), RETRY_MS);
-    else if (src.startsWith("data:image/") || url?.origin === location.origin) this.#show(src);
+    else if (src.startsWith("data:image/") || isFileHere(url)) this.#show(src);
     else if (url?.host) this.#offer(url);
     else this.image.onerror();
   }
@@ -82,7 +85,7 @@ class ImageView {
   // Another server learns about the reader, so its images load only on request. That holds for this document.
   #offer(url) {
     const key = `${url.host} ${this.doc.name}`, allowed = () => remembered("image_hosts", []);
-    url.protocol = "https:"; // the page allows no other images
+    if (url.origin !== location.origin) url.protocol = "https:"; // the page allows no other images
     if (allowed().includes(key)) return this.#show(url);
     this.#showBox(`Image from ${url.host}`, element("button", { type: "button", onclick: () => {
       remember("image_hosts", [...allowed(), key].slice(-HOSTS_MAX));
