@@ -307,6 +307,21 @@ async function breaksInputMethodsAndDropsAreSuggested() {
   await leave(page);
 }
 
+async function printLeavesOutSuggestedBreaks() {
+  const [anna] = await create("printed", "one two\n\n- three four\n", ["Anna", "write"]);
+  await chooseMode(anna, "Suggesting");
+  for (const word of ["four", "two"]) {
+    await select(anna, word, 0);
+    await anna.keyboard.type("new\n\n");
+  }
+  await becomes(() => anna.locator(`${TEXT} ins.break`).count(), 4);
+  await anna.evaluate(() => dispatchEvent(new Event("beforeprint")));
+  await anna.emulateMedia({ media: "print" });
+  await becomes(() => anna.locator("#paper .text :is(p, li):visible").allInnerTexts(),
+    ["one two", "three four", "three four"]);
+  await leave(anna);
+}
+
 async function aCommenterOnAPhoneAddsAComment() {
   const [phone] = await create("small", BOOKING, ["Dana", "comment", PHONE]);
   await select(phone, "front desk");
@@ -365,6 +380,7 @@ async function ofHundredsOfCommentsOnlyTheNearOnesHaveCards() {
 await runWithTeam([
   aReviewGoesFromCommentToResolutionAndSurvivesARestore,
   aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText,
+  printLeavesOutSuggestedBreaks,
   aCommenterOnAPhoneAddsAComment,
   nothingChangesTheTextDirectlyWhileSuggesting,
   breaksInputMethodsAndDropsAreSuggested,

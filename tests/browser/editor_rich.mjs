@@ -174,6 +174,10 @@ const PASTES = [
     `${wordItem(2, "o", "<b>Hall</b>")}` +
     `${wordItem(1, "2.", '<a href="javascript:alert(1)">Food</a>')}<p class=MsoNormal>End</p></body></html>`,
   "# Budget\n\n1. Rent\n   - **Hall**\n2. Food\n\nEnd"],
+  [`<p class=MsoTitle>Menu</p>${wordItem(1, "1.", "Soup")}${wordItem(2, "a.", "Bread")}`
+    .replaceAll("mso-list:", "mso-list:\r\n").replaceAll(" level", "\r\nlevel"), "# Menu\n\n1. Soup\n   1. Bread"],
+  ['<ul><li><input type="checkbox" checked disabled> done</li><li><input type="checkbox" disabled> open</li></ul>',
+    "- [x] done\n- [ ] open"],
   ['<google-sheets-html-origin><table><colgroup><col width="20"><col width="20"></colgroup>' +
     '<tr><td>Room</td><td>Seats</td></tr>' +
     "<tr><td>Hall</td><td>60</td></tr></table>", "| Room | Seats |\n| --- | --- |\n| Hall | 60 |"],
@@ -199,6 +203,21 @@ async function pastesKeepTheirStructureAndCopiesDoToo() {
   }
 }
 
+async function copiedPlainTextKeepsListsAndTables() {
+  const page = await write(await create("Plan\n\n1. one\n   - [x] sub\n2. two\n\n| a | b |\n|---|---|\n| 1 | 2 |"));
+  const copy = () => page.$eval(TEXT, (text) => {
+    const clipboardData = new DataTransfer();
+    text.dispatchEvent(new ClipboardEvent("copy", { clipboardData, bubbles: true, cancelable: true }));
+    return clipboardData.getData("text/plain");
+  });
+  await page.waitForSelector(`${TEXT} td`);
+  await select(page, "sub");
+  await becomes(copy, "sub");
+  await page.keyboard.press("Control+A");
+  await becomes(copy, "Plan\n1. one\n   [x] sub\n2. two\na\tb\n1\t2");
+  await leave(page);
+}
+
 async function pastedMarkdownIsFormattedUnlessThatIsUnwanted() {
   const name = await create(), page = await write(name), text = "# Plan\n\n- one\n- **two**";
   await paste(page, { "text/plain": text });
@@ -208,6 +227,33 @@ async function pastedMarkdownIsFormattedUnlessThatIsUnwanted() {
   await page.keyboard.press("Control+A");
   await paste(page, { "text/plain": "# a comment\nrun --now" });
   await becomes(() => page.locator(`${TEXT} > p`).allTextContents(), ["# a comment", "run --now"]);
+  await page.keyboard.press("Control+A");
+  await paste(page, { "text/plain": "# Plan\n\nSoon![map](map.png)\n\n## Costs" });
+  await saved(name, "# Plan\n\nSoon\n\n## Costs");
+  await page.waitForSelector(".notice >> text=1 image couldn't be pasted.");
+  await select(page, "Soon");
+  await paste(page, { "text/plain": "https://example.org/", "text/html": '<a href="https://example.org/">Title</a>' });
+  await saved(name, "# Plan\n\n[Soon](https://example.org/)\n\n## Costs");
+  await leave(page);
+}
+
+async function typingFormatsOnlyWhatIsMeantAsMarkdown() {
+  const page = await write(await create()), line = "2 * 3 * 4, a == b == c, see notes.md or ";
+  await hasFocus(page);
+  await page.keyboard.type(`${line}example.org *now*\n\`\`\`\n`);
+  await page.waitForSelector(`${TEXT} pre`);
+  await page.keyboard.press("Backspace");
+  await becomes(() => page.locator(`${TEXT} > p`).allTextContents(), [`${line}example.org now`, "```"]);
+  await becomes(() => page.locator(`${TEXT} :is(a, em, mark)`).allTextContents(), ["example.org", "now"]);
+  await leave(page);
+}
+
+async function hostileImagesAndSpansDoNoHarm() {
+  const page = await write(await create("![](v1/changes) end"));
+  await page.waitForSelector("#paper .image >> text=Show");
+  await select(page, "end", { after: true });
+  await paste(page, { "text/html": '<table><tr><td colspan="1000000000">wide</td></tr></table>' });
+  await page.waitForSelector(`${TEXT} td[colspan="100"]`);
   await leave(page);
 }
 
@@ -346,6 +392,10 @@ async function hebrewListsAndTablesRunFromRightToLeft() {
   await tool(page, "Table");
   await choose(page, "Insert column left");
   await becomes(() => page.locator(`${TEXT} th`).allTextContents(), ["חדר", "מחיר", "", ""]);
+  await select(page, "מחיר");
+  await page.keyboard.type("Price");
+  await becomes(() => page.$$eval(`${TEXT} th p`, (all) => all.map((each) => getComputedStyle(each).direction)),
+    ["rtl", "ltr", "rtl", "rtl"]);
   await leave(page);
 }
 
@@ -515,7 +565,10 @@ await runWithTeam([
   notesCanBeWrittenWithTheToolbar,
   notesCanBeWrittenWithTheKeyboardAlone,
   pastesKeepTheirStructureAndCopiesDoToo,
+  copiedPlainTextKeepsListsAndTables,
   pastedMarkdownIsFormattedUnlessThatIsUnwanted,
+  typingFormatsOnlyWhatIsMeantAsMarkdown,
+  hostileImagesAndSpansDoNoHarm,
   linksLeadToAddressesAndDocuments,
   findIgnoresFormattingAndReplacesAllInOneStep,
   changesMadeOfflineMergeInTasksMarksAndTables,

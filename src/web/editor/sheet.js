@@ -330,11 +330,12 @@ export class Sheet {
     this.visible?.search();
   }
 
-  /** Renders all of a plain text for printing, because its editor has only the lines near the screen. */
+  /** Renders the text for printing, if its editor cannot. That of a plain text has only the lines near the screen. */
   layOut() {
-    if (this.visible?.kind !== "plain" || $("printed") !== null) return;
-    $("paper").append(element("div", { id: "printed" },
-      ...shown(this.text).split("\n").map((line) => element("div", {}, line || element("br")))));
+    const { visible } = this, lineOf = (line) => element("div", {}, line || element("br"));
+    const content = visible?.kind === "plain" ? shown(this.text).split("\n").map(lineOf) : visible?.printed;
+    $("printed")?.remove();
+    if (content) $("paper").append(element("div", { id: "printed" }, ...[content].flat()));
   }
 
   setOffline(offline) {

@@ -11,12 +11,14 @@ import { fitJson } from "../../bindings/prosemirror/fit.js";
 import { Weft } from "../../bindings/tiptap.js";
 import { returnFocusWith } from "../dialogs.js";
 import { $, element, LEAVING } from "../dom.js";
+import { plainTextOf } from "./copy.js";
 import { Find, Search } from "./find.js";
 import { ImageInput } from "./image_input.js";
-import { Keys, Ticking } from "./keys.js";
+import { FirstKeys, Keys } from "./keys.js";
 import { Links } from "./links.js";
 import { Outline } from "./outline.js";
 import { Paste } from "./paste.js";
+import { withoutSuggestedBreaks } from "./print.js";
 import { Review, Reviewing } from "./review.js";
 import { extensions } from "./schema.js";
 import { Slash } from "./slash.js";
@@ -32,7 +34,7 @@ const AROUND_PX = 64; // kept visible above and below the caret
 // The extensions that only writing needs.
 const behaviourOf = ({ doc, sheet }) => [
   Weft.configure({ document: doc, failed: (error) => sheet.onEditFailed(error) }),
-  Placeholder.configure({ placeholder: EMPTY }), Paste.configure({ doc }), Keys, Ticking, Slash, Links, TableHandles,
+  Placeholder.configure({ placeholder: EMPTY }), Paste.configure({ doc }), Keys, FirstKeys, Slash, Links, TableHandles,
   ImageInput, Reviewing, Suggesting,
 ];
 
@@ -59,7 +61,8 @@ class Text {
     this.editor = new Tiptap({
       element: parent, extensions: [...extensions, Marks, Search, ...more], injectCSS: false,
       enablePasteRules: ["link"],
-      editorProps: { scrollMargin: AROUND_PX, scrollThreshold: AROUND_PX / 2, attributes },
+      editorProps: { scrollMargin: AROUND_PX, scrollThreshold: AROUND_PX / 2, attributes,
+        clipboardTextSerializer: plainTextOf },
       editable,
     });
     this.editor.storage.image.doc = this.doc;
@@ -148,6 +151,11 @@ export class Editor extends Text {
     this.find.close();
     this.dom.hidden = this.toolbar.element.hidden = hidden;
     if (!hidden) this.scrollTo({ top: this.#top });
+  }
+
+  /** An element to print instead of the editor, or null. */
+  get printed() {
+    return withoutSuggestedBreaks(this.editor.view.dom);
   }
 
   get selectedText() {

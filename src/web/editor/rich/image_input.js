@@ -62,12 +62,15 @@ const insertFiles = (editor, range, files) => insertLater(editor, range, async (
   return new Slice(Fragment.from(nodes), 0, 0);
 });
 
+/** Says how many images were left out of what was pasted, if any. */
+export function reportLost(count) {
+  const advice = count === 1 ? "Save it, then add it here." : "Save them, then add them here.";
+  if (count > 0) notice("image", `${plural(count, "image")} couldn't be pasted. ${advice}`);
+}
+
 const insertSlice = (editor, range, slice) => insertLater(editor, range, async ({ adoptImages }) => {
   const json = slice.toJSON(), lost = await adoptImages(editor.rich.doc, json);
-  if (lost > 0) {
-    notice("image", `${plural(lost, "image")} couldn't be pasted. ` +
-      `Save ${lost === 1 ? "it, then add it" : "them, then add them"} here.`);
-  }
+  reportLost(lost);
   // If only such images were pasted, the selection stays.
   const result = Slice.fromJSON(editor.schema, json);
   return lost > 0 && !hasContent(result) ? Slice.empty : result;

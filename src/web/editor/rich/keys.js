@@ -26,10 +26,19 @@ export const Keys = Extension.create({
   },
 });
 
-export const Ticking = Extension.create({
-  name: "ticking",
-  priority: 200, // before the line break, which has the same key
+// Undoing the rule for three backticks types its last key again, which would put a line end into the paragraph.
+function removeLineEnd({ tr }) {
+  const { from, $from } = tr.selection;
+  if ($from.nodeBefore?.text?.endsWith("\n")) tr.delete(from - 1, from);
+  return true;
+}
+
+export const FirstKeys = Extension.create({
+  name: "firstKeys",
+  priority: 200, // before code blocks and line breaks, which have the same keys
   addKeyboardShortcuts: () => ({
+    Backspace: ({ editor }) => editor.isActive("codeBlock") && editor.can().undoInputRule() &&
+      editor.chain().undoInputRule().command(removeLineEnd).run(),
     "Mod-Enter": ({ editor }) => editor.isActive("taskItem") &&
       editor.commands.updateAttributes("taskItem", { checked: !editor.getAttributes("taskItem").checked }),
   }),

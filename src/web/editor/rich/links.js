@@ -9,6 +9,7 @@ import { $, element } from "../dom.js";
 import { titleOf } from "../titles.js";
 import { Choices } from "./choices.js";
 import { placeBeside } from "./popup.js";
+import { refuse } from "./suggesting.js";
 
 const OFFERED = 5; // documents
 
@@ -31,6 +32,7 @@ function setLink(editor, href, label) {
 
 /** Asks where the selection, or the link at the caret, should lead. */
 export function askLink(editor) {
+  if (editor.rich.mode === "suggesting") return refuse();
   const finish = ({ href, label }) => {
     hide(dialog);
     setLink(editor, href, label);

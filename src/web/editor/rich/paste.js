@@ -2,21 +2,25 @@
 // Pasting into a rich text. The schema drops fonts, sizes and colours by itself; this repairs what other programs
 // express in their own ways, and converts text that is clearly Markdown.
 import { Extension } from "@tiptap/core";
-import { Plugin } from "@tiptap/pm/state";
+import { Plugin, TextSelection } from "@tiptap/pm/state";
+import { urlOf } from "../address.js";
 import { element } from "../dom.js";
 import { notice, unnotice } from "../notices.js";
+import { reportLost } from "./image_input.js";
 
 const JUDGED = 10000; // characters that decide whether a text is Markdown
-const WORD_ITEM = /mso-list:\s*(l\d+) level(\d)/;
+const WORD_ITEM = /mso-list:\s*(l\d+)\s+level(\d)/; // Word wraps its lines anywhere, even in a style
 const NUMBER = /^\(?(\d+|[a-z]+)[.)]|^\d/i;
 
 // Word's list items are paragraphs whose style has their level. Each begins with its bullet or number as text.
 function repairWordLists(body) {
+  const markersIn = (part) => [...part.querySelectorAll("[style*='mso-list']")]
+    .filter((each) => /mso-list:\s*ignore/i.test(each.getAttribute("style")));
   let open = []; // the lists around the last item, outermost first
   for (const paragraph of body.querySelectorAll("p[style*='mso-list']")) {
     const [, id, level] = WORD_ITEM.exec(paragraph.getAttribute("style")) ?? [];
     if (id === undefined) continue;
-    const marker = paragraph.querySelector("[style*='mso-list:Ignore'], [style*='mso-list: Ignore']");
+    const [marker] = markersIn(paragraph);
     const sign = marker?.textContent.trim() ?? "", tag = NUMBER.test(sign) ? "ol" : "ul";
     marker?.remove();
     open = paragraph.previousElementSibling === open[0]?.list ? open.filter((each) => each.level <= level) : [];
@@ -29,7 +33,12 @@ function repairWordLists(body) {
     }
     open.at(-1).list.append(element("li", {}, paragraph));
   }
-  for (const marker of body.querySelectorAll("[style*='mso-list:Ignore']")) marker.remove(); // of numbered headings
+  for (const marker of markersIn(body)) marker.remove(); // of numbered headings
+}
+
+function makeTask(item, checked) {
+  Object.assign(item.dataset, { type: "taskItem", checked });
+  item.parentElement.dataset.type = "taskList";
 }
 
 function repairGoogleDocs(body) {
@@ -41,8 +50,7 @@ function repairGoogleDocs(body) {
   }
   for (const item of body.querySelectorAll("li[role=checkbox]")) {
     const checked = item.getAttribute("aria-checked") === "true";
-    Object.assign(item.dataset, { type: "taskItem", checked });
-    item.parentElement.dataset.type = "taskList";
+    makeTask(item, checked);
     item.querySelector(":scope > img")?.remove(); // a picture of the box
     if (checked) for (const part of [item, ...item.querySelectorAll("[style]")]) part.style.textDecoration = "";
   }
@@ -58,6 +66,11 @@ export function repairHtml(html) {
   const { head, body } = new DOMParser().parseFromString(html, "text/html");
   repairWordLists(body);
   repairGoogleDocs(body);
+  for (const title of body.querySelectorAll("p.MsoTitle")) title.replaceWith(element("h1", {}, ...title.childNodes));
+  // Pages that were made from Markdown begin each task with a checkbox.
+  const boxOf = (item) => item.querySelector(":scope > [type=checkbox], :scope > p > [type=checkbox]");
+  for (const { children: [...items] } of body.querySelectorAll("ul"))
+    if (items.every(boxOf)) for (const item of items) makeTask(item, boxOf(item).checked);
   // Spreadsheets give their columns widths, which are too narrow in another font.
   for (const columns of body.querySelectorAll("colgroup, col")) columns.remove();
   return [...head.querySelectorAll("style")].map((style) => style.outerHTML).join("") + body.innerHTML;
@@ -65,7 +78,8 @@ export function repairHtml(html) {
 
 // One sign could be an accident, such as a comment in a script or a dash in an email.
 const MARKDOWN_SIGNS = [/^#{1,6} \S/m, /^ *[-*+] \S.*\n *[-*+] \S/m, /^ *\d+\. \S.*\n *\d+\. \S/m,
-  /(^|\s)\*\*\S.*\S\*\*/m, /^> \S/m, /(^|\s)`[^`\n]+`/m];
+  /(^|\s)\*\*\S.*\S\*\*/m, /^> \S/m, /(^|\s)`[^`\n]+`/m, /^#{1,5} \S[^]*\n\n#{2,6} \S/m,
+  /^[-*+] \S.*\n {2,4}[-*+] \S/m];
 const CERTAIN_MARKDOWN =
   /^```.*\n[^]*^```|\[[^\]\n]+\]\(https?:\S+\)|^\|?( *:?-{3,}:? *\|)+ *:?-{3,}|^ *[-*] \[[ x]\] \S/m;
 
@@ -75,13 +89,15 @@ function isMarkdown(text) {
 }
 
 async function pasteMarkdown(editor, doc, text) {
-  const parse = await import("./markdown.js").then(({ parseMarkdown }) => parseMarkdown, () => null);
+  const parts = await Promise.all([import("./markdown.js"), import("../images.js")]).catch(() => null);
+  const json = parts?.[0].parseMarkdown(text), lost = await parts?.[1].adoptImages(doc, json);
   const pastePlain = () => editor.view.pasteText(text);
   if (editor.isDestroyed) return;
-  if (parse === null) return void pastePlain();
+  if (parts === null) return void pastePlain();
   doc.undo.stop();
-  editor.chain().insertContent(parse(text).content).scrollIntoView().run();
+  editor.chain().insertContent(json.content).scrollIntoView().run();
   doc.undo.stop();
+  reportLost(lost);
   // After another edit, the button would undo that one instead.
   const stop = doc.on("change", ({ origin }) => {
     if (origin === "remote") return;
@@ -95,6 +111,13 @@ async function pasteMarkdown(editor, doc, text) {
   } } });
 }
 
+// Some browsers copy an address together with the title of its page, which must not replace the selected text.
+function linkSelection(editor, href) {
+  const { selection } = editor.state;
+  return selection instanceof TextSelection && !selection.empty && /^https?:\/\/\S+$/i.test(href) &&
+    urlOf(href) !== null && editor.commands.setLink({ href });
+}
+
 export const Paste = Extension.create({
   name: "pasting",
   addOptions: () => ({ doc: null }),
@@ -106,8 +129,9 @@ export const Paste = Extension.create({
       handleKeyDown: (view, { shiftKey, key }) => void (isPlain = shiftKey && key !== "Insert"),
       handlePaste(view, { clipboardData }) {
         const text = clipboardData?.getData("text/plain").replace(/\r\n?/g, "\n");
-        if (!text || isPlain || clipboardData.getData("text/html") || editor.isActive("codeBlock") || !isMarkdown(text))
-          return false;
+        if (!text || isPlain || editor.isActive("codeBlock")) return false;
+        if (linkSelection(editor, text.trim())) return true;
+        if (clipboardData.getData("text/html") || !isMarkdown(text)) return false;
         pasteMarkdown(editor, doc, text);
         return true;
       },

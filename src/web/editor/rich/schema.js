@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What a rich document can contain, and how it is drawn. Writing, viewing, history and print all use this list. The
 // names of its blocks, marks and attributes are those that nodes know (docs/reference/http-api.md).
-import { Extension } from "@tiptap/core";
+import { Extension, InputRule } from "@tiptap/core";
 import { CodeBlock } from "@tiptap/extension-code-block";
 import { Highlight } from "@tiptap/extension-highlight";
 import { Link } from "@tiptap/extension-link";
@@ -17,6 +17,8 @@ import { Image } from "./image.js";
 import { Suggestions } from "./suggestion_schema.js";
 
 const CELL_PX = 96; // the least width of a column; early.js has the same
+const SPAN_MAX = 100; // drawing a table takes time for each row and column that a cell covers
+const FILE_NAME = /^[^/@]+\.(md|py|sh|rs|pl|cc|so|ps|zip|mov)$/i; // these endings are top-level domains, too
 
 /** Returns a function that lists something for each top-level block. It calls find(block) only for changed blocks. */
 export function perBlock(find) {
@@ -31,18 +33,30 @@ export function perBlock(find) {
   };
 }
 
-// A block follows the direction of its first letter. Keys scroll a wide table by moving the caret in it, or, if it
-// cannot be edited, when it has the focus.
+// A block follows the direction of its first letter, or, without letters, that of the block around it. The items of
+// a list all follow the list. Returns [{ node, offset, dir }] for the blocks that differ from the one around them.
+function turnsIn(node, offset, around, mayTurn) {
+  const text = mayTurn ? node.textContent : "";
+  const dir = node.type.spec.code ? "ltr" : !/\p{L}/u.test(text) ? around : isRightToLeft(text) ? "rtl" : "ltr";
+  const turns = dir === around ? [] : [{ node, offset, dir }];
+  const childrenMayTurn = ["blockquote", "tableCell", "tableHeader"].includes(node.type.name);
+  if (!node.isTextblock)
+    node.forEach((child, start) => turns.push(...turnsIn(child, offset + 1 + start, dir, childrenMayTurn)));
+  return turns;
+}
+
 const kindsOfBlocks = perBlock((block) => {
-  const isTable = block.type.name === "table", isReversed = !block.type.spec.code && isRightToLeft(block.textContent);
-  return (isTable || isReversed) && { isTable, isReversed };
+  const isTable = block.type.name === "table", turns = turnsIn(block, 0, "ltr", true);
+  return (isTable || turns.length > 0) && { isTable, turns };
 });
 
-const decorate = (doc, editable) => DecorationSet.create(doc, kindsOfBlocks(doc).map(({ block, pos, found }) =>
-  Decoration.node(pos, pos + block.nodeSize, {
-    ...(found.isReversed && { dir: "rtl" }),
-    ...(found.isTable && (editable ? { contenteditable: "inherit" } : { tabindex: "0" })),
-  })));
+// Keys scroll a wide table by moving the caret in it, or, if it cannot be edited, when it has the focus.
+const decorate = (doc, editable) => DecorationSet.create(doc, kindsOfBlocks(doc).flatMap(({ block, pos, found }) => {
+  const on = (node, offset, attributes) => Decoration.node(pos + offset, pos + offset + node.nodeSize, attributes);
+  const turns = found.turns.map(({ node, offset, dir }) => on(node, offset, { dir }));
+  if (!found.isTable) return turns;
+  return [...turns, on(block, 0, editable ? { contenteditable: "inherit" } : { tabindex: "0" })];
+}));
 
 const BlockAttributes = Extension.create({
   name: "blockAttributes",
@@ -60,6 +74,10 @@ const BlockAttributes = Extension.create({
 // Tiptap's link would also store a class and a target, which pasted HTML could set to anything.
 const PlainLink = Link.extend({
   inclusive: false,
+  addOptions() {
+    const options = this.parent();
+    return { ...options, shouldAutoLink: (text) => options.shouldAutoLink(text) && !FILE_NAME.test(text) };
+  },
   addAttributes: () => ({
     href: { default: null, parseHTML: (link) => link.getAttribute("href"),
       renderHTML: ({ href }) => ({ href: urlOf(href)?.href }) },
@@ -86,13 +104,37 @@ const CopyableCode = CodeBlock.extend({
   },
 });
 
-// Code has no formatting, but it can be suggested.
-const Kit = StarterKit.extend({
+// As in Markdown, signs with a space on their inner side do not format anything: "2 * 3 * 4" stays as it is.
+const tightSigns = {
+  addInputRules() {
+    return this.parent().map(({ find, handler }) =>
+      new InputRule({ find, handler: (typed) => (/^\s|\s$/.test(typed.match.at(-1)) ? null : handler(typed)) }));
+  },
+};
+
+// Pasted or imported HTML may claim any span.
+const limitedSpans = {
+  addAttributes() {
+    const limited = (name) => ({ default: 1,
+      parseHTML: (cell) => Math.min(Math.max(parseInt(cell.getAttribute(name), 10) || 1, 1), SPAN_MAX) });
+    return { ...this.parent(), colspan: limited("colspan"), rowspan: limited("rowspan") };
+  },
+};
+
+// Changes some of the extensions in a kit, by their names.
+const adapt = (kit, changes) => kit.extend({
   addExtensions() {
-    const excludes = "code bold italic underline strike highlight link";
-    return this.parent().map((part) => (part.name === "code" ? part.extend({ excludes }) : part));
+    return this.parent().map((part) => (part.name in changes ? part.extend(changes[part.name]) : part));
   },
 });
+
+const Kit = adapt(StarterKit, {
+  bold: tightSigns,
+  italic: tightSigns,
+  strike: tightSigns,
+  code: { excludes: "code bold italic underline strike highlight link" }, // it has no formatting, but can be suggested
+});
+const Tables = adapt(TableKit, { tableCell: limitedSpans, tableHeader: limitedSpans });
 
 export const extensions = [
   Kit.configure({
@@ -104,12 +146,12 @@ export const extensions = [
   }),
   PlainLink.configure({ openOnClick: false, defaultProtocol: "https", isAllowedUri: (href) => urlOf(href) !== null }),
   CopyableCode.configure({ enableTabIndentation: true, tabSize: 2 }),
-  Highlight,
+  Highlight.extend(tightSigns),
   Image,
   TaskList,
   TaskItem.configure({ nested: true,
     a11y: { checkboxLabel: (item) => item.firstChild?.textContent.trim() || "Task" } }),
-  TableKit.configure({ table: { resizable: true, cellMinWidth: CELL_PX } }),
+  Tables.configure({ table: { resizable: true, cellMinWidth: CELL_PX } }),
   BlockAttributes,
   Suggestions,
 ];

@@ -17,7 +17,8 @@ export const ALLOWED = "allowed while suggesting";
 const isAllowed = (tr) => !tr.docChanged || Boolean(tr.getMeta(ALLOWED) || tr.getMeta(fromDocument));
 const fresh = () => ({ id: randomName(), author: me.author, time: Date.now() });
 
-function refuse() {
+/** Says that something cannot be suggested. Returns true, for handlers of keys. */
+export function refuse() {
   notice("suggesting", ONLY_EDITING);
   return true;
 }

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: MIT
+// The plain text of what is copied: a line for each paragraph, signs before list items, and tabs between cells.
+
+function signOf(list, item, index) {
+  if (list.type.name === "taskList") return item.attrs.checked ? "[x] " : "[ ] ";
+  return list.type.name === "orderedList" ? `${list.attrs.start + index}. ` : "- ";
+}
+
+const itemOf = (sign, item) => sign + textOf(item).replaceAll("\n", `\n${" ".repeat(sign.length)}`);
+
+function textOf(node) {
+  const { name } = node.type, { children } = node;
+  if (node.isText) return node.text;
+  if (name === "hardBreak") return "\n";
+  if (name === "tableRow") return children.map((cell) => textOf(cell).replace(/[\t\n]/g, " ")).join("\t");
+  if (name.endsWith("List")) return children.map((item, index) => itemOf(signOf(node, item, index), item)).join("\n");
+  return children.map(textOf).join(node.inlineContent ? "" : "\n");
+}
+
+/** Returns the text of a ProseMirror slice. A part of one list item gets no sign. */
+export function plainTextOf({ content, openStart, openEnd }) {
+  for (let depth = Math.min(openStart, openEnd); depth > 0 && content.childCount === 1; depth--) {
+    if (content.firstChild.childCount !== 1) break;
+    content = content.firstChild.content;
+  }
+  return content.content.map(textOf).join(content.firstChild?.isInline ? "" : "\n");
+}
