@@ -313,6 +313,16 @@ async function onlySoManyCommentsAreDrawnOnOneCharacter() {
   assert.equal(drawn().find().filter(({ from, to }) => from < to).length, 65);
 }
 
+async function commentsThatAreTooLargeLeaveTheTextEditable() {
+  const [ada, ben] = await start("<p>text</p>"), { core } = ada.doc.rich.notes;
+  const values = { $from: core.idAt(1), $to: core.idAt(2), body: "a".repeat(14000) };
+  core.write((writer) => Array.from({ length: 4000 }, () => writer.create(values)), { comments: true });
+  ada.type("!"); // sends them
+  await sync(ada, ben);
+  assert.deepEqual([binding.comments(ben.editor.state), ben.errors[0].tooComplex, ben.editor.view.editable],
+    [[], true, true]);
+}
+
 async function aDocumentThatRepeatsLargeValuesIsNotReadUntilItIsReplaced() {
   const { ben, write } = await startHostile(), { notes } = ben.doc.rich, { values } = notes;
   let reads = 0;
@@ -342,7 +352,7 @@ await run([
   aTopNodeMayHoldTextDirectly, aValueThatIsTooLargeIsReportedAndTheRestIsKept, aYjsDocumentMovesToWeft,
   editsBesideCharactersOfTwoUnitsArrive, aChangeReadsOnlyTheLinesAroundIt, attributesThatCannotBeDrawnAreLeftOut,
   aTableWithAbsurdSpansIsShownAsItsText, onlySoManyCommentsAreDrawnOnOneCharacter,
-  aDocumentThatRepeatsLargeValuesIsNotReadUntilItIsReplaced,
+  commentsThatAreTooLargeLeaveTheTextEditable, aDocumentThatRepeatsLargeValuesIsNotReadUntilItIsReplaced,
 ]);
 for (const person of everybody) await person.close();
 await cluster.stop();

@@ -114,7 +114,7 @@ export const addComment = (body, data) => (state, dispatch) => {
 /** The threads of doc.comments.list(), with the editor's positions. A thread whose text is gone has an empty range. */
 export function comments(state) {
   const binding = bindingOf(state), positionOf = binding?.positionsIn(state.doc);
-  return (binding?.doc.comments.list() ?? []).map((thread) => {
+  return (binding?.threads() ?? []).map((thread) => {
     const start = positionOf(thread.from), end = positionOf(thread.to), from = start ?? end ?? 0;
     return { ...thread, from, to: Math.max(from, end ?? 0) };
   });

@@ -261,7 +261,7 @@ export class Sheet {
   }
 
   onEditFailed(error) {
-    notice("edit", error?.tooComplex ? "This document has too much formatting to be shown."
+    notice("edit", error?.tooComplex ? "This document's formatting or comments are too large to be shown."
       : "Something went wrong. Your change was undone.");
   }
 

@@ -49,6 +49,16 @@ function withShapes(json, schema) {
   return { ...json, shape, content: json.content?.map((child) => withShapes(child, schema)) };
 }
 
+// Calls read(), and explains it if the core refuses because notes repeat too many large values.
+function withinLimits(subject, read) {
+  try {
+    return read();
+  } catch (error) {
+    if (error.status !== "LIMIT") throw error;
+    throw Object.assign(new Error(`weft: the document's ${subject} too large to be shown`), { tooComplex: true });
+  }
+}
+
 export class Binding {
   showing = false; // a transaction of ours is being dispatched
   #notes = null; // null until the document is loaded
@@ -163,9 +173,14 @@ export class Binding {
     this.update({ reveal: true });
   }
 
+  /** The result of doc.comments.list(). If that fails, the error is reported and there are none. */
+  threads() {
+    return this.#guard(() => withinLimits("comments are", () => this.doc.comments.list())) ?? [];
+  }
+
   #guard(call) {
     try {
-      call();
+      return call();
     } catch (error) {
       this.settings.failed(error);
     }
@@ -189,12 +204,7 @@ export class Binding {
     const all = changes.all || this.#shadow === null;
     if (all) this.#selection = null;
     this.#shadow = null;
-    try {
-      this.#outline.update({ ...changes, all });
-    } catch (error) {
-      if (error.status !== "LIMIT") throw error;
-      throw Object.assign(new Error("weft: the document has too much formatting to be shown"), { tooComplex: true });
-    }
+    withinLimits("formatting is", () => this.#outline.update({ ...changes, all }));
     this.#shadow = this.#fitter.fit(this.#outline.root);
     if (this.#fitter.hidden && !this.#hidden)
       this.settings.failed(new Error("weft: some blocks are hidden, because the editor's schema has no room for them"));

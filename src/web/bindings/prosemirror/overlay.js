@@ -74,7 +74,7 @@ export class Overlay {
     if (!binding.current || view.composing) return this.#drawLater();
     const positionOf = binding.positionsIn(view.state.doc);
     if (commentsChanged || this.#drawn === null)
-      this.#comments = doc.comments.list().filter(({ resolved }) => !resolved)
+      this.#comments = binding.threads().filter(({ resolved }) => !resolved)
         .map(({ id, from, to }) => ({ id, from: positionOf(from), to: positionOf(to) }));
     const people = (settings.cursors ? doc.presence.others : []).filter(({ cursor }) => cursor)
       .map(({ id, name = "", color = "gray", cursor: { anchor, head } }) =>
