@@ -249,6 +249,12 @@ static json_t *read_grants(const struct arguments *arguments)
             json_decref(grants);
             return NULL;
         }
+        if (right == RIGHT_OPERATE && !(word[0] == '*' && equals == word + 1)) {
+            print_error(EXIT_USAGE,
+                        "%.200s: operate includes backups of all documents; write '*=operate'", word);
+            json_decref(grants);
+            return NULL;
+        }
         if (right == RIGHT_OPERATE) // it is about nodes, so a token has it without a pattern
             json_object_set_new(grants, "operate", json_true());
         else

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <semaphore.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -67,14 +68,17 @@ static int copy_on_node(const char *url, const char *to)
     snprintf(whole, sizeof(whole), "%s%s%s", here, here[0] != '\0' ? "/" : "", to);
     struct remote_request request = {
         .method = "POST", .path = {"/v1/backup?to=", whole}, .subject = "backup", .slow = true};
-    return remote_once(url, &request, NULL);
+    json_t *response = NULL; // is parsed because a proxy's login page has the status 200, too
+    int code = remote_once(url, &request, &response);
+    json_decref(response);
+    return code;
 }
 
 static int download(const char *url, FILE *file)
 {
     struct remote_request request = {.path = {"/v1/backup"},
                                      .subject = "backup",
-                                     .accept = "application/gzip",
+                                     .accept = REMOTE_FILE_TYPE,
                                      .slow = true,
                                      .file = file};
     return remote_once(url, &request, NULL);
@@ -87,11 +91,30 @@ static int write_stream(const char *from, FILE *file)
     return source_is_url(from) ? download(from, file) : copy_directory(from, NULL, file);
 }
 
+/// The name of the file until it is complete. It is static because a signal handler needs it.
+static char partial[PATH_MAX + 16];
+
+static void remove_partial(int number)
+{
+    unlink(partial);
+    signal(number, SIG_DFL);
+    raise(number);
+}
+
+/// Makes a signal remove the unfinished file, unless it is ignored, as with nohup(1).
+static void remove_partial_on(int number)
+{
+    if (signal(number, remove_partial) == SIG_IGN)
+        signal(number, SIG_IGN);
+}
+
 /// Writes the stream next to the file, and renames it once it is complete and on disk.
 static int write_file(const char *from, const char *name)
 {
-    char partial[PATH_MAX + 16];
     snprintf(partial, sizeof(partial), "%s.partial-XXXXXX", name);
+    remove_partial_on(SIGHUP);
+    remove_partial_on(SIGINT);
+    remove_partial_on(SIGTERM);
     int fd = mkostemp(partial, O_CLOEXEC);
     FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
     if (!file)

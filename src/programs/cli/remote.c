@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/spans.h"
 #include "io/curl.h"
 #include "programs/cli/credential.h"
 
@@ -77,12 +78,22 @@ void remote_finish(struct remote *remote)
     weft_buffer_finish(&remote->body);
 }
 
+/// Returns whether the body belongs into the request's file. A proxy's login page does not.
+static bool is_download(const struct remote *remote)
+{
+    const char *type = NULL;
+    if (!remote->file || remote->status != 200)
+        return false;
+    curl_easy_getinfo(remote->curl, CURLINFO_CONTENT_TYPE, &type);
+    return type && span_begins(span_of_text(type), span_of_text(REMOTE_FILE_TYPE));
+}
+
 static size_t take_body(char *data, size_t size, size_t count, void *context)
 {
     struct remote *remote = context;
     size_t bytes = size * count;
     curl_easy_getinfo(remote->curl, CURLINFO_RESPONSE_CODE, &remote->status);
-    if (remote->file && remote->status == 200)
+    if (is_download(remote))
         return fwrite(data, 1, bytes, remote->file);
     if (remote->body.size + bytes > REMOTE_BODY_BYTES_MAX ||
         weft_buffer_append(&remote->body, data, bytes) != WEFT_OK)
@@ -350,8 +361,12 @@ int remote_expect(struct remote *remote, const struct remote_request *params)
     int code = remote_call(remote, params);
     if (code != EXIT_FINE)
         return code;
-    return remote->status >= 200 && remote->status < 300 ? EXIT_FINE
-                                                         : remote_refusal(remote, params);
+    if (remote->status < 200 || remote->status >= 300)
+        return remote_refusal(remote, params);
+    if (params->file && !is_download(remote))
+        return print_error(EXIT_REFUSED, "%s%s: the answer is not a gzip file; is this a weft node?",
+                           remote->base, params->path[0]);
+    return EXIT_FINE;
 }
 
 int remote_json(struct remote *remote, json_t **json_out, const struct remote_request *params)
@@ -359,7 +374,9 @@ int remote_json(struct remote *remote, json_t **json_out, const struct remote_re
     int code = remote_expect(remote, params);
     if (code != EXIT_FINE)
         return code;
-    json_t *json = json_loadb((const char *)remote->body.data, remote->body.size, 0, NULL);
+    // Texts may contain U+0000, and so may the titles and first lines in a list.
+    json_t *json =
+        json_loadb((const char *)remote->body.data, remote->body.size, JSON_ALLOW_NUL, NULL);
     if (!json)
         return print_error(EXIT_REFUSED, "%s%s: the answer is not JSON; is this a weft node?",
                            remote->base, params->path[0]);

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 #include <string.h>
-#include <unistd.h>
+#include <sys/stat.h>
 
 #include "node/basics/epoch_hex.h"
 
@@ -14,14 +14,19 @@ bool source_is_url(const char *text)
 
 int source_open(struct source *source, const char *text)
 {
+    struct stat info;
     memset(source, 0, sizeof(*source));
     source->text = text;
     source->is_url = source_is_url(text);
     if (source->is_url)
         return remote_init(&source->remote, text);
-    if (access(text, F_OK) != 0)
+    if (stat(text, &info) != 0)
         return print_error(EXIT_REFUSED, "%s: %s; a node's URL begins with http://", text,
                            strerror(errno));
+    const char *extension = strrchr(text, '.');
+    if (extension && strcmp(extension, ".gz") == 0 && S_ISREG(info.st_mode))
+        return print_error(EXIT_USAGE, "%s is not a directory; unpack it with weft backup restore",
+                           text);
     return source_dir_open(source);
 }
 
