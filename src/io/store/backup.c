@@ -19,10 +19,12 @@
 
 #include <zlib.h>
 
+#include "io/store/file.h"
 #include "io/store/impl.h"
 
 #define PIECE_BYTES (64U << 10)
 #define GZIP_WINDOW_BITS (15 + 16)      // zlib's largest window, with gzip's header and trailer
+#define STORE_START_BYTES 24 // are the same in all data files: a page header, magic and version
 #define SPOOL_RESERVE_BYTES (64U << 20) // stay free for edits while a backup is on the node's disk
 
 /// @return 0 or an errno.
@@ -377,14 +379,37 @@ static enum weft_status inflate_into(struct store_lmdb_target *target, gzFile st
     return WEFT_MALFORMED;
 }
 
-/// Checks that the target's file is a store. Damaged records do not count, because the stream's
+/// Returns whether another store begins after the last page, as `weft backup DIR - >>FILE` causes.
+/// zlib reads such streams as one, and the oldest backup would be restored without a word.
+static bool has_second_store(const struct store_lmdb_target *target,
+                             const struct store_lmdb_report *report)
+{
+    uint8_t first[STORE_START_BYTES];
+    uint8_t second[STORE_START_BYTES];
+    char error[STORE_LMDB_ERROR_BYTES];
+    struct store_lmdb_file file;
+    if (store_lmdb_file_open(&file, target->partial, error) != WEFT_OK)
+        return false;
+    uint64_t end = (report->pages + report->pages_free + report->pages_lost) * file.page_bytes;
+    bool found = pread(file.fd, first, sizeof(first), 0) == STORE_START_BYTES &&
+                 pread(file.fd, second, sizeof(second), (off_t)end) == STORE_START_BYTES &&
+                 memcmp(first, second, STORE_START_BYTES) == 0;
+    store_lmdb_file_close(&file);
+    return found;
+}
+
+/// Checks that the target's file is one store. Damaged records do not count, because the stream's
 /// checksum has shown that the original had them too.
 static enum weft_status check_restored(struct store_lmdb_target *target,
                                        struct store_lmdb_report *report_out, char *error)
 {
     enum weft_status status = store_lmdb_verify(target->partial, NULL, report_out, error);
     if (status == WEFT_MALFORMED && report_out->damages == 0 && report_out->records_bad > 0)
-        return WEFT_OK;
+        status = WEFT_OK;
+    if (status == WEFT_OK && has_second_store(target, report_out)) {
+        snprintf(error, STORE_LMDB_ERROR_BYTES, "the input contains several backups in a row");
+        return WEFT_MALFORMED;
+    }
     if (status != WEFT_MALFORMED && status != WEFT_NOT_FOUND)
         return status;
     snprintf(error, STORE_LMDB_ERROR_BYTES, "the input does not contain an intact weft data file");
