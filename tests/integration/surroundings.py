@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 """Nodes and commands in a company's surroundings: its HTTP clients, cookies, certificates and networks."""
 import os
+import re
 import socket
 import ssl
 import subprocess
@@ -28,6 +29,39 @@ def usual_requests():
             read = node.get(node.document("notes"), headers=headers)
             if written.status not in (200, 201) or read.body != b"text":
                 raise Failed(f"with {list(headers)}: {written.status}, {read.status} {read.body}")
+
+
+def nul_in_lists():
+    """commands that list documents still work if a first line contains U+0000"""
+    with Cluster(1).start() as cluster:
+        node = cluster[0]
+        weft("put", node.url, "notes", stdin=b"one\0two")
+        for command in (("ls", node.url), ("ls", node.url, "-o", "json"), ("search", node.url, "notes")):
+            if b"notes" not in weft(*command).stdout:
+                raise Failed(f"{command} does not list the document")
+        weft("verify", "--all", "--nodes", f"{node.url},{node.url}")
+
+
+def odd_prefix():
+    """a prefix may be the folder of the editor's files, and gets its slash; one with dots is refused"""
+    with Cluster(1) as cluster:
+        node = cluster[0]
+        node.options = ["--public-url", f"{node.url}/editor"]
+        node.start()
+        moved = node.get("/editor?doc=a")
+        if (moved.status, moved.headers["Location"]) != (307, "/editor/?doc=a"):
+            raise Failed(f"without the slash: {moved.status} {moved.headers['Location']}")
+        page = node.get("/editor/")
+        if b"without the editor" in page.body:
+            raise Skip("built without the pages")
+        module = re.search(r"\.(/editor/main-\w+\.js)", page.body.decode())[1]
+        for path in (module, f"/editor{module}"):  # with a proxy that removes the prefix, and one that does not
+            if node.get(path).status != 200:
+                raise Failed(f"{path} is not served")
+    for path, valid in (("/a/../b", False), ("/.", False), ("/a//b", False), ("/.a/b../", True)):
+        result = weft("config", "check", "--public-url", f"https://example.org{path}", check=False)
+        if (result.returncode == 0) != valid:
+            raise Failed(f"{path}: {result.stderr}")
 
 
 def own_certificate_authority():
@@ -103,4 +137,4 @@ def has_ipv6():
     return b"::1" in subprocess.run(["ip", "address", "show", "lo"], check=True, capture_output=True).stdout
 
 
-run(usual_requests, own_certificate_authority, every_address, ipv6_only)
+run(usual_requests, nul_in_lists, odd_prefix, own_certificate_authority, every_address, ipv6_only)

@@ -117,10 +117,38 @@ static void refuse_stripped(struct http_api *api, struct http_connection *connec
                  "Upgrade: websocket\r\n");
 }
 
+/// Removes the node's prefix from a path. Some proxies have done that already, so the path of a
+/// file stays as it is: below the prefix /editor, /editor/main.js must still be found.
+static void remove_prefix(void *context, struct span *path)
+{
+    const struct http_api *api = context;
+    struct span prefix = api->config.prefix;
+    if (prefix.size > 0 && path->size > prefix.size && span_begins(*path, prefix) &&
+        path->data[prefix.size] == '/' && !http_asset_find(&api->config.assets, *path))
+        *path = (struct span){path->data + prefix.size, path->size - prefix.size};
+}
+
+/// Redirects /weft to /weft/. Without the slash, the page's relative URLs would leave the prefix.
+static void redirect_to_slash(struct http_connection *connection, const struct http_head *head)
+{
+    char fields[HTTP_FIELDS_BYTES_MAX];
+    int size = snprintf(fields, sizeof(fields), "Location: %.*s/%s%.*s\r\n", (int)head->path.size,
+                        (const char *)head->path.data, head->query.size > 0 ? "?" : "",
+                        (int)head->query.size, head->query.size > 0 ? (const char *)head->query.data : "");
+    if ((size_t)size < sizeof(fields))
+        http_respond(connection, &(struct http_response){.status = 307, .fields = fields});
+    else
+        http_problem(connection, 400, WIRE_BAD_REQUEST, "the address is too long", NULL);
+}
+
 static void refuse_path(const struct http_api *api, struct http_connection *connection,
                         const struct http_head *head)
 {
     const char *why = "no such path";
+    if (span_equal(head->path, api->config.prefix)) {
+        redirect_to_slash(connection, head);
+        return;
+    }
     if (api->config.assets.count == 0 && head->path.size == 1)
         why = "this node was built without the editor";
     else if (span_begins(head->path, span_of_text("/v1/docs/")))
@@ -547,7 +575,7 @@ enum weft_status http_api_create(struct http_api **api_out, const struct http_ap
                                .body_bytes_max = config->body_bytes_max,
                                .held_bytes_max = config->held_bytes_max,
                                .https = config->https,
-                               .prefix = config->prefix,
+                               .rewrite = remove_prefix,
                                .began = api_began,
                                .received = api_received,
                                .left = api_left,

@@ -36,7 +36,8 @@ struct http_api_config {
     /// If not, only the control socket allows it.
     bool operable;
     bool https;         // as in http_config
-    struct span prefix; // as in http_config
+    /// The path below which people reach the node, such as "/weft"; borrowed, and usually empty.
+    struct span prefix;
     uint32_t connections_max;
     uint32_t name_bytes_max; // of a document's id
     uint64_t body_bytes_max;

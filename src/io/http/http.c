@@ -300,16 +300,6 @@ static bool work_off_queue(struct http *http)
     return false;
 }
 
-static void remove_prefix(struct span *path, struct span prefix)
-{
-    if (prefix.size == 0 || !span_begins(*path, prefix))
-        return;
-    if (path->size == prefix.size)
-        path->size = 1; // its first slash
-    else if (path->data[prefix.size] == '/')
-        *path = (struct span){path->data + prefix.size, path->size - prefix.size};
-}
-
 /// Handles bytes of the head.
 /// @return the remaining ones.
 static struct span feed_head(struct http_connection *connection, struct span bytes)
@@ -342,7 +332,8 @@ static struct span feed_head(struct http_connection *connection, struct span byt
                                    : "not a valid HTTP/1.1 request");
         return (struct span){NULL, 0};
     }
-    remove_prefix(&connection->head.path, http->config.prefix);
+    if (http->config.rewrite)
+        http->config.rewrite(http->config.context, &connection->head.path);
     size_t used = connection->head.size - before;
     in->size = connection->head.size;
     return (struct span){bytes.data + used, bytes.size - used};

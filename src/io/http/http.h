@@ -50,9 +50,8 @@ struct http_config {
     uint64_t body_bytes_max; // for one request
     uint64_t held_bytes_max; // bodies and unread responses of all connections together
     bool https;              // people reach it over TLS, so browsers are told to use nothing else
-    /// The path below which people reach it, such as "/weft"; borrowed, and usually empty. Some
-    /// proxies remove it from requests and others do not, so it is removed where it is found.
-    struct span prefix;
+    /// May shorten the path of a request before anything else sees it. NULL: paths stay as they are.
+    void (*rewrite)(void *context, struct span *path);
     /// Called when a head is complete. To refuse it, respond: the body is then not read, and the
     /// connection ends. Spans point into the connection and are valid until the response.
     void (*began)(void *context, struct http_connection *connection, const struct http_head *head);

@@ -64,6 +64,17 @@ struct span http_url_prefix(const char *url)
     return path;
 }
 
+/// Returns whether a path has a segment that browsers or proxies remove: "", "." or "..".
+static bool has_dot_segment(const char *path)
+{
+    for (const char *slash = strchr(path, '/'); slash && slash[1]; slash = strchr(slash + 1, '/')) {
+        size_t dots = strspn(slash + 1, ".");
+        if (dots <= 2 && dots == strcspn(slash + 1, "/"))
+            return true;
+    }
+    return false;
+}
+
 bool http_url_is_valid(const char *url)
 {
     static const char allowed[] =
@@ -73,7 +84,7 @@ bool http_url_is_valid(const char *url)
     size_t first_size = path[0] == '/' ? 1 + strcspn(path + 1, "/") : 0; // of its first segment
     bool is_api = span_is((struct span){(const uint8_t *)path, first_size}, "/v1");
     return parse_origin(&origin, origin_of_url(url)) && path[strspn(path, allowed)] == '\0' &&
-           !strstr(path, "//") && !is_api;
+           !has_dot_segment(path) && !is_api;
 }
 
 /// Returns the address of the index-th page of the cluster, or NULL.

@@ -36,6 +36,7 @@ const char *http_status_text(uint16_t status)
         {202, "Accepted"},
         {204, "No Content"},
         {304, "Not Modified"},
+        {307, "Temporary Redirect"},
         {400, "Bad Request"},
         {401, "Unauthorized"},
         {403, "Forbidden"},
