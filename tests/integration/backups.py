@@ -78,7 +78,7 @@ def bad_streams():
         volume = f"{cluster.folder}/volume"
         os.makedirs(f"{volume}/lost+found")
         for stream, words in ((b"", "empty"), (b"<Error>NoSuchKey</Error>", "not a backup"),
-                              (good[:half], "incomplete"), (good[:-1], "incomplete"),
+                              (good[:half], "incomplete"), (good[:-1], "incomplete"), (good + good, "several"),
                               (good[:half] + bytes([good[half] ^ 1]) + good[half + 1:], "the backup is"),
                               (gzip.compress(b""), "intact"), (gzip.compress(b"x" * 20000), "intact"),
                               (gzip.compress(gzip.decompress(good)[:-4096], 1), "intact")):
@@ -114,6 +114,27 @@ def killed():
         expect(weft("cat", target, "notes").stdout, b"text", "text")
 
 
+def not_a_node():
+    """a proxy's login page does not replace a good backup, and a backup that is stopped leaves no file"""
+    with Cluster(1) as cluster, socket.create_server(("127.0.0.1", 0)) as server:
+        server.settimeout(60)
+        url, file = f"http://127.0.0.1:{server.getsockname()[1]}", f"{cluster.folder}/weft.gz"
+        with open(file, "wb") as good:
+            good.write(b"good")
+        page = b"HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: 7\r\n\r\nSign in"
+        for target, stop in ((file, False), ("-", False), (f"{cluster.folder}/copy", False), (file, True)):
+            with subprocess.Popen([BINARY, "backup", url, target], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                                  env=environment()) as process, server.accept()[0] as connection:
+                connection.recv(65536)
+                if stop:
+                    process.terminate()
+                else:
+                    connection.sendall(page)
+                expect((process.communicate()[0], process.returncode), (b"", -15 if stop else REFUSED), target)
+        expect([name for name in os.listdir(cluster.folder) if name.startswith("weft.gz")], ["weft.gz"], "files")
+        expect(os.path.getsize(file), len(b"good"), "the size of the earlier backup")
+
+
 def stalled_download():
     """a client that stops reading holds up no edit, and the next backup works once it has left"""
     with filled_node() as (_, node):
@@ -146,6 +167,25 @@ def needs_operator():
         refused(REFUSED, "401", "backup", node.url, "-")
         refused(REFUSED, "403", "backup", node.url, "-", env=token("manage"))
         gzip.decompress(weft("backup", node.url, "-", env=token("operate")).stdout)
+        refused(2, "all documents", "token", "make", "--secret", secret, "--sub", "backup", "team/*=operate")
+
+
+def audited_import():
+    """the audit log has one line for a copy, and none for the check before it"""
+    with Cluster(1) as cluster:
+        node, audit = cluster[0], f"{cluster.folder}/audit"
+        node.options = ["--audit", audit]
+        node.start()
+        weft("put", node.url, "notes", stdin=b"text")
+        expect(node.request("POST", f"/v1/docs/none/import?from=a&epoch={'0' * 48}", b"").status, 200, "the check")
+        weft("copy", node.url, "notes", node.url, "copy")
+
+        def events():
+            with open(audit, encoding="utf-8") as file:
+                return re.findall(r'"event":"(document_\w+)".*"document":"(\w+)"', file.read())
+
+        wait_until(lambda: ("document_imported", "copy") in events(), 20, "the line")
+        expect(events(), [("document_created", "notes"), ("document_imported", "copy")], "events")
 
 
 def mounted_volume():
@@ -207,4 +247,5 @@ def one_document():
         expect(target.request("POST", target.document("renamed", path), b"x").status, 412, "onto a document")
 
 
-run(one_document, streams, bad_streams, killed, stalled_download, needs_operator, mounted_volume)
+run(one_document, streams, bad_streams, killed, not_a_node, stalled_download, needs_operator, audited_import,
+    mounted_volume)

@@ -222,6 +222,8 @@ void request_audit(struct node *node, const struct request_params *params, struc
                                 .detail = params->grantee};
     if (params->target.size > 0)
         event.detail = params->target;
+    if (params->endpoint == &endpoint_import_history)
+        event.event = created ? params->endpoint->audit : NULL;
     if (params->endpoint == &endpoint_grant)
         event.right = right_name(params->right);
     struct claims link;

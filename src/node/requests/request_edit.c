@@ -425,6 +425,10 @@ static void make_edit(struct node *node, struct request *request, struct room *r
     // Without a document, starting the next epoch has failed.
     uint64_t after = room->doc ? weft_doc_stats(room->doc).atoms : 0;
     request->repeated = !ends && after == before;
+    if (request->repeated && params->endpoint == &endpoint_import_history) {
+        request->created = false; // an empty body only checks whether the import would be accepted
+        request->status = 200;
+    }
     if (status && after > before)
         journal_fail(node); // part of it was done: undo it with its batch
     if (after > before) {
