@@ -132,9 +132,10 @@ static void remove_prefix(void *context, struct span *path)
 static void redirect_to_slash(struct http_connection *connection, const struct http_head *head)
 {
     char fields[HTTP_FIELDS_BYTES_MAX];
-    int size = snprintf(fields, sizeof(fields), "Location: %.*s/%s%.*s\r\n", (int)head->path.size,
-                        (const char *)head->path.data, head->query.size > 0 ? "?" : "",
-                        (int)head->query.size, head->query.size > 0 ? (const char *)head->query.data : "");
+    int size =
+        snprintf(fields, sizeof(fields), "Location: %.*s/%s%.*s\r\n", (int)head->path.size,
+                 (const char *)head->path.data, head->query.size > 0 ? "?" : "",
+                 (int)head->query.size, head->query.size > 0 ? (const char *)head->query.data : "");
     if ((size_t)size < sizeof(fields))
         http_respond(connection, &(struct http_response){.status = 307, .fields = fields});
     else

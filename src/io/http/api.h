@@ -35,7 +35,7 @@ struct http_api_config {
     /// Without access control: whether anybody who reaches the clients' port may operate the node.
     /// If not, only the control socket allows it.
     bool operable;
-    bool https;         // as in http_config
+    bool https; // as in http_config
     /// The path below which people reach the node, such as "/weft"; borrowed, and usually empty.
     struct span prefix;
     uint32_t connections_max;

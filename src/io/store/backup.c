@@ -23,7 +23,7 @@
 #include "io/store/impl.h"
 
 #define PIECE_BYTES (64U << 10)
-#define GZIP_WINDOW_BITS (15 + 16)      // zlib's largest window, with gzip's header and trailer
+#define GZIP_WINDOW_BITS (15 + 16) // zlib's largest window, with gzip's header and trailer
 #define STORE_START_BYTES 24 // are the same in all data files: a page header, magic and version
 #define SPOOL_RESERVE_BYTES (64U << 20) // stay free for edits while a backup is on the node's disk
 

@@ -251,7 +251,8 @@ static json_t *read_grants(const struct arguments *arguments)
         }
         if (right == RIGHT_OPERATE && !(word[0] == '*' && equals == word + 1)) {
             print_error(EXIT_USAGE,
-                        "%.200s: operate includes backups of all documents; write '*=operate'", word);
+                        "%.200s: operate includes backups of all documents; write '*=operate'",
+                        word);
             json_decref(grants);
             return NULL;
         }

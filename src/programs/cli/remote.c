@@ -364,7 +364,8 @@ int remote_expect(struct remote *remote, const struct remote_request *params)
     if (remote->status < 200 || remote->status >= 300)
         return remote_refusal(remote, params);
     if (params->file && !is_download(remote))
-        return print_error(EXIT_REFUSED, "%s%s: the answer is not a gzip file; is this a weft node?",
+        return print_error(EXIT_REFUSED,
+                           "%s%s: the answer is not a gzip file; is this a weft node?",
                            remote->base, params->path[0]);
     return EXIT_FINE;
 }

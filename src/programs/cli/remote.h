@@ -20,7 +20,7 @@
 #define REMOTE_BODY_BYTES_MAX (4ULL << 30) // of an answer; it may be a whole history
 #define REMOTE_URL_BYTES 300
 #define REMOTE_FILE_TYPE "application/gzip" // of a response that goes into a file
-#define REMOTE_STALL_S 30L // without any data of an answer
+#define REMOTE_STALL_S 30L                  // without any data of an answer
 
 /// A node, and a connection that is kept between requests. It uses the clients' port, or the
 /// control socket in the node's data directory, where everything is allowed.
