@@ -19,7 +19,9 @@ IMAGE_BYTES_MAX = 30 << 20
 SCRATCH = tempfile.mkdtemp(prefix="weft-portable-")
 URL = "http://127.0.0.1:9338"
 # A network of their own, which has only the loopback.
-network = subprocess.Popen(["unshare", "--net", "sleep", "infinity"])
+network = subprocess.Popen(["unshare", "--net", "sh", "-c", "ip link set lo up && echo up && exec sleep infinity"],
+                           stdout=subprocess.PIPE)
+assert network.stdout.readline() == b"up\n"
 running = [network]
 
 
@@ -88,7 +90,6 @@ def wait(what, condition):
 
 def tarball():
     """the tarball needs nothing from the system that it is unpacked on"""
-    subprocess.run(["nsenter", f"--target={network.pid}", "--net", "ip", "link", "set", "lo", "up"], check=True)
     root = os.path.join(SCRATCH, "busybox")
     os.makedirs(root)
     subprocess.run(["apt-get", "-qq", "download", "busybox-static"], cwd=SCRATCH, check=True)
@@ -263,7 +264,7 @@ def arm64():
     inside = ["nsenter", f"--target={network.pid}", "--net", "env", "-i", "PATH=/usr/bin"]
     nodes = {9348: [*inside, "qemu-aarch64", "-L", image, f"{image}/usr/bin/weft"],
              9358: [*inside, f"{tarball_root}/weft"]}
-    pipe([*nodes[9348], "backup", "restore", "-", f"{SCRATCH}/9348"], pipe([*weft, "backup", URL, "-"]))
+    pipe([*nodes[9348], "backup", "restore", "-", f"{SCRATCH}/9348"], pipe([*weft, "backup", "/data", "-"]))
     for port, emulated in nodes.items():
         url = f"http://127.0.0.1:{port}"
         running.append(subprocess.Popen([*emulated, "serve", "--data", f"{SCRATCH}/{port}", "--node", f"arm-{port}",
