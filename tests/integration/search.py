@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """Search in all texts, with real nodes and their SQLite files."""
+import http.client
 import json
 import os
 import pathlib
@@ -141,6 +142,54 @@ def people_find_only_what_they_may_view():
         expect(request(node, "salaries").status, 401, "without a credential")
 
 
+def viewers_get_no_suggested_or_trashed_text():
+    """suggested text is in no list or search, and viewers get it neither as plain text nor as changes"""
+    with Cluster(1, options=["--public-url", "https://docs.example.org"]) as cluster:
+        node = cluster[0]
+        node.start()
+        writer, viewer = ({"Authorization": "Bearer " + weft("link", node.data, "*", right).stdout.decode()
+                           .split("#k=")[1].strip()} for right in ("write", "view"))
+
+        def write(*parts):
+            content = [{"type": "text", "text": words, "marks": [{"type": mark} for mark in marks]}
+                       for words, *marks in parts]
+            put(node, "plan", json.dumps({"type": "doc", "content": [{"type": "paragraph", "content": content}]}),
+                {**writer, "Content-Type": "application/vnd.weft.rich+json"})
+
+        def watch(headers):
+            connection = http.client.HTTPConnection(urllib.parse.urlsplit(node.url).netloc, timeout=60)
+            connection.request("GET", node.document("plan", "/changes"), headers=headers)
+            for line in connection.getresponse():
+                if line.startswith(b"data: "):
+                    event = json.loads(line[6:])
+                    yield event["patches"] if "patches" in event else (event["text"], event["length"])
+
+        write(["Café "], ["red"])
+        early, full = watch(viewer), watch(writer)
+        expect([next(early), next(full)], [("\nCafé red", 9)] * 2, "before the suggestion")
+        write(["Café "], ["red", "deletion"], [" zebra", "insertion"])
+        late = watch(viewer)
+        expect([next(early), next(late), next(full)], [("\nCafé red", 9)] * 2 + [[[9, 0, " zebra"]]], "suggested")
+        expect([row["excerpt"] for row in search(node, "red", headers=viewer)["documents"]], ["Café red"], "excerpt")
+        expect(names(search(node, "zebra", headers=viewer)), [], "a search for suggested text")
+        expect(json.loads(node.get("/v1/docs", headers=viewer).body)["documents"][0]["first_line"], "Café red", "list")
+        write(["Café "], ["red"], [" zebra"])
+        expect([next(early), next(late)], [("\nCafé red zebra", 15)] * 2, "accepted")
+        write(["Café "], ["red"], [" zebra!"])
+        expect(next(early), [[15, 0, "!"]], "patches resume")
+        set_data(node, "plan", writer, trashed=True)
+        expect([next(early), next(watch(viewer))], [("", 0)] * 2, "in the trash")
+        set_data(node, "plan", writer, trashed=None)
+        expect(next(early), ("\nCafé red zebra!", 16), "restored")
+        write(["Café "], ["lion", "insertion"])
+        for when in ("loaded", "stored"):
+            expect([node.get(node.document("plan"), headers=who).body.decode() for who in (viewer, writer)],
+                   ["\nCafé ", "\nCafé lion"], f"the text, {when}")
+            if when == "loaded":
+                node.stop()
+                node.start()
+
+
 def has_text(node, text):
     return any(text in path.read_bytes() for path in pathlib.Path(node.data).glob("search.db*"))
 
@@ -205,4 +254,4 @@ def editing_goes_on_without_the_index():
 
 
 run(words_match_in_any_form, titles_come_first_and_changes_are_followed, people_find_only_what_they_may_view,
-    the_index_is_derived, editing_goes_on_without_the_index)
+    viewers_get_no_suggested_or_trashed_text, the_index_is_derived, editing_goes_on_without_the_index)

@@ -53,6 +53,15 @@ WEFT_MUST_USE enum weft_status format_reject_suggestions(struct weft_doc **copy_
                                                          const struct weft_doc *doc,
                                                          const struct weft_allocator *allocator);
 
+/// Returns whether some text is only suggested; also true if memory runs out.
+/// Cost: O(marks x log n).
+bool format_has_suggested_text(const struct weft_doc *doc);
+/// Appends the first `length` scalars of the text, without those that are only suggested. Suggested
+/// line breaks stay.
+/// @return WEFT_OK, WEFT_RANGE or WEFT_NO_MEMORY. Cost: O(length + its marks x log n).
+WEFT_MUST_USE enum weft_status format_write_accepted(struct weft_buffer *out,
+                                                     const struct weft_doc *doc, uint64_t length);
+
 /// New content for a document: the arguments of weft_rich_replace().
 struct format_content {
     struct weft_rich_tree *tree; // owned

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Makes a copy of a document in which all open suggestions are rejected.
+// Reads a document as if all open suggestions were rejected: as a copy, or only its text.
 //
 // Suggested text has the mark `insertion` or `deletion`. A line has a value with one of these names
 // if the break before it is suggested. Deleting that break joins the line to the one before.
@@ -130,4 +130,59 @@ out:
     else
         *copy_out = copy;
     return status;
+}
+
+// -------------------------------------------------------------------------------------- plain text
+
+/// Checked first, so that a document without notes gets no index of them.
+static bool has_notes(const struct weft_doc *doc)
+{
+    return weft_doc_stats(doc).payload_kinds & 1U << WEFT_RUN_NOTES;
+}
+
+static bool find_suggested(void *context, const struct weft_rich_stretch *stretch)
+{
+    bool *found = context;
+    *found = weft_rich_values_find(stretch->marks, "insertion") != NULL;
+    return !*found;
+}
+
+bool format_has_suggested_text(const struct weft_doc *doc)
+{
+    uint64_t length = weft_doc_length(doc, WEFT_SCALARS);
+    bool found = false;
+    return has_notes(doc) &&
+           (weft_rich_marks(doc, WEFT_SCALARS, 0, length, find_suggested, &found) || found);
+}
+
+struct reading {
+    const struct weft_doc *doc;
+    struct weft_buffer *out;
+    bool failed;
+};
+
+static void read_piece(void *context, const uint8_t *text, size_t size)
+{
+    struct reading *reading = context;
+    reading->failed |= weft_buffer_append(reading->out, text, size) != WEFT_OK;
+}
+
+static bool read_stretch(void *context, const struct weft_rich_stretch *stretch)
+{
+    struct reading *reading = context;
+    if (!weft_rich_values_find(stretch->marks, "insertion") &&
+        weft_doc_read(reading->doc, WEFT_SCALARS, stretch->index, stretch->length, read_piece,
+                      reading))
+        reading->failed = true;
+    return !reading->failed;
+}
+
+enum weft_status format_write_accepted(struct weft_buffer *out, const struct weft_doc *doc,
+                                       uint64_t length)
+{
+    struct reading reading = {doc, out, false};
+    enum weft_status status =
+        has_notes(doc) ? weft_rich_marks(doc, WEFT_SCALARS, 0, length, read_stretch, &reading)
+                       : weft_doc_read(doc, WEFT_SCALARS, 0, length, read_piece, &reading);
+    return reading.failed ? WEFT_NO_MEMORY : status;
 }

@@ -98,7 +98,7 @@ bool request_read_stored_text(struct node *node, struct request_id id,
         return false;
     if (doc_store_head(&head, &node->storage.doc_store, params->document) ||
         head.structure_size == 0 || document_last(document) > head.through ||
-        (head.trashed && request_only_views(node, params)))
+        ((head.trashed || head.rich) && request_only_views(node, params)))
         return false;
     struct request_head headers = request_head_of(&head.epoch, &head.digest);
     if (has_token(node, params)) {
@@ -119,29 +119,18 @@ bool request_read_stored_text(struct node *node, struct request_id id,
     return true;
 }
 
-struct reading {
-    struct weft_buffer *out;
-    enum weft_status status;
-};
-
-static void read_piece(void *context, const uint8_t *text, size_t size)
+/// Responds with the first `length` scalars of the text, without what is only suggested.
+static void respond_accepted(struct node *node, struct request_id id, const struct weft_doc *doc,
+                             uint64_t length, const struct request_head *head,
+                             const char *durability)
 {
-    struct reading *reading = context;
-    if (reading->status == WEFT_OK)
-        reading->status = weft_buffer_append(reading->out, text, size);
-}
-
-static enum weft_status read_text(struct weft_buffer *out, const struct weft_doc *doc,
-                                  uint32_t limit)
-{
-    uint64_t length = weft_doc_length(doc, WEFT_SCALARS);
-    if (limit == 0 || limit >= length)
-        return weft_doc_text(out, doc);
-    struct reading reading = {out, WEFT_OK};
-    enum weft_status status = weft_doc_read(doc, WEFT_SCALARS, 0, limit, read_piece, &reading);
-    if (status)
-        return status;
-    return reading.status;
+    struct weft_buffer body;
+    weft_buffer_init(&body, &node->allocator);
+    if (format_write_accepted(&body, doc, length))
+        request_refuse_memory(node, id);
+    else
+        request_respond_large(node, id, TEXT_TYPE, &body, head, durability);
+    weft_buffer_finish(&body);
 }
 
 static void respond_format(struct node *node, struct request_id id,
@@ -160,11 +149,7 @@ static void respond_format(struct node *node, struct request_id id,
 bool request_is_hidden(const struct node *node, const struct request_params *params,
                        const struct weft_doc *doc)
 {
-    struct summary_heading heading;
-    if (!request_only_views(node, params))
-        return false;
-    summary_read_heading(&heading, doc);
-    return heading.trashed;
+    return request_only_views(node, params) && summary_is_trashed(doc);
 }
 
 void handle_get_text(struct node *node, struct request_id id, const struct request_params *params,
@@ -192,6 +177,14 @@ void handle_get_text(struct node *node, struct request_id id, const struct reque
     }
     if (params->limit > 0 && request_respond_beginning(node, id, room->doc, params->limit, &head))
         return;
+    uint64_t length = weft_doc_length(room->doc, WEFT_SCALARS);
+    bool is_cut = params->limit > 0 && params->limit < length;
+    if (is_cut || (request_only_views(node, params) && format_has_suggested_text(room->doc))) {
+        if (!respond_unchanged(node, id, params, TEXT_TYPE, &head, durability))
+            respond_accepted(node, id, room->doc, is_cut ? params->limit : length, &head,
+                             durability);
+        return;
+    }
     uint64_t text_size = weft_doc_length(room->doc, WEFT_UTF8);
     if (respond_without_text(node, id, params, text_size, &head, durability))
         return;
@@ -200,7 +193,7 @@ void handle_get_text(struct node *node, struct request_id id, const struct reque
         return;
     }
     weft_buffer_init(&body, &node->allocator);
-    if (read_text(&body, room->doc, params->limit))
+    if (weft_doc_text(&body, room->doc))
         request_refuse(node, id, WIRE_INTERNAL, NULL);
     else
         request_respond_large(node, id, TEXT_TYPE, &body, &head, durability);

@@ -53,6 +53,7 @@ struct request {
     // REQUEST_WATCHING, REQUEST_FOLLOWING
     struct list_node stream; // in room->watchers or a list of requests.changes
     bool blocked;
+    bool filtered; // REQUEST_WATCHING: the last text lacked something, so patches would not fit it
     struct follower *follower; // REQUEST_FOLLOWING: what has been sent
     // A stream missed something while blocked, so it gets the whole text. For REQUEST_SEARCHING,
     // the index lacked some edits.

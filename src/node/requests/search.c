@@ -126,7 +126,8 @@ static enum weft_status put_document(struct node *node, struct span name,
     bool is_yjs = yjs_is_log(name);
     summary_read_heading(&heading, doc);
     weft_buffer_init(&text, &node->allocator);
-    enum weft_status status = is_yjs ? WEFT_OK : weft_doc_text(&text, doc);
+    enum weft_status status =
+        format_write_accepted(&text, doc, is_yjs ? 0 : weft_doc_length(doc, WEFT_SCALARS));
     if (status)
         goto out;
     struct search_document document = {.name = name,

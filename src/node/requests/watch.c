@@ -5,10 +5,13 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/spans.h"
+#include "base/utf8.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/json.h"
 #include "node/requests/request.h"
 #include "node/rooms/room.h"
+#include "node/storage/summary.h"
 
 // ------------------------------------------------------------------------------------------ events
 
@@ -24,9 +27,17 @@ static void put_head(struct node *node, struct json *json, const struct room *ro
     json_raw(json, "\ndata: {");
 }
 
+/// Returns whether people who may only view a document must not see all of its text.
+static bool has_hidden_text(const struct weft_doc *doc)
+{
+    return summary_is_trashed(doc) || format_has_suggested_text(doc);
+}
+
 /// Writes the whole state, except what put_end() adds.
+/// @param filtered Leaves out suggested text, or all text if the document is in the trash.
 /// @return false if memory runs out.
-static bool put_text(struct node *node, struct weft_buffer *out, struct room *room, bool with_text)
+static bool put_text(struct node *node, struct weft_buffer *out, struct room *room, bool with_text,
+                     bool filtered)
 {
     struct json json = {out, false};
     struct weft_digest digest;
@@ -37,13 +48,23 @@ static bool put_text(struct node *node, struct weft_buffer *out, struct room *ro
     json_add_string(&json, "document", document_name(room->document));
     json_add_epoch(&json, "epoch", &room->head.epoch);
     json_add_hex(&json, "digest", digest.bytes, sizeof(digest.bytes));
-    json_add_u64(&json, "length", weft_doc_length(room->doc, WEFT_SCALARS));
-    json_name(&json, "text");
     weft_buffer_init(&text, &node->allocator);
-    if (!with_text || weft_doc_length(room->doc, WEFT_UTF8) > WATCH_TEXT_BYTES_MAX)
+    uint64_t length =
+        filtered && summary_is_trashed(room->doc) ? 0 : weft_doc_length(room->doc, WEFT_SCALARS);
+    with_text &= length == 0 || weft_doc_length(room->doc, WEFT_UTF8) <= WATCH_TEXT_BYTES_MAX;
+    if (with_text && filtered) {
+        struct utf8_counts counts = {0};
+        json.failed |= format_write_accepted(&text, room->doc, length) != WEFT_OK;
+        if (text.size > 0)
+            (void)utf8_count(&counts, span_of_buffer(&text));
+        length = counts.scalars;
+    } else if (with_text) {
+        json.failed |= weft_doc_text(&text, room->doc) != WEFT_OK;
+    }
+    json_add_u64(&json, "length", length);
+    json_name(&json, "text");
+    if (!with_text)
         json_raw(&json, "null");
-    else if (weft_doc_text(&text, room->doc))
-        json.failed = true;
     else
         json_put_string(&json, span_of_buffer(&text));
     weft_buffer_finish(&text);
@@ -105,32 +126,38 @@ static bool has_news(struct room *room)
 }
 
 /// Sends the changes to everybody who is not blocked, and the whole text to those who missed
-/// something.
+/// something or may not see all of it.
 void watch_flush(struct node *node, struct room *room)
 {
     struct weft_buffer change;
-    struct weft_buffer text;
+    struct weft_buffer texts[2]; // complete and filtered
     if (list_is_empty(&room->watchers) || !room_clean(room) || room_load(node, room) ||
         !has_news(room))
         return;
     weft_buffer_init(&change, &node->allocator);
-    weft_buffer_init(&text, &node->allocator);
+    weft_buffer_init(&texts[0], &node->allocator);
+    weft_buffer_init(&texts[1], &node->allocator);
     bool lost = room->patches_lost || !put_change(node, &change, room);
+    bool hides = node->guard && has_hidden_text(room->doc);
     for (struct list_node *link = room->watchers.first; link; link = link->next) {
         struct request *request = LIST_ITEM(link, struct request, stream);
-        request->behind |= lost || request->blocked;
+        bool filtered = hides && request_only_views(node, &request->params);
+        struct weft_buffer *text = &texts[filtered];
+        request->behind |= lost || request->blocked || filtered || request->filtered;
+        request->filtered = filtered;
         if (request->blocked)
             continue;
         if (!request->behind)
             send(node, request, &change);
-        else if (text.size > 0 || put_text(node, &text, room, true))
-            send(node, request, &text);
+        else if (text->size > 0 || put_text(node, text, room, true, filtered))
+            send(node, request, text);
     }
     room->patches.size = 0;
     room->patches_lost = false;
     remember_sent(room);
     weft_buffer_finish(&change);
-    weft_buffer_finish(&text);
+    weft_buffer_finish(&texts[0]);
+    weft_buffer_finish(&texts[1]);
 }
 
 // ----------------------------------------------------------------------------------------- streams
@@ -158,7 +185,8 @@ void handle_watch_document(struct node *node, struct request_id id,
     weft_buffer_init(&text, &node->allocator);
     request->room = room;
     room_pin(node, room);
-    if (!put_text(node, &text, room, !is_current(room, params->after)) ||
+    request->filtered = request_only_views(node, params) && has_hidden_text(room->doc);
+    if (!put_text(node, &text, room, !is_current(room, params->after), request->filtered) ||
         !put_end(&text, request)) {
         request_fail_memory(node, request);
         weft_buffer_finish(&text);
@@ -201,7 +229,9 @@ void watch_writable(struct node *node, struct request *request)
         request->room->patches.size > 0)
         return; // it gets the text with the next change
     weft_buffer_init(&text, &node->allocator);
-    if (put_text(node, &text, request->room, true))
+    request->filtered =
+        request_only_views(node, &request->params) && has_hidden_text(request->room->doc);
+    if (put_text(node, &text, request->room, true, request->filtered))
         send(node, request, &text);
     weft_buffer_finish(&text);
 }

@@ -9,6 +9,7 @@
 #include "base/json_scan.h"
 #include "base/spans.h"
 #include "base/utf8.h"
+#include "node/formats/format.h"
 
 // ------------------------------------------------------------------------------------------ author
 
@@ -43,18 +44,6 @@ static bool visit_author(void *context, const struct weft_author *author)
 }
 
 // -------------------------------------------------------------------------------------- first line
-
-struct beginning {
-    uint8_t bytes[4 * SUMMARY_READ_CHARACTERS];
-    size_t size;
-};
-
-static void read_piece(void *context, const uint8_t *text, size_t size)
-{
-    struct beginning *beginning = context;
-    memcpy(beginning->bytes + beginning->size, text, size);
-    beginning->size += size;
-}
 
 static struct span trim(struct span line)
 {
@@ -99,15 +88,15 @@ static size_t copy_shortened(uint8_t *out, struct span text, uint64_t characters
 
 static void read_line(struct summary *summary, struct span name, const struct weft_doc *doc)
 {
-    struct beginning beginning;
+    struct weft_buffer beginning;
     uint64_t length = weft_doc_length(doc, WEFT_SCALARS);
     if (length > SUMMARY_READ_CHARACTERS)
         length = SUMMARY_READ_CHARACTERS;
-    beginning.size = 0;
-    if (weft_doc_read(doc, WEFT_SCALARS, 0, length, read_piece, &beginning))
-        return;
-    struct span line = find_line((struct span){beginning.bytes, beginning.size}, name);
-    summary->first_line_size = copy_shortened(summary->first_line, line, SUMMARY_LINE_CHARACTERS);
+    weft_buffer_init(&beginning, NULL);
+    if (format_write_accepted(&beginning, doc, length) == WEFT_OK)
+        summary->first_line_size = copy_shortened(
+            summary->first_line, find_line(span_of_buffer(&beginning), name), SUMMARY_LINE_CHARACTERS);
+    weft_buffer_finish(&beginning);
 }
 
 // ------------------------------------------------------------------------------------------- notes

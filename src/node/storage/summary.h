@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Computes what a list shows about a document besides its name and time: who changed it last, its
 // first line, its title, its kind and its open comments. May include: base/, codec/, weft/,
-// node/limits.h.
+// node/limits.h, node/formats/.
 #ifndef WEFT_NODE_SUMMARY_H
 #define WEFT_NODE_SUMMARY_H
 
@@ -39,6 +39,13 @@ void summary_read_heading(struct summary_heading *heading_out, const struct weft
 /// Summarizes a document. If memory runs out, some fields stay empty.
 /// Cost: O(runs + comments); reads only the first lines of the text.
 struct summary summary_of(struct span name, const struct weft_doc *doc, const struct times *times);
+
+static inline bool summary_is_trashed(const struct weft_doc *doc)
+{
+    struct summary_heading heading;
+    summary_read_heading(&heading, doc);
+    return heading.trashed;
+}
 
 static inline struct span summary_title(const struct summary_heading *heading)
 {
