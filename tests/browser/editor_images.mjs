@@ -95,6 +95,33 @@ async function othersSeeWhoIsAddingAnImage() {
   await leave(page, other);
 }
 
+async function anImageThatTheServerRefusesLeavesTheText() {
+  const page = await write("large", "**Text**"), other = await colleague("Chen", "write", "large");
+  const before = await jsonOf("large"), bytes = await picture(page), notice = ".notice:has-text('refused an image')";
+  let release;
+  const released = new Promise((done) => (release = done));
+  await page.route("**/files/*", (route) => released.then(() => route.fulfill({ status: 413, body: "Too large" })));
+  await bring(page, "drop", { files: [{ bytes }] }, "#paper");
+  await other.waitForSelector("text=Berta is adding an image…");
+  const withImage = await other.$eval(TEXT, ({ editor }) => editor.rich.doc.rich.toJSON());
+  release();
+  const [download] = await Promise.all([page.waitForEvent("download"), page.click(`${notice} >> text=Download`)]);
+  assert.deepEqual(await readFile(await download.path()), Buffer.from(bytes));
+  await other.waitForSelector("#paper .image", { state: "detached" });
+  await becomes(() => jsonOf("large"), before);
+  await becomes(() => other.$eval(TEXT, ({ editor }) => editor.rich.doc.presence.others.some((each) => each.addsImage)),
+    false);
+
+  // An image may also be refused while its document is closed, as after an import.
+  const address = page.url();
+  await page.goto("about:blank");
+  await other.$eval(TEXT, ({ editor }, json) => editor.rich.doc.rich.replace(json), withImage);
+  await page.goto(address);
+  await page.waitForSelector(notice);
+  await other.waitForSelector("#paper .image", { state: "detached" });
+  await leave(page, other);
+}
+
 async function refusalsChangeNothing() {
   const page = await write("refusals", "Keep this"), png = await picture(page), before = await jsonOf("refusals");
   const only = "Only images can be added here.";
@@ -297,6 +324,7 @@ async function severalFilesCanBeDroppedOnTheList() {
 await runWithTeam([
   aScreenshotPastedOfflineReachesColleaguesAndViewLinksOnly,
   othersSeeWhoIsAddingAnImage,
+  anImageThatTheServerRefusesLeavesTheText,
   refusalsChangeNothing,
   photosAreScaledAndLoseTheirLocation,
   aSelectedImageHasTools,

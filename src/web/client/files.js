@@ -6,6 +6,7 @@
 //
 // All files of a document are rows of one record in the storage, under the document's name and U+0001. A row is
 // { hash, blob, epoch, own }. Until a node has the file, `own` has an entry, so the file counts as an unsent edit.
+// If a node has refused the file for good, the row has the details of that error as `refused`.
 import { check } from "../core/core.js";
 import { erases } from "./epochs.js";
 
@@ -71,6 +72,7 @@ export class Files {
     const local = this.#rows.get(hash) ?? // another tab may have added it
       (await this.#host.inTime(this.#host.store.load(this.#key)).catch(() => ({ rows: [] })))
         .rows.find((row) => row.hash === hash);
+    if (local?.refused) this.#document.emit("error", Object.assign(this.#host.error(local.refused), { file: hash }));
     if (local) return local.blob;
     if (!/^[0-9a-f]{64}$/.test(hash)) throw new TypeError("weft: a file's hash has 64 hex digits");
     const epoch = this.#epoch, response = await this.#document.http(`files/${hash}`);
@@ -209,8 +211,9 @@ export class Files {
         return;
       }
       this.refuse(error);
-      if (error.reason === "epoch_mismatch") this.#remove(hash); // the document was erased
-      else await this.#save({ ...row, own: [] }); // this device may have the only copy
+      const { code, reason, detail } = error;
+      if (reason === "epoch_mismatch") this.#remove(hash); // the document was erased
+      else await this.#save({ ...row, own: [], refused: { code, reason, detail } }); // this device may have the only copy
       this.#document.emit("error", Object.assign(error, { permanent: false, file: hash }));
     } finally {
       this.#sending = false;

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Turns images into files of a document. It is loaded on first use.
+import { mayWrite } from "../bindings/access.js";
 import { FILE_BYTES_MAX, imageType } from "../client/files.js";
+import { extensionOf, saveFile } from "./download.js";
+import { notice } from "./notices.js";
 
 const SIDE_MAX_PX = 2560;
 const QUALITY = 0.9;
@@ -74,6 +77,18 @@ export async function adoptImages(doc, json, find = () => null) {
   }
   remove(json, lost);
   return lost.size;
+}
+
+/** Takes an image that the server has refused out of the text, since nobody else would ever see it. */
+export function removeRefused(doc, hash) {
+  if (doc.destroyed || !mayWrite(doc)) return;
+  const json = doc.rich.toJSON(), refused = imagesIn(json).filter(({ attrs }) => attrs?.src === `files/${hash}`);
+  if (refused.length === 0) return;
+  remove(json, new Set(refused));
+  doc.undo.ignore(() => doc.rich.replace(json));
+  const Download = () => doc.files.get(hash).then((blob) => saveFile("Image", extensionOf(blob), blob));
+  notice(`refused ${hash}`, "The server refused an image, so it was removed from the text. Try a smaller one.",
+    { tone: "bad", actions: { Download } });
 }
 
 /** Adds the files that a document shows to its copy. Resolves to the number of those that could not be read. */

@@ -268,7 +268,7 @@ export class Sheet {
   onError(error) {
     const { reason } = error;
     if (error.file && reason !== "epoch_mismatch")
-      notice("image", "The server refused an image, so only you can see it. Try a smaller one.", { tone: "bad" });
+      import("./images.js").then(({ removeRefused }) => removeRefused(this.doc, error.file));
     if (error.file) return;
     if (reason === "not_saved") this.saving.refused(error);
     if (reason === "unauthorized") {

@@ -41,7 +41,7 @@ async function insertLater(editor, { from, to }, make) {
     editor.view.dispatch(tr);
     doc.undo.stop();
     doc.presence.set({ addsImage: true });
-    doc.flush().then(() => doc.presence.state && doc.presence.set({ addsImage: undefined }), () => {});
+    doc.flush().finally(() => doc.presence.state && doc.presence.set({ addsImage: undefined })).catch(() => {});
   } catch {
     notice("image", "The image couldn't be added. Try again.");
   } finally {
