@@ -20,6 +20,7 @@ available to everyone on the first Monday of the month.
 | Garden | 6 | €120 |
 | Hall | 60 | €400 |
 `;
+const CONFLICT = ".notice:has-text('Both texts were deleted.')";
 const OPEN = "#cards .card.open";
 
 const markdownOf = async (name) => (await request(name, "", { headers: { Accept: "text/markdown" } })).text();
@@ -174,11 +175,16 @@ async function aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText() {
   await press(guest, "Comment", "#cards");
   await becomes(async () => (await commentsOf("thread")).map(({ body, quote }) => [body, quote]),
     [["Too <b> harsh", "naïve"]]);
+  await guest.click("#people .you"); // the comment is still hers under another name
+  await guest.fill("#me_name", "Dana K.");
+  await guest.keyboard.press("Enter");
+  await guest.waitForSelector("#me_card", { state: "hidden" });
   await press(guest, "More", OPEN);
   await press(guest, "Edit", "dialog[open]");
   await guest.waitForSelector("#cards .editing textarea:focus");
   await guest.keyboard.press("Control+a");
   await write(guest, "Harsh");
+  await becomes(async () => (await commentsOf("thread"))[0].body, "Harsh");
   await press(guest, "More", OPEN);
   await press(guest, "Copy link", "dialog[open]");
   await anna.goto(await guest.evaluate(() => navigator.clipboard.readText()));
@@ -355,12 +361,16 @@ async function twoPeopleSuggestAndDecideAtOnce() {
   await chen.waitForSelector("#cards .card:has-text('with blue') >> text=Why?");
   await apart((page) => press(page, "Accept", "#cards .card:has-text('pink')"),
     ["pink and greenblue", "blue", "green"]);
-  // If one accepts and the other rejects, both texts go. Either of them can undo their part.
+  // If one accepts and the other rejects, both texts go. Both are warned, and either can undo their part.
+  expect(await anna.locator(CONFLICT).count() === 0, "a warning, although they agreed");
   await apart((page, index) => press(page, ["Accept", "Reject"][index], "#cards"), ["pink and ", "", ""]);
+  await anna.waitForSelector(`${CONFLICT}:has-text('You accepted the suggestion to replace “green” with “blue”')`);
+  await chen.waitForSelector(`${CONFLICT}:has-text('Anna accepted it')`);
   await select(chen, "pink", 1);
   await chen.keyboard.press("Control+z");
   await becomes(() => markdownOf("both"), "pink and blue\n");
-  expect((await commentsOf("both"))[0].resolved, "the reply is still open");
+  await anna.waitForSelector(CONFLICT, { state: "detached" });
+  expect((await commentsOf("both")).every(({ resolved }) => resolved), "a thread is still open");
   await leave(...pages);
 }
 
@@ -377,6 +387,24 @@ async function ofHundredsOfCommentsOnlyTheNearOnesHaveCards() {
   await leave(anna);
 }
 
+async function aHalfWrittenReplyOutlivesItsSuggestion() {
+  const [anna, chen] = await create("draft", "one two\n", ["Anna", "write"], ["Chen", "write"]);
+  await chooseMode(chen, "Suggesting");
+  await select(chen, "two", 3);
+  await chen.keyboard.type("fold");
+  await anna.click("#cards >> text=fold");
+  await anna.click(`${OPEN} textarea`);
+  await anna.keyboard.type("Are you");
+  await press(chen, "Reject", "#cards");
+  await anna.waitForSelector("#cards .choices", { state: "detached" });
+  await anna.keyboard.type(" sure?");
+  await anna.keyboard.press("Control+Enter");
+  await becomes(async () => (await commentsOf("draft")).map(({ body, quote }) => [body, quote]),
+    [["Are you sure?", "two"]]);
+  await becomes(() => texts(anna, "#cards .card p"), ["Are you sure?"]);
+  await leave(anna, chen);
+}
+
 await runWithTeam([
   aReviewGoesFromCommentToResolutionAndSurvivesARestore,
   aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText,
@@ -386,4 +414,5 @@ await runWithTeam([
   breaksInputMethodsAndDropsAreSuggested,
   twoPeopleSuggestAndDecideAtOnce,
   ofHundredsOfCommentsOnlyTheNearOnesHaveCards,
+  aHalfWrittenReplyOutlivesItsSuggestion,
 ]);

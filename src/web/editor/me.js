@@ -11,6 +11,7 @@ import { myName } from "./passes.js";
 import { peopleOf } from "./people.js";
 
 const GUESTS = 90000; // so among 20 guests two share a number once in 500 documents
+const FORMER_MAX = 20; // earlier names that this browser remembers
 
 // Not Math.random(), which may give two people the same number.
 const random = (below) => crypto.getRandomValues(new Uint32Array(1))[0] % below;
@@ -19,6 +20,7 @@ const isGuest = (author) => /^Guest \d{5}$/.test(author);
 const newWord = () => [0, 0].map(() => random(2 ** 32).toString(36)).join("");
 
 let chosen = remembered("colored", false); // whether the user picked the colour
+let former = remembered("former", []); // the user's earlier author names
 
 /** name, color and device are sent to others; author goes into the history. */
 export const me = { name: "", color: "", device: remembered("device", newWord()), author: "" };
@@ -31,6 +33,10 @@ function become({ name, color }) {
 
 become(remembered("me", {}));
 remember("device", me.device);
+
+/** Which of the user's present and earlier names an author is, if any. With access control, nodes mark guests. */
+export const ownName = (author) =>
+  [me.author, ...former].find((name) => author === name || author === `${name} (guest)`);
 
 const isNamed = () => !isGuest(me.author);
 
@@ -98,6 +104,7 @@ function save(others) {
   const isOther = name !== (isNamed() ? me.name : "");
   if (color !== me.color) remember("colored", chosen = true);
   if (isOther) remember("device", me.device = newWord());
+  if (isOther) remember("former", former = [me.author, ...former].slice(0, FORMER_MAX));
   become({ name: isOther ? name : me.author, color: chosen || !isOther ? color : colorOf(name, takenBy(others)) });
 }
 
@@ -107,6 +114,7 @@ export function offerMe(others, changed) {
   addEventListener("storage", ({ key }) => { // another tab of this browser changed it
     if (key !== storageKey("me")) return;
     chosen = remembered("colored", false);
+    former = remembered("former", []);
     me.device = remembered("device", me.device);
     become(remembered("me", {}));
     changed();

@@ -11,7 +11,7 @@ import { openMenu } from "./popup.js";
 const BODY_MAX = 3000; // characters; a comment must fit into one note
 const SHOWN_MAX = 200; // characters of a suggestion
 
-const shorten = (text) => (text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text);
+export const shorten = (text) => (text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text);
 
 export const button = (label, onclick, svg = null, className = "") =>
   element("button", { type: "button", className, onclick }, ...(svg ? [icon(svg)] : []), label);
@@ -137,7 +137,7 @@ export class Card {
       this.#shown = "";
       this.update();
     };
-    const send = (text) => this.review.attempt((comments) => comments.edit(message.id, text)) && end();
+    const send = (text) => this.review.attempt((all) => all.edit(message.id, text), message.author) && end();
     const form = createForm({ label: "Edit comment", action: "Save", value: message.body, send, cancel: end });
     this.#editor?.replaceWith(this.#editor.body);
     body.replaceWith(this.#editor = Object.assign(form, { body, className: "editing" }));

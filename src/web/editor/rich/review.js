@@ -6,7 +6,7 @@
 //     suggestion          see listSuggestions(); or null
 //     threads, messages   the ids of its threads (two people may reply to a suggestion at once), and their
 //                         [{ id, body, author, time }]
-//     resolved, isDraft, isOrphan (its text was deleted)
+//     resolved, isDraft, isOrphan (its text was deleted), data (of a comment)
 import { Extension } from "@tiptap/core";
 import { Plugin, PluginKey, TextSelection } from "@tiptap/pm/state";
 import { Decoration, DecorationSet } from "@tiptap/pm/view";
@@ -15,10 +15,11 @@ import { addComment, comments } from "../../bindings/prosemirror.js";
 import { addressOf } from "../address.js";
 import { colorOf } from "../colors.js";
 import { hide } from "../dialogs.js";
-import { copyText, element, speak } from "../dom.js";
-import { awaitName, me, needsName, postponeQuestion } from "../me.js";
-import { notice } from "../notices.js";
+import { copyText, element, remember, remembered, speak } from "../dom.js";
+import { awaitName, me, needsName, ownName, postponeQuestion } from "../me.js";
+import { notice, unnotice } from "../notices.js";
 import { personOf } from "../people.js";
+import { shorten } from "./card.js";
 import { Margin } from "./margin.js";
 import { ReviewList } from "./review_list.js";
 import { ALLOWED } from "./suggesting.js";
@@ -30,6 +31,7 @@ const CARDS_MAX = 300; // around the open card or the caret; thousands would sta
 const OPENING_MS = 3000; // comments that arrive within this time were there before
 const CLOCK_MS = 60000; // times in words go stale
 const QUOTE_MAX = 200; // characters
+const WARNED_MAX = 200; // dismissed warnings that this browser remembers
 const LATIN_LAST = 0x36f; // the last code point of the Latin letters and their accents
 const DRAFT = "draft";
 const PART_OF_WORD = "[\\p{L}\\p{N}\\p{M}'’]*";
@@ -52,12 +54,34 @@ const textOf = (value) => (typeof value === "string" ? value : "");
 const messagesOf = (thread) => [thread, ...thread.replies].map(({ id, body, author, data }) =>
   ({ id, body, author, time: timeOf(data?.time) }));
 const quoteOf = (doc, { from, to }) => doc.textBetween(from, Math.min(to, from + QUOTE_MAX), " ", "(image)");
+const selecting = (state, { from, to }) =>
+  state.apply(state.tr.setSelection(TextSelection.create(state.doc, from, to)));
 
 function wordAt($pos) {
   const text = $pos.parent.textBetween(0, $pos.parent.content.size, "", " "), offset = $pos.parentOffset;
   const [before] = text.slice(Math.max(offset - QUOTE_MAX, 0), offset).match(new RegExp(`${PART_OF_WORD}$`, "u"));
   const [after] = text.slice(offset).match(new RegExp(`^${PART_OF_WORD}`, "u"));
   return { from: $pos.pos - before.length, to: $pos.pos + after.length };
+}
+
+// The word at a position, or else the text of its block.
+function textNear(doc, pos) {
+  const { $from } = TextSelection.near(doc.resolve(pos)), word = wordAt($from);
+  return word.from < word.to ? word : { from: $from.start(), to: $from.end() };
+}
+
+// If one person accepts a replacement while another rejects it, each deletes one of its texts. So that both can be
+// warned, a decision is recorded as a resolved comment. Decisions with the same `round` did not know of each other.
+function recordDecisions(all, state, accepted, only = null) {
+  const decisions = () => all.list().filter(({ data }) => data?.round >= 0), earlier = decisions();
+  for (const { id, insertion, deletion, ...range } of listSuggestions(state.doc)) {
+    if (!insertion || !deletion || (only !== null && id !== only)) continue;
+    const quote = `replace “${shorten(deletion)}” with “${shorten(insertion)}”`;
+    const round = earlier.filter(({ data }) => data.suggestion === id).length;
+    addComment(`${accepted ? "Accepted" : "Rejected"} the suggestion to ${quote}.`,
+      { time: Date.now(), quote, suggestion: id, accepted, round })(selecting(state, range), () => {});
+  }
+  for (const { id } of decisions()) if (!earlier.some((each) => each.id === id)) all.resolve(id);
 }
 
 function decorationsOf({ id, from, to, suggestion }, isOpen) {
@@ -78,6 +102,7 @@ export class Review {
   #openingUntil = Date.now() + OPENING_MS; // until then, the text may move to make room for cards
   #isTouch = false; // the last click in the text was a tap
   #wasOpen = false; // it hit the item that was already open
+  #warning; // the id of the decision that the user is being warned about
   #drawn = "[]";
   #timer = 0;
 
@@ -106,8 +131,7 @@ export class Review {
     return mayWrite(this.doc) && this.editor.isEditable;
   }
 
-  /** With access control, nodes mark the names of guests. */
-  isMine = ({ author }) => author === me.author || author === `${me.author} (guest)`;
+  isMine = ({ author }) => ownName(author) !== undefined;
 
   /** An author's name and colour. People who are here have the colour of their cursor. */
   personOf(author) {
@@ -132,11 +156,13 @@ export class Review {
     const taken = new Set(suggestions.flatMap((item) => item.threads));
     const others = threads.filter((thread) => !taken.has(thread)).map((thread) => {
       const { id, from, to, author, resolved, data } = thread, isOrphan = from === to;
-      return { id, from, to, author, resolved, isOrphan, threads: [thread],
+      return { id, from, to, author, resolved, isOrphan, data, threads: [thread],
         quote: isOrphan ? textOf(data?.quote) : quoteOf(doc, thread) };
     });
-    const draft = this.#draft ? [{ ...this.#draft, id: DRAFT, author: me.author, isDraft: true, threads: [] }] : [];
-    return [...suggestions, ...others, ...draft].sort((a, b) => a.from - b.from).map(({ threads: own, ...item }) =>
+    const draft = this.#draft ? [{ ...this.#draft, id: DRAFT }] : [];
+    const drafts = [...draft, ...this.#stranded([...suggestions, ...others])]
+      .map((range) => ({ ...range, author: me.author, isDraft: true, threads: [] }));
+    return [...suggestions, ...others, ...drafts].sort((a, b) => a.from - b.from).map(({ threads: own, ...item }) =>
       ({ ...item, threads: own.map(({ id }) => id), messages: own.flatMap(messagesOf),
         label: item.isDraft ? "New comment"
           : `${item.suggestion ? "Suggestion" : "Comment"} by ${this.personOf(item.author).name}` }));
@@ -144,6 +170,14 @@ export class Review {
 
   #hasDraft = ({ id }) => this.margin.cards.get(id)?.hasDraft;
   #belongsInMargin = (item) => (!item.resolved && !item.isOrphan) || this.#hasDraft(item);
+
+  // If a suggestion or thread goes while the user is replying, the reply becomes a comment about what is there now.
+  #stranded(present) {
+    const { doc } = this.editor.state;
+    return this.items.filter(({ id }) => id !== DRAFT && this.margin.cards.get(id)?.form.field.value &&
+      !present.some((item) => item.id === id)).map(({ id, from, to }) =>
+      ({ id, ...(from < to ? { from, to } : textNear(doc, from)) }));
+  }
 
   // The items that have a card beside the text. One stays while the user has a half-written reply in it.
   get #shown() {
@@ -175,14 +209,36 @@ export class Review {
     this.margin.show(shown, this.openId);
     this.list.update();
     this.#announceNews();
+    this.#warnOfConflict();
     this.#followLink();
   }
 
   #announceNews() {
     const messages = this.items.flatMap((item) => item.messages), known = this.#known;
     this.#known = new Set(messages.map(({ id }) => id));
-    const news = known && messages.find((message) => !known.has(message.id) && !this.isMine(message));
+    const news = known && this.items.flatMap((item) => (item.resolved ? [] : item.messages))
+      .find((message) => !known.has(message.id) && !this.isMine(message));
     if (news) speak(`${this.personOf(news.author).name} commented`);
+  }
+
+  // See recordDecisions(). The warning returns until the user dismisses it, and then the next one appears.
+  #warnOfConflict() {
+    const lost = this.items.filter(({ isOrphan, data }) => isOrphan && data?.round >= 0);
+    const opposing = ({ data: { suggestion, round, accepted } }) => lost.find(({ data }) =>
+      data.suggestion === suggestion && data.round === round && data.accepted !== accepted);
+    const own = lost.find((item) => this.isMine(item) && opposing(item) && !remembered("warned", []).includes(item.id));
+    if (own?.id === this.#warning) return;
+    this.#warning = own?.id;
+    if (!own) return unnotice("conflict");
+    const [mine, theirs] = own.data.accepted ? ["accepted", "rejected"] : ["rejected", "accepted"];
+    const Show = () => this.editor.chain().focus()
+      .setTextSelection(this.items.find(({ id }) => id === own.id)?.from ?? own.from).scrollIntoView().run();
+    const done = () => {
+      remember("warned", [...remembered("warned", []), own.id].slice(-WARNED_MAX));
+      this.refresh();
+    };
+    notice("conflict", `You ${mine} the suggestion to ${own.quote}, and ${this.personOf(opposing(own).author).name} ` +
+      `${theirs} it at the same time. Both texts were deleted.`, { tone: "bad", actions: { Show }, done });
   }
 
   // Opens the comment that the address names, as soon as it is here, or known to be gone.
@@ -304,13 +360,19 @@ export class Review {
     this.reveal(DRAFT);
   }
 
-  /** Calls change(doc.comments), and says so if that fails. Returns whether it worked. */
-  attempt(change) {
+  /**
+   * Calls change(doc.comments), and says so if that fails. Returns whether it worked.
+   * author: that of the comment to change, which takes the name that it was written under.
+   */
+  attempt(change, author = me.author) {
     try {
+      this.doc.author = ownName(author);
       change(this.doc.comments);
     } catch (error) {
       notice("review", `That didn't work. (${error.message.replace(/^weft: /, "")})`);
       return false;
+    } finally {
+      this.doc.author = me.author;
     }
     queueMicrotask(() => this.#draw()); // after the card has emptied its field
     return true;
@@ -322,28 +384,28 @@ export class Review {
     if (thread) return this.attempt((all) => all.reply(thread, body, { time }));
     const { state } = this.editor, range = this.items.find((item) => item.id === id);
     const data = { time, quote: quoteOf(state.doc, range), ...(suggestion ? { suggestion: id } : {}) };
-    const selected = state.apply(state.tr.setSelection(TextSelection.create(state.doc, range.from, range.to)));
+    const selected = selecting(state, range);
     if (!addComment(body)(selected)) {
       notice("review", "That text was deleted. Select some other text to comment on.");
       return false;
     }
     if (!this.attempt(() => addComment(body, data)(selected, () => {}))) return false;
     if (!isDraft) return true;
-    this.#draft = null;
+    if (id === DRAFT) this.#draft = null;
     this.leave();
     if (this.margin.isWide) this.openId = this.doc.comments.list().at(-1).id;
     return true;
   }
 
-  cancel({ isDraft }) {
-    if (isDraft) this.#draft = null;
+  cancel({ id }) {
+    if (id === DRAFT) this.#draft = null;
     this.leave();
     this.#draw();
   }
 
-  remove({ threads, messages }, { id }) {
+  remove({ threads, messages }, { id, author }) {
     if (threads.includes(id) && messages.length > 1 && !confirm("Delete this comment and its replies?")) return;
-    if (this.attempt((all) => all.remove(id)) && threads.includes(id)) this.leave();
+    if (this.attempt((all) => all.remove(id), author) && threads.includes(id)) this.leave();
   }
 
   resolve({ id }, resolved) {
@@ -359,6 +421,7 @@ export class Review {
   /** Accepts or rejects a suggestion, or all of them, and resolves the replies. */
   decide(accept, only = null) {
     const { doc, editor: { view } } = this, items = only ? [only] : this.items.filter(({ suggestion }) => suggestion);
+    this.attempt((all) => recordDecisions(all, view.state, accept, only?.id));
     doc.undo.stop();
     view.dispatch(decide(view.state.tr, accept, only?.id).setMeta(ALLOWED, true));
     doc.undo.stop();
@@ -375,6 +438,7 @@ export class Review {
     clearTimeout(this.#timer);
     clearInterval(this.clock);
     for (const stop of this.listening) stop();
+    unnotice("conflict");
     this.margin.destroy();
     this.list.destroy();
   }
