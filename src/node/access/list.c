@@ -398,8 +398,7 @@ static enum weft_status check_change(const struct access *access,
     if (change->verb == ACCESS_INVITE) {
         if (rule_key_of(change->who, RULE_INVITE).whom != WHOM_PERSON)
             return WEFT_MALFORMED; // such a name could not be revoked
-        bool is_full = weft_doc_length(access->list->doc, WEFT_UTF8) > ACCESS_GRANT_BYTES_MAX;
-        return is_full ? WEFT_LIMIT : WEFT_OK;
+        return access->rules.grant_bytes > ACCESS_GRANT_BYTES_MAX ? WEFT_LIMIT : WEFT_OK;
     }
     if (change->verb != ACCESS_GRANT || change->right == RIGHT_NONE)
         return WEFT_OK;

@@ -293,6 +293,12 @@ static bool is_public_read(const struct rule *rule)
            right_includes(rule->right, RIGHT_READ);
 }
 
+/// Returns how much of `grant_bytes` a rule takes. Revocations have no limit, and take nothing.
+static size_t limited_size(const struct rule *rule)
+{
+    return is_indexed(rule, BY_PATTERN) || rule->key.kind == RULE_INVITE ? rule->line.size : 0;
+}
+
 /// Adds a rule to the indexes, which have room for it.
 /// @param sorted False: appends it, and the caller sorts later.
 static void index_add(struct rules *rules, struct rule *rule, bool sorted)
@@ -310,7 +316,7 @@ static void index_add(struct rules *rules, struct rule *rule, bool sorted)
         index->count++;
     }
     rules->public_reads += is_public_read(rule);
-    rules->grant_bytes += is_indexed(rule, BY_PATTERN) ? rule->line.size : 0;
+    rules->grant_bytes += limited_size(rule);
 }
 
 static void index_remove(struct rules *rules, struct rule *rule)
@@ -327,7 +333,7 @@ static void index_remove(struct rules *rules, struct rule *rule)
         memmove(index->items + at, index->items + at + 1, (index->count - at) * sizeof(rule));
     }
     rules->public_reads -= is_public_read(rule);
-    rules->grant_bytes -= is_indexed(rule, BY_PATTERN) ? rule->line.size : 0;
+    rules->grant_bytes -= limited_size(rule);
 }
 
 // ------------------------------------------------------------------------------------------- lines

@@ -82,7 +82,7 @@ struct rules {
     uint32_t line_capacity;
     struct rule_index indexes[RULE_ORDERS];
     uint32_t public_reads; // grants that let anyone read or more
-    uint64_t grant_bytes;  // of the lines of all grants
+    uint64_t grant_bytes;  // of the lines of all grants and invitations
 };
 
 /// Consecutive rules of an index. Valid until the list changes.

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/spans.h"
+#include "node/access/list.h"
 #include "node/access/principal.h"
 #include "node/access/rules.h"
 #include "rig_access.h"
@@ -138,6 +139,34 @@ Test(revocations, a_link_to_a_deleted_document_does_not_open_the_next_one_with_t
         cr_expect_eq(right_of(rig, team, "team/notes"), RIGHT_READ);
     }
     cr_expect_eq(rig->node->access.rules.line_count, 1);
+}
+
+Test(revocations, deleting_needs_no_room_in_the_list_and_takes_none_from_invitations)
+{
+    static char lines[ACCESS_GRANT_BYTES_MAX + 1];
+    struct rig *rig = rig_start_guarded("a", NULL);
+    struct claims invited = {.subject = rig_text("Dana")};
+    struct access_change invitation = {.verb = ACCESS_INVITE,
+                                       .who = invited.subject,
+                                       .right = RIGHT_READ,
+                                       .pattern = rig_text("*"),
+                                       .until_ms = RULE_FOREVER,
+                                       .by = &invited};
+    char link[128];
+    make_link(link, rig, "17", "team/notes", "b");
+    cr_assert_lt(edit_notes(rig, &endpoint_put_text), 300);
+    rig->node->access.rules.grant_bytes += ACCESS_GRANT_BYTES_MAX + 1; // instead of so many grants
+    cr_expect_eq(access_list_edit(rig->node, &invitation, 7), WEFT_LIMIT);
+    cr_expect_eq(edit_notes(rig, &endpoint_delete_document), 200);
+    cr_expect_eq(right_of(rig, link, "team/notes"), RIGHT_NONE);
+    rig->node->access.rules.grant_bytes -= ACCESS_GRANT_BYTES_MAX + 1;
+
+    struct weft_doc *list = rig->node->access.list->doc;
+    memset(lines, 'x', sizeof(lines)); // instead of so many revocations
+    lines[sizeof(lines) - 1] = '\n';
+    cr_assert_eq(weft_doc_insert(list, WEFT_SCALARS, 0, (const uint8_t *)lines, sizeof(lines)),
+                 WEFT_OK);
+    cr_expect_eq(access_list_edit(rig->node, &invitation, 7), WEFT_OK);
 }
 
 static bool is_writable(struct rig *rig, const char *credential, const char *pattern)
