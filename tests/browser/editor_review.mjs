@@ -121,6 +121,7 @@ async function aReviewGoesFromCommentToResolutionAndSurvivesARestore() {
   await phone.tap(`${OPEN} textarea`);
   await write(phone, "Could we say three days for the hall only?");
   await inspect(phone, "review-phone");
+  expect(await chen.locator(".weft-comment").count() === 0, "comments are drawn twice, which slows down typing");
   await chen.click("li .commented");
   await chen.waitForSelector(`${OPEN} >> text=three days`);
   await inspect(chen, "review");

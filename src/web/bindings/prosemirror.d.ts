@@ -8,6 +8,8 @@ export interface WeftOptions {
   content?: RichNode | null;
   /** Whether to show other people's carets and share ours. Default true. */
   cursors?: boolean;
+  /** Whether to highlight commented text. Default true. */
+  highlightComments?: boolean;
   /** Called if an edit was reverted, or if a block cannot be shown. Default: the document's "error" event. */
   failed?: (error: Error) => void;
 }

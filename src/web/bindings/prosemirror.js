@@ -48,8 +48,9 @@ const reportTo = (doc) => (error) => doc.emit("error", error.reason ? error
  * @param doc The result of connect().
  * @param options See prosemirror.d.ts.
  */
-export function weft(doc, { content = null, cursors = true, failed = reportTo(doc) } = {}) {
-  const settings = { content, cursors, failed, android: /Android/.test(globalThis.navigator?.userAgent ?? "") };
+export function weft(doc, { content = null, cursors = true, highlightComments = true, failed = reportTo(doc) } = {}) {
+  const settings = { content, cursors, highlightComments, failed,
+    android: /Android/.test(globalThis.navigator?.userAgent ?? "") };
   let binding = null;
   return new Plugin({
     key,

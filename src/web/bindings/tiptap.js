@@ -15,7 +15,7 @@ export const Weft = Extension.create({
   name: "weft",
   priority: 1000,
 
-  addOptions: () => ({ document: null, content: null, cursors: true, failed: undefined }),
+  addOptions: () => ({ document: null, content: null, cursors: true, highlightComments: true, failed: undefined }),
 
   addProseMirrorPlugins() {
     const { editor, options: { document, content, ...options } } = this;

@@ -213,7 +213,7 @@ export class Files {
       this.refuse(error);
       const { code, reason, detail } = error;
       if (reason === "epoch_mismatch") this.#remove(hash); // the document was erased
-      else await this.#save({ ...row, own: [], refused: { code, reason, detail } }); // this device may have the only copy
+      else await this.#save({ ...row, own: [], refused: { code, reason, detail } }); // it may be the only copy
       this.#document.emit("error", Object.assign(error, { permanent: false, file: hash }));
     } finally {
       this.#sending = false;

@@ -73,7 +73,7 @@ export class Overlay {
     if (!binding.ready || !binding.attached) return;
     if (!binding.current || view.composing) return this.#drawLater();
     const positionOf = binding.positionsIn(view.state.doc);
-    if (commentsChanged || this.#drawn === null)
+    if (settings.highlightComments && (commentsChanged || this.#drawn === null))
       this.#comments = binding.threads().filter(({ resolved }) => !resolved)
         .map(({ id, from, to }) => ({ id, from: positionOf(from), to: positionOf(to) }));
     const people = (settings.cursors ? doc.presence.others : []).filter(({ cursor }) => cursor)

@@ -33,7 +33,7 @@ const AROUND_PX = 64; // kept visible above and below the caret
 
 // The extensions that only writing needs.
 const behaviourOf = ({ doc, sheet }) => [
-  Weft.configure({ document: doc, failed: (error) => sheet.onEditFailed(error) }),
+  Weft.configure({ document: doc, highlightComments: false, failed: (error) => sheet.onEditFailed(error) }),
   Placeholder.configure({ placeholder: EMPTY }), Paste.configure({ doc }), Keys, FirstKeys, Slash, Links, TableHandles,
   ImageInput, Reviewing, Suggesting,
 ];
