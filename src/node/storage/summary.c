@@ -94,8 +94,9 @@ static void read_line(struct summary *summary, struct span name, const struct we
         length = SUMMARY_READ_CHARACTERS;
     weft_buffer_init(&beginning, NULL);
     if (format_write_accepted(&beginning, doc, length) == WEFT_OK)
-        summary->first_line_size = copy_shortened(
-            summary->first_line, find_line(span_of_buffer(&beginning), name), SUMMARY_LINE_CHARACTERS);
+        summary->first_line_size =
+            copy_shortened(summary->first_line, find_line(span_of_buffer(&beginning), name),
+                           SUMMARY_LINE_CHARACTERS);
     weft_buffer_finish(&beginning);
 }
 
