@@ -132,9 +132,11 @@ export class Heading {
   }
 
   #onKey(event) {
-    if (event.isComposing || !["Enter", "Escape"].includes(event.key)) return;
+    const { key, target: { selectionStart, value } } = event;
+    const goesDown = key === "ArrowDown" && selectionStart === value.length;
+    if (event.isComposing || !(goesDown || key === "Enter" || key === "Escape")) return;
     event.preventDefault();
-    if (event.key === "Escape") this.#rename(event.target.value = this.#before);
+    if (key === "Escape") this.#rename(event.target.value = this.#before);
     this.done();
   }
 

@@ -2,6 +2,7 @@
 // Keys that Tiptap does not handle as people expect.
 import { Extension } from "@tiptap/core";
 import { Plugin } from "@tiptap/pm/state";
+import { element } from "../dom.js";
 
 const KEEP_TAB = ["listItem", "taskItem", "table", "codeBlock"];
 const MODIFIERS = ["Shift", "Control", "Alt", "Meta"];
@@ -15,11 +16,13 @@ export const Keys = Extension.create({
     return { Tab: stays, "Shift-Tab": stays };
   },
   addProseMirrorPlugins() {
+    const end = element("span", { tabIndex: -1 }); // Tab goes on from here, past the checkboxes and buttons in the text
     let escaped = false;
     // Returning true leaves a key to the browser.
     const keydown = (view, event) => {
       const { key, ctrlKey } = event, leaves = escaped && key === "Tab";
       if (!MODIFIERS.includes(key)) escaped = key === "Escape";
+      if (leaves && !event.shiftKey) view.dom.parentElement.appendChild(end).focus({ preventScroll: true });
       return leaves || (ctrlKey && event.getModifierState("AltGraph")); // Windows reports AltGr as Ctrl+Alt
     };
     return [new Plugin({ props: { handleDOMEvents: { keydown, blur: () => (escaped = false) } } })];
