@@ -176,6 +176,9 @@ const PASTES = [
   "# Budget\n\n1. Rent\n   - **Hall**\n2. Food\n\nEnd"],
   [`<p class=MsoTitle>Menu</p>${wordItem(1, "1.", "Soup")}${wordItem(2, "a.", "Bread")}`
     .replaceAll("mso-list:", "mso-list:\r\n").replaceAll(" level", "\r\nlevel"), "# Menu\n\n1. Soup\n   1. Bread"],
+  [`<p role="heading" aria-level="3">Trip</p>${[[1, "Bags"], [2, "Socks"], [1, "Keys"]].map(([level, text]) =>
+    `<div class="ListContainerWrapper"><ul><li data-aria-level="${level}"><p>${text}</p></li></ul></div>`).join("")}`,
+  "### Trip\n\n- Bags\n  - Socks\n- Keys"],
   ['<ul><li><input type="checkbox" checked disabled> done</li><li><input type="checkbox" disabled> open</li></ul>',
     "- [x] done\n- [ ] open"],
   ['<google-sheets-html-origin><table><colgroup><col width="20"><col width="20"></colgroup>' +
@@ -234,6 +237,9 @@ async function pastedMarkdownIsFormattedUnlessThatIsUnwanted() {
   await select(page, "Soon");
   await paste(page, { "text/plain": "https://example.org/", "text/html": '<a href="https://example.org/">Title</a>' });
   await saved(name, "# Plan\n\n[Soon](https://example.org/)\n\n## Costs");
+  await select(page, "Costs");
+  await paste(page, { "text/html": "<table><tr><td>One cell</td></tr></table>" });
+  await saved(name, "# Plan\n\n[Soon](https://example.org/)\n\n## One cell");
   await leave(page);
 }
 
@@ -248,11 +254,20 @@ async function typingFormatsOnlyWhatIsMeantAsMarkdown() {
   await leave(page);
 }
 
+async function escapeThenTabSkipsTheControlsInTheText() {
+  const page = await write(await create("- [ ] one\n- [ ] two\n\n```\ncode\n```"));
+  await page.waitForSelector(`${TEXT} pre`);
+  await select(page, "one", { after: true });
+  for (const key of ["Escape", "Tab"]) await page.keyboard.press(key);
+  await becomes(() => page.$eval(TEXT, (text) => text.parentElement.contains(document.activeElement)), false);
+  await leave(page);
+}
+
 async function hostileImagesAndSpansDoNoHarm() {
   const page = await write(await create("![](v1/changes) end"));
   await page.waitForSelector("#paper .image >> text=Show");
   await select(page, "end", { after: true });
-  await paste(page, { "text/html": '<table><tr><td colspan="1000000000">wide</td></tr></table>' });
+  await paste(page, { "text/html": '<table><tr><td colspan="1000000000">wide</td><td></td></tr></table>' });
   await page.waitForSelector(`${TEXT} td[colspan="100"]`);
   await leave(page);
 }
@@ -568,6 +583,7 @@ await runWithTeam([
   copiedPlainTextKeepsListsAndTables,
   pastedMarkdownIsFormattedUnlessThatIsUnwanted,
   typingFormatsOnlyWhatIsMeantAsMarkdown,
+  escapeThenTabSkipsTheControlsInTheText,
   hostileImagesAndSpansDoNoHarm,
   linksLeadToAddressesAndDocuments,
   findIgnoresFormattingAndReplacesAllInOneStep,

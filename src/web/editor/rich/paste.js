@@ -9,31 +9,60 @@ import { notice, unnotice } from "../notices.js";
 import { reportLost } from "./image_input.js";
 
 const JUDGED = 10000; // characters that decide whether a text is Markdown
-const WORD_ITEM = /mso-list:\s*(l\d+)\s+level(\d)/; // Word wraps its lines anywhere, even in a style
+const WORD_ITEM = /mso-list:\s*l\d+\s+level(\d)/; // Word wraps its lines anywhere, even in a style
 const NUMBER = /^\(?(\d+|[a-z]+)[.)]|^\d/i;
 
-// Word's list items are paragraphs whose style has their level. Each begins with its bullet or number as text.
-function repairWordLists(body) {
-  const markersIn = (part) => [...part.querySelectorAll("[style*='mso-list']")]
-    .filter((each) => /mso-list:\s*ignore/i.test(each.getAttribute("style")));
+// Puts paragraphs into nested lists. items: [{ paragraph, level, tag, start }], in the order of the text.
+function nest(items) {
   let open = []; // the lists around the last item, outermost first
-  for (const paragraph of body.querySelectorAll("p[style*='mso-list']")) {
-    const [, id, level] = WORD_ITEM.exec(paragraph.getAttribute("style")) ?? [];
-    if (id === undefined) continue;
-    const [marker] = markersIn(paragraph);
-    const sign = marker?.textContent.trim() ?? "", tag = NUMBER.test(sign) ? "ol" : "ul";
-    marker?.remove();
+  for (const { paragraph, level, tag, start } of items) {
     open = paragraph.previousElementSibling === open[0]?.list ? open.filter((each) => each.level <= level) : [];
     if (open.at(-1)?.level === level && open.at(-1).list.localName !== tag) open.pop();
     if (open.at(-1)?.level !== level) {
-      const list = element(tag, tag === "ol" ? { start: parseInt(sign, 10) || 1 } : {});
+      const list = element(tag, tag === "ol" ? { start: start || 1 } : {});
       if (open.length === 0) paragraph.before(list);
       else open.at(-1).list.lastChild.append(list);
       open.push({ level, list });
     }
     open.at(-1).list.append(element("li", {}, paragraph));
   }
-  for (const marker of markersIn(body)) marker.remove(); // of numbered headings
+}
+
+// Word's list items are paragraphs whose style has their level. Each begins with its bullet or number as text.
+function repairWord(body) {
+  const markersIn = (part) => [...part.querySelectorAll("[style*='mso-list']")]
+    .filter((each) => /mso-list:\s*ignore/i.test(each.getAttribute("style")));
+  nest([...body.querySelectorAll("p[style*='mso-list']")].flatMap((paragraph) => {
+    const [, level] = WORD_ITEM.exec(paragraph.getAttribute("style")) ?? [];
+    const sign = markersIn(paragraph)[0]?.textContent.trim() ?? "";
+    return level ? [{ paragraph, level, tag: NUMBER.test(sign) ? "ol" : "ul", start: parseInt(sign, 10) }] : [];
+  }));
+  for (const marker of markersIn(body)) marker.remove(); // numbered headings have them, too
+  for (const title of body.querySelectorAll("p.MsoTitle")) title.replaceWith(element("h1", {}, ...title.childNodes));
+}
+
+// Word for the web has a list of its own for each item, and its headings are paragraphs.
+function repairWordOnline(body) {
+  nest([...body.querySelectorAll(".ListContainerWrapper")].flatMap((wrapper) => {
+    const items = [...wrapper.querySelectorAll("li")].map(({ childNodes, dataset, parentElement: list }) => ({
+      paragraph: element("div", {}, ...childNodes), level: dataset.ariaLevel ?? "1",
+      tag: list.localName === "ol" ? "ol" : "ul", start: list.start }));
+    if (items.length > 0) wrapper.replaceWith(...items.map(({ paragraph }) => paragraph));
+    return items;
+  }));
+  for (const heading of body.querySelectorAll("p[role=heading]")) {
+    const [level] = /^[1-6]$/.exec(heading.getAttribute("aria-level")) ?? [2];
+    heading.replaceWith(element(`h${level}`, {}, ...heading.childNodes));
+  }
+}
+
+// Spreadsheets give their columns widths, which are too narrow in another font. One cell is meant as text.
+function repairSpreadsheet(body) {
+  const cells = body.querySelectorAll("td, th"), [cell] = cells;
+  for (const columns of body.querySelectorAll("colgroup, col")) columns.remove();
+  for (const style of body.querySelectorAll("style")) body.ownerDocument.head.append(style);
+  if (cells.length === 1 && cell.textContent.trim() === body.textContent.trim())
+    cell.closest("table")?.replaceWith(...cell.childNodes);
 }
 
 function makeTask(item, checked) {
@@ -55,6 +84,7 @@ function repairGoogleDocs(body) {
     if (checked) for (const part of [item, ...item.querySelectorAll("[style]")]) part.style.textDecoration = "";
   }
   // It puts a nested list beside its item, and a line break between blocks for each empty line.
+  for (const list of body.querySelectorAll(":is(ul, ol) > :is(ul, ol):first-child")) list.replaceWith(...list.children);
   for (const list of body.querySelectorAll("li + :is(ul, ol)")) list.previousElementSibling.append(list);
   for (const gap of body.querySelectorAll("[id^=docs-internal-guid] > :is(p, ul, ol, div, h1, h2, h3) ~ br"))
     gap.remove();
@@ -64,15 +94,11 @@ function repairGoogleDocs(body) {
 export function repairHtml(html) {
   if (html.includes("data-pm-slice")) return html; // from an editor like this one
   const { head, body } = new DOMParser().parseFromString(html, "text/html");
-  repairWordLists(body);
-  repairGoogleDocs(body);
-  for (const title of body.querySelectorAll("p.MsoTitle")) title.replaceWith(element("h1", {}, ...title.childNodes));
+  for (const repair of [repairWord, repairWordOnline, repairGoogleDocs, repairSpreadsheet]) repair(body);
   // Pages that were made from Markdown begin each task with a checkbox.
   const boxOf = (item) => item.querySelector(":scope > [type=checkbox], :scope > p > [type=checkbox]");
   for (const { children: [...items] } of body.querySelectorAll("ul"))
     if (items.every(boxOf)) for (const item of items) makeTask(item, boxOf(item).checked);
-  // Spreadsheets give their columns widths, which are too narrow in another font.
-  for (const columns of body.querySelectorAll("colgroup, col")) columns.remove();
   return [...head.querySelectorAll("style")].map((style) => style.outerHTML).join("") + body.innerHTML;
 }
 
