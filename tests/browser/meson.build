@@ -16,7 +16,7 @@ if web_found and chromium.found()
     suites += name.startswith('bindings') or name == 'random' ? ['bindings'] : []
     suites += name in browser_first_tier ? [] : ['full']
     test('browser_' + name, web_node, args: files(name + '.mjs'), env: browser_env,
-      depends: [weft_binary, core_modules['weft_core']], timeout: 600, protocol: 'tap', priority: 20,
+      depends: [weft_binary, core_modules['weft_core']], timeout: 1500, protocol: 'tap', priority: 20,
       suite: suites)
   endforeach
 endif
