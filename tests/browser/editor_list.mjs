@@ -78,9 +78,21 @@ async function aRowIsRenamedCopiedAndMovedToTheTrashEvenOffline() {
   await becomes(() => titles(page), []);
   await page.getByRole("tab", { name: "Trash" }).click();
   await becomes(() => titles(page), ["Copy of Büro"]);
+  const isTrashed = async () => (await (await request(copy, "/data")).json()).trashed ?? false;
+  let release;
+  const restored = new Promise((done) => (release = done));
+  await page.route("**/v1/docs?*", async (route) => { // a list that overtakes an edit, and is answered late
+    const isUnsent = await page.evaluate(() => localStorage.getItem("weft.unsent") !== "[]").catch(() => false);
+    const json = { documents: [{ name: copy, title: "Copy of Büro", trashed: true }], next: null };
+    await restored;
+    await (isUnsent ? route.fulfill({ json }) : route.continue()).catch(() => {}); // the page may have given up
+  });
   await page.context().setOffline(false);
-  await becomes(async () => (await (await request(copy, "/data")).json()).trashed, true);
+  await becomes(isTrashed, true);
   await choose(page, "Copy of Büro", "Restore");
+  await becomes(isTrashed, false);
+  await page.waitForFunction(() => localStorage.getItem("weft.unsent") === "[]");
+  release();
   await becomes(() => titles(page), []);
   await leave(page);
 }

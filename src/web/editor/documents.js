@@ -60,6 +60,13 @@ export function rememberHeading({ name, data }) {
   if (row.title !== title || row.trashed !== trashed) rememberRows([{ ...row, title, trashed }]);
 }
 
+function rememberedRows(names) {
+  const known = new Map(remembered("listed", []).map((row) => [row.name, row]));
+  return names.map((name) => known.get(name) ?? { name });
+}
+
+const unsentRows = () => rememberedRows(remembered("unsent", []));
+
 // The names of the documents that this device has saved.
 async function savedNames() {
   try {
@@ -79,16 +86,16 @@ async function savedNames() {
  *   device. `gap`: why the node could not search all texts, as `incomplete` in its answer
  */
 export async function findDocuments(search, count, inTrash = false) {
+  const unsentBefore = unsentRows(); // these edits may reach the node only after it has answered
   const answer = remembered("offline", false) ? null
     : await request(search, count, inTrash).catch((error) => (isRefusal(error) ? { rows: [] } : null));
   const offline = answer === null, names = offline ? await savedNames() : [];
-  const unsent = remembered("unsent", []), isSent = ({ name }) => !unsent.includes(name);
-  const known = new Map(remembered("listed", []).map((row) => [row.name, row]));
-  const rowOf = (name) => known.get(name) ?? { name };
+  const unsent = new Map([...unsentBefore, ...unsentRows()].map((row) => [row.name, row]));
+  const isSent = ({ name }) => !unsent.has(name);
   const matches = ({ name, title }) => hasWords(`${titleOf(name, title)} ${isRandomName(name) ? "" : name}`, search);
-  const listed = answer?.rows ?? names.sort().map(rowOf).filter(matches)
+  const listed = answer?.rows ?? rememberedRows(names.sort()).filter(matches)
     .sort((a, b) => (b.changed_ms ?? 0) - (a.changed_ms ?? 0));
-  const first = unsent.map(rowOf).flatMap(({ name, title, trashed }) => {
+  const first = [...unsent.values()].flatMap(({ name, title, trashed }) => {
     const row = listed.find((each) => each.name === name);
     return row || matches({ name, title }) ? [{ ...row, name, title, trashed }] : [];
   });
