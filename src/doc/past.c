@@ -2,7 +2,7 @@
 // Implements doc/past.h.
 #include "doc/past.h"
 
-#include <stdlib.h>
+#include <string.h>
 
 #include <weft/history.h>
 #include <weft/labels.h>
@@ -195,13 +195,19 @@ struct arrival {
     struct version_entry *entry;
 };
 
-static int compare_arrivals(const void *a, const void *b)
+/// Keeps the latest arrivals, earliest first. The entry of the one that drops out is emptied.
+static void keep_latest(struct arrival *latest, size_t count, struct arrival arrival)
 {
-    const struct arrival *first = a;
-    const struct arrival *second = b;
-    if (first->when != second->when)
-        return first->when < second->when ? -1 : 1;
-    return (first->entry > second->entry) - (first->entry < second->entry);
+    if (arrival.when < latest[0].when) {
+        arrival.entry->next = 0;
+        return;
+    }
+    if (latest[0].entry)
+        latest[0].entry->next = 0;
+    size_t at = 0;
+    for (; at + 1 < count && latest[at + 1].when <= arrival.when; at++)
+        latest[at] = latest[at + 1];
+    latest[at] = arrival;
 }
 
 static uint32_t last_row_of(const struct weft_doc *doc, const struct version_entry *entry)
@@ -222,20 +228,18 @@ enum weft_status past_latest(struct weft_buffer *out, struct span version, size_
     if (status)
         goto out;
     if (moment.count > count_max) {
-        status = weft_buffer_reserve(&arrivals, moment.count * sizeof(struct arrival));
+        status = weft_buffer_reserve(&arrivals, count_max * sizeof(struct arrival));
         if (status)
             goto out;
-        struct arrival *all = (void *)arrivals.data;
+        struct arrival *latest = memset(arrivals.data, 0, count_max * sizeof(*latest));
         size_t at = 0;
         for (size_t i = 0; i < moment.count; i++) {
             struct version_entry *entry = &moment.entries[i];
-            all[i] = (struct arrival){doc ? last_row_of(doc, entry) : 0, entry};
+            struct arrival arrival = {doc ? last_row_of(doc, entry) : 0, entry};
             while (!doc && at < times_count(times) && times_at(times, at)->agent <= entry->agent)
-                all[i].when = times_at(times, at++)->second;
+                arrival.when = times_at(times, at++)->second;
+            keep_latest(latest, count_max, arrival);
         }
-        qsort(all, moment.count, sizeof(*all), compare_arrivals);
-        for (size_t i = 0; i < moment.count - count_max; i++)
-            all[i].entry->next = 0;
     }
     status = put_moment(out, &moment);
 out:

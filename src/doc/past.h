@@ -25,8 +25,9 @@ WEFT_MUST_USE enum weft_status past_label(struct weft_buffer *out, const struct 
 WEFT_MUST_USE enum weft_status past_timed(struct weft_buffer *out, const struct times *times);
 
 /// Appends the entries of a version whose last operations arrived most recently.
+/// @param count_max At least 1.
 /// @param doc Has the version, and gives the order of arrival. NULL: `times` gives it.
-/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY. Cost: O(agents log agents).
+/// @return WEFT_OK, WEFT_MALFORMED or WEFT_NO_MEMORY. Cost: O(agents).
 WEFT_MUST_USE enum weft_status past_latest(struct weft_buffer *out, struct span version,
                                            size_t count_max, const struct weft_doc *doc,
                                            const struct times *times);

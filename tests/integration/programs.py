@@ -224,6 +224,8 @@ def find_and_append():
         same(patch(node, "d", [[0, 0, "é"], {"find": "😀", "replace": "😀😀", "all": True}, {"append": " end"},
                                {"find": "b end", "replace": "the end"}, [1, 1, ""]]), 200)
         same(node.text("d"), "é😀😀 aaa ä😀😀 the end")
+        unseen = send(node, "d", '{"append": "."}', None, "PATCH", "application/json")
+        same((unseen.status, unseen.headers["X-Weft-Version"]), (200, None))  # it could name unseen edits
         put(node, "large", "x" * (4 << 20) + "y")
         same(patch(node, "large", [{"find": "y", "replace": "y"}] * 100), 413)
 

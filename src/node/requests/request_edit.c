@@ -372,7 +372,8 @@ static void conclude(struct node *node, struct request *request, struct room *ro
     request_destroy(node, request);
 }
 
-/// Writes the token of the version whose text the requester has sent.
+/// Writes the token of the version whose text the requester knows. After a PATCH without a base
+/// there is none: the result may contain edits that the requester has never seen.
 /// @param end The agent's next seq in that version, if there is a base.
 static void write_token(struct request *request, const struct room *room, struct span base,
                         uint64_t agent, uint64_t end)
@@ -380,7 +381,7 @@ static void write_token(struct request *request, const struct room *room, struct
     const struct endpoint *endpoint = request->params.endpoint;
     if (base.size > 0)
         base_write_edited_token(&request->token, room, base, agent, end);
-    else if ((endpoint->flags & ENDPOINT_REPEATABLE) ||
+    else if (endpoint == &endpoint_put_text ||
              (endpoint == &endpoint_create_document && request->created))
         base_write_token(&request->token, room, (struct span){0});
 }
