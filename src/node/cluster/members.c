@@ -165,7 +165,10 @@ static struct member *update_from_peer(struct node *node, const struct peer_memb
         return NULL;
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         const struct member *other = node->cluster.members[i];
-        if ((other->last_seen_ms > 0 || other->state == MEMBER_HERE) &&
+        // A restarted copy of this node never dials it, so it must be dialed from here.
+        bool is_copy = other->state == MEMBER_FORGOTTEN && known->state == PEER_MEMBER_HERE &&
+                       span_equal(span_of_text(node->name), known->name);
+        if ((other->last_seen_ms > 0 || other->state == MEMBER_HERE) && !is_copy &&
             span_equal(span_of_text(other->gossip_address), known->gossip_address))
             return NULL;
     }
