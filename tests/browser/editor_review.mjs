@@ -181,6 +181,9 @@ async function aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText() {
   await guest.keyboard.press("Enter");
   await guest.waitForSelector("#me_card", { state: "hidden" });
   await press(guest, "More", OPEN);
+  await guest.$eval(TEXT, ({ editor: { rich: { review } } }) => { // as when a time changes while the menu is open
+    for (const card of review.margin.cards.values()) card.update({ ...card.item, quote: "redrawn" });
+  });
   await press(guest, "Edit", "dialog[open]");
   await guest.waitForSelector("#cards .editing textarea:focus");
   await guest.keyboard.press("Control+a");

@@ -122,8 +122,8 @@ export class Card {
   }
 
   #message(message, isFirst) {
-    const { item, review } = this, body = element("p", { dir: "auto" }, message.body);
-    const own = [{ label: "Edit", run: () => this.#edit(message, body) },
+    const { item, review } = this, body = element("p", { dir: "auto", comment: message.id }, message.body);
+    const own = [{ label: "Edit", run: () => this.#edit(message) },
       { label: "Delete", run: () => review.remove(item, message) }];
     const rows = [...(review.mayComment && review.isMine(message) ? own : []), ...(isFirst ? [this.#linkRow()] : [])];
     const resolve = button(item.resolved ? "Reopen" : "Resolve", () => review.resolve(this.item, !item.resolved),
@@ -131,7 +131,10 @@ export class Card {
     return [this.#header(message, ...(isFirst && review.mayComment ? [resolve] : []), ...this.#menu(rows)), body];
   }
 
-  #edit(message, body) {
+  // The card may have been drawn again while its menu was open.
+  #edit(message) {
+    const body = [...this.#content.children].find(({ comment }) => comment === message.id);
+    if (body === undefined) return;
     const end = () => {
       this.#editor = null;
       this.#shown = "";
