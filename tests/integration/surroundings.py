@@ -85,13 +85,20 @@ def own_certificate_authority():
 
 
 def ipv6_only():
-    """two nodes form a cluster on a machine whose only IPv4 address is 127.0.0.1"""
+    """two nodes form a cluster on a machine whose only IPv4 address is 127.0.0.1, with and without bindv6only"""
     if NO_NAMESPACE:
         raise NO_NAMESPACE
     for command in ("link add eth0 type veth peer name eth1", "address add 2001:db8::1/64 dev eth0 nodad",
                     "address add 2001:db8::2/64 dev eth0 nodad", "link set eth0 up", "link set eth1 up"):
         if subprocess.run(["ip", *command.split()], check=False, capture_output=True).returncode != 0:
             raise Skip(f"this kernel refuses: ip {command}")
+    for bindv6only in ("1", "0"):
+        with open("/proc/sys/net/ipv6/bindv6only", "w", encoding="ascii") as setting:  # of this namespace
+            setting.write(bindv6only)
+        replicate_over_ipv6()
+
+
+def replicate_over_ipv6():
     with Cluster(2) as cluster:
         key = f"{cluster.folder}/cluster.key"
         with open(os.open(key, os.O_WRONLY | os.O_CREAT, 0o600), "w", encoding="ascii") as file:

@@ -70,21 +70,20 @@ bool peers_base_admit(struct peers_base *base, struct peers_address *address_out
     return true;
 }
 
-#define INNER_URL_BYTES 40
-
 /// Listens on a free port of the loopback interface, where nng meets the relay.
 ///
 /// nng resolves even numeric addresses with AI_ADDRCONFIG, so it refuses 127.0.0.1 on a machine
-/// whose other addresses are all IPv6. The same address works there in its IPv6 form.
+/// whose other addresses are all IPv6. The same address works there in its IPv6 form, unless
+/// net.ipv6.bindv6only is set. ::1 comes last, because nng would refuse it in turn if the machine's
+/// addresses changed to IPv4.
 static int listen_inside(struct peers_base *base, nng_socket socket, nng_listener *listener_out)
 {
-    static const char *const hosts[] = {"127.0.0.1", "[::ffff:127.0.0.1]"};
+    static const char *const urls[] = {"tcp://127.0.0.1:0", "tcp://[::ffff:127.0.0.1]:0",
+                                       "tcp://[::1]:0"};
     int failed = 0;
-    for (size_t i = 0; i < sizeof(hosts) / sizeof(hosts[0]); i++) {
-        char url[INNER_URL_BYTES];
-        snprintf(url, sizeof(url), "tcp://%s:0", hosts[i]);
-        base->inner_host = hosts[i];
-        failed = nng_listen(socket, url, listener_out, 0);
+    for (size_t i = 0; i < sizeof(urls) / sizeof(urls[0]); i++) {
+        peers_address_parse(&base->loopback, span_of_text(urls[i]));
+        failed = nng_listen(socket, urls[i], listener_out, 0);
         if (failed == 0)
             break;
     }
@@ -98,19 +97,21 @@ int peers_base_listen(struct peers_base *base, nng_socket socket, struct peers_a
     int failed = listen_inside(base, socket, &listener);
     if (failed == 0)
         failed = nng_listener_get_addr(listener, NNG_OPT_LOCADDR, &bound);
-    return failed != 0 ? failed
-                       : peers_relay_listen(base->relay, address, peers_address_port(&bound));
+    if (failed != 0)
+        return failed;
+    struct peers_address inner =
+        peers_address_with_port(&base->loopback, peers_address_port(&bound));
+    return peers_relay_listen(base->relay, address, &inner);
 }
 
 bool peers_base_dial(struct peers_base *base, nng_dialer *dialer_out, uint16_t *gate,
                      nng_socket socket, const struct peers_address *address, int redial_ms)
 {
-    char inner[INNER_URL_BYTES];
     nng_dialer dialer;
-    if (*gate == 0 && (*gate = peers_relay_open_gate(base->relay, address)) == 0)
+    if (*gate == 0 && (*gate = peers_relay_open_gate(base->relay, &base->loopback, address)) == 0)
         return false;
-    snprintf(inner, sizeof(inner), "tcp://%s:%u", base->inner_host, *gate);
-    if (nng_dialer_create(&dialer, socket, inner) != 0)
+    struct peers_address inner = peers_address_with_port(&base->loopback, *gate);
+    if (nng_dialer_create(&dialer, socket, inner.text) != 0)
         return false;
     nng_dialer_set_ms(dialer, NNG_OPT_RECONNMINT, redial_ms);
     nng_dialer_set_ms(dialer, NNG_OPT_RECONNMAXT,

@@ -56,11 +56,11 @@ struct peers_refusals {
 };
 
 struct peers_base {
-    struct peers_config config; // without its strings
-    const char *inner_host;     // how nng names the loopback interface, once it listens
-    bool keyed;                 // the cluster has keys
-    pthread_mutex_t lock;       // protects the next field
-    struct seal_keys keys;      // written by the loop's thread
+    struct peers_config config;    // without its strings
+    struct peers_address loopback; // where nng meets the relay, with port 0
+    bool keyed;                    // the cluster has keys
+    pthread_mutex_t lock;          // protects the next field
+    struct seal_keys keys;         // written by the loop's thread
     struct sealer sealer;
     struct mailbox mailbox;
     struct peers_relay *relay; // owned; all of nng's sockets connect through it

@@ -83,14 +83,32 @@ static int errno_of(int error)
     }
 }
 
+/// Writes the host of an address without brackets, and its port, as resolvers expect them.
+static void split_address(char host[RELAY_HOST_BYTES], char service[RELAY_SERVICE_BYTES],
+                          const struct peers_address *address)
+{
+    const char *start = address->text + strlen("tcp://");
+    size_t brackets = start[0] == '[' ? 1 : 0;
+    snprintf(host, RELAY_HOST_BYTES, "%.*s", (int)(address->host_size - 2 * brackets),
+             start + brackets);
+    snprintf(service, RELAY_SERVICE_BYTES, "%u", address->port);
+}
+
 /// Creates a gate that listens.
 /// @return 0 or an error of nng.
-static int make_gate(struct relay_gate **gate_out, const struct sockaddr *address, socklen_t size)
+static int make_gate(struct relay_gate **gate_out, const struct peers_address *address)
 {
+    char host[RELAY_HOST_BYTES], service[RELAY_SERVICE_BYTES];
+    split_address(host, service, address);
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE | AI_NUMERICSERV};
+    struct addrinfo *found;
+    if (getaddrinfo(host, service, &hints, &found) != 0)
+        return NNG_EADDRINVAL;
     int one = 1;
     struct sockaddr_storage bound = {0};
-    socklen_t bound_size = sizeof(bound);
-    memcpy(&bound, address, size);
+    socklen_t size = found->ai_addrlen, bound_size = sizeof(bound);
+    memcpy(&bound, found->ai_addr, size);
+    freeaddrinfo(found);
     int fd = address_open_socket(&bound, &size);
     if (fd < 0)
         return errno_of(errno);
@@ -115,12 +133,11 @@ static int make_gate(struct relay_gate **gate_out, const struct sockaddr *addres
 }
 
 /// Sets the destination of the gate's connections, and opens the gate.
-static void open_gate(struct peers_relay *relay, struct relay_gate *gate, const char *host,
-                      uint16_t port)
+static void open_gate(struct peers_relay *relay, struct relay_gate *gate,
+                      const struct peers_address *to)
 {
     gate->relay = relay;
-    snprintf(gate->host, sizeof(gate->host), "%s", host);
-    snprintf(gate->service, sizeof(gate->service), "%u", port);
+    split_address(gate->host, gate->service, to);
     pthread_mutex_lock(&relay->lock);
     gate->next = relay->gates;
     relay->gates = gate;
@@ -128,47 +145,27 @@ static void open_gate(struct peers_relay *relay, struct relay_gate *gate, const 
     mailbox_post(&relay->mailbox, &gate->opening);
 }
 
-/// Writes the host of an address without brackets, as resolvers expect it.
-static void write_host(char host[RELAY_HOST_BYTES], const struct peers_address *address)
-{
-    const char *start = address->text + strlen("tcp://");
-    size_t brackets = start[0] == '[' ? 1 : 0;
-    snprintf(host, RELAY_HOST_BYTES, "%.*s", (int)(address->host_size - 2 * brackets),
-             start + brackets);
-}
-
 int peers_relay_listen(struct peers_relay *relay, struct peers_address *address,
-                       uint16_t inner_port)
+                       const struct peers_address *inner)
 {
-    char host[RELAY_HOST_BYTES], service[RELAY_SERVICE_BYTES];
-    write_host(host, address);
-    snprintf(service, sizeof(service), "%u", address->port);
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE | AI_NUMERICSERV};
-    struct addrinfo *found;
-    if (getaddrinfo(host, service, &hints, &found) != 0)
-        return NNG_EADDRINVAL;
     struct relay_gate *gate;
-    int failed = make_gate(&gate, found->ai_addr, found->ai_addrlen);
-    freeaddrinfo(found);
+    int failed = make_gate(&gate, address);
     if (failed == 0) {
         gate->inward = true;
         *address = peers_address_with_port(address, gate->port);
-        open_gate(relay, gate, "127.0.0.1", inner_port);
+        open_gate(relay, gate, inner);
     }
     return failed;
 }
 
-uint16_t peers_relay_open_gate(struct peers_relay *relay, const struct peers_address *to)
+uint16_t peers_relay_open_gate(struct peers_relay *relay, const struct peers_address *loopback,
+                               const struct peers_address *to)
 {
-    struct sockaddr_in loopback = {.sin_family = AF_INET,
-                                   .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     struct relay_gate *gate;
-    char host[RELAY_HOST_BYTES];
-    if (make_gate(&gate, (struct sockaddr *)&loopback, sizeof(loopback)) != 0)
+    if (make_gate(&gate, loopback) != 0)
         return 0;
     uint16_t port = gate->port;
-    write_host(host, to);
-    open_gate(relay, gate, host, to->port);
+    open_gate(relay, gate, to);
     return port;
 }
 

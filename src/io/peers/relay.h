@@ -51,12 +51,15 @@ void peers_relay_destroy(struct peers_relay *relay);
 
 /// Listens for peers, and connects each to a port of nng on the loopback interface.
 /// @param address In: where to listen; out: with the actual port.
+/// @param inner Where nng listens, as a numeric address.
 /// @return 0 or an error of nng.
 int peers_relay_listen(struct peers_relay *relay, struct peers_address *address,
-                       uint16_t inner_port);
+                       const struct peers_address *inner);
 /// Opens a gate: a port on the loopback interface whose connections lead to a peer's address.
+/// @param loopback A numeric address of that interface, with port 0.
 /// @return the port, or 0 if the system refuses.
-uint16_t peers_relay_open_gate(struct peers_relay *relay, const struct peers_address *to);
+uint16_t peers_relay_open_gate(struct peers_relay *relay, const struct peers_address *loopback,
+                               const struct peers_address *to);
 /// Closes a gate. Connections that came through it remain. 0 is allowed.
 void peers_relay_close_gate(struct peers_relay *relay, uint16_t port);
 

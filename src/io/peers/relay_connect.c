@@ -143,8 +143,10 @@ static void resolve(struct relay_conn *conn, const struct relay_gate *gate)
 
 static void connect_inner(struct relay_conn *conn, const struct relay_gate *gate)
 {
-    struct sockaddr_in address;
-    uv_ip4_addr(gate->host, atoi(gate->service), &address);
+    struct sockaddr_in6 address; // has room for both families
+    int port = atoi(gate->service);
+    if (uv_ip4_addr(gate->host, port, (struct sockaddr_in *)&address) != 0)
+        uv_ip6_addr(gate->host, port, &address);
     relay_end_open(&conn->inner, conn);
     watch_for_silence(&conn->outer);
     if (uv_tcp_connect(&conn->connect, &conn->inner.tcp, (struct sockaddr *)&address,

@@ -76,13 +76,13 @@ static int listen_somewhere(uint16_t *port_out)
 }
 
 /// @return where peers reach a port of nng.
-static uint16_t relay_to(struct peers_relay *relay, uint16_t inner)
+static uint16_t relay_to(struct peers_relay *relay, uint16_t port)
 {
-    struct peers_address outside;
+    struct peers_address outside, inner = local(port);
     int failed;
     do {
         outside = local(next_port());
-        failed = peers_relay_listen(relay, &outside, inner);
+        failed = peers_relay_listen(relay, &outside, &inner);
     } while (failed == NNG_EADDRINUSE);
     tap_checks(failed == 0, "%s", nng_strerror(failed));
     return outside.port;
@@ -240,7 +240,8 @@ static void a_gate_leads_to_its_address_by_name_or_number(void)
     for (size_t i = 0; i < 2; i++) {
         struct peers_address to = parse(hosts[i]);
         to = peers_address_with_port(&to, port);
-        uint16_t gate = peers_relay_open_gate(relay, &to);
+        struct peers_address loopback = local(0);
+        uint16_t gate = peers_relay_open_gate(relay, &loopback, &to);
         int near = connect_to(gate);
         struct pollfd comes = {.fd = listener, .events = POLLIN};
         for (unsigned again = 0; again < 3 && poll(&comes, 1, 2000) == 0; again++) {
@@ -266,7 +267,8 @@ static void a_gate_to_nowhere_ends_reading_and_leaks_nothing(void)
     int before = 0;
     for (size_t i = 0; i < 6; i++) {
         struct peers_address to = parse(nowhere[i % 3]);
-        uint16_t gate = peers_relay_open_gate(relay, &to);
+        struct peers_address loopback = local(0);
+        uint16_t gate = peers_relay_open_gate(relay, &loopback, &to);
         tap_check(gate != 0);
         int fd = connect_to(gate);
         be_patient_on(fd);
