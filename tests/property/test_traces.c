@@ -209,7 +209,7 @@ Test(traces, recorded_histories_give_the_expected_text_however_they_are_replayed
     if (trace_find_dir(dir))
         cr_assert_eq(trace_files_find(&files, dir), WEFT_OK);
     if (files.count == 0)
-        printf("# skipped: no recorded traces in %s; WEFT_TRACES names a folder\n", dir);
+        cr_skip_test("no recorded traces in %s; WEFT_TRACES names a folder", dir);
     for (size_t i = 0; i < files.count; i++) {
         struct trace trace;
         char error[TRACE_ERROR_SIZE] = "";

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Sums up meson's test logs. Prints `PASSED FAILED SKIPPED` for all tests in the given logs, and then the name of each
-failed test on a line of its own. The output of the failed tests, and the slowest programs, go to stderr.
+failed test on a line of its own. The output of the failed tests, the reason for each skipped one, and the slowest
+programs go to stderr.
 
 A program that prints TAP counts as the number of tests it reports; any other counts as one. A crash, a timeout or fewer
 results than planned counts as one extra failure.
@@ -11,6 +12,7 @@ import sys
 
 TAIL_LINES = 100  # of a failed program's stderr
 LINE = re.compile(r"^(not )?ok\b([^#]*)(#\s*(skip|todo)\b)?", re.IGNORECASE)
+SKIP = re.compile(r"^(?:ok\b[ \d]*(?:- )?([^#]*?)|1\.\.0)\s*#\s*skip\b\s*(.*)", re.IGNORECASE)
 
 
 def count(entry):
@@ -64,6 +66,13 @@ def failed_names(entry):
     return [f"{entry['name']}: {name}" for name in names or [entry["result"]]]
 
 
+def skipped_names(entry):
+    """The skipped tests of a program with their reasons, or the program itself if it skipped everything."""
+    found = (SKIP.match(line) for line in entry.get("stdout", "").splitlines())
+    skips = [each.groups() for each in found if each] or [(None, "")]
+    return [f"{entry['name']}: {name or 'all'} ({reason or 'it gives no reason'})" for name, reason in skips]
+
+
 def main(paths):
     sums = [0, 0, 0]
     durations, failures = [], []
@@ -77,6 +86,8 @@ def main(paths):
                 if counts[1] > 0:
                     explain(entry)
                     failures += failed_names(entry)
+                if counts[2] > 0:
+                    print(*(f"SKIPPED: {name}" for name in skipped_names(entry)), sep="\n", file=sys.stderr)
     if not durations:
         sys.exit("no test was run")
     slowest = sorted(durations, reverse=True)[:3]
