@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Implements doc.history with the complete core. A version is an encoded version vector (docs/internals/crdt.md), as
 // bytes or as the string that nodes use; a time or a label also works. Getting the text of a version needs no replay.
+import { blameAt, diff, people, restore, textAt } from "../core/history.js";
 import { authorName } from "./author.js";
 import { bytesOfHex } from "./bytes.js";
 import { labelsOf } from "./labels.js";
@@ -61,7 +62,7 @@ export class Past {
   /** The text at a version. */
   async textAt(at) {
     const version = await this.#find(at);
-    return this.copy.textAt(version);
+    return textAt(this.copy, version);
   }
 
   /** ProseMirror's JSON at a version. */
@@ -74,7 +75,7 @@ export class Past {
   /** Who wrote the text at a version: [{ agent, index, length }], agents as BigInt. */
   async blame(at = this.document.version()) {
     const version = await this.#find(at);
-    return this.copy.blameAt(version).map(({ agent, index, length }) => ({ agent, index, length }));
+    return blameAt(this.copy, version).map(({ agent, index, length }) => ({ agent, index, length }));
   }
 
   /** Who wrote: a Map from agents, as BigInt, to names. */
@@ -86,7 +87,7 @@ export class Past {
   /** What differs between two versions: [{ kind: kept, inserted or deleted, text, agent, ... }]. */
   async diff(before, after = this.document.version()) {
     const versions = [await this.#find(before), await this.#find(after)];
-    return this.copy.diff(...versions);
+    return diff(this.copy, ...versions);
   }
 
   /** Restores the text of a version. This counts as the user's own edit, and can be undone. */
@@ -97,7 +98,7 @@ export class Past {
       this.#follow();
       this.copy.setAgent(agent);
       const from = this.copy.nextSeq(agent);
-      this.copy.restore(version);
+      restore(this.copy, version);
       this.log = this.who = null;
       return this.copy.nextSeq(agent) === from ? null : this.copy.deltaOwn(agent, from);
     });
@@ -150,7 +151,7 @@ export class Past {
   }
 
   #authors() {
-    return this.who ??= whoWrote(this.#runs(), new Map(this.copy.people().map(({ agent, name }) => [agent, name])));
+    return this.who ??= whoWrote(this.#runs(), new Map(people(this.copy).map(({ agent, name }) => [agent, name])));
   }
 
   async #name(name, method, body) {

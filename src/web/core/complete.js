@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The full API of weft_core_full.wasm: core.js, plus the parts that the client doesn't need.
 import { check, Core, Document, position } from "./core.js";
+import { authors, blameAt, diff, people, restore, textAt } from "./history.js";
 
 export { CoreError } from "./core.js";
 
@@ -8,6 +9,12 @@ const ORDER = ["equal", "before", "after", "concurrent"];
 const encoder = new TextEncoder();
 
 class CompleteDocument extends Document {
+  textAt = (version) => textAt(this, version);
+  diff = (before, after) => diff(this, before, after);
+  blameAt = (version) => blameAt(this, version);
+  people = () => people(this);
+  restore = (version) => restore(this, version);
+
   epoch() {
     return this.bytes("doc_epoch");
   }
@@ -61,7 +68,7 @@ class CompleteDocument extends Document {
   // Who wrote [index, index + length) of the text.
   blame(index, length) {
     check(this.exports.doc_blame(this.handle, position(index), position(length)), "blame");
-    return this.authors();
+    return authors(this);
   }
 }
 

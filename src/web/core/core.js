@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // JavaScript wrapper for the parts of libweft that the client uses. It instantiates weft_core.wasm, or
-// weft_core_full.wasm, which is needed for a document's history; complete.js wraps the rest of that module. Positions
-// and lengths are UTF-16 units, as in every JavaScript string; agents and seqs are BigInt; bytes are Uint8Arrays,
-// copied out of the module's memory. All documents of a Core share that memory, so destroy() them.
+// weft_core_full.wasm, which is needed for a document's history (history.js); complete.js wraps the rest of that
+// module. Positions and lengths are UTF-16 units, as in every JavaScript string; agents and seqs are BigInt; bytes are
+// Uint8Arrays, copied out of the module's memory. All documents of a Core share that memory, so destroy() them.
 //
 //     const core = await Core.load(fetch("weft_core.wasm"))      // or bytes, or a WebAssembly.Module
 //     const doc = core.create()
@@ -14,7 +14,6 @@
 
 const STATUS = ["OK", "NO_MEMORY", "MALFORMED", "INVALID", "LIMIT", "RANGE", "UNSUPPORTED", "NOT_FOUND", "CONFLICT",
   "STORAGE", "BEHIND", "COLLECTED"];
-const DIFF_KINDS = ["kept", "inserted", "deleted"];
 const SIDES = ["before", "after"];
 const SCRATCH_SIZE = 4096; // bytes for arguments; longer ones are allocated for the call
 const FORGET_SIZE = 65536; // up to this size, an answer's memory is kept for the next one
@@ -292,50 +291,6 @@ export class Document {
     return new Undo(this, this.core.handle());
   }
 
-  // ------------------------------------------------------------------------------------------ of the complete module
-
-  textAt(version) {
-    this.withVersion("doc_text_at", version);
-    return this.core.text(0);
-  }
-
-  // What is in the text at one version, at the other, or at both: spans in document order.
-  diff(before, after) {
-    check(this.core.with([before, after], (at, lengths) =>
-      this.exports.doc_diff(this.handle, at[0], lengths[0], lengths[1])), "diff");
-    return this.records(40, (data, at, bytes) => {
-      const size = data.getUint32(at + 36, true);
-      return [{
-        agent: data.getBigUint64(at, true), seq: data.getBigUint64(at + 8, true),
-        kind: DIFF_KINDS[data.getUint32(at + 16, true)], length: data.getUint32(at + 24, true),
-        before: data.getUint32(at + 28, true), after: data.getUint32(at + 32, true),
-        text: decoder.decode(bytes.subarray(at + 40, at + 40 + size)),
-      }, size];
-    });
-  }
-
-  // Who wrote the text at a version.
-  blameAt(version) {
-    this.withVersion("doc_blame_at", version);
-    return this.authors();
-  }
-
-  // The names that the agents gave.
-  people() {
-    check(this.exports.doc_people(this.handle), "people");
-    return this.records(12, (data, at, bytes) => {
-      const size = data.getUint32(at + 8, true);
-      const name = decoder.decode(bytes.subarray(at + 12, at + 12 + size));
-      return [{ agent: data.getBigUint64(at, true), name }, size];
-    });
-  }
-
-  // Restores the text of a version, as an edit. Returns patches.
-  restore(version) {
-    this.withVersion("doc_restore", version);
-    return this.core.patches();
-  }
-
   // ---------------------------------------------------------------------------------------------------------- inside
 
   bytes(name, ...rest) {
@@ -357,13 +312,6 @@ export class Document {
       at += size + more;
     }
     return records;
-  }
-
-  authors() {
-    return this.records(28, (data, at) => [{
-      agent: data.getBigUint64(at, true), seq: data.getBigUint64(at + 8, true),
-      index: data.getUint32(at + 20, true), length: data.getUint32(at + 24, true),
-    }, 0]);
   }
 }
 

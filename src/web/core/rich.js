@@ -4,6 +4,7 @@
 // An id is a string, "AGENT.SEQ" with the agent in hex, or ROOT. Values are objects without a prototype. The keys in
 // REFERENCES hold ids, all others hold JSON values, and `undefined` removes a key. Indexes are UTF-16 units.
 import { check, position } from "./core.js";
+import { people } from "./history.js";
 import { canonicalJson } from "./json.js";
 
 export const ROOT = "root";
@@ -210,7 +211,7 @@ export class RichDocument {
         data, bodyNote: reader.id(), resolvedNote: reader.id() };
     }, "rich_comments");
     if (comments.length === 0) return comments;
-    const names = new Map(this.doc.people().map(({ agent, name }) => [agent, name]));
+    const names = new Map(people(this.doc).map(({ agent, name }) => [agent, name]));
     for (const comment of comments) { // only comments that were carried over a renewal may name their own author
       const [agent] = parseId(comment.id), name = names.get(agent) ?? (agent >= RESERVED ? comment.author : null);
       comment.author = typeof name === "string" ? name : null;
@@ -243,7 +244,7 @@ export class RichDocument {
     return this.#callWithValues("rich_add_reply", this.doc.handle, values, ...parseId(thread));
   }
 
-  /** Makes the document equal to ProseMirror's JSON, given as text. Returns patches, like Document.restore(). */
+  /** Makes the document equal to ProseMirror's JSON, given as text. Returns patches, like restore() in history.js. */
   replace(json, { initial = false } = {}) {
     const { core, doc } = this;
     const status = core.withText(json, (at, size) => doc.exports.rich_replace(doc.handle, at, size, initial));

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: MIT
+// The history of a Document of weft_core_full.wasm. It is apart from core.js, so that pages can load it on first use.
+import { check } from "./core.js";
+
+const DIFF_KINDS = ["kept", "inserted", "deleted"];
+const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
+export function textAt(doc, version) {
+  doc.withVersion("doc_text_at", version);
+  return doc.core.text(0);
+}
+
+// What is in the text at one version, at the other, or at both: spans in document order.
+export function diff(doc, before, after) {
+  check(doc.core.with([before, after], (at, lengths) =>
+    doc.exports.doc_diff(doc.handle, at[0], lengths[0], lengths[1])), "diff");
+  return doc.records(40, (data, at, bytes) => {
+    const size = data.getUint32(at + 36, true);
+    return [{
+      agent: data.getBigUint64(at, true), seq: data.getBigUint64(at + 8, true),
+      kind: DIFF_KINDS[data.getUint32(at + 16, true)], length: data.getUint32(at + 24, true),
+      before: data.getUint32(at + 28, true), after: data.getUint32(at + 32, true),
+      text: decoder.decode(bytes.subarray(at + 40, at + 40 + size)),
+    }, size];
+  });
+}
+
+// Who wrote the text at a version.
+export function blameAt(doc, version) {
+  doc.withVersion("doc_blame_at", version);
+  return authors(doc);
+}
+
+// The names that the agents gave.
+export function people(doc) {
+  check(doc.exports.doc_people(doc.handle), "people");
+  return doc.records(12, (data, at, bytes) => {
+    const size = data.getUint32(at + 8, true);
+    const name = decoder.decode(bytes.subarray(at + 12, at + 12 + size));
+    return [{ agent: data.getBigUint64(at, true), name }, size];
+  });
+}
+
+// Restores the text of a version, as an edit. Returns patches.
+export function restore(doc, version) {
+  doc.withVersion("doc_restore", version);
+  return doc.core.patches();
+}
+
+// Reads the answer of a blame call.
+export function authors(doc) {
+  return doc.records(28, (data, at) => [{
+    agent: data.getBigUint64(at, true), seq: data.getBigUint64(at + 8, true),
+    index: data.getUint32(at + 20, true), length: data.getUint32(at + 24, true),
+  }, 0]);
+}
