@@ -6,9 +6,9 @@ if web_found
   foreach name : ['parts', 'types', 'client', 'offline', 'listeners', 'storage', 'access', 'authors', 'clusters',
       'apps', 'backend', 'random', 'files', 'yjs', 'rich_document', 'rich_editors', 'rich_random', 'suggestions',
       'programs']
-    foreach suffix, shard : name in ['client', 'offline'] ? {'_1': '0/2', '_2': '1/2'} : {'': '0/1'}
+    foreach suffix, part : name in ['client', 'offline'] ? {'_1': '0/2', '_2': '1/2'} : {'': '0/1'}
       test('client_' + name + suffix, web_node, args: [files(name + '.mjs'), meson.current_source_dir() / '../golden'],
-        env: client_env + size_tolerance + {'WEFT_SHARD': shard},
+        env: client_env + size_tolerance + {'WEFT_PART': part},
         depends: [weft_binary, core_modules['weft_core']],
         suite: name in ['programs', 'backend', 'rich_random', 'yjs'] ? ['client', 'full'] : ['client'], timeout: 600,
         protocol: 'tap', priority: 10)

@@ -7,8 +7,8 @@ const titleOf = ({ name }) => name.replace(/[A-Z]|\d+/g, (start) => ` ${start.to
 
 export async function run(tests, { skip = null, eachMs = 240000 } = {}) {
   const only = process.env.WEFT_ONLY;
-  const [shard, shards] = (process.env.WEFT_SHARD ?? "0/1").split("/").map(Number); // 1/2: every second test
-  const chosen = tests.filter((_, index) => index % shards === shard)
+  const [part, parts] = (process.env.WEFT_PART ?? "0/1").split("/").map(Number); // 1/2: every second test
+  const chosen = tests.filter((_, index) => index % parts === part)
     .filter((test) => !only || test.name.includes(only) || titleOf(test).includes(only));
   if (skip !== null) {
     console.log(`1..0 # SKIP ${skip}`);
