@@ -46,6 +46,7 @@ const modules = {
   "/history.js": "client/past.js",
   "/rich.js": "client/rich.js",
   "/files.js": "client/files.js",
+  "/http.js": "client/http.js",
   "/core.js": "core/complete.js",
   "/bindings/codemirror.js": "bindings/codemirror.js",
   "/bindings/monaco.js": "bindings/monaco.js",
@@ -75,9 +76,9 @@ const options = {
 // Other people's pages load these, so they have a size limit. A second or two of work makes each 4 % smaller.
 const SMALLER = new Set(["/client.js", "/weft_core.wasm"]);
 
-// The client loads its modules for history, rich text, files and closed documents on first use.
+// The client loads its modules for history, rich text, files, HTTP and closed documents on first use.
 const beside = { name: "modules beside", setup: ({ onResolve }) =>
-  onResolve({ filter: /\/(past|rich|files|closed)\.js$/, namespace: "file" }, ({ kind, path }) =>
+  onResolve({ filter: /\/(past|rich|files|http|closed)\.js$/, namespace: "file" }, ({ kind, path }) =>
     (kind === "dynamic-import" ? { path: path.replace("past", "history"), external: true } : undefined)) };
 
 // Tiptap's extension uses the ProseMirror binding of the package, so that both have the same plugin key.
@@ -213,7 +214,7 @@ const packageFolder = join(dirname(folder), "weft-client");
 rmSync(packageFolder, { recursive: true, force: true });
 mkdirSync(join(packageFolder, "bindings"), { recursive: true });
 for (const [path, bytes] of assets) {
-  if (!/^\/((client|closed|history|rich|files)\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path)) continue;
+  if (!/^\/((client|closed|history|rich|files|http)\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path)) continue;
   writeFileSync(join(packageFolder, path),
     path in modules ? await bundle(path, modules[path], { minify: false, plugins: [coreInside] }) : bytes);
   if (!path.endsWith(".wasm")) continue;

@@ -264,10 +264,10 @@ async function withClock(call) {
 
 async function nodesAreTriedInTurnWithIncreasingDelays() {
   await withClock(async (tick, pause) => {
-    const { session, sockets, notified } = sessionOf(["ws://a", "ws://b"]);
+    const { session, sockets, notified } = sessionOf(["ws://a/", "ws://b/"]);
     session.start();
     await pause();
-    const order = sockets[0].url === "ws://a" ? ["ws://b", "ws://a"] : ["ws://a", "ws://b"];
+    const order = sockets[0].url === "ws://a/" ? ["ws://b/", "ws://a/"] : ["ws://a/", "ws://b/"];
     for (let i = 0; i < 9; i++) {
       const wait = Math.min(200 * 2 ** i, 10000);
       sockets[i].onclose({ code: 1006, reason: "" });

@@ -74,12 +74,10 @@ export class Credentials {
     return failure;
   }
 
-  /** Returns one or two sets of headers to try. In a list, the last token is the document's, the first the user's. */
-  async headers(token) {
+  /** Resolves to the current strings of a document's `token`. */
+  async textsOf(token) {
     if (!this.has(token) || this.isDue(token)) await this.renew();
-    const given = [this.known.get(token)?.text ?? []].flat(), short = given.filter(fitsHeader);
-    const all = short.length > 0 ? short : given;
-    return [...new Set([all.at(-1), all[0]])].map((text) => text ? { Authorization: `Bearer ${text}` } : {});
+    return [this.known.get(token)?.text ?? []].flat();
   }
 
   /** Discards the tokens, after a node has rejected them. */

@@ -22,12 +22,12 @@ export class WeftError extends Error {
 }
 
 export class WeftDocument extends Emitter {
-  #session;
   #options;
   #replication;
   #transaction = null; // the open one: { changes, source }; `changes` is null before its first edit
   #waiters = []; // calls of flush() that wait for a node: { level, id, resolve, reject }
   #away = false; // disconnect() was called
+  #status = null; // the last one that listeners were told
   #rich = null; // see createRich() in rich.js; null until loadRich() has finished
   #loadingRich = null;
   #files = null; // see files.js; null until it is needed
@@ -44,7 +44,6 @@ export class WeftDocument extends Emitter {
     /** The author of the edits from now on: a name that becomes part of the document, or null. */
     this.author = options.author;
     this.token = options.token;
-    this.#session = session;
     this.#options = options;
     this.#replication = new Replication(this, session, options, {
       changed: (changes) => this.#changed(this.#applied(changes), "remote"),
@@ -52,6 +51,7 @@ export class WeftDocument extends Emitter {
       reached: (again) => this.#wake(again),
       refuse: (error) => this.#refuseWaiters(error),
       rich: () => this.#rich,
+      moved: (url) => this.#move(url),
     });
     /** The one text of the document. */
     this.text = new Text({ doc: () => this.#replica.doc, edit: (call) => this.#edit(call),
@@ -77,8 +77,11 @@ export class WeftDocument extends Emitter {
 
   // ------------------------------------------------------------------------------------------------------- asking
 
+  /** After a redirect, the document is not connected until its shard has answered. */
   get status() {
-    return this.#away || this.destroyed ? "disconnected" : this.#session.status;
+    const { status, tries } = this.#session, redirects = this.#replication.room?.redirects;
+    if (this.#away || this.destroyed || status === "disconnected") return "disconnected";
+    return !redirects ? status : redirects + tries > 1 ? "reconnecting" : "connecting";
   }
 
   /** What the user may do, as last reported by a node: "none", "view", "read", "comment", "write" or "manage". */
@@ -171,12 +174,7 @@ export class WeftDocument extends Emitter {
 
   /** Sends an HTTP request as this user to the current or last node. `what`: a path below the document, or `/v1/…`. */
   async http(what = "", options = {}) {
-    const path = what.startsWith("/") ? what : `/v1/docs/${encodeURIComponent(this.name)}${what && `/${what}`}`;
-    const url = new URL(`.${path}`, this.#session.urls[this.#session.url].replace("ws", "http")); // wss: https
-    const [link, account] = await this.#session.credentials.headers(this.token);
-    const send = (credential) => fetch(url, { ...options, headers: { ...options.headers, ...credential } });
-    const response = await send(link);
-    return account && [401, 403].includes(response.status) ? send(account) : response; // it may have a greater right
+    return (await import("./http.js")).requestAs(this, this.#session, what, options);
   }
 
   async #loadFiles(rows) {
@@ -291,7 +289,7 @@ export class WeftDocument extends Emitter {
       this.#away = false;
       this.#session.start();
       if (this.#replication.room !== null) this.#session.add(this.#replication.room, this.token);
-      this.emit("status", this.status);
+      this.statusChanged();
     });
   }
 
@@ -301,7 +299,7 @@ export class WeftDocument extends Emitter {
       this.#away = true;
       if (this.#replication.room !== null) this.#session.remove(this.#replication.room);
       this.#options.left(this);
-      this.emit("status", this.status);
+      this.statusChanged();
     });
   }
 
@@ -336,6 +334,19 @@ export class WeftDocument extends Emitter {
   hurry() {
     this.emit("flush");
     if (!this.destroyed) this.#replication.hurry();
+  }
+
+  get #session() {
+    return this.#replication.session;
+  }
+
+  #move(url) {
+    const { room } = this.#replication;
+    this.#session.remove(room);
+    this.#replication.session = this.#options.move(url);
+    this.#session.start();
+    this.#session.add(room, this.token);
+    this.statusChanged();
   }
 
   // The current replica. Throws if there is none.
@@ -450,8 +461,8 @@ export class WeftDocument extends Emitter {
   }
 
   // The session calls these two.
-  statusChanged(status) {
-    if (!this.destroyed && !this.#away) this.emit("status", status);
+  statusChanged() {
+    if (this.status !== this.#status) this.emit("status", this.#status = this.status);
   }
 
   sessionFailed(error) {

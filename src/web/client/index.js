@@ -71,29 +71,34 @@ function hasIndexeddb() {
 
 // All documents that a user opens at the same nodes share one socket, each with its own token, as far as a node's
 // limits allow. Opening the same document twice takes two sockets. open(name) opens another one with the same options.
-function sessionFor(name, token, wanted, open) {
-  const fits = ({ key, documents }) => Object.entries(wanted).every(([option, value]) => key[option] === value) &&
+// Documents that were redirected share a socket for each shard. from: the connection that redirected this one.
+function sessionFor(name, token, wanted, open, from) {
+  const fits = ({ key, session, documents }) => (!from || session.address === wanted.shard) &&
+    Object.entries(wanted).every(([option, value]) => key[option] === value) &&
     documents.size < DOCUMENTS_MAX && ![...documents].some((document) => document.name === name) &&
     new Set([...documents, { token }].flatMap((each) => each.token)).size <= TOKENS_MAX;
   const shared = [...connections].find(fits);
   if (shared !== undefined) return shared;
   const documents = new Set();
-  const session = new Session({ ...wanted, urls: wanted.urls.split(" "),
-    tokens: () => [...documents].map(({ token }) => token),
-    changed: (status) => {
+  const [first] = from?.signers() ?? []; // its token says who the user is, at every shard
+  const signers = () => [first, ...documents].filter((document) => document && !document.destroyed);
+  const session = new Session({ ...wanted, urls: wanted.urls.split(" "), previous: from?.session,
+    tokens: () => signers().map(({ token }) => token),
+    firstName: () => [...documents][0]?.name,
+    changed: () => {
       connection.searched.clear();
-      documents.forEach((document) => document.statusChanged(status));
+      documents.forEach((document) => document.statusChanged());
     },
     failed: (error) => documents.forEach((document) => document.sessionFailed(error)) });
-  const connection = { key: wanted, session, documents, open, searched: new Set() };
+  const connection = { key: wanted, session, documents, signers, open, searched: new Set() };
   connections.add(connection);
   return connection;
 }
 
-// Called when a document is destroyed or goes offline. The last one closes the connection.
-function leave(connection, document) {
+// Called when a document is destroyed, moves or goes offline. The last one closes the connection.
+function leave(connection, document, forGood = document.destroyed) {
   const { session, documents } = connection;
-  if (document.destroyed) documents.delete(document);
+  if (forGood) documents.delete(document);
   if ([...documents].every(({ offline }) => offline)) session.stop();
   if (documents.size === 0) connections.delete(connection);
 }
@@ -162,8 +167,11 @@ export function connect(url, name, options = {}) {
   if (typeof name !== "string" || name === "") throw new TypeError("weft: connect() needs a document name");
   const { token = null, WebSocket = globalThis.WebSocket } = options;
   if (WebSocket === undefined) throw new TypeError("weft: WebSocket is not available; pass one as an option");
-  const connection = sessionFor(name, token, { urls: urls.join(" "), user, WebSocket, replicas },
-    (other) => connect(url, other, { ...options, connect: true })), { session } = connection;
+  const connectionTo = (shard, from) =>
+    sessionFor(name, token, { urls: urls.join(" "), user, WebSocket, replicas, shard },
+      (other) => connect(url, other, { ...options, connect: true }), from);
+  let connection = connectionTo(null);
+  const { session } = connection;
   const isSaved = storage !== false && (storage || hasIndexeddb());
   const sendsClosed = isSaved && options.sendClosed !== false;
   const store = storage || (isSaved ? new IndexedDBStore({ database }) : new MemoryStore());
@@ -176,6 +184,13 @@ export function connect(url, name, options = {}) {
       tabs: tabs ?? (storage === undefined && hasIndexeddb()),
       scope: database,
       left: (left) => leave(connection, left),
+      move: (shard) => {
+        const from = connection;
+        connection = connectionTo(shard, from);
+        connection.documents.add(document);
+        leave(from, document, true);
+        return connection.session;
+      },
       closed: (closed) => sendsClosed && onClosed(closed, user),
     },
   });

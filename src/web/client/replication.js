@@ -29,7 +29,7 @@ const FILLING_LENGTH_MAX = 1 << 20; // a longer text is not compared as a whole
 
 export class Replication {
   #document;
-  #session;
+  session; // changes when the document moves to another shard
   #options;
   #core;
 
@@ -49,16 +49,17 @@ export class Replication {
   #equal = false; // the node has the same operations
   #opened = Date.now();
   #seen = null; // when a node was last connected, in ms; null if never
+  #isJoined = false; // a node that redirects the document does not count as seen
   #person = null; // whose copy this device has saved, by the nodes' id; null if unknown
   #merged = null; // what others wrote during an absence, from JOINED to the first equal SYNC_POINT
 
   // on: the document's callbacks. changed(changes): others edited. failed(error). For flush(): reached(again), edits
   // made progress (again: a new replica began); refuse(error), edits will never reach their level. rich(): the
-  // result of createRich(), or null.
+  // result of createRich(), or null. moved(url): see room.js.
   constructor(document, session, options, on) {
     this.on = on;
     this.#document = document;
-    this.#session = session;
+    this.session = session;
     this.#options = { ...options, name: document.name, level: session.replicas >= 2 ? session.replicas : DURABLE };
   }
 
@@ -67,13 +68,15 @@ export class Replication {
   changed = () => this.#document.emit("pending", this.#document.pending);
   failed = (error) => this.on.failed({ reason: "not_saved", detail: String(error) });
   gone = (replica) => this.#document.destroyed || this.#tabs?.over(replica);
-  ours = (rows, replica = this.replica) => rowsOf(rows, replica, this.#session.urls);
+  ours = (rows, replica = this.replica) => rowsOf(rows, replica, this.session.urls);
   row = (since) => ({ ...this.#home, delta: this.replica.doc.deltaSince(since ?? undefined), own: [] });
   waiting = (rows) => this.replica.waiting(rows, readVersion(this.room.saved.version));
   syncTarget = () => this.#next ?? this.replica;
   earlier = () => this.replica.ledger.earlier(this.replica.agent);
   save = () => this.persistence.touch();
   later = holdLater;
+  redirected = () => this.#document.statusChanged();
+  moved = (url) => this.on.moved(url);
   loading = (loading) => this.#document.emit("loading", loading);
   refused = () => this.#next === null && this.replica.ledger.summary().count > 0;
   presence = (entries, own, all) => this.#document.presence.receive(entries, own, all);
@@ -136,7 +139,7 @@ export class Replication {
     } catch { // some browsers refuse this to a page that may store nothing
       this.#tabs = null;
     }
-    if (!offline) this.#session.add(this.room, token);
+    if (!offline) this.session.add(this.room, token);
     this.changed();
   }
 
@@ -243,7 +246,7 @@ export class Replication {
 
   /** Call this before an edit. A new author gets a new agent, so that earlier edits keep their author. */
   sign(chosen) {
-    const { replica } = this, author = this.#session.personName || chosen;
+    const { replica } = this, author = this.session.personName || chosen;
     if (replica.signed === author) return;
     if (replica.doc.nextSeq(replica.agent) > 0n) {
       this.flush();
@@ -306,7 +309,7 @@ export class Replication {
   // Identifies the document and the sender in saved rows and in messages to tabs.
   get #home() {
     const { clusters: [cluster], epoch, agent: by } = this.replica;
-    return { cluster, at: this.#session.urls[0], epoch, by };
+    return { cluster, at: this.session.urls[0], epoch, by };
   }
 
   meta() {
@@ -461,7 +464,7 @@ export class Replication {
     const isIts = ({ clusters: ids }) => ids.length === 0 || ids.some((id) => clusters.includes(id));
     const strays = this.#strays.splice(0), isSaved = strays.some(({ cluster }) => clusters.includes(cluster));
     for (const { epoch, cluster, at } of strays) // rows with another URL belong to another document
-      if (this.#session.urls.includes(at) && !clusters.includes(cluster))
+      if (this.session.urls.includes(at) && !clusters.includes(cluster))
         this.persistence.setAside({ epoch, clusters: [cluster] }, { reason: "cluster" });
     if (this.#next?.given.reason === "cluster" && isIts(this.replica)) { // back at a node of the earlier cluster
       this.#next.free();
@@ -482,6 +485,7 @@ export class Replication {
 
   joined(empty, fresh) {
     this.stuck = null;
+    this.#isJoined = true;
     const since = this.#seen ?? this.#opened;
     const absent = Date.now() - since >= ABSENCE_MS || this.replica.ledger.waiting().length > 0;
     this.#filling = empty;
@@ -490,7 +494,8 @@ export class Replication {
   }
 
   closed() {
-    this.#seen = Date.now();
+    if (this.#isJoined) this.#seen = Date.now();
+    this.#isJoined = false;
     this.#merged = null;
     this.#filling = false;
     this.#setSynced(false);

@@ -34,6 +34,8 @@
 //     refused()               whether there are own edits that no node has, now that the user may not write
 //     presence(entries, own, all)  who is there; own: the number of this client; all: the list is complete
 //     error(error, stuck)     { code, reason, detail, permanent }; stuck: nothing more gets through because of it
+//     redirected()            `redirects` has changed
+//     moved(url)              takes the room to the session of the shard at this WebSocket URL
 //     later(ms, call)         sets a timer; returns a function that cancels it
 import { bytesOfHex, equalBytes, withLast } from "./bytes.js";
 import * as CODE from "./codes.js";
@@ -50,6 +52,8 @@ const RETRY_MS = 500; // before retrying after a temporary error; doubles
 const RETRY_MAX_MS = 8000; // up to this
 const SENT_MAX = 1024; // deltas whose acks are tracked separately
 const RESTARTS_MAX = 3; // how often in a row a replica may start over without ever matching the node's
+const REDIRECTS_AT_ONCE = 2; // later ones in a row wait, because the shards' maps may disagree for a moment
+const REDIRECTS_SILENT = 5; // the next one in a row is reported as an error
 const SOON_MS = 1000; // before asking whether the node has the edits that came from another tab
 const SOON_LONG_MS = 3000; // the same if the version is long: a SYNC_POINT usually makes the request unnecessary
 
@@ -75,6 +79,7 @@ export class Room {
     this.presence = null; // the number by which others know this client
     this.retryMs = RETRY_MS;
     this.restarts = 0; // times in a row that the replica has started over
+    this.redirects = 0; // `moved` errors since a node last gave another answer to JOIN
   }
 
   /** The state to save for the next JOIN, even after a restart. */
@@ -112,6 +117,12 @@ export class Room {
     this.host.loading(loading);
   }
 
+  setRedirects(count) {
+    if (this.redirects === count) return;
+    this.redirects = count;
+    this.host.redirected();
+  }
+
   // One timer of each name.
   start(name, ms, call) {
     this.stop(name);
@@ -129,8 +140,8 @@ export class Room {
   // --------------------------------------------------------------------------------------------------- connections
 
   // A node sent HELLO. link: { send(message), ref(), clusters, person, frameBytes, gatherBytes, versionBytes,
-  // expired() }. expired() says whether the document's token has expired; if so, the room is reopened once there is a
-  // new one.
+  // expired(), shardUrl(url) }. expired() says whether the document's token has expired; if so, the room is reopened
+  // once there is a new one. shardUrl() returns the WebSocket URL of a shard, or null if that would give up TLS.
   open(link) {
     if (this.state === "ended") return;
     this.link = link;
@@ -207,10 +218,10 @@ export class Room {
       ...this.joinOptions(mayUseBase && (empty || this.base.size > 0)) });
   }
 
-  joinLater() {
+  joinLater(join = () => this.link && this.join()) {
     this.unsubscribe();
     this.reset("out");
-    this.start("join", this.retryMs, () => this.link && this.join());
+    this.start("join", this.retryMs, join);
     this.retryMs = Math.min(2 * this.retryMs, RETRY_MAX_MS);
   }
 
@@ -342,6 +353,7 @@ export class Room {
     const { epoch: known, empty } = this.host.syncTarget();
     this.state = "in";
     this.number = room;
+    this.setRedirects(0);
     this.setLoading(true);
     if (known === null) this.host.adopt(epoch.slice());
     else if (!equalBytes(epoch, known)) {
@@ -519,6 +531,8 @@ export class Room {
     const ofJoin = ref !== null && ref === this.ref && this.state === "joining";
     const error = { code, reason, detail };
     if (!ofJoin && (ref !== null || this.state !== "in")) return undefined; // about an abandoned request, or ORPHANS
+    if (code === CODE.MOVED) return this.onMoved(detail);
+    this.setRedirects(0);
     if (code === CODE.PRESENCE_REFUSED) return this.host.error({ ...error, permanent: true }); // nothing else to do
     if (code === CODE.EPOCH_MISMATCH) return this.onMismatch(detail, ofJoin);
     if (ofJoin && code === CODE.MISSING && this.base.size > 0) return this.join(false);
@@ -531,6 +545,19 @@ export class Room {
     if (ofJoin && code === CODE.QUARANTINED) return this.link.move(); // other nodes may serve it
     if (ofJoin || number === null) return this.joinLater();
     return this.onRefused(number, code);
+  }
+
+  // Another shard serves the document. The node has closed the room.
+  onMoved(detail) {
+    const url = this.link.shardUrl(detail);
+    this.reset("out");
+    this.host.closed();
+    if (this.redirects === (url ? REDIRECTS_SILENT : 0))
+      this.host.error({ code: CODE.MOVED, reason: "unreachable", detail, permanent: false });
+    this.setRedirects(this.redirects + 1);
+    if (url === null) this.joinLater();
+    else if (this.redirects > REDIRECTS_AT_ONCE) this.joinLater(() => this.host.moved(url));
+    else this.host.moved(url);
   }
 
   onMismatch(detail, ofJoin) {

@@ -4,6 +4,9 @@
 //   idle -> connecting -> greeting (HELLO is sent) -> ready -> waiting (back-off) -> connecting to the next node ...
 //     ^                                                 |
 //     '--- stop() --------------------------------------'--> ended: the node said that retrying is pointless
+//
+// The session of a shard begins at the shard's URL. If that fails, it continues with the nodes of the list, which say
+// where its documents are now.
 import * as CODE from "./codes.js";
 import { Credentials } from "./credentials.js";
 import { hold } from "./emitter.js";
@@ -21,8 +24,12 @@ const STEADY_MS = 5000; // a connection that lasts this long counts as good
 const RENEW_MS = 5000; // before retrying a failed token request
 const TIMER_MS_MAX = 2 ** 31 - 1;
 const REFUSED_MAX = 5; // report an error after this many failures, if we have never been connected
+const NAME_LENGTH_MAX = 400; // in a URL. A longer name is invalid, and must not make the connection fail
 const TOO_BIG = 1009; // WebSocket close code: the message was too large
 const FRAME_BYTES_MIN = 32768 + 64; // the frame size that a node must accept for a delta to fit
+
+let refs = 0; // unique across sessions, because a room may move from one to another
+const nextRef = () => ++refs;
 
 /** Turns an http or ws URL into a WebSocket URL. Throws a TypeError if that is not possible. */
 export function socketUrl(url, base) {
@@ -47,9 +54,10 @@ function orderOf(urls) {
 export class Session {
   // urls: WebSocket URLs. WebSocket: the class. tokens(): the `token` of each document. replicas: n >= 2 asks for
   // replicated:n. changed(status): connecting, connected, reconnecting, disconnected. failed(error): if the error is
-  // permanent, the session has ended.
-  constructor({ urls, WebSocket, tokens = () => [], replicas = 0, changed, failed }) {
-    Object.assign(this, { urls, WebSocket, replicas, changed, failed });
+  // permanent, the session has ended. firstName(): of a document, by which a proxy may choose the shard. shard: a
+  // WebSocket URL to try first. previous: the session that was redirected there.
+  constructor({ urls, WebSocket, tokens = () => [], replicas = 0, changed, failed, firstName, shard, previous }) {
+    Object.assign(this, { urls, WebSocket, replicas, changed, failed, firstName });
     this.credentials = new Credentials(tokens);
     this.fresh = false; // the node has refused the last tokens, and these are new
     this.rooms = new Map(); // each with the `token` of its document
@@ -57,10 +65,10 @@ export class Session {
     this.status = "disconnected";
     this.ended = null; // the error that it ended with
     this.order = orderOf(urls);
+    if (shard) this.order.unshift(urls.push(shard) - 1);
     this.url = this.order[0];
     this.tries = 0; // since the last good connection
     this.left = new Map(); // ref of an unanswered JOIN -> name of the document that was closed meanwhile
-    this.refs = 0;
     this.socket = null;
     this.queued = null; // events that wait while a message is being decompressed
     this.ready = false;
@@ -70,8 +78,14 @@ export class Session {
     this.edited = 0; // when the first edit since then was sent
     this.connections = 0;
     // Others see one person for all connections with the same secret. Node 18 has no crypto: a new person each time.
-    this.secret = globalThis.crypto?.getRandomValues(new Uint8Array(16)) ?? null;
-    this.greetings = 0; // HELLOs sent so far; of several connections, the latest counts
+    this.secret = previous?.secret ?? globalThis.crypto?.getRandomValues(new Uint8Array(16)) ?? null;
+    this.greetings = previous?.greetings ?? 0; // HELLOs sent so far; of several connections, the latest counts
+    this.personName = previous?.personName;
+  }
+
+  /** The URL of the current node, or of the one to try next. */
+  get address() {
+    return this.urls[this.url];
   }
 
   /** Adds a room, and opens it as soon as a node is connected and `token` has been resolved. */
@@ -84,6 +98,7 @@ export class Session {
 
   remove(room) {
     this.rooms.delete(room);
+    for (const [number, each] of this.numbers) if (each === room) this.numbers.delete(number);
     if (room.state === "joining") this.left.set(room.ref, room.name);
     room.leave();
   }
@@ -141,7 +156,9 @@ export class Session {
     this.set("connect", CONNECT_MS, () => this.lose());
     let socket;
     try {
-      socket = new this.WebSocket(this.urls[this.url], PROTOCOL);
+      const url = new URL(this.address), name = this.firstName?.();
+      if (name) url.searchParams.set("doc", name.slice(0, NAME_LENGTH_MAX));
+      socket = new this.WebSocket(url.href, PROTOCOL);
     } catch (error) {
       hold(() => this.end({ code: CODE.BAD_REQUEST, reason: "bad_url", detail: String(error) }));
       return;
@@ -152,7 +169,7 @@ export class Session {
     socket.onopen = mine(() => {
       this.send({ type: "HELLO", version: VERSION, client: PROGRAM, replicas: this.replicas, secret: this.secret,
         connection: ++this.greetings, credentials: texts });
-      const link = { send: (message) => this.send(message), ref: () => ++this.refs };
+      const link = { send: (message) => this.send(message), ref: nextRef };
       for (const [room, token] of this.rooms) if (this.credentials.has(token)) room.joinEarly(link);
     });
     socket.onmessage = mine((event) => this.inOrder(() => this.receive(event.data)));
@@ -273,7 +290,8 @@ export class Session {
     const mine = this.socket, token = this.rooms.get(room);
     room.open({
       send: (message) => this.socket === mine && this.send(message),
-      ref: () => ++this.refs,
+      ref: nextRef,
+      shardUrl: (url) => (/^wss/.test(this.address) && !/^https/.test(url) ? null : socketUrl(url)),
       move: () => this.socket === mine && this.move(0),
       clusters: this.clusters,
       person: this.person,
@@ -343,7 +361,7 @@ export class Session {
 
   // The connection is dead: try the next node after a delay.
   lose() {
-    const url = this.urls[this.url];
+    const url = this.address;
     this.next();
     this.wait();
     if (this.connections === 0 && this.tries === REFUSED_MAX) this.refused(url);
