@@ -5,7 +5,7 @@
 
 source src/packages/commands.sh
 
-# Builds the last release (the newest commit named in the changelog) in build/last, without pages.
+# Builds the last release (the newest commit named in the changelog) in build/last, with its own pages.
 build_last_release() {
   local commit folder=build/last
   commit=$(grep -om 1 'commit `[0-9a-f]*`' CHANGELOG.md | grep -o '[0-9a-f]\{7,\}') ||
@@ -17,10 +17,9 @@ build_last_release() {
     git archive "$commit" | tar -x -C $folder/source
     echo "$commit" >$folder/commit
   fi
+  modules $folder/source/src/web --omit=dev
   export GIT_CEILING_DIRECTORIES=$PWD/build # so that it doesn't get this checkout's version
-  [ -e $folder/build/build.ninja ] ||
-    meson setup $folder/build $folder/source --buildtype=release -Dtests=disabled -Dwasm=disabled \
-      -Dweb=disabled >/dev/null
+  configure $folder/build $folder/source --buildtype=release -Dtests=disabled -Dwasm=enabled -Dweb=enabled
   ninja_in $folder/build weft
 }
 

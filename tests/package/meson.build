@@ -30,7 +30,7 @@ test('release_upgrade', import('python').find_installation('python3'), args: fil
     'PYTHONPATH': meson.project_source_root() / 'tests/integration',
     'WEFT_RELEASE': meson.project_build_root() / 'last/build/weft',
   },
-  depends: [weft_binary, libweft], suite: 'release', timeout: 300, protocol: 'tap')
+  depends: [weft_binary, libweft], suite: 'release', timeout: 600, protocol: 'tap')
 packaged_tests = [
   ['debian_12', 'debian.py', {'WEFT_DEBIAN': 'bookworm'}],
   ['debian_13', 'debian.py', {'WEFT_DEBIAN': 'trixie'}],

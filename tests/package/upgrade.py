@@ -1,32 +1,25 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Upgrades a cluster from the last release to this build, node by node, and downgrades it again while people type."""
+"""Upgrades a cluster from the last release to this build, node by node, while people type and others are offline."""
+import contextlib
 import os
 import secrets
+import shutil
+import subprocess
 
 from support.cluster import BINARY, Cluster, Failed, wait_until, weft
 from support.tap import Skip, run, say
 from support.writer import Writer
 
 RELEASE = os.environ["WEFT_RELEASE"]
+BROWSERS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "upgrade_browsers.mjs")
 
 
-def replace(cluster, binary, writers):
-    """Gives each node another binary, one after the other. Each must have new edits before the next one follows."""
-    for node in cluster:
-        node.stop()
-        node.binary = binary
-        node.start()
-        cluster.wait_joined()
-        before = [writer.written for writer in writers]
-        wait_until(lambda before=before: all(writer.written > count + 10 for writer, count in zip(writers, before)),
-                   30, "everybody goes on writing")
-
-
-def upgrade_and_back():
-    """nobody loses an edit while the nodes are upgraded and downgraded, and all nodes agree in between"""
+@contextlib.contextmanager
+def released_cluster():
+    """Three nodes of the last release. In the end, their data must be sound and their logs free of errors."""
     if not os.path.exists(RELEASE):
-        raise Skip("./dev test release builds the last release")
+        raise Skip("the last release is not built; ./dev test release builds it")
     with Cluster(3) as cluster:
         key = f"{cluster.folder}/key"
         with open(os.open(key, os.O_CREAT | os.O_WRONLY, 0o600), "w", encoding="ascii") as file:
@@ -34,20 +27,7 @@ def upgrade_and_back():
         for node in cluster:
             node.binary = RELEASE
             node.options = ["--cluster-key", key]
-        cluster.start()
-        places = [(node.address, 9338) for node in cluster]
-        with Writer("shared", places[:], name="a") as one, \
-                Writer("shared", places[1:] + places[:1], name="b") as two, \
-                Writer("own", places[2:] + places[:2]) as three:
-            writers = [one, two, three]
-            for binary, what in ((BINARY, "upgrade"), (RELEASE, "downgrade"), (BINARY, "another upgrade")):
-                replace(cluster, binary, writers)
-                say(f"after the {what}: {[writer.written for writer in writers]} edits; the longest took "
-                    f"{max(writer.longest for writer in writers):.1f} s")
-        three.check(cluster.wait_equal("own"))
-        text = cluster.wait_equal("shared")
-        for writer in (one, two):
-            writer.check(text)
+        yield cluster.start()
         cluster.verify()
         for node in cluster:
             weft("check", node.data)
@@ -57,4 +37,66 @@ def upgrade_and_back():
                 raise Failed(f"{node.name} complains: {bad[:3]}")
 
 
-run(upgrade_and_back)
+@contextlib.contextmanager
+def load(cluster):
+    """Three writers, of which two share a document. In the end, all nodes must have each of their edits once."""
+    places = [(node.address, 9338) for node in cluster]
+    with Writer("shared", places[:], name="a") as one, \
+            Writer("shared", places[1:] + places[:1], name="b") as two, \
+            Writer("own", places[2:] + places[:2]) as three:
+        writers = [one, two, three]
+        yield writers
+    say(f"{[writer.written for writer in writers]} edits; the longest took "
+        f"{max(writer.longest for writer in writers):.1f} s")
+    three.check(cluster.wait_equal("own"))
+    text = cluster.wait_equal("shared")
+    for writer in (one, two):
+        writer.check(text)
+
+
+def replace(cluster, node, binary, writers):
+    """Gives a node another binary, and waits until everybody has written more."""
+    node.stop()
+    node.binary = binary
+    node.start()
+    cluster.wait_joined()
+    before = [writer.written for writer in writers]
+    wait_until(lambda: all(writer.written > count + 10 for writer, count in zip(writers, before)), 30,
+               "everybody goes on writing")
+
+
+def upgrade_and_back():
+    """nobody loses an edit while the nodes are upgraded, downgraded and upgraded again"""
+    with released_cluster() as cluster, load(cluster) as writers:
+        for binary in (BINARY, RELEASE, BINARY):
+            for node in cluster:
+                replace(cluster, node, binary, writers)
+
+
+def upgrade_with_browsers():
+    """offline edits that were made in the last release's page arrive during and after an upgrade under load"""
+    if not any(map(shutil.which, ("chromium-headless-shell", "chromium"))):
+        raise Skip("no chromium")
+    with released_cluster() as cluster:
+        for name in ("shared", "diary"):
+            weft("put", cluster[0].url, name, "--replicas", "3", stdin=b"Before the upgrade.\n")
+        with subprocess.Popen(["node", BROWSERS, *(node.url for node in cluster)], stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE, text=True) as browsers:
+            def wait_for_browsers():
+                line = browsers.stdout.readline()
+                if not line:
+                    raise Failed("the browsers have failed")
+                say(line.strip())
+
+            wait_for_browsers()
+            with load(cluster) as writers:
+                for node in cluster:
+                    replace(cluster, node, BINARY, writers)
+                    print("upgraded", file=browsers.stdin, flush=True)
+                    wait_for_browsers()
+            browsers.communicate("stopped\n")
+        if browsers.returncode != 0:
+            raise Failed("the browsers have failed")
+
+
+run(upgrade_and_back, upgrade_with_browsers)

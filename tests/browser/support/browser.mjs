@@ -35,4 +35,5 @@ function patient(context) {
 export const launch = async (...more) =>
   (await chromium.launch({ ...options, args: [...args, ...more] })).on("context", patient);
 // With a profile in a folder, which outlives the browser.
-export const launchProfile = async (folder) => patient(await chromium.launchPersistentContext(folder, options));
+export const launchProfile = async (folder, more = {}) =>
+  patient(await chromium.launchPersistentContext(folder, { ...options, ...more }));
