@@ -10,6 +10,7 @@ base_sources = files(
   'ordmap.c',
   'pool.c',
   'quote.c',
+  'slots.c',
   'status.c',
   'utf8.c',
   'varint.c',

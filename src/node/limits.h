@@ -184,6 +184,7 @@
 #define PULL_BATCH_BYTES (512U << 10) // of its response
 #define PULL_STAGED_BYTES (4U << 20)  // with more waiting for the disk, no batch is requested
 #define PULL_RETRY_MS 500U
+#define SHARDS_MAX 64U
 #define COMPARISONS_MAX 4U           // members to compare documents with at the same time
 #define COMPARISON_PATIENCE_MS 1000U // until the next one starts; it would find much the same
 #define FETCHES_MAX 8U               // pulls for documents from one member at the same time

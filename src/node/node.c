@@ -109,6 +109,40 @@ static enum weft_status set_name(struct node *node, struct span given)
                     record_text_encode(&node->scratch, span_of_text(node->name)));
 }
 
+/// Sets the node's shard, which can never change.
+static enum weft_status set_shard(struct node *node, struct span given)
+{
+    struct span value;
+    struct span stored = span_of_text(SHARD_FIRST);
+    enum weft_status status =
+        node->store->get(node->store, &value, STORE_META, span_of_text(RECORD_META_SHARD));
+    bool is_stored = status == WEFT_OK;
+    if (is_stored)
+        status = record_text_decode(&stored, value);
+    if (status && status != WEFT_NOT_FOUND)
+        return status;
+    struct span name = given.size > 0 ? given : stored;
+    if (!shard_name_valid(name))
+        return WEFT_MALFORMED;
+    if (!span_equal(name, stored) &&
+        (is_stored || node->store->last(node->store, &value, STORE_DOCUMENTS) != WEFT_NOT_FOUND)) {
+        node_log(node, NODE_LOG_ERROR, "wrong_shard",
+                 "reason=\"the directory belongs to shard %.*s; a node of another shard needs an "
+                 "empty one\"",
+                 (int)stored.size, (const char *)stored.data);
+        return WEFT_CONFLICT;
+    }
+    memcpy(node->shard, name.data, name.size);
+    if (!is_stored && given.size == 0)
+        return WEFT_OK;
+    if (snprintf(node->shard_url, sizeof(node->shard_url), "%s/shard/%s/", node->client_address,
+                 node->shard) >= (int)sizeof(node->shard_url))
+        return WEFT_LIMIT;
+    node->scratch.size = 0;
+    return put_meta(node, RECORD_META_SHARD,
+                    record_text_encode(&node->scratch, span_of_text(node->shard)));
+}
+
 static void init(struct node *node, const struct node_config *config)
 {
     node->allocator = config->allocator;
@@ -149,6 +183,9 @@ static enum weft_status open_store(struct node *node, const struct node_config *
         !take_name(node->build, config->build))
         return WEFT_MALFORMED;
     enum weft_status status = upgrade_load(node);
+    if (status)
+        return status;
+    status = set_shard(node, config->shard);
     if (status)
         return status;
     status = set_name(node, config->name);

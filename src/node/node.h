@@ -73,7 +73,8 @@ struct node_config {
     struct span pull_address;
     struct span client_address; // http://HOST:PORT for browsers; empty: they cannot connect
     struct span build;          // version of the program, shown to the other members; may be empty
-    const struct span *seeds;   // gossip addresses of members to join
+    struct span shard; // empty: the stored one; without that, SHARD_FIRST, and no line in the map
+    const struct span *seeds; // gossip addresses of members to join
     size_t seed_count;
     // The data was copied from another cluster, so this node starts a new cluster with its own id.
     // Happens only once per copy.

@@ -31,6 +31,7 @@ enum node_flag {
     NODE_ACCESS_CHANGED = 8, // rights may have changed
     NODE_EXPOSED = 16,       // a member has access control, and this node does not
     NODE_COPYING = 32,       // this node has joined a cluster: what its clients have is incomplete
+    NODE_MAP_CHANGED = 64,   // slots may have moved, or have arrived here
 };
 
 struct node {
@@ -55,6 +56,8 @@ struct node {
     char pull_address[PEER_NAME_BYTES_MAX + 1];
     char client_address[PEER_NAME_BYTES_MAX + 1];
     char build[PEER_NAME_BYTES_MAX + 1];
+    char shard[SHARD_NAME_BYTES_MAX + 1];
+    char shard_url[PEER_NAME_BYTES_MAX + 1]; // empty: this node does not add itself to the map
 
     // Life cycle.
     uint64_t started_ms;

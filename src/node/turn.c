@@ -230,8 +230,8 @@ static void move_clients(struct node *node)
 static void tick(struct node *node, uint64_t late_ms)
 {
     client_tick(node, late_ms);
+    access_list_refresh(node);
     if (node->guard) {
-        access_list_refresh(node);
         rights_review(node);
         if (node->now_ms - node->requests.reviewed_ms >= REQUEST_REVIEW_MS)
             request_review(node, false);

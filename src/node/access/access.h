@@ -6,12 +6,13 @@
 //                                     +--> access_right() --> one of enum right
 //   .weft/access --> rules -----------+
 //
-// A node without a guard uses nothing of this. Private to node/. May include: base/, codec/, weft/,
+// A node without a guard uses only the map of shards. Private to node/. May include: base/, codec/, weft/,
 // node/.
 #ifndef WEFT_NODE_ACCESS_H
 #define WEFT_NODE_ACCESS_H
 
 #include "base/bytes.h"
+#include "base/slots.h"
 #include "node/access/rules.h"
 #include "node/ports.h"
 #include "node/rooms/rooms.h"
@@ -35,9 +36,10 @@ struct allowance {
 #define ALLOWANCES_COUNT 256U
 
 struct access {
-    struct room *list; // pinned; NULL: not opened yet, or no guard
+    struct room *list; // pinned; NULL: not opened yet, or not needed
     bool readable;     // if false, only the control socket may do anything
     struct rules rules;
+    struct shard_map *map;  // owned; NULL: the cluster has no shards
     uint32_t loads;         // list->loads when the rules were read
     uint32_t spliced;       // lines that changed since the last refresh
     uint32_t ended_count;   // grants that had ended at the last refresh

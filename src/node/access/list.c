@@ -4,12 +4,15 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/spans.h"
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/rooms/room.h"
+#include "node/storage/doc_store.h"
 #include "node/storage/documents.h"
 
 // After this many lines have changed between two refreshes, reading the whole list is cheaper.
@@ -89,17 +92,37 @@ static enum weft_status read_list(struct node *node, struct access *access)
     return status;
 }
 
+/// Returns whether this node uses the list. Without access control, it needs only the map.
+static bool is_needed(struct node *node)
+{
+    struct span name = span_of_text(ACCESS_LIST);
+    struct doc_store_head head;
+    return node->guard || node->access.list || node->shard_url[0] || !shard_map_is_first(node) ||
+           documents_find(node, name) ||
+           (doc_store_head(&head, &node->storage.doc_store, name) == WEFT_OK && head.recorded);
+}
+
+static enum weft_status read_map(struct node *node, struct rules *rules)
+{
+    enum weft_status status = rules->map_changed ? shard_map_load(node) : WEFT_OK;
+    rules->map_changed = status != WEFT_OK;
+    return status;
+}
+
 void access_list_refresh(struct node *node)
 {
     struct access *access = &node->access;
     bool was_readable = access->readable;
-    if (!node->guard)
+    if (!is_needed(node))
         return;
     enum weft_status status = read_list(node, access);
+    if (status == WEFT_OK)
+        status = read_map(node, &access->rules);
     struct rule_range ended = rules_ended(&access->rules, node->clock->wall_ms(node->clock));
     uint32_t ended_count = (uint32_t)(ended.end - ended.first);
     access->readable = status == WEFT_OK;
-    if (access->changed || access->readable != was_readable || access->ended_count != ended_count)
+    if (node->guard &&
+        (access->changed || access->readable != was_readable || access->ended_count != ended_count))
         node->pending_flags |= NODE_ACCESS_CHANGED;
     access->changed = false;
     access->spliced = 0;
@@ -119,6 +142,7 @@ void access_list_finish(struct node *node)
         room_unpin(node, access->list);
     }
     rules_clear(node, &access->rules);
+    shard_map_finish(node);
 }
 
 bool access_list_admits_anyone(const struct node *node, enum right right)
@@ -167,13 +191,6 @@ bool access_list_invitation_ended(const struct node *node, const struct rule *in
 
 // ----------------------------------------------------------------------------------------- editing
 
-/// An edit of the list: it deletes the rules that are doomed, and appends `text`.
-struct list_edit {
-    struct weft_buffer text;
-    bool failed; // memory ran out
-    uint32_t doomed;
-};
-
 static void put(struct list_edit *edit, struct span text)
 {
     edit->failed |= weft_buffer_append(&edit->text, text.data, text.size) != WEFT_OK;
@@ -184,12 +201,20 @@ static void put_text(struct list_edit *edit, const char *text)
     put(edit, span_of_text(text));
 }
 
+void list_edit_printf(struct list_edit *edit, const char *format, ...)
+{
+    char text[SLOT_SET_TEXT_BYTES + 256];
+    va_list arguments;
+    va_start(arguments, format);
+    int size = vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    assert(size >= 0 && (size_t)size < sizeof(text));
+    put(edit, (struct span){(const uint8_t *)text, (size_t)size});
+}
+
 static void put_number(struct list_edit *edit, const char *before, uint64_t number)
 {
-    char digits[24];
-    snprintf(digits, sizeof(digits), "%" PRIu64, number);
-    put_text(edit, before);
-    put_text(edit, digits);
+    list_edit_printf(edit, "%s%" PRIu64, before, number);
 }
 
 static void put_who(struct list_edit *edit, const char *before, struct span who)
@@ -209,7 +234,7 @@ static void put_pattern(struct list_edit *edit, struct span pattern)
     put_text(edit, "\n");
 }
 
-static void doom(struct list_edit *edit, struct rule *rule)
+void list_edit_delete(struct list_edit *edit, struct rule *rule)
 {
     edit->doomed += !rule->doomed;
     rule->doomed = true;
@@ -218,7 +243,7 @@ static void doom(struct list_edit *edit, struct rule *rule)
 static void doom_all(struct list_edit *edit, struct rule_range range)
 {
     for (; range.first < range.end; range.first++)
-        doom(edit, *range.first);
+        list_edit_delete(edit, *range.first);
 }
 
 /// Deletes a revocation that a new one replaces. The new one gets a later time, so that it has
@@ -227,7 +252,7 @@ static void replace_revocation(struct list_edit *edit, struct rule *rule, uint64
 {
     if (rule->time_ms >= *time_ms && rule->time_ms - *time_ms < CLOCK_SKEW_MS_MAX)
         *time_ms = rule->time_ms + 1;
-    doom(edit, rule);
+    list_edit_delete(edit, rule);
 }
 
 static void revoke_links(struct list_edit *edit, const struct rules *rules, struct span pattern,
@@ -292,7 +317,7 @@ static void replace_grants(struct list_edit *edit, const struct rules *rules,
         struct rule *rule = *range.first;
         bool stays = right_includes(change->right, rule->right) && rule->time_ms > change->until_ms;
         if (span_equal(rule->pattern, change->pattern) && !stays)
-            doom(edit, rule);
+            list_edit_delete(edit, rule);
     }
 }
 
@@ -368,7 +393,7 @@ static void invite(struct list_edit *edit, const struct node *node,
         if (access_list_invitation_ended(node, rule) ||
             (span_equal(rule->pattern, change->pattern) && rule->right == change->right &&
              rule->time_ms <= change->until_ms))
-            doom(edit, rule);
+            list_edit_delete(edit, rule);
     }
     put_source(edit, rules, change);
     put_who(edit, "invite ", change->who);
@@ -464,19 +489,36 @@ static enum weft_status apply(struct access *access, const struct list_edit *edi
     return status;
 }
 
+bool list_edit_begin(struct list_edit *edit_out, struct node *node)
+{
+    *edit_out = (struct list_edit){.failed = false};
+    weft_buffer_init(&edit_out->text, &node->allocator);
+    access_list_refresh(node);
+    return node->access.readable;
+}
+
+enum weft_status list_edit_end(struct list_edit *edit, struct node *node, uint64_t agent)
+{
+    struct access *access = &node->access;
+    enum weft_status status = apply(access, edit, agent);
+    weft_buffer_finish(&edit->text);
+    for (uint32_t i = 0; status && edit->doomed > 0 && i < access->rules.line_count; i++)
+        access->rules.lines[i].rule->doomed = false;
+    access->edits += status == WEFT_OK;
+    return status;
+}
+
 enum weft_status access_list_edit(struct node *node, const struct access_change *change,
                                   uint64_t agent)
 {
     struct access *access = &node->access;
     uint64_t wall_ms = node->clock->wall_ms(node->clock);
-    access_list_refresh(node);
-    if (!access->readable)
+    struct list_edit edit;
+    if (!list_edit_begin(&edit, node))
         return WEFT_NO_MEMORY; // the caller has loaded the document
     enum weft_status status = check_change(access, change);
     if (status)
         return status;
-    struct list_edit edit = {.failed = false};
-    weft_buffer_init(&edit.text, &node->allocator);
     struct rule_range ended = rules_ended(&access->rules, wall_ms);
     if (ended.end - ended.first > ENDED_PER_EDIT)
         ended.end = ended.first + ENDED_PER_EDIT;
@@ -491,10 +533,8 @@ enum weft_status access_list_edit(struct node *node, const struct access_change 
         revoke(&edit, &access->rules, change->who, wall_ms);
     else
         revoke_links(&edit, &access->rules, change->pattern, wall_ms);
-    status = charge(node, change, edit.text.size) ? apply(access, &edit, agent) : WEFT_LIMIT;
-    weft_buffer_finish(&edit.text);
-    for (uint32_t i = 0; status && edit.doomed > 0 && i < access->rules.line_count; i++)
-        access->rules.lines[i].rule->doomed = false;
-    access->edits += status == WEFT_OK;
-    return status;
+    bool allowed = charge(node, change, edit.text.size);
+    edit.failed |= !allowed; // so nothing is applied
+    status = list_edit_end(&edit, node, agent);
+    return allowed ? status : WEFT_LIMIT;
 }

@@ -17,7 +17,7 @@
 // A revocation's id is the hash of its line. Its time starts with a zero, which weft 0.9 reads but
 // never writes; without the zero, a revocation only ends what was issued before that time. Spaces
 // and percent signs in a name are written as %20 and %25. Unreadable lines are ignored. See
-// docs/decisions/0031-revocations-have-ids.md. Private to node/. May include: node/state.h.
+// docs/decisions/0031-revocations-have-ids.md, and shard_map.h for the lines about shards. Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_LIST_H
 #define WEFT_NODE_LIST_H
 
@@ -33,6 +33,24 @@ bool access_list_admits_anyone(const struct node *node, enum right right);
 bool access_list_locks_out(const struct access *access, struct span who);
 /// Returns whether the link of a RULE_INVITE has expired or was revoked.
 bool access_list_invitation_ended(const struct node *node, const struct rule *invitation);
+
+/// An edit of the list: it appends `text`, and deletes the rules that are doomed.
+struct list_edit {
+    struct weft_buffer text;
+    bool failed; // memory ran out
+    uint32_t doomed;
+};
+
+/// Brings the rules up to date, and starts an edit. It needs no cleanup while it is empty.
+/// @return false if the list cannot be read.
+bool list_edit_begin(struct list_edit *edit_out, struct node *node);
+__attribute__((format(printf, 2, 3))) void list_edit_printf(struct list_edit *edit,
+                                                            const char *format, ...);
+void list_edit_delete(struct list_edit *edit, struct rule *rule);
+/// Applies an edit as `agent`, and frees it.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status list_edit_end(struct list_edit *edit, struct node *node,
+                                             uint64_t agent);
 
 enum access_verb {
     ACCESS_GRANT,  // gives `who` a right to `pattern`; RIGHT_NONE takes it back

@@ -5,5 +5,7 @@ node_sources += files(
   'principal.c',
   'rules.c',
   'sender.c',
+  'shard_map.c',
+  'shard_map_edit.c',
   'writers.c',
 )

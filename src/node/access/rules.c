@@ -81,15 +81,19 @@ static void read_who(struct rule *rule, struct span *line)
         memcpy(to, folded, size);
 }
 
-static bool read_number(uint64_t *number_out, struct span *line)
+bool rule_parse_number(uint64_t *number_out, struct span word)
 {
     char digits[DIGITS_MAX + 1] = "";
-    struct span word = span_split(line, ' ');
     if (word.size == 0 || word.size > DIGITS_MAX)
         return false;
     memcpy(digits, word.data, word.size);
     *number_out = strtoull(digits, NULL, 10);
     return strspn(digits, "0123456789") == word.size;
+}
+
+static bool read_number(uint64_t *number_out, struct span *line)
+{
+    return rule_parse_number(number_out, span_split(line, ' '));
 }
 
 static enum rule_kind read_grant(struct rule *rule, struct span line)
@@ -150,6 +154,10 @@ static enum rule_kind parse(struct rule *rule)
     struct span line = {rule->line.data, rule->line.size - 1};
     struct span verb = span_split(&line, ' ');
     rule->time_ms = RULE_FOREVER;
+    if (span_is(verb, "shard") || span_is(verb, "slots")) {
+        rule->pattern = (struct span){rule->line.data, rule->line.size - 1};
+        return RULE_SHARD;
+    }
     if (span_is(verb, "until"))
         return read_temporary_grant(rule, line);
     if (span_is(verb, "grant"))
@@ -315,6 +323,7 @@ static void index_add(struct rules *rules, struct rule *rule, bool sorted)
         index->items[at] = rule;
         index->count++;
     }
+    rules->map_changed |= rule->key.kind == RULE_SHARD;
     rules->public_reads += is_public_read(rule);
     rules->grant_bytes += limited_size(rule);
 }
@@ -332,6 +341,7 @@ static void index_remove(struct rules *rules, struct rule *rule)
         index->count--;
         memmove(index->items + at, index->items + at + 1, (index->count - at) * sizeof(rule));
     }
+    rules->map_changed |= rule->key.kind == RULE_SHARD;
     rules->public_reads -= is_public_read(rule);
     rules->grant_bytes -= limited_size(rule);
 }

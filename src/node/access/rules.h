@@ -28,6 +28,7 @@ enum rule_kind {
     RULE_ADMIT,      // ends the lockout of a person
     RULE_INVITE,     // only notes that a link with a name was made; it gives no right
     RULE_LINKS,      // revokes the links to documents
+    RULE_SHARD,      // a line of the map (shard_map.h)
 };
 
 enum rule_whom { WHOM_LINKS, WHOM_ANYONE, WHOM_GROUP, WHOM_PERSON };
@@ -43,7 +44,7 @@ struct rule_key {
 struct rule {
     struct rule_key key;
     struct span line;    // with its line break
-    struct span pattern; // RULE_GRANT, RULE_OPERATE, RULE_LINKS
+    struct span pattern; // RULE_GRANT, RULE_OPERATE, RULE_LINKS; RULE_SHARD: the whole line
     struct span by;      // of a temporary grant: the names whose revocation ends it, one per line
     // Unix time. For a grant, when it ends, or RULE_FOREVER. For a revocation, tokens that were
     // issued earlier are void.
@@ -82,6 +83,7 @@ struct rules {
     uint32_t line_capacity;
     struct rule_index indexes[RULE_ORDERS];
     uint32_t public_reads; // grants that let anyone read or more
+    bool map_changed;      // a RULE_SHARD was added or removed; the reader resets this
     uint64_t grant_bytes;  // of the lines of all grants and invitations
 };
 
@@ -116,6 +118,8 @@ uint64_t rules_length(const struct rules *rules);
 
 /// Returns whether a rule has its line break. Only the last one may lack it.
 bool rule_is_finished(const struct rule *rule);
+/// Reads a word that consists of decimal digits.
+bool rule_parse_number(uint64_t *number_out, struct span word);
 /// Returns the key of a name as the API spells it: "anyone", "group:NAME" or a person.
 struct rule_key rule_key_of(struct span who, enum rule_kind kind);
 

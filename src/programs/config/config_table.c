@@ -37,6 +37,8 @@ static const struct config_option table[] = {
      .help = "start a separate cluster from a copy of another one's data; takes effect once"},
     {"node", CONFIG_TEXT, .offset = FIELD(node_name), .value = "NAME",
      .help = "name of this node; default: the name it had before, or a new one"},
+    {"shard", CONFIG_TEXT, .offset = FIELD(shard), .value = "NAME",
+     .help = "shard of this node, which never changes; a cluster's first shard is a"},
     {"cluster_key", CONFIG_TEXT, .offset = FIELD(cluster_key_path), .value = "FILE",
      .secret_file = true,
      .help = "file with the key that all nodes share; needed for nodes on other machines"},

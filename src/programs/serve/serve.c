@@ -315,6 +315,7 @@ static int open_node(struct serve *serve)
                                  .pull_address = span_of_text(peers_pull_address(serve->peers)),
                                  .client_address = span_of_text(url),
                                  .build = span_of_text(serve->options->version),
+                                 .shard = span_of_text(options->shard ? options->shard : ""),
                                  .seeds = seeds,
                                  .seed_count = options->join_count,
                                  .new_cluster = options->new_cluster,
@@ -332,6 +333,8 @@ static int open_node(struct serve *serve)
         log_set_node(serve->log, node_name(serve->node));
         return SERVE_DONE;
     }
+    if (status == WEFT_CONFLICT)
+        return refuse(SERVE_REFUSED, options->data_path, "it belongs to another shard");
     bool damaged = status == WEFT_MALFORMED || status == WEFT_UNSUPPORTED;
     return refuse(damaged ? SERVE_DAMAGED : SERVE_REFUSED, options->data_path,
                   weft_status_text(status));

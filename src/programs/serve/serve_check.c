@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/slots.h"
 #include "base/utf8.h"
 #include "codec/peer.h"
 #include "io/address.h"
@@ -141,8 +142,14 @@ static int check_tls(char *error, const struct tls_files *files)
     return keys ? SERVE_DONE : object(error, SERVE_REFUSED, "--tls-cert or --tls-key: %s", why);
 }
 
-static int check_name(char *error, const char *name)
+static int check_names(char *error, const struct serve_options *options)
 {
+    const char *name = options->node_name;
+    if (options->shard && !shard_name_valid(span_of_text(options->shard))) {
+        return object(error, SERVE_USAGE,
+                      "--shard must have 1 to %u small letters, digits and hyphens",
+                      SHARD_NAME_BYTES_MAX);
+    }
     if (name && (strlen(name) > PEER_NAME_BYTES_MAX || !utf8_is_valid(span_of_text(name)))) {
         return object(error, SERVE_USAGE, "--node must be UTF-8 with at most %d bytes",
                       PEER_NAME_BYTES_MAX);
@@ -191,6 +198,6 @@ int serve_check(const struct serve_options *options, char *error)
     code = code ? code : check_url(error, options->public_url);
     code = code ? code : check_access(error, options);
     code = code ? code : check_apart(error, options);
-    code = code ? code : check_name(error, options->node_name);
+    code = code ? code : check_names(error, options);
     return code ? code : check_peers(error, options);
 }

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: MIT
+// The map: which shard serves which slots. It is a part of the access list, so all shards have it.
+//
+//   shard b https://docs.example.org/shard/b/ tcp://weft-b-0:9341 1798261100000    one for each node
+//   slots 512-1023 at a to b 1798261200000     a serves these slots, and b copies them
+//   slots 512-1023 at b 1798261200000          b serves them
+//   slots 512-1023 from a 7410935528           a may have edits that their shard lacks
+//
+// Of the `at` lines for a slot, the latest one counts; at the same time, one without `to`. A slot
+// without such a line is at shard a. A `from` line ends in a random number, and counts until it is
+// deleted. The map only decides where people are sent: cluster/handover.h sees to it that edits
+// follow. Private to node/. May include: node/state.h.
+#ifndef WEFT_NODE_SHARD_MAP_H
+#define WEFT_NODE_SHARD_MAP_H
+
+#include "node/state.h"
+
+struct shard {
+    char name[SHARD_NAME_BYTES_MAX + 1];
+    char url[PEER_NAME_BYTES_MAX + 1]; // of its node that started last; empty: none has registered
+    struct slot_set served;
+    struct slot_set incoming; // that it copies from the shard that serves them
+    struct slot_set draining; // of which it may have edits that their shard lacks
+};
+
+/// Changes whenever the lines do, so do not keep pointers into it.
+struct shard_map {
+    struct shard shards[SHARDS_MAX]; // sorted by name
+    uint32_t count;
+    struct slot_set served; // by this node's shard
+    struct slot_set wanted; // the same, and those that it copies
+    uint8_t shard_of[SLOT_COUNT];
+    uint64_t decided_ms[SLOT_COUNT]; // the time in the `at` line that counts
+};
+
+/// A parsed line. Its spans borrow from the rule.
+struct shard_line {
+    enum { SHARD_LINE_NODE, SHARD_LINE_AT, SHARD_LINE_FROM } kind;
+    struct span shard;
+    struct span to;        // AT; empty: the slots are not moving
+    struct span url;       // NODE
+    struct span address;   // NODE: for pulls
+    struct slot_set slots; // AT, FROM
+    uint64_t number;       // the last word
+    struct rule *rule;
+};
+
+/// Returns whether the cluster has shards. If so, node->access.map is the map.
+static inline bool shard_map_is_active(const struct node *node)
+{
+    return node->access.map != NULL;
+}
+
+/// Returns whether a node belongs to the shard that has all slots while there is no map.
+bool shard_map_is_first(const struct node *node);
+/// Finds a shard.
+/// @return NULL if the map has none of that name.
+const struct shard *shard_map_find(const struct node *node, struct span name);
+/// Returns the other shard that serves a document.
+/// @return NULL if this node's shard serves it, or if the other shard's URL is not known yet.
+const struct shard *shard_map_redirect(const struct node *node, struct span document);
+
+/// Returns the lines of the map, for shard_map_next_line().
+struct rule_range shard_map_lines(const struct node *node);
+/// Parses the next valid line, and removes it from `lines`.
+/// @return false after the last one.
+bool shard_map_next_line(struct shard_line *line_out, struct rule_range *lines);
+/// Reads the map from the rules, and sets NODE_MAP_CHANGED.
+/// @return WEFT_OK or WEFT_NO_MEMORY.
+WEFT_MUST_USE enum weft_status shard_map_load(struct node *node);
+void shard_map_finish(struct node *node);
+
+// Edits of the map (shard_map_edit.c). Like access_list_edit(), they change the list's document as
+// `agent`, and the caller stages that. Each may also return WEFT_NO_MEMORY.
+
+/// Starts to move slots to a shard. For slots that it serves already, this cancels any move.
+/// @return WEFT_OK, even if nothing had to change; WEFT_NOT_FOUND: there is no such shard.
+WEFT_MUST_USE enum weft_status shard_map_move(struct node *node, struct slot_set slots,
+                                              struct span to, uint64_t agent);
+/// Removes a shard from the map. It returns when one of its nodes starts.
+/// @return WEFT_OK; WEFT_NOT_FOUND; WEFT_CONFLICT: it serves, copies or drains slots.
+WEFT_MUST_USE enum weft_status shard_map_remove(struct node *node, struct span name,
+                                                uint64_t agent);
+/// Writes this node's own line.
+/// @param alone Whether to delete the lines of all other nodes, which belong to another cluster.
+/// @return WEFT_OK; WEFT_LIMIT: there are SHARDS_MAX other shards.
+WEFT_MUST_USE enum weft_status shard_map_register(struct node *node, bool alone, uint64_t agent);
+/// Makes this node's shard serve slots that it has copied, and notes that their old shard drains.
+WEFT_MUST_USE enum weft_status shard_map_switch(struct node *node, struct slot_set slots,
+                                                uint64_t agent);
+/// Notes that a shard may have edits for these slots that their own shards lack.
+WEFT_MUST_USE enum weft_status shard_map_drain(struct node *node, struct span shard,
+                                               struct slot_set slots, uint64_t agent);
+/// Removes slots from a shard's `from` lines.
+WEFT_MUST_USE enum weft_status shard_map_drained(struct node *node, struct span shard,
+                                                 struct slot_set slots, uint64_t agent);
+
+#endif
