@@ -34,6 +34,8 @@ const char *wire_code_reason(uint32_t code)
         {WIRE_SLOW_CONSUMER, "slow_consumer"},
         {WIRE_MISSING, "missing"},
         {WIRE_QUARANTINED, "quarantined"},
+        {WIRE_MOVED, "moved"},
+        {WIRE_SHARDED, "sharded"},
         {WIRE_TOO_MANY, "too_many"},
     };
     for (size_t i = 0; i < sizeof(reasons) / sizeof(*reasons); i++)

@@ -72,6 +72,7 @@ enum wire_code {
     WIRE_AGENT_CONFLICT = 4410,
     WIRE_INVALID_EDIT = 4411,
     WIRE_TOO_LARGE = 4413,
+    WIRE_SHARDED = 4421, // only over HTTP
     WIRE_PRESENCE_REFUSED = 4422,
     WIRE_UPGRADE_REQUIRED = 4426,
     WIRE_INTERNAL = 4500,
@@ -83,6 +84,7 @@ enum wire_code {
     WIRE_SLOW_CONSUMER = 4508,
     WIRE_MISSING = 4510,
     WIRE_QUARANTINED = 4511,
+    WIRE_MOVED = 4521, // the detail is the URL of the shard that serves the document
     WIRE_TOO_MANY = 4529,
 };
 

@@ -50,7 +50,7 @@ enum endpoint_flag {
     ENDPOINT_REPEATABLE = 1 << 4,     // accepts X-Weft-Id, with which a retry edits only once
     ENDPOINT_ENDS_EPOCH = 1 << 5,     // starts the next epoch, so size limits do not apply
     ENDPOINT_FREES_SPACE = 1 << 6,    // accepted on a full disk: frees space or locks somebody out
-    ENDPOINT_ACCESS_LIST = 1 << 7,    // reads or edits the access list, so the node needs a guard
+    ENDPOINT_ACCESS_LIST = 1 << 7, // reads or edits the access list; only operations need no guard
     // Operates the node. Web pages may not, and without access control only its own machine may.
     ENDPOINT_OPERATION = 1 << 8,
     ENDPOINT_FORMATS = 1 << 9,        // Accept chooses params->format

@@ -153,6 +153,7 @@ struct request_params {
 
     // A request that has to wait copies all spans from `document` to `has`.
     struct span document;
+    struct span shard;    // the NAME of a path below /shard/NAME/, or empty
     struct span file;     // the hash of one of its files, in hex
     struct span prefix;   // of names, or a pattern
     struct span after;    // where a list or stream continues; a version; a recovery copy's epoch
@@ -224,7 +225,7 @@ bool node_drained(const struct node *node);
 const char *node_name(const struct node *node);
 
 /// Returns the address at which browsers reach a node of the cluster: index 0 is this node, the
-/// members follow. Members announce it, so it may be any text up to PEER_NAME_BYTES_MAX, or empty.
+/// members and then the nodes of all shards follow. They announce it, so it may be any text up to PEER_NAME_BYTES_MAX, or empty.
 /// @return NULL after the last one. Borrowed until the next step.
 const char *node_page_url(const struct node *node, uint32_t index);
 

@@ -39,7 +39,8 @@ def page(name, row, **more):
 
 
 SCHEMAS = {
-    "Problem": record({"title": STRING, "status": INTEGER, "reason": STRING}, code=INTEGER, detail=STRING),
+    "Problem": record({"title": STRING, "status": INTEGER, "reason": STRING}, code=INTEGER, detail=STRING,
+                      shards=array(record({"name": STRING, "url": STRING}))),
     "State": record(document=STRING, epoch=STRING, digest=STRING, version=NULLABLE, length=INTEGER, bytes=INTEGER,
                     atoms=INTEGER, tombstones=INTEGER, agents=INTEGER),
     "Document": record({"name": STRING}, epoch=STRING, length=INTEGER, digest=STRING, changed_ms=INTEGER,
@@ -88,7 +89,7 @@ RESPONSES = {
     "list_access": record({"lines": array(STRING)}),
     "list_people": record({"people": array(record({"name": STRING, "right": ref("Right"), "pattern": STRING},
                                                   expires=INTEGER))}),
-    "grant revoke admit": ref("AccessChange"),
+    "grant revoke admit move_slots remove_shard": ref("AccessChange"),
     "get_right": record({"right": ref("Right")}),
     "create_link": record({"url": STRING}, expires=INTEGER),
     "get_login": record({"issuer": NULLABLE, "client": NULLABLE}, scopes=STRING),
@@ -97,6 +98,8 @@ RESPONSES = {
     "delete_pass get_ready": None,
     "get_openapi": values(ANY),
     "list_members get_status": ref("Members"),
+    "list_shards": record({"shard": STRING, "waiting": STRING, "shards": array(record(
+        dict.fromkeys(["name", "url", "slots", "incoming", "draining"], STRING)))}),
     "leave_cluster forget_node start_backup": DONE,
     "get_backup": [("application/gzip", BYTES)],
     "compact_store": record(bytes_before=INTEGER, bytes_after=INTEGER),
@@ -146,6 +149,8 @@ PARAMETERS = {
     "from": "The name of the document that the history comes from.",
     "node": "The name of the member.",
     "to": "An absolute path on the node's machine.",
+    "slots": "Slots and ranges of slots, such as 0-99,512.",
+    "move_slots.to shard": "The name of the shard.",
     "who": "A subject, an email address, group:NAME or anyone.",
     "right": "What they may do. `none` removes the grant.",
     "pattern": "The name of a document, or a prefix followed by *.",
@@ -159,6 +164,7 @@ PARAMETERS = {
     "ETag": "The digest of the document.",
     "X-Weft-Epoch": "Changes when the document is deleted or renewed.",
     "X-Weft-Durability": "durable, or replicated:N.",
+    "Weft-Slots": "If the cluster has shards: the slots that this list covers, such as 0-511.",
     "X-Weft-Version": "Pass it as `base` to edit this version.",
 }
 
@@ -204,7 +210,8 @@ class Row:
         return (["If-Match", "Prefer", "X-Weft-Author"] * edits + ["X-Weft-Id"] * repeatable + ["Accept"] * formats +
                 ["If-None-Match"] * (formats or "WHEN_IF_NONE_MATCH" in self.options),
                 ["ETag", "X-Weft-Epoch", "X-Weft-Durability"] * (edits or formats) +
-                ["X-Weft-Version"] * (formats or repeatable))
+                ["X-Weft-Version"] * (formats or repeatable) +
+                ["Weft-Slots"] * (self.kind == "NODE" and "ALL_DOCUMENTS" in self.options))
 
 
 def content(bodies):

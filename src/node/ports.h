@@ -19,6 +19,7 @@
 #include <weft/status.h>
 
 #include "base/bytes.h"
+#include "base/slots.h"
 
 // ------------------------------------------------------------------------------------------- clock
 
@@ -171,6 +172,8 @@ struct node_response {
     struct span epoch;      // of the document, 24 bytes in hex, or empty
     struct span version;    // the token for ?base=, at most NODE_VERSION_BYTES_MAX; or empty
     const char *durability; // "durable", "replicated:2", or NULL; static or borrowed for the call
+    const char *location;   // of a 307: the URL of the shard to repeat the request at; borrowed
+    const struct slot_set *slots; // that a list covers, if the cluster has shards; borrowed
     bool stream;         // the body is only the beginning: stream() adds to it until stream_end()
     bool file;           // the body was uploaded by somebody, so a browser must not run it
     uint64_t length;     // of a stream's whole body, which then starts empty; 0: not known
@@ -252,6 +255,7 @@ struct search_query {
     struct span words;                  // untrusted UTF-8
     struct span prefix;                 // of the names
     const struct weft_buffer *patterns; // of the names, for span_next(); sorted, without overlaps
+    struct slot_set left_out;           // slots of other shards
     bool with_trashed;
     bool with_others;
     uint64_t after; // from the previous page; 0 for the first one

@@ -12,6 +12,7 @@
 #include <assert.h>
 
 #include "node/access/list.h"
+#include "node/access/shard_map.h"
 #include "node/access/writers.h"
 #include "node/basics/basics.h"
 #include "node/basics/queue.h"
@@ -104,6 +105,11 @@ static void handle_pending_flags(struct node *node)
         rights_changed(node);
         request_review(node, true);
     }
+    if (pending_flags & NODE_MAP_CHANGED) {
+        rights_changed(node);
+        request_review(node, false);
+        yjs_log_search_again(node);
+    }
     if (pending_flags & (NODE_FEEDS_RETIRED | NODE_REPLICATED)) {
         acks_check(node);
         request_check_replicas(node);
@@ -139,7 +145,7 @@ static void end_turn(struct node *node)
         yjs_log_run(node);
     subscription_pump_all(node);
     publish_rooms(node);
-    if (node->guard) {
+    if (node->guard || shard_map_is_active(node)) {
         handle_pending_flags(node);
         if (node->clients.reviews > 0)
             rights_review(node);

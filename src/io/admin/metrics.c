@@ -135,7 +135,8 @@ static void write_documents(struct page *page, const struct admin_sample *sample
         [METRICS_REJECT_MALFORMED] = "malformed", [METRICS_REJECT_INVALID] = "invalid",
         [METRICS_REJECT_CONFLICT] = "conflict",   [METRICS_REJECT_MISSING] = "missing",
         [METRICS_REJECT_EPOCH] = "epoch",         [METRICS_REJECT_LIMIT] = "limit",
-        [METRICS_REJECT_STORAGE] = "storage",     [METRICS_REJECT_FORBIDDEN] = "forbidden"};
+        [METRICS_REJECT_STORAGE] = "storage",     [METRICS_REJECT_FORBIDDEN] = "forbidden",
+        [METRICS_REJECT_MOVED] = "moved"};
     const struct node_metrics *node = sample->node;
     head(page, "weft_documents", "gauge", "Documents by state.");
     labelled(page, "weft_documents", "state", "loaded", node->documents_loaded);

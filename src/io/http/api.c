@@ -24,6 +24,8 @@
 
 #define PREFLIGHT_SECONDS 600U // how long a browser may remember the response
 
+#define SHARD_PATH "/shard/" // followed by a name; every path also works below that
+
 #define STRIPPED_LOG_MS 600000U // between two warnings about a proxy that drops WebSockets
 
 #define REFUSED_ORIGINS_MAX 32U // to log, each one once
@@ -117,38 +119,52 @@ static void refuse_stripped(struct http_api *api, struct http_connection *connec
                  "Upgrade: websocket\r\n");
 }
 
-/// Removes the node's prefix from a path. Some proxies have done that already, so the path of a
-/// file stays as it is: below the prefix /editor, /editor/main.js must still be found.
-static void remove_prefix(void *context, struct span *path)
+/// Removes the node's prefix from a path, and then /shard/NAME. Some proxies have removed the
+/// former already, so the path of a file stays as it is: below the prefix /editor, /editor/main.js
+/// must still be found.
+static void remove_prefix(void *context, struct http_head *head)
 {
     const struct http_api *api = context;
     struct span prefix = api->config.prefix;
+    struct span *path = &head->path;
     if (prefix.size > 0 && path->size > prefix.size && span_begins(*path, prefix) &&
         path->data[prefix.size] == '/' && !http_asset_find(&api->config.assets, *path))
         *path = (struct span){path->data + prefix.size, path->size - prefix.size};
+    if (!span_begins(*path, span_of_text(SHARD_PATH)))
+        return;
+    struct span rest = {path->data + strlen(SHARD_PATH), path->size - strlen(SHARD_PATH)};
+    struct span name = span_split(&rest, '/');
+    if (name.size > 0 && rest.data > name.data + name.size) {
+        head->shard = name;
+        *path = (struct span){rest.data - 1, rest.size + 1};
+    }
 }
 
-/// Redirects /weft to /weft/. Without the slash, the page's relative URLs would leave the prefix.
-static void redirect_to_slash(struct http_connection *connection, const struct http_head *head)
+/// Redirects /weft to /weft/, and /shard/b to /shard/b/. Without the slash, the page's relative
+/// URLs would leave the prefix.
+/// @param path Absolute, or relative to the request's.
+static void redirect_to_slash(struct http_connection *connection, struct span path)
 {
-    char fields[HTTP_FIELDS_BYTES_MAX];
-    int size =
-        snprintf(fields, sizeof(fields), "Location: %.*s/%s%.*s\r\n", (int)head->path.size,
-                 (const char *)head->path.data, head->query.size > 0 ? "?" : "",
-                 (int)head->query.size, head->query.size > 0 ? (const char *)head->query.data : "");
-    if ((size_t)size < sizeof(fields))
+    char fields[HTTP_FIELDS_BYTES_MAX] = "";
+    if (http_requests_locate(fields, connection, path, span_of_text("/")))
         http_respond(connection, &(struct http_response){.status = 307, .fields = fields});
-    else
-        http_problem(connection, 400, WIRE_BAD_REQUEST, "the address is too long", NULL);
 }
 
 static void refuse_path(const struct http_api *api, struct http_connection *connection,
                         const struct http_head *head)
 {
     const char *why = "no such path";
+    size_t skip = strlen(SHARD_PATH);
     if (span_equal(head->path, api->config.prefix)) {
-        redirect_to_slash(connection, head);
+        redirect_to_slash(connection, head->path);
         return;
+    }
+    if (head->path.size > skip && span_begins(head->path, span_of_text(SHARD_PATH))) {
+        struct span name = {head->path.data + skip, head->path.size - skip};
+        if (shard_name_valid(name)) {
+            redirect_to_slash(connection, name);
+            return;
+        }
     }
     if (api->config.assets.count == 0 && head->path.size == 1)
         why = "this node was built without the editor";
@@ -327,16 +343,6 @@ static void serve_asset(struct http_api *api, struct http_connection *connection
     http_requests_submit_with(&api->requests, connection, &reader.params, respond_page, api);
 }
 
-/// Responds with the node's reason for refusing an operation.
-static void pass_refusal(struct http_connection *connection, const struct node_response *response)
-{
-    const char *fields = response->status == 401 ? "WWW-Authenticate: Bearer\r\n" : NULL;
-    http_respond(connection, &(struct http_response){.status = response->status,
-                                                     .content_type = response->content_type,
-                                                     .body = response->body,
-                                                     .fields = fields});
-}
-
 /// Starts a backup, if the node said that the client may operate it.
 static void begin_backup(void *context, struct http_connection *connection,
                          const struct node_response *response)
@@ -345,8 +351,8 @@ static void begin_backup(void *context, struct http_connection *connection,
     char path[HTTP_HEAD_BYTES_MAX];
     struct http_params_reader reader = reader_of(api, connection);
     http_params_read(&reader, (struct span){NULL, 0});
-    if (reader.status != 0 || response->status >= 400) {
-        pass_refusal(connection, response);
+    if (reader.status != 0 || response->status != 200) {
+        http_requests_forward(&api->requests, connection, response);
         return;
     }
     snprintf(path, sizeof(path), "%.*s", (int)reader.params.target.size,
@@ -364,8 +370,8 @@ static void begin_download(void *context, struct http_connection *connection,
                            const struct node_response *response)
 {
     struct http_api *api = context;
-    if (response->status >= 400)
-        pass_refusal(connection, response);
+    if (response->status != 200)
+        http_requests_forward(&api->requests, connection, response);
     else
         http_backup_begin(&api->backup, connection, NULL);
 }
@@ -390,8 +396,8 @@ static void begin_compaction(void *context, struct http_connection *connection,
                              const struct node_response *response)
 {
     struct http_api *api = context;
-    if (response->status >= 400) {
-        pass_refusal(connection, response);
+    if (response->status != 200) {
+        http_requests_forward(&api->requests, connection, response);
     } else if (api->compaction) {
         http_problem(connection, 409, WIRE_BAD_REQUEST, "another compaction is running", NULL);
     } else {

@@ -70,14 +70,15 @@ enum http_field {
 struct http_head {
     size_t size; // size of the head, including the blank line
     enum http_method method;
-    bool keep_alive;                      // the connection can be used for another request
-    bool old;                             // HTTP/1.0: no chunks, no 100 Continue
-    bool chunked;                         // the body is chunked
-    bool expects;                         // the client waits for 100 Continue
-    bool websocket;                       // requests WebSocket
-    uint64_t content_length;              // 0 if chunked
-    struct span path;                     // still encoded, without the query
-    struct span query;                    // without the question mark; may be empty
+    bool keep_alive;         // the connection can be used for another request
+    bool old;                // HTTP/1.0: no chunks, no 100 Continue
+    bool chunked;            // the body is chunked
+    bool expects;            // the client waits for 100 Continue
+    bool websocket;          // requests WebSocket
+    uint64_t content_length; // 0 if chunked
+    struct span path;        // still encoded, without the query
+    struct span shard;       // the NAME, if the server has removed /shard/NAME from the path
+    struct span query;       // without the question mark; may be empty
     struct span fields[HTTP_FIELD_COUNT]; // trimmed; `data` NULL: missing
 };
 

@@ -333,7 +333,7 @@ static struct span feed_head(struct http_connection *connection, struct span byt
         return (struct span){NULL, 0};
     }
     if (http->config.rewrite)
-        http->config.rewrite(http->config.context, &connection->head.path);
+        http->config.rewrite(http->config.context, &connection->head);
     size_t used = connection->head.size - before;
     in->size = connection->head.size;
     return (struct span){bytes.data + used, bytes.size - used};

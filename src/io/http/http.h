@@ -51,7 +51,7 @@ struct http_config {
     uint64_t held_bytes_max; // bodies and unread responses of all connections together
     bool https;              // people reach it over TLS, so browsers are told to use nothing else
     /// May shorten the path of a request before anything else sees it. May be NULL.
-    void (*rewrite)(void *context, struct span *path);
+    void (*rewrite)(void *context, struct http_head *head);
     /// Called when a head is complete. To refuse it, respond: the body is then not read, and the
     /// connection ends. Spans point into the connection and are valid until the response.
     void (*began)(void *context, struct http_connection *connection, const struct http_head *head);

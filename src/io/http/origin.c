@@ -218,7 +218,7 @@ static size_t add_source(char *out, size_t size, size_t used, struct span text)
     const char *s = origin.secure ? "s" : "";
     size_t length =
         (size_t)snprintf(source, sizeof(source), " http%s://%s ws%s://%s", s, host, s, host);
-    if (length >= size - used)
+    if (length >= size - used || strstr(out, source))
         return used;
     memcpy(out + used, source, length + 1);
     return used + length;

@@ -487,6 +487,7 @@ static void read_head(struct http_params_reader *reader, size_t body_size)
     read_query(reader);
     read_document(reader, route.name);
     reader->params.file = route.file;
+    reader->params.shard = reader->head->shard;
     read_fields(reader);
 }
 

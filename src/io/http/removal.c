@@ -84,7 +84,7 @@ void http_removal_respond(struct http_removal *removal, struct request_id reques
     if ((request.value >> 32 & SERIAL_MASK) != removal->serial || removal->due == 0)
         return;
     removal->due--;
-    if (response->status < 400) {
+    if (response->status == 200) {
         removal->removed++;
     } else if (removal->refused++ == 0 && response->body.size < sizeof(removal->problem)) {
         memcpy(removal->problem, response->body.data, response->body.size);

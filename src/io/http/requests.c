@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "codec/wire.h"
 #include "io/http/assets.h"
 #include "io/http/gzip.h"
 #include "io/http/problem.h"
@@ -175,6 +176,12 @@ static void write_fields(char fields[HTTP_FIELDS_BYTES_MAX], const struct node_r
                          "Content-Disposition: %s\r\n",
                          is_image(response) ? "inline" : "attachment");
     }
+    if (response->slots) {
+        char slots[SLOT_SET_TEXT_BYTES];
+        size += snprintf(fields + size, left - (size_t)size, "Weft-Slots: %s\r\n",
+                         slot_set_format(slots, *response->slots));
+        assert((size_t)size < left); // 0-1,3-4,... is the longest set, and has under 2,700 bytes
+    }
     if (response->status == 503)
         snprintf(fields + size, left - (size_t)size, "Retry-After: 1\r\n");
     else if (response->status == 401)
@@ -211,21 +218,46 @@ static void encode(struct http_response *response, char fields[HTTP_FIELDS_BYTES
              gzip ? "Content-Encoding: gzip\r\n" : "");
 }
 
+bool http_requests_locate(char fields[HTTP_FIELDS_BYTES_MAX], struct http_connection *connection,
+                          struct span start, struct span rest)
+{
+    struct span query = http_request_head(connection)->query;
+    size_t used = strlen(fields);
+    int size = snprintf(fields + used, HTTP_FIELDS_BYTES_MAX - used, "Location: %.*s%.*s%s%.*s\r\n",
+                        (int)start.size, (const char *)start.data, (int)rest.size,
+                        (const char *)rest.data, query.size > 0 ? "?" : "", (int)query.size,
+                        query.size > 0 ? (const char *)query.data : "");
+    if (used + (size_t)size < HTTP_FIELDS_BYTES_MAX)
+        return true;
+    http_problem(connection, 400, WIRE_BAD_REQUEST, "the address is too long to redirect", NULL);
+    return false;
+}
+
 void http_requests_respond(struct http_requests *requests, struct request_id id,
                            const struct node_response *response)
 {
-    char fields[HTTP_FIELDS_BYTES_MAX];
     struct http_requests_slot *slot = find(requests, id);
     if (!slot)
         return; // the client has left
     struct http_connection *connection = slot->connection;
     if (!response->stream)
         give_back(requests, slot);
-    if (slot->callback) {
+    if (slot->callback)
         slot->callback(slot->context, connection, response);
-        return;
-    }
+    else
+        http_requests_forward(requests, connection, response);
+}
+
+void http_requests_forward(const struct http_requests *requests, struct http_connection *connection,
+                           const struct node_response *response)
+{
+    char fields[HTTP_FIELDS_BYTES_MAX];
+    struct span path = http_request_head(connection)->path;
     write_fields(fields, response, requests->secret);
+    if (response->location &&
+        !http_requests_locate(fields, connection, span_of_text(response->location),
+                              (struct span){path.data + 1, path.size - 1}))
+        return;
     if (response->status >= 400 && response->body.size == 0) {
         http_problem(connection, response->status, http_problem_code(response->status), "", fields);
         return;

@@ -71,4 +71,12 @@ void http_requests_respond(struct http_requests *requests, struct request_id id,
 bool http_requests_stream(struct http_requests *requests, struct request_id id, struct span piece);
 void http_requests_stream_end(struct http_requests *requests, struct request_id id);
 
+/// Sends the node's response as it is, for a callback that has no use for it.
+void http_requests_forward(const struct http_requests *requests, struct http_connection *connection,
+                           const struct node_response *response);
+/// Appends the field Location: `start`, `rest` and the request's query.
+/// @return false if that does not fit; the request was refused then.
+bool http_requests_locate(char fields[HTTP_FIELDS_BYTES_MAX], struct http_connection *connection,
+                          struct span start, struct span rest);
+
 #endif

@@ -336,7 +336,7 @@ static bool is_wanted(const struct page *page, struct span name, bool trashed)
 {
     const struct search_query *query = page->query;
     return (trashed ? query->with_trashed : query->with_others) &&
-           span_begins(name, query->prefix) &&
+           span_begins(name, query->prefix) && !slot_set_has(&query->left_out, slot_of(name)) &&
            bsearch(&name, page->patterns.data, page->patterns.size / sizeof(name), sizeof(name),
                    compare_with_pattern);
 }

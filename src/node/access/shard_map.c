@@ -122,6 +122,15 @@ static void assign_slots(struct shard_map *map, struct rule_range lines)
     }
 }
 
+static void add_page(struct shard_map *map, struct span url)
+{
+    for (uint32_t i = 0; i < map->page_count; i++)
+        if (span_is(url, map->pages[i]))
+            return;
+    if (map->page_count < SHARD_PAGES_MAX)
+        memcpy(map->pages[map->page_count++], url.data, url.size);
+}
+
 /// Applies the other lines.
 static void describe_shards(struct shard_map *map, struct rule_range lines)
 {
@@ -131,6 +140,8 @@ static void describe_shards(struct shard_map *map, struct rule_range lines)
         struct shard *shard = find(map, line.shard);
         if (!shard || line.kind == SHARD_LINE_AT)
             continue;
+        if (line.kind == SHARD_LINE_NODE)
+            add_page(map, line.url);
         if (line.kind == SHARD_LINE_FROM) {
             shard->draining = slot_set_union(shard->draining, line.slots);
         } else if (line.number >= registered_ms[shard - map->shards]) {
@@ -182,12 +193,17 @@ const struct shard *shard_map_find(const struct node *node, struct span name)
     return find(node->access.map, name);
 }
 
+bool shard_map_serves(const struct node *node, struct span document)
+{
+    const struct shard_map *map = node->access.map;
+    return !map || slot_is_shared(document) || slot_set_has(&map->served, slot_of(document));
+}
+
 const struct shard *shard_map_redirect(const struct node *node, struct span document)
 {
     const struct shard_map *map = node->access.map;
-    if (!map || slot_is_shared(document))
+    if (shard_map_serves(node, document))
         return NULL;
-    uint32_t slot = slot_of(document);
-    const struct shard *shard = &map->shards[map->shard_of[slot]];
-    return slot_set_has(&map->served, slot) || !shard->url[0] ? NULL : shard;
+    const struct shard *shard = &map->shards[map->shard_of[slot_of(document)]];
+    return shard->url[0] ? shard : NULL;
 }

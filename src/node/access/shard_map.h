@@ -15,6 +15,8 @@
 
 #include "node/state.h"
 
+#define SHARD_PAGES_MAX (4 * SHARDS_MAX) // for larger clusters without a proxy, use --allow-origin
+
 struct shard {
     char name[SHARD_NAME_BYTES_MAX + 1];
     char url[PEER_NAME_BYTES_MAX + 1]; // of its node that started last; empty: none has registered
@@ -27,8 +29,10 @@ struct shard {
 struct shard_map {
     struct shard shards[SHARDS_MAX]; // sorted by name
     uint32_t count;
-    struct slot_set served; // by this node's shard
-    struct slot_set wanted; // the same, and those that it copies
+    struct slot_set served;                               // by this node's shard
+    struct slot_set wanted;                               // the same, and those that it copies
+    char pages[SHARD_PAGES_MAX][PEER_NAME_BYTES_MAX + 1]; // the different URLs of all nodes
+    uint32_t page_count;
     uint8_t shard_of[SLOT_COUNT];
     uint64_t decided_ms[SLOT_COUNT]; // the time in the `at` line that counts
 };
@@ -56,6 +60,14 @@ bool shard_map_is_first(const struct node *node);
 /// Finds a shard.
 /// @return NULL if the map has none of that name.
 const struct shard *shard_map_find(const struct node *node, struct span name);
+/// Returns the slots that this node's shard serves; NULL if the cluster has no shards.
+static inline const struct slot_set *shard_map_served(const struct node *node)
+{
+    return node->access.map ? &node->access.map->served : NULL;
+}
+
+/// Returns whether this node's shard serves a document, or the cluster has no shards.
+bool shard_map_serves(const struct node *node, struct span document);
 /// Returns the other shard that serves a document.
 /// @return NULL if this node's shard serves it, or if the other shard's URL is not known yet.
 const struct shard *shard_map_redirect(const struct node *node, struct span document);

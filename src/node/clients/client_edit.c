@@ -12,6 +12,7 @@
 #include "codec/delta.h"
 #include "node/access/principal.h"
 #include "node/access/sender.h"
+#include "node/access/shard_map.h"
 #include "node/access/writers.h"
 #include "node/basics/basics.h"
 #include "node/basics/queue.h"
@@ -86,6 +87,10 @@ static struct refusal refusal_of(enum weft_status status, const struct weft_appl
 static struct refusal admit(struct node *node, struct room *room, struct span delta)
 {
     uint32_t code;
+    const struct shard *shard = shard_map_redirect(node, document_name(room->document));
+    if (shard)
+        return (struct refusal){
+            .code = WIRE_MOVED, .reason = METRICS_REJECT_MOVED, .detail = shard->url};
     if (!journal_writable(node, &code))
         return (struct refusal){.code = code, .reason = METRICS_REJECT_STORAGE};
     if (room_load(node, room)) {
@@ -293,7 +298,8 @@ static void save_to_recovery(struct node *node, const struct queue_item *item, s
 {
     struct room *room = item->room;
     bool healed = weft_epoch_compare(&room->epoch_before, &room->head.epoch) == 0;
-    bool accepted = item->room_number == room->number_before && !item->comments_only;
+    bool accepted = item->room_number == room->number_before && !item->comments_only &&
+                    !shard_map_redirect(node, document_name(room->document));
     // If it is refused, the client hands it in again.
     if (accepted && healed)
         (void)apply_orphan(node, item, delta);
@@ -431,6 +437,8 @@ static uint32_t take_orphans(struct node *node, struct client_id client,
     if (node->guard ? !rights_allow(node, client, message->name, RIGHT_WRITE, &(enum right){0})
                     : principal_right(node, NULL, message->name) < RIGHT_WRITE)
         return WIRE_FORBIDDEN;
+    if (shard_map_redirect(node, message->name))
+        return WIRE_MOVED;
     if (!journal_writable(node, &code))
         return code;
     enum weft_status status = room_open(node, message->name, &room);
@@ -466,7 +474,9 @@ void client_edit_orphans(struct node *node, struct client_id client,
         waiting_add_orphan(node, client, message->ref);
         return;
     }
-    client_error(node, client,
-                 &(struct client_error){
-                     .room = WIRE_NONE, .ref = message->ref, .number = WIRE_NONE, .code = code});
+    struct client_error error = {
+        .room = WIRE_NONE, .ref = message->ref, .number = WIRE_NONE, .code = code};
+    if (code == WIRE_MOVED)
+        error.detail = shard_map_redirect(node, message->name)->url;
+    client_error(node, client, &error);
 }

@@ -10,6 +10,7 @@
 #include "node/access/audit.h"
 #include "node/access/list.h"
 #include "node/access/principal.h"
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/queue.h"
@@ -301,6 +302,11 @@ static void join(struct node *node, struct client_id id, const struct wire_messa
         // copy, which must not happen just because the access list is damaged.
         refuse_join(node, id, message->ref,
                     node->access.readable ? WIRE_FORBIDDEN : WIRE_AUTH_UNAVAILABLE, NULL);
+        return;
+    }
+    const struct shard *shard = shard_map_redirect(node, message->name);
+    if (shard) {
+        refuse_join(node, id, message->ref, WIRE_MOVED, shard->url);
         return;
     }
     if (!catch_up_knows(node, message->name)) {

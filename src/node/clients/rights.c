@@ -6,6 +6,8 @@
 
 #include "node/access/audit.h"
 #include "node/access/principal.h"
+#include "node/access/shard_map.h"
+#include "node/clients/acks.h"
 #include "node/clients/client.h"
 #include "node/clients/subscription.h"
 #include "node/storage/documents.h"
@@ -29,8 +31,24 @@ bool rights_allow(struct node *node, struct client_id id, struct span document, 
 
 // ---------------------------------------------------------------------------------- changed rights
 
+/// Sends a client to the shard that serves a room now, once its edits there are acked.
+static void redirect(struct node *node, struct client_id id, struct subscription *subscription,
+                     const struct shard *shard)
+{
+    uint32_t room = subscription->room_number;
+    if (subscription->pending_index || subscription->inflight_index) {
+        rights_changed(node); // to look at it again
+        return;
+    }
+    if (!client_find(node, id)->blocked)
+        acks_send(node, subscription);
+    subscription_destroy(node, subscription);
+    client_refuse(node, id, room, WIRE_NONE, WIRE_MOVED, shard->url);
+}
+
 /// Tells a client its new right to a room. Without the right to read, its subscription ends.
-static void update(struct node *node, struct client_id id, struct subscription *subscription)
+/// @return Whether the subscription continues.
+static bool update(struct node *node, struct client_id id, struct subscription *subscription)
 {
     const struct client *client = client_find(node, id);
     enum right right =
@@ -39,11 +57,12 @@ static void update(struct node *node, struct client_id id, struct subscription *
                                    .room = subscription->room_number,
                                    .right = right >= RIGHT_READ ? right_number(right) : 0};
     if (right == subscription->right)
-        return;
+        return true;
     subscription->right = (uint8_t)right;
     if (right < RIGHT_READ)
         subscription_destroy(node, subscription);
     client_send(node, id, &message);
+    return right >= RIGHT_READ;
 }
 
 static void update_all(struct node *node, struct client_id id)
@@ -52,7 +71,9 @@ static void update_all(struct node *node, struct client_id id)
     struct subscription *next;
     for (struct subscription *each = client->subscriptions; each; each = next) {
         next = each->client_next;
-        update(node, id, each);
+        const struct shard *shard = shard_map_redirect(node, document_name(each->room->document));
+        if (update(node, id, each) && shard)
+            redirect(node, id, each, shard);
     }
 }
 
@@ -106,8 +127,9 @@ void rights_review(struct node *node)
         count = clients->capacity / CLIENT_REVIEW_TICKS + CLIENT_REVIEWS;
     for (uint32_t i = 0; i < count && i < clients->capacity; i++) {
         clients->reviewed = (clients->reviewed + 1) % clients->capacity;
-        review(node, clients->reviewed, clients->reviews > 0);
-        clients->reviews -= clients->reviews > 0;
+        bool due = clients->reviews > 0;
+        clients->reviews -= due;
+        review(node, clients->reviewed, due); // which may start another round
     }
 }
 

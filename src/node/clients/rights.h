@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The rights of connected clients. They are checked when a client joins, and again when the access
-// list changes or its credentials expire. Private to node/. May include: node/state.h.
+// list changes or its credentials expire. The same check sends clients after documents that have
+// moved to another shard. Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_RIGHTS_H
 #define WEFT_NODE_RIGHTS_H
 
@@ -15,7 +16,7 @@ void rights_renew(struct node *node, struct client_id client, const struct wire_
 /// Sends ERROR `unauthorized` with the detail `expired`.
 void rights_notify_expired(struct node *node, struct client_id client);
 
-/// Schedules a check of everybody's rights, because the access list changed.
+/// Schedules a check of everybody's rights, because the access list or the map changed.
 void rights_changed(struct node *node);
 /// Checks the rights that are due, and a few more in case credentials have expired.
 void rights_review(struct node *node);

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/cluster/cluster_id.h"
 #include "node/cluster/members_dial.h"
@@ -412,7 +413,8 @@ const char *node_page_url(const struct node *node, uint32_t index)
             if (node->cluster.members[i]->state == state && --index == 0)
                 return node->cluster.members[i]->client_address;
     }
-    return NULL;
+    const struct shard_map *map = node->access.map;
+    return map && index <= map->page_count ? map->pages[index - 1] : NULL;
 }
 
 // -------------------------------------------------------------------------------------------- time

@@ -5,6 +5,7 @@
 #include <weft/fork.h>
 #include <weft/rich.h>
 
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/yjs.h"
 #include "node/cluster/members.h"
@@ -146,6 +147,8 @@ static bool follow_epoch(struct node *node, struct fetch *fetch, const struct do
         return true;
     if (!count_missing(fetch) || (!held && !members_complete(node)))
         return false;
+    if (!held && !shard_map_serves(node, document_name(document)))
+        return false; // a new epoch would replace the document at the shard that serves it
     if (document->room->is_file)
         return begin(node, fetch, &epoch) == WEFT_OK; // uploading it again completes it
     if (weft_doc_stats(fetch->doc).atoms > 0 &&

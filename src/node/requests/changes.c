@@ -8,6 +8,7 @@
 #include "base/hex.h"
 #include "base/spans.h"
 #include "node/access/principal.h"
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/json.h"
 #include "node/cluster/compare.h"
@@ -28,8 +29,9 @@ struct follower {
     uint64_t next_ms; // WAITING: when to give up; otherwise when it may get the next event
     bool id_due;      // the next complete round sends an id, even if nothing changed
     bool reset_due;   // the next event says "reset"
-    struct weft_buffer start; // LISTING: the position at which the list began
+    struct weft_buffer start; // LISTING: the position at which the list began; empty: send no ids
     struct weft_buffer after; // LISTING: the last name that was looked at
+    struct slot_set known;    // LISTING: it has the names in these slots already
 };
 
 /// What all followers share. It exists while there are any.
@@ -37,6 +39,7 @@ struct shared_changes {
     struct change_log older; // ends where `newer` begins
     struct change_log newer;
     struct weft_buffer position; // of the end of `newer`; empty while the scan is behind
+    struct slot_set slots;       // that this shard served when the followers came
     struct list current; // followers in PHASE_CURRENT, in the order in which they are served
     struct list others;
     bool current_due; // some of them may have something to get
@@ -47,7 +50,13 @@ struct shared_changes {
 
 // --------------------------------------------------------------------------------------- positions
 
+static struct slot_set served_slots(const struct node *node)
+{
+    return shard_map_is_active(node) ? *shard_map_served(node) : slot_set_all();
+}
+
 /// Writes the position of everything on disk: the page of a comparison without documents, in hex.
+/// If the stream lacks some slots, a tilde and the slots that it covers follow.
 /// During a list, a dot and the last name in hex are appended to it.
 /// @return false if memory runs out; `out` is empty then.
 static bool write_position(struct weft_buffer *out, struct node *node)
@@ -62,6 +71,12 @@ static bool write_position(struct weft_buffer *out, struct node *node)
     struct json json = {out, pack_writer_end(&writer) != WEFT_OK};
     out->size = 0;
     json_raw_hex(&json, node->message.data, node->message.size);
+    struct slot_set slots = node->requests.changes->slots;
+    if (slot_set_count(slots) < SLOT_COUNT) {
+        char text[SLOT_SET_TEXT_BYTES];
+        json_raw(&json, "~");
+        json_raw(&json, slot_set_format(text, slots));
+    }
     if (json.failed)
         out->size = 0;
     return !json.failed;
@@ -139,7 +154,12 @@ static enum weft_status resume(struct node *node, struct follower *follower, str
     enum weft_status status = decode_hex(&follower->after, since);
     if (status)
         return status;
-    status = decode_hex(&node->message, start);
+    struct span slots = start;
+    struct span digits = span_split(&slots, '~');
+    struct slot_set covered = slot_set_all();
+    if (digits.size < start.size && !slot_set_parse(&covered, slots))
+        return WEFT_MALFORMED;
+    status = decode_hex(&node->message, digits);
     if (status)
         return status;
     if (peer_decode(&position, span_of_buffer(&node->message)) || position.type != PEER_CHANGED)
@@ -155,10 +175,17 @@ static enum weft_status resume(struct node *node, struct follower *follower, str
     if (follower->after.size == 0 && follower->number == 0)
         return start_listing(node, follower, false); // which is faster than the whole journal
     follower->start.size = 0;
-    if (follower->after.size > 0 && weft_buffer_append(&follower->start, start.data, start.size))
-        return WEFT_NO_MEMORY;
-    follower->phase = follower->after.size > 0 ? PHASE_LISTING : PHASE_CURRENT;
-    return WEFT_OK;
+    struct slot_set served = node->requests.changes->slots;
+    if (follower->after.size == 0) {
+        // Name the documents of slots that have arrived since. The next id follows after them.
+        follower->known = covered;
+        follower->phase = slot_set_includes(covered, served) ? PHASE_CURRENT : PHASE_LISTING;
+        return WEFT_OK;
+    }
+    if (!slot_set_includes(covered, served) || !slot_set_includes(served, covered))
+        return start_listing(node, follower, false); // the rest of the list would have other slots
+    follower->phase = PHASE_LISTING;
+    return weft_buffer_append(&follower->start, start.data, start.size);
 }
 
 // ------------------------------------------------------------------------------------------ events
@@ -183,12 +210,18 @@ static void event_begin(struct event *event, struct node *node, struct request *
     json_raw(&event->json, "event: changes\ndata: {\"documents\":[");
 }
 
+static bool is_covered(const struct node *node, struct span name)
+{
+    return !shard_map_is_active(node) || slot_is_shared(name) ||
+           slot_set_has(&node->requests.changes->slots, slot_of(name));
+}
+
 /// Adds a name if the follower asked for it and may see it.
 /// @return Whether it was added.
 static bool event_add(struct event *event, struct span name)
 {
     const struct request_params *params = &event->request->params;
-    if (!span_begins(name, params->prefix) ||
+    if (!span_begins(name, params->prefix) || !is_covered(event->node, name) ||
         principal_right(event->node, params->who, name) < RIGHT_VIEW)
         return false;
     if (event->count++ > 0)
@@ -241,7 +274,7 @@ static bool visit_name(void *context, struct span name, const struct doc_store_h
     event->more = event->visited++ == CHANGES_EVENT_NAMES;
     if (event->more)
         return false;
-    if (event_add(event, name)) {
+    if (!slot_set_has(&event->request->follower->known, slot_of(name)) && event_add(event, name)) {
         memcpy(event->last, name.data, name.size);
         event->last_size = name.size;
     }
@@ -260,7 +293,7 @@ static bool send_names(struct node *node, struct request *request)
     event_begin(&event, node, request);
     event.json.failed |= doc_store_list(&node->storage.doc_store, span_of_buffer(&follower->after),
                                         request->params.prefix, visit_name, &event) != WEFT_OK;
-    if (!event_send(&event, &follower->start))
+    if (!event_send(&event, follower->start.size > 0 ? &follower->start : NULL))
         return false;
     if (event.more) {
         memcpy(follower->after.data, node->scratch.data, node->scratch.size);
@@ -430,6 +463,7 @@ static enum weft_status create_shared(struct node *node)
     change_log_init(&shared->older, node, journal_synced(node));
     change_log_init(&shared->newer, node, journal_synced(node));
     weft_buffer_init(&shared->position, &node->allocator);
+    shared->slots = served_slots(node);
     node->requests.changes = shared;
     return WEFT_OK;
 }
@@ -468,9 +502,9 @@ void handle_watch_changes(struct node *node, struct request_id id,
     *follower = (struct follower){.next_ms = node->now_ms + CHANGES_WAIT_MS, .id_due = true};
     weft_buffer_init(&follower->start, &node->allocator);
     weft_buffer_init(&follower->after, &node->allocator);
-    enum weft_status status = resume(node, follower, params->after);
-    if (status == WEFT_OK && !node->requests.changes)
-        status = create_shared(node);
+    enum weft_status status = node->requests.changes ? WEFT_OK : create_shared(node);
+    if (status == WEFT_OK)
+        status = resume(node, follower, params->after);
     if (status == WEFT_MALFORMED)
         request_refuse(node, id, WIRE_BAD_REQUEST,
                        "since must be the id of an event of this stream, or now");
@@ -490,8 +524,15 @@ void handle_watch_changes(struct node *node, struct request_id id,
     struct node_response response = {.status = 200,
                                      .content_type = "text/event-stream",
                                      .stream = true,
+                                     .slots = shard_map_served(node),
                                      .body = span_of_text(hello)};
     node->transport->respond(node->transport, id, &response);
+}
+
+bool changes_have_moved(const struct node *node)
+{
+    struct slot_set served = served_slots(node);
+    return memcmp(&served, &node->requests.changes->slots, sizeof(served)) != 0;
 }
 
 void changes_end(struct node *node, struct request *request)

@@ -13,8 +13,12 @@
 //   CURRENT    it gets recent changes from the logs that all followers share
 //
 // A position is valid at every node. Another node may repeat some documents. If it cannot tell what
-// changed, or has less than the follower has seen, it sends "reset" and all documents. May include:
-// node/state.h.
+// changed, or has less than the follower has seen, it sends "reset" and all documents.
+//
+// With shards, a stream covers the slots that this shard serves, and ends when they change. Its
+// positions name these slots, so the next stream can list the documents of slots that have arrived.
+//
+// May include: node/state.h.
 #ifndef WEFT_NODE_CHANGES_H
 #define WEFT_NODE_CHANGES_H
 
@@ -22,6 +26,9 @@
 
 /// Ends a stream, because the requester disconnected or the node shuts down.
 void changes_end(struct node *node, struct request *request);
+/// Returns whether the shard serves other slots than the open streams cover, so that they must end.
+/// There must be such a stream.
+bool changes_have_moved(const struct node *node);
 /// Notes that it is time to look for news. Called every tick.
 void changes_tick(struct node *node);
 /// Sends what is due, for a few milliseconds at most. Called at the end of each turn, when the

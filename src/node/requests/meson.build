@@ -16,6 +16,7 @@ node_sources += files(
   'request_read.c',
   'request_recovery.c',
   'request_rich.c',
+  'request_shards.c',
   'request_version.c',
   'response.c',
   'search.c',

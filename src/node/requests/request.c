@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "node/access/principal.h"
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/idmap.h"
@@ -463,6 +464,8 @@ static void dispatch(struct node *node, struct request_id id, const struct reque
 {
     bool writes = is_write(params->endpoint);
     bool ready = node->opened || (params->endpoint->flags & ENDPOINT_OPERATION);
+    if (request_redirect(node, id, params, names_document(params)))
+        return;
     if (comes_too_early(node, params)) {
         request_refuse(node, id, WIRE_BEHIND, catch_up_detail(node));
         return;
@@ -476,6 +479,8 @@ static void dispatch(struct node *node, struct request_id id, const struct reque
         request_enqueue(node, request, false);
         return;
     }
+    if (request_edits_list(params))
+        request->params.document = span_of_text(ACCESS_LIST);
     if (journal_accepts(node))
         request->params.body = params->body; // may be a whole document, so it is not copied
     else if (!request_save_body(node, request, params->body))
@@ -510,11 +515,8 @@ static void receive_guarded(struct node *node, struct request_id id, struct requ
     if (!request_authenticate(node, id, &params))
         return;
     if (params.check != CHECK_CREDENTIAL && check_shape(node, id, &params) &&
-        request_authorize(node, id, &params) && params.check == CHECK_AND_RUN) {
-        if (request_edits_list(&params))
-            params.document = span_of_text(ACCESS_LIST);
+        request_authorize(node, id, &params) && params.check == CHECK_AND_RUN)
         dispatch(node, id, &params);
-    }
     principal_release(node, params.who);
 }
 
@@ -529,7 +531,7 @@ void request_received(struct node *node, struct request_id id, const struct requ
     assert(params->check == CHECK_AND_RUN);
     if (!check_shape(node, id, params))
         return;
-    if (endpoint->flags & ENDPOINT_ACCESS_LIST) {
+    if ((endpoint->flags & ENDPOINT_ACCESS_LIST) && !(endpoint->flags & ENDPOINT_OPERATION)) {
         request_refuse(node, id, WIRE_BAD_REQUEST, "this node has no access control");
     } else if (is_write(endpoint) && principal_right(node, NULL, params->document) < RIGHT_WRITE) {
         // Rules written there now would take effect once the node has access control.
@@ -542,7 +544,8 @@ void request_received(struct node *node, struct request_id id, const struct requ
 
 void request_deferred(struct node *node, struct request *request)
 {
-    if (request->gone) {
+    const struct request_params *params = &request->params;
+    if (request->gone || request_redirect(node, request->id, params, names_document(params))) {
         request_destroy(node, request);
     } else if (is_write(request->params.endpoint)) {
         run_write(node, request);
@@ -604,6 +607,10 @@ static bool must_end(struct node *node, const struct request *request, bool chan
     if (request->state != REQUEST_FOLLOWING && request->state != REQUEST_WATCHING &&
         request->state != REQUEST_DOWNLOADING)
         return false;
+    if (request->state == REQUEST_FOLLOWING && changes_have_moved(node))
+        return true;
+    if (request->state == REQUEST_WATCHING && shard_map_redirect(node, params->document))
+        return true;
     if (params->who && principal_lapsed(node, params->who))
         return true;
     return changed &&
@@ -612,7 +619,7 @@ static bool must_end(struct node *node, const struct request *request, bool chan
 
 void request_review(struct node *node, bool changed)
 {
-    assert(node->guard);
+    assert(node->guard || !changed);
     node->requests.reviewed_ms = node->now_ms;
     for (uint32_t i = 0; i < node->requests.table.capacity;) {
         struct request *request = node->requests.table.slots[i].value;

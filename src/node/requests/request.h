@@ -16,6 +16,7 @@
 //   request_version.c  reading and restoring earlier versions
 //   request_recovery.c recovery copies
 //   request_members.c  the cluster and this node
+//   request_shards.c   redirects to other shards; the map of shards
 //   base.c             version tokens, and editing an earlier version
 //   search.c           the search index
 //   download.c         a large text
@@ -73,6 +74,8 @@ struct request_head {
     char etag[ETAG_BYTES + ETAG_SUFFIX_BYTES]; // the digest, and a format other than text
     char epoch[2 * WIRE_EPOCH_SIZE + 1];       // the current epoch, or that of a recovery copy
     struct span version;                       // borrowed: the token of base.h
+    const char *location;                      // as in struct node_response
+    const struct slot_set *slots;              // the same
 };
 
 struct request_head request_head_of(const struct weft_epoch *epoch,
@@ -133,6 +136,8 @@ struct json;
 void request_respond_json(struct node *node, struct request_id id, uint16_t status,
                           struct json *json, const struct request_head *head,
                           const char *durability);
+/// The same with status 200, for a page of a list. It names the slots that the list covers.
+void request_respond_page(struct node *node, struct request_id id, struct json *json);
 /// Writes a version vector in hex, in quotes. Unless the epoch is the first one, '@' and the epoch
 /// follow, so that the version becomes invalid when the document is deleted.
 void request_put_version(struct json *json, const struct weft_epoch *epoch, struct span vector);
@@ -202,6 +207,12 @@ void request_refuse_recovery(struct node *node, struct request_id id, enum weft_
 /// Responds to an error of importing a history.
 void request_refuse_import(struct node *node, struct request_id id, enum weft_status status);
 
+/// Sends a request to another shard, or refuses it, if this node's shard must not answer it.
+/// @param of_document Whether it is about params->document.
+/// @return Whether it responded.
+bool request_redirect(struct node *node, struct request_id id, const struct request_params *params,
+                      bool of_document);
+
 /// Finds out who sent a request, and refuses bad credentials. The node must have a guard.
 /// @return false if the request was refused. Otherwise the caller owns params->who.
 bool request_authenticate(struct node *node, struct request_id id, struct request_params *params);
@@ -235,7 +246,7 @@ void request_spread(struct node *node, struct request *request);
 /// taken.
 /// @return Whether it was answered.
 bool request_respond_spread(struct node *node, struct request *request);
-/// Ends the streams whose credentials have expired.
+/// Ends the streams whose credentials have expired, or whose documents have moved.
 /// @param changed Whether rights have changed. Then it also ends the streams that lack theirs.
 void request_review(struct node *node, bool changed);
 #define REQUEST_REVIEW_MS 1000U // between two checks for expired credentials

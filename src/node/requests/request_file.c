@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/spans.h"
+#include "node/access/shard_map.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/erasure.h"
 #include "node/basics/json.h"
@@ -236,7 +237,7 @@ static bool list_visit(void *context, struct span name, const struct doc_store_h
     struct json *json = listing->json;
     struct span document;
     struct span hash;
-    if (record_file_split(&document, &hash, name)) {
+    if (record_file_split(&document, &hash, name) && shard_map_serves(listing->node, document)) {
         const struct document *known = documents_find(listing->node, name);
         const struct room *room = known && known->room && known->room->doc ? known->room : NULL;
         bool damaged = !head || (known && known->room && known->room->health == ROOM_DAMAGED);
@@ -271,5 +272,5 @@ void handle_list_files(struct node *node, struct request_id id, const struct req
     json.failed |= doc_store_list(&node->storage.doc_store, params->after, params->prefix,
                                   list_visit, &listing) != WEFT_OK;
     request_put_next(&json, record_key_span(&listing.next));
-    request_respond_json(node, id, 200, &json, NULL, NULL);
+    request_respond_page(node, id, &json);
 }

@@ -13,6 +13,7 @@
 #include "base/fold.h"
 #include "base/spans.h"
 #include "node/access/principal.h"
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/json.h"
 #include "node/clients/here.h"
@@ -185,6 +186,8 @@ static bool is_wanted(const struct listing *listing, const struct row *row)
     static const struct doc_store_head damaged;
     struct doc_store_head shown = row->head ? *row->head : damaged;
     struct summary_heading heading;
+    if (!shard_map_serves(listing->node, row->name))
+        return false;
     if (is_ahead_of_catalog(row)) {
         summary_read_heading(&heading, row->room->doc);
         shown.title = summary_title(&heading);
@@ -455,7 +458,7 @@ static void respond(struct node *node, struct request_id id, struct json *json, 
         json_add_string(json, "incomplete", span_of_text(gap));
         json_raw(json, "}");
     }
-    request_respond_json(node, id, 200, json, NULL, NULL);
+    request_respond_page(node, id, json);
 }
 
 static void list_catalog(struct node *node, struct request_id id,

@@ -12,7 +12,9 @@
 #include <weft/version.h>
 
 #include "base/endian.h"
+#include "base/spans.h"
 #include "node/access/sender.h"
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/erasure.h"
@@ -33,6 +35,8 @@
 #define RECOVERY_EPOCH_DIGITS (2 * WIRE_EPOCH_SIZE)
 
 struct listing {
+    struct node *node;
+    struct span prefix;
     struct json *json;
     uint32_t count;
     uint32_t limit;
@@ -46,13 +50,16 @@ static bool recovery_visit(void *context, const struct doc_store_recovery *copy)
 {
     struct listing *listing = context;
     struct json *json = listing->json;
-    json_raw(json, listing->count++ ? ",\n{" : "\n{");
-    json_add_string(json, "document", copy->document);
-    json_add_epoch(json, "epoch", &copy->epoch);
-    json_add_u64(json, "parts", copy->parts);
-    json_add_u64(json, "bytes", copy->bytes);
-    json_add_u64(json, "wall_ms", copy->wall_ms);
-    json_raw(json, "}");
+    if (span_begins(copy->document, listing->prefix) &&
+        shard_map_serves(listing->node, copy->document)) {
+        json_raw(json, listing->count++ ? ",\n{" : "\n{");
+        json_add_string(json, "document", copy->document);
+        json_add_epoch(json, "epoch", &copy->epoch);
+        json_add_u64(json, "parts", copy->parts);
+        json_add_u64(json, "bytes", copy->bytes);
+        json_add_u64(json, "wall_ms", copy->wall_ms);
+        json_raw(json, "}");
+    }
     epoch_hex((char *)listing->last, &copy->epoch); // the name overwrites the NUL
     memcpy(listing->last + RECOVERY_EPOCH_DIGITS, copy->document.data, copy->document.size);
     listing->last_size = RECOVERY_EPOCH_DIGITS + copy->document.size;
@@ -83,14 +90,15 @@ void handle_list_copies(struct node *node, struct request_id id,
     }
     weft_buffer_init(&body, &node->allocator);
     struct json json = {&body, false};
-    struct listing listing = {.json = &json, .limit = request_list_limit(params)};
+    struct listing listing = {
+        .node = node, .prefix = params->prefix, .json = &json, .limit = request_list_limit(params)};
     json_raw(&json, "{\"recovery\":[");
     if (doc_store_recoveries(&node->storage.doc_store, params->document, goes_on ? &after : NULL,
                              recovery_visit, &listing))
         json.failed = true;
     request_put_next(&json, listing.more ? (struct span){listing.last, listing.last_size}
                                          : (struct span){0});
-    request_respond_json(node, id, 200, &json, NULL, NULL);
+    request_respond_page(node, id, &json);
 }
 
 void handle_get_copy(struct node *node, struct request_id id, const struct request_params *params)

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/hex.h"
+#include "node/access/shard_map.h"
 #include "node/basics/epoch_hex.h"
 #include "node/basics/json.h"
 #include "node/rooms/room.h"
@@ -25,6 +26,8 @@ static void respond(struct node *node, struct request_id id, struct node_respons
         response.etag = span_of_text(head->etag);
         response.epoch = span_of_text(head->epoch);
         response.version = head->version;
+        response.location = head->location;
+        response.slots = head->slots;
     }
     node->transport->respond(node->transport, id, &response);
 }
@@ -170,10 +173,17 @@ void request_respond_json(struct node *node, struct request_id id, uint16_t stat
     if (json->failed) {
         request_refuse(node, id, WIRE_INTERNAL, NULL);
     } else {
-        request_respond(node, id, status, "application/json", span_of_buffer(json->out), head,
-                        durability);
+        request_respond(node, id, status,
+                        status < 300 ? "application/json" : "application/problem+json",
+                        span_of_buffer(json->out), head, durability);
     }
     weft_buffer_finish(json->out);
+}
+
+void request_respond_page(struct node *node, struct request_id id, struct json *json)
+{
+    struct request_head head = {.slots = shard_map_served(node)};
+    request_respond_json(node, id, 200, json, &head, NULL);
 }
 
 void request_put_next(struct json *json, struct span next)

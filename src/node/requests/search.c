@@ -6,6 +6,7 @@
 
 #include "base/spans.h"
 #include "node/access/principal.h"
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/erasure.h"
 #include "node/basics/yjs.h"
@@ -326,6 +327,8 @@ bool search_submit(struct node *node, struct request_id id, const struct request
                                  .with_others = request_filter_allows(params->trashed, false),
                                  .after = after,
                                  .limit = request_list_limit(params)};
+    if (shard_map_is_active(node)) // slots that are being copied may be served by the time it ends
+        query.left_out = slot_set_difference(slot_set_all(), node->access.map->wanted);
     bool submitted = list_patterns(&patterns, node, params->who) == WEFT_OK &&
                      feed->index->query(feed->index, &query) == WEFT_OK;
     weft_buffer_finish(&patterns);

@@ -6,6 +6,7 @@
 
 #include <xxhash.h>
 
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/idmap.h"
 #include "node/basics/yjs.h"
@@ -19,6 +20,12 @@
 
 // ------------------------------------------------------------------------------------------- queue
 
+void yjs_log_search_again(struct node *node)
+{
+    node->rooms.yjs_logs.searched = false;
+    node->rooms.yjs_logs.search_size = 0;
+}
+
 /// Queues a log. If that fails, a search of all recovery copies finds it.
 static void enqueue(struct node *node, struct span name, bool renews)
 {
@@ -31,10 +38,8 @@ static void enqueue(struct node *node, struct span name, bool renews)
     if (last && last->due_ms == task.due_ms && !renews &&
         span_equal(name, (struct span){last->name, last->name_size}))
         return;
-    if (count == YJS_TASKS_MAX || weft_buffer_append(&logs->tasks, &task, sizeof(task))) {
-        logs->searched = false;
-        logs->search_size = 0;
-    }
+    if (count == YJS_TASKS_MAX || weft_buffer_append(&logs->tasks, &task, sizeof(task)))
+        yjs_log_search_again(node);
 }
 
 static bool has_grown(const struct room *room)
@@ -227,6 +232,8 @@ static void run_task(struct node *node, const struct yjs_task *task)
 {
     struct span name = {task->name, task->name_size};
     struct room *room;
+    if (!shard_map_serves(node, name))
+        return; // only its own shard may edit it
     if (room_open(node, name, &room))
         return; // the copies stay until the next renewal or start
     if (room->epoch_notice) {

@@ -13,6 +13,8 @@
 void yjs_log_edited(struct node *node, struct room *room);
 /// Notes that a recovery copy of a document was staged. The document need not be a log.
 void yjs_log_copied(struct node *node, struct span name);
+/// Looks through all recovery copies once more, for example because slots have arrived.
+void yjs_log_search_again(struct node *node);
 /// Handles the logs that are due, if the journal accepts edits now.
 void yjs_log_run(struct node *node);
 

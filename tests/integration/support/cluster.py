@@ -60,6 +60,12 @@ def weft(*arguments, stdin=None, check=True, timeout=60, prefix=(), env=None):
     return result
 
 
+def slots_in(text):
+    """The set of slots in a text such as "0-99,512"."""
+    ranges = [part.split("-") for part in text.split(",") if part]
+    return {slot for ends in ranges for slot in range(int(ends[0]), int(ends[-1]) + 1)}
+
+
 class Node:
     """One node; `prefix` is what its command line starts with (nsenter, env, ...)."""
 
@@ -74,6 +80,7 @@ class Node:
         self.prefix = list(prefix)
         self.process = None
         self.joins = []
+        self.shard = None
         self.listen = f"{address}:9338"
         self.url = f"http://{self.listen}"
         self.gossip = f"tcp://{address}:9339"
@@ -85,7 +92,7 @@ class Node:
                    "--admin", self.admin, "--pull", f"tcp://{self.address}:9341"]
         for join in self.joins:
             command += ["--join", join]
-        return command + self.options
+        return command + (["--shard", self.shard] if self.shard else []) + self.options
 
     def start(self, wait=True):
         assert self.process is None, f"{self.name} runs already"
@@ -179,6 +186,10 @@ class Node:
             raise Failed(f"{self.name}: digest of {name}: {response.status} {response.body[:200]!r}")
         return json.loads(response.body)
 
+    def shards(self):
+        """The rows of /v1/shards by name."""
+        return {row["name"]: row for row in json.loads(self.get("/v1/shards").body).get("shards", [])}
+
     def members(self):
         """Names of the members that this node counts as up, itself included."""
         try:
@@ -258,6 +269,31 @@ class Cluster:
         self.nodes.append(node)
         return node
 
+    def add_shard(self, shard, count=1):
+        """The nodes of one more shard, not started yet. The first shard must be "a"."""
+        nodes = [self.add(f"{shard}-{index}") for index in range(count)]
+        for node in nodes:
+            node.shard = shard
+        for node in nodes[1:]:
+            node.joins = list(dict.fromkeys([*node.joins, nodes[0].gossip]))
+        return nodes
+
+    def wait_map(self, holds, seconds=30):
+        """Until `holds` is true of each running node's map, which has the rows of /v1/shards by name."""
+        for node in self.running():
+            wait_until(lambda node=node: holds(node.shards()), seconds,
+                       lambda node=node: f"another map at {node.name}: {node.get('/v1/shards').body}")
+
+    def move(self, slots, to):
+        """Moves a range of slots such as "512-1023", and waits until that is done."""
+        self.wait_map(lambda shards: to in shards)
+        node = self.running()[0]
+        response = node.request("POST", "/v1/shards/move", json.dumps({"slots": slots, "to": to}))
+        if response.status != 200:
+            raise Failed(f"{node.name}: moving {slots}: {response.status} {response.body!r}")
+        self.wait_map(lambda shards: slots_in(slots) <= slots_in(shards[to]["slots"]) and
+                      not any(row["incoming"] or row["draining"] for row in shards.values()))
+
     def edge(self, node, port=9400):
         """One more edge of a node, not started yet."""
         self.edges.append(Edge(node, port, os.path.join(self.folder, f"edge-{len(self.edges)}.log")))
@@ -276,9 +312,9 @@ class Cluster:
         return [node for node in self.nodes if node.process is not None]
 
     def wait_joined(self, seconds=20):
-        """Until every running node counts every running node as up."""
-        names = {node.name for node in self.running()}
+        """Until every running node counts every running node of its shard as up."""
         for node in self.running():
+            names = {other.name for other in self.running() if (other.shard or "a") == (node.shard or "a")}
             wait_until(lambda node=node: node.members() >= names, seconds,
                        lambda node=node: f"{node.name} sees {sorted(names)}, "
                                          f"it sees {sorted(node.members())}")

@@ -86,6 +86,11 @@ static void respond(struct transport *self, struct request_id request,
               response->body.data ? response->body : (struct span){0});
     copy_text(rig->response.etag, sizeof(rig->response.etag), response->etag);
     copy_text(rig->response.epoch, sizeof(rig->response.epoch), response->epoch);
+    snprintf(rig->response.location, sizeof(rig->response.location), "%s",
+             response->location ? response->location : "");
+    strcpy(rig->response.slots, "none");
+    if (response->slots)
+        slot_set_format(rig->response.slots, *response->slots);
 }
 
 static bool stream(struct transport *self, struct request_id request, struct span piece)

@@ -73,6 +73,8 @@ struct rig {
         char etag[64];
         char epoch[64];
         char durability[32];
+        char location[64];
+        char slots[SLOT_SET_TEXT_BYTES]; // "none" if the response names none
         char body[8192];
         size_t body_size;
     } response;

@@ -165,7 +165,7 @@ Test(endpoints, no_row_asks_for_less_than_its_kind_needs)
         cr_expect(!(row->flags & ENDPOINT_OPERATION) || row->right == RIGHT_OPERATE, "%s",
                   row->name);
         cr_expect(!(row->flags & (ENDPOINT_ENDS_EPOCH | ENDPOINT_ACCESS_LIST)) ||
-                      row->right == RIGHT_MANAGE,
+                      row->right == RIGHT_MANAGE || (row->flags & ENDPOINT_OPERATION),
                   "%s", row->name);
         cr_expect(row->body != BODY_JSON || row->body_bytes_max > 0, "%s", row->name);
     }

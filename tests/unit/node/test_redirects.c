@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: MIT
+// What a node answers for documents of another shard. The tests write the map themselves.
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/spans.h"
+#include "node/access/list.h"
+#include "node/rooms/edit.h"
+#include "node/rooms/room.h"
+#include "rig.h"
+
+TestSuite(redirects, .fini = rig_finish_all);
+
+#define URL_A "http://a/shard/a/"
+#define URL_B "http://b/shard/b/"
+#define STAYS "three" // in slot 245; `document` is in slot 652
+
+/// Gives slots to a shard, without a turn. Each call overrules the earlier ones.
+static void assign(struct rig *rig, const char *slots, const char *shard)
+{
+    static uint32_t time;
+    struct list_edit edit;
+    struct room *list;
+    cr_assert_eq(room_open(rig->node, rig_text(ACCESS_LIST), &list), WEFT_OK);
+    cr_assert(list_edit_begin(&edit, rig->node));
+    list_edit_printf(&edit, "shard a " URL_A " tcp://a:1 1\nshard b " URL_B " tcp://b:1 1\n");
+    list_edit_printf(&edit, "slots %s at %s %u\n", slots, shard, ++time);
+    cr_assert_eq(list_edit_end(&edit, rig->node, 99), WEFT_OK);
+    edit_stage_new(rig->node, list, EDIT_MADE_HERE, 0);
+    access_list_refresh(rig->node);
+}
+
+static struct rig *start_split(void)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    rig_put(rig, document, "moves");
+    rig_put(rig, STAYS, "stays");
+    assign(rig, "512-1023", "b");
+    rig_wait(rig, 100);
+    rig_settle(rig);
+    return rig;
+}
+
+static uint16_t request_at(struct rig *rig, const char *shard, const struct endpoint *endpoint)
+{
+    rig_submit(rig, &(struct request_params){.endpoint = endpoint, .shard = rig_text(shard)});
+    return rig->response.status;
+}
+
+static void expect_moved(const struct wire_message *error, uint32_t ref, uint32_t number)
+{
+    cr_assert_not_null(error);
+    cr_assert_eq(error->type, WIRE_ERROR);
+    cr_assert_eq(error->code, WIRE_MOVED);
+    cr_assert_eq(error->ref, ref);
+    cr_assert_eq(error->number, number);
+    cr_assert(span_is(error->detail, URL_B));
+}
+
+Test(redirects, every_row_that_names_a_document_redirects)
+{
+    static const char hash[] = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
+    struct rig *rig = start_split();
+    for (const struct endpoint *const *row = endpoints; *row; row++) {
+        if ((*row)->kind == ENDPOINT_HTTP || !(*row)->path || !strchr((*row)->path, '*'))
+            continue;
+        rig_submit(rig, &(struct request_params){.endpoint = *row,
+                                                 .document = rig_text(document),
+                                                 .shard = rig_text("a"),
+                                                 .file = rig_text(hash)});
+        cr_expect_eq(rig->response.status, 307, "%s", (*row)->name);
+        cr_expect_str_eq(rig->response.location, URL_B);
+    }
+    cr_assert_not_null(strstr(rig->response.body, "\"reason\":\"moved\",\"detail\":\"" URL_B "\""));
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_get_text,
+                                             .document = rig_text(STAYS),
+                                             .shard = rig_text("b")});
+    cr_assert_str_eq(rig->response.body, "stays");
+}
+
+Test(redirects, joins_and_orphans_are_sent_to_the_other_shard)
+{
+    struct rig *rig = start_split();
+    rig_greet(rig, 0, 0);
+    struct wire_message message = {
+        .type = WIRE_JOIN, .ref = 4, .name = rig_text(document), .vector = rig_text("")};
+    rig_send(rig, 0, &message);
+    expect_moved(rig_take(rig, 0), 4, WIRE_NONE);
+    message.type = WIRE_ORPHANS;
+    message.deltas[0] = rig_text("x");
+    message.delta_count = 1;
+    rig_send(rig, 0, &message);
+    expect_moved(rig_take(rig, 0), 4, WIRE_NONE);
+    rig_join(rig, 0, STAYS);
+}
+
+Test(redirects, accepted_edits_are_acked_and_queued_ones_are_refused)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct author author;
+    author_init(&author, document, 7);
+    rig_greet(rig, 0, 0);
+    uint32_t room = rig_join(rig, 0, document);
+    author_type(&author, rig, 0, room, "accepted");
+    rig_turn(rig);
+    author_type(&author, rig, 0, room, " queued");
+    rig_step(rig, &(struct node_event){
+                      .kind = NODE_REQUEST,
+                      .request = {++rig->next_request},
+                      .params = &(struct request_params){.endpoint = &endpoint_put_text,
+                                                         .document = rig_text(document),
+                                                         .body = rig_text("queued too")}});
+    assign(rig, "512-1023", "b");
+    rig_turn(rig);
+    rig_turn(rig);
+    cr_assert_null(rig_find(rig, 0, WIRE_ERROR), "the room stays open until its edit is on disk");
+    rig_settle(rig);
+    rig_turn(rig);
+    cr_assert_eq(rig->response.status, 307);
+    const struct wire_message *ack = rig_find(rig, 0, WIRE_ACK);
+    cr_assert(ack && ack->level == 1 && ack->number == 1);
+    expect_moved(rig_find(rig, 0, WIRE_ERROR), WIRE_NONE, 2);
+    expect_moved(rig_find(rig, 0, WIRE_ERROR), WIRE_NONE, WIRE_NONE);
+    cr_assert_eq(node_metrics(rig->node)->subscriptions, 0);
+    cr_assert_eq(node_metrics(rig->node)->atoms_from_clients, strlen("accepted"));
+    author_finish(&author);
+}
+
+Test(redirects, a_list_covers_one_shard_and_never_passes_for_the_whole)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    for (int round = 0; round < 2; round++) { // leaves recovery copies
+        rig_request(rig, &endpoint_delete_document, document, "");
+        rig_request(rig, &endpoint_delete_document, STAYS, "");
+        rig_put(rig, document, "moves");
+        rig_put(rig, STAYS, "stays");
+    }
+    cr_assert_eq(request_at(rig, "", &endpoint_list_documents), 200);
+    cr_assert_str_eq(rig->response.slots, "none");
+    assign(rig, "512-1023", "b");
+    rig_settle(rig);
+    const struct endpoint *lists[] = {&endpoint_list_documents, &endpoint_list_copies,
+                                      &endpoint_list_files, &endpoint_watch_changes};
+    for (size_t i = 0; i < 4; i++) {
+        cr_assert_eq(request_at(rig, "", lists[i]), 409);
+        cr_assert_not_null(strstr(rig->response.body, "{\"name\":\"b\",\"url\":\"" URL_B "\"}"));
+        cr_assert_eq(request_at(rig, "b", lists[i]), 307);
+        cr_assert_eq(request_at(rig, "c", lists[i]), 404);
+        cr_assert_eq(request_at(rig, "a", lists[i]), 200);
+        cr_assert_str_eq(rig->response.slots, "0-511");
+        cr_assert_null(strstr(rig->response.body, "\"notes\""));
+        cr_assert(i >= 2 || strstr(rig->response.body, STAYS));
+    }
+    cr_assert_eq(request_at(rig, "", &endpoint_get_backup), 409);
+    cr_assert_eq(request_at(rig, "b", &endpoint_compact_store), 307);
+    cr_assert_eq(request_at(rig, "", &endpoint_list_members), 200);
+    assign(rig, "0-1023", "b");
+    cr_assert_eq(request_at(rig, "", &endpoint_list_documents), 307);
+}
+
+Test(redirects, streams_end_when_their_documents_move)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    rig_request(rig, &endpoint_watch_document, document, "");
+    rig_request(rig, &endpoint_watch_document, STAYS, "");
+    request_at(rig, "", &endpoint_watch_changes);
+    assign(rig, "0-1023", "a");
+    rig_wait(rig, 100);
+    cr_assert_eq(node_metrics(rig->node)->watchers, 3, "nothing has moved");
+    assign(rig, "512-1023", "b");
+    rig_turn(rig);
+    cr_assert_eq(node_metrics(rig->node)->watchers, 1);
+}
+
+/// Follows all changes at shard a for a moment.
+/// @param id Where to continue; replaced by the last id.
+/// @return The events, valid until the next call.
+static const char *follow(struct rig *rig, char id[1000])
+{
+    static char events[4000];
+    uint32_t first = rig->streamed.count;
+    rig_submit(rig, &(struct request_params){.endpoint = &endpoint_watch_changes,
+                                             .shard = rig_text("a"),
+                                             .after = rig_text(id)});
+    cr_assert_eq(rig->response.status, 200, "%s", rig->response.body);
+    for (int i = 0; i < 3; i++)
+        rig_wait(rig, 100);
+    rig_step(rig,
+             &(struct node_event){.kind = NODE_REQUEST_CLOSED, .request = {rig->next_request}});
+    events[0] = '\0';
+    for (uint32_t i = first; i < rig->streamed.count; i++)
+        strncat(events, (const char *)rig->streamed.items[i].data, rig->streamed.items[i].size);
+    for (const char *at = events; (at = strstr(at, "id: ")); at++)
+        sscanf(at, "id: %999s", id);
+    return events;
+}
+
+Test(redirects, a_position_in_all_changes_remembers_its_slots)
+{
+    char id[1000] = "";
+    struct rig *rig = start_split();
+    cr_assert_not_null(strstr(follow(rig, id), "[\"" ACCESS_LIST "\",\"" STAYS "\"]"));
+    cr_assert_str_eq(strchr(id, '~'), "~0-511");
+    cr_assert_null(strstr(follow(rig, id), STAYS));
+    strcpy(strchr(id, '~'), "~0-244,512-1023"); // as if slot 245 had arrived since
+    const char *events = follow(rig, id);
+    cr_assert_not_null(strstr(events, "{\"documents\":[\"" STAYS "\"]}\n\n"), "%s", events);
+    cr_assert_str_eq(strchr(id, '~'), "~0-511");
+    strcpy(strchr(id, '~'), "~0-245");
+    cr_assert_null(strstr(follow(rig, id), STAYS), "other slots have arrived");
+}
+
+Test(redirects, operators_read_and_edit_the_map_without_access_control)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct request_params move = {
+        .endpoint = &endpoint_move_slots, .prefix = rig_text("0-9"), .target = rig_text("b")};
+    struct request_params removal = {.endpoint = &endpoint_remove_shard, .target = rig_text("b")};
+    request_at(rig, "", &endpoint_list_shards);
+    cr_assert_str_eq(rig->response.body, "{\"shard\":\"a\",\"waiting\":\"\",\"shards\":[]}\n");
+    rig_submit(rig, &move);
+    cr_assert_eq(rig->response.status, 404);
+    assign(rig, "0-1023", "a");
+    rig_submit(rig, &move);
+    rig_wait(rig, ACCESS_WAIT_MS);
+    cr_assert_eq(rig->response.status, 200, "%s", rig->response.body);
+    request_at(rig, "", &endpoint_list_shards);
+    cr_assert_not_null(strstr(rig->response.body, URL_B "\",\"slots\":\"\",\"incoming\":\"0-9\""));
+    rig_submit(rig, &removal);
+    cr_assert_eq(rig->response.status, 400);
+    move.prefix = rig_text("1024");
+    rig_submit(rig, &move);
+    cr_assert_eq(rig->response.status, 400);
+}
