@@ -19,7 +19,7 @@ endforeach
 # once more, instrumented.
 if get_option('fuzz')
   fuzz_lib = static_library('weft_fuzzed',
-    base_sources, crdt_sources, codec_sources, doc_sources, format_sources,
+    base_sources, crdt_sources, codec_sources, message_sources, doc_sources, format_sources,
     files('../support/allocator.c', '../support/deltas.c'),
     include_directories: root_inc,
     c_args: '-fsanitize=fuzzer-no-link',
