@@ -152,6 +152,14 @@ static void describe_shards(struct shard_map *map, struct rule_range lines)
     }
 }
 
+void shard_map_read(struct shard_map *map_out, struct rule_range lines)
+{
+    memset(map_out, 0, sizeof(*map_out));
+    add_shards(map_out, lines);
+    assign_slots(map_out, lines);
+    describe_shards(map_out, lines);
+}
+
 enum weft_status shard_map_load(struct node *node)
 {
     struct rule_range lines = shard_map_lines(node);
@@ -162,10 +170,7 @@ enum weft_status shard_map_load(struct node *node)
         map = node->access.map = node_alloc(node, sizeof(*map));
     if (!map)
         return WEFT_NO_MEMORY;
-    memset(map, 0, sizeof(*map));
-    add_shards(map, lines);
-    assign_slots(map, lines);
-    describe_shards(map, lines);
+    shard_map_read(map, lines);
     const struct shard *own = find(map, span_of_text(node->shard));
     if (own) {
         map->served = own->served;

@@ -77,6 +77,8 @@ struct rule_range shard_map_lines(const struct node *node);
 /// Parses the next valid line, and removes it from `lines`.
 /// @return false after the last one.
 bool shard_map_next_line(struct shard_line *line_out, struct rule_range *lines);
+/// Reads a map from lines, of which only `pattern` is used. `served` and `wanted` stay empty.
+void shard_map_read(struct shard_map *map_out, struct rule_range lines);
 /// Reads the map from the rules, and sets NODE_MAP_CHANGED.
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status shard_map_load(struct node *node);

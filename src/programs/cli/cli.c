@@ -13,7 +13,7 @@
 #include "programs/cli/command.h"
 #include "programs/cli/sibling.h"
 
-#define NAMES_MAX 40
+#define NAMES_MAX 64
 
 static void print_overview(FILE *stream)
 {

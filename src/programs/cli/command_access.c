@@ -42,23 +42,6 @@ static int check_right(const char *name)
                        name);
 }
 
-/// Posts JSON to the node that the first word names.
-/// @param body Taken.
-/// @param response_out Owned by the caller.
-static int post(json_t **response_out, const struct arguments *arguments, const char *path,
-                const char *subject, json_t *body)
-{
-    char *text = json_dumps(body, JSON_COMPACT);
-    json_decref(body);
-    if (!text)
-        return print_error(EXIT_USAGE, "names must be UTF-8");
-    struct remote_request request = {
-        .method = "POST", .path = {path}, .subject = subject, .body = span_of_text(text)};
-    int code = remote_once(arguments_word(arguments, 0), &request, response_out);
-    free(text);
-    return code;
-}
-
 static int run_link(const struct arguments *arguments)
 {
     const char *document = arguments_word(arguments, 1);
@@ -78,7 +61,7 @@ static int run_link(const struct arguments *arguments)
                   : json_pack("{s:s, s:s, s:s*, s:o*}", "document", document, "right", right,
                               "name", arguments_value(arguments, "name"), "for",
                               seconds > 0 ? json_integer((json_int_t)seconds) : NULL);
-    code = post(&response, arguments, "/v1/links", "link", body);
+    code = remote_post(arguments_word(arguments, 0), "/v1/links", "link", body, &response);
     const char *url = json_string_value(json_object_get(response, "url"));
     if (code == EXIT_FINE)
         printf("%s\n", url ? url : "");
@@ -147,7 +130,7 @@ const struct command access_ls_command = {
 static int change_access(const struct arguments *arguments, const char *path, json_t *body)
 {
     json_t *response = NULL;
-    int code = post(&response, arguments, path, "access list", body);
+    int code = remote_post(arguments_word(arguments, 0), path, "access list", body, &response);
     if (code == EXIT_FINE) {
         long long reached = json_integer_value(json_object_get(response, "in_force"));
         long long all = json_integer_value(json_object_get(response, "of"));
@@ -155,6 +138,12 @@ static int change_access(const struct arguments *arguments, const char *path, js
         if (json_object_get(response, "expires"))
             remark("This grant ends when your own token or link does.");
         code = reached < all ? EXIT_DIFFERENT : EXIT_FINE;
+    }
+    const json_t *shards = json_object_get(response, "unconfirmed_shards");
+    for (size_t i = 0; i < json_array_size(shards); i++) {
+        const char *name = json_string_value(json_array_get(shards, i));
+        code = print_error(EXIT_DIFFERENT, "shard %.32s has not confirmed the change yet",
+                           name ? name : "");
     }
     json_decref(response);
     return code;

@@ -12,7 +12,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "programs/cli/shards.h"
 #include "programs/cli/source.h"
+
+#define ONE_SHARD "this backup covers only shard %s; back up each of the other shards, too"
 
 // -------------------------------------------------------------------------------- from a directory
 
@@ -50,6 +53,8 @@ static int copy_directory(const char *from, const char *to, FILE *file)
         code = print_error(EXIT_REFUSED, "%s", result.text);
     else if (!to)
         store_lmdb_record_backup(source.store);
+    if (code == EXIT_FINE && source.is_partial)
+        remark(ONE_SHARD, source.shard);
 out:
     source_close(&source);
     sem_destroy(&result.done);
@@ -57,6 +62,24 @@ out:
 }
 
 // ------------------------------------------------------------------------------------- from a node
+
+/// Like remote_once(), but says which shard the backup covers.
+static int request_backup(const char *url, const struct remote_request *request,
+                          json_t **response_out)
+{
+    struct remote remote;
+    struct shards shards = {.count = 0};
+    int code = remote_init(&remote, url);
+    if (code == EXIT_FINE)
+        code = response_out ? remote_json(&remote, response_out, request)
+                            : remote_expect(&remote, request);
+    if (remote_is(&remote, 409, "sharded"))
+        remark("each shard needs its own backup; weft shard ls shows their URLs");
+    if (code == EXIT_FINE && shards_fetch(&shards, &remote, true) == EXIT_FINE && shards.count > 1)
+        remark(ONE_SHARD, shards.own);
+    remote_finish(&remote);
+    return code;
+}
 
 /// Asks the node to write the copy itself, on its own machine.
 static int copy_on_node(const char *url, const char *to)
@@ -69,7 +92,7 @@ static int copy_on_node(const char *url, const char *to)
     struct remote_request request = {
         .method = "POST", .path = {"/v1/backup?to=", whole}, .subject = "backup", .slow = true};
     json_t *response = NULL; // is parsed because a proxy's login page has the status 200, too
-    int code = remote_once(url, &request, &response);
+    int code = request_backup(url, &request, &response);
     json_decref(response);
     return code;
 }
@@ -81,7 +104,7 @@ static int download(const char *url, FILE *file)
                                      .accept = REMOTE_FILE_TYPE,
                                      .slow = true,
                                      .file = file};
-    return remote_once(url, &request, NULL);
+    return request_backup(url, &request, NULL);
 }
 
 // ------------------------------------------------------------------------------------------ backup
@@ -170,7 +193,8 @@ const struct command backup_command = {
     .summary =
         "Back up all data to standard output, a file or a directory. The node may be running.",
     .details = "The name of a file may contain the time, as for date(1): %F is today in UTC. A "
-               "directory must be new or empty; with a URL, it is on the node's machine.",
+               "directory must be new or empty; with a URL, it is on the node's machine. With "
+               "shards, a backup covers only one.",
     .examples = {"weft backup http://127.0.0.1:9338 - | aws s3 cp - s3://backups/weft.gz",
                  "weft backup ./data /backup/weft-%F.gz"},
     .positional_min = 2,

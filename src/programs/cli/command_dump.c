@@ -105,20 +105,14 @@ static void print_file(void *context, const struct source_document *file)
                                   (json_int_t)file->length, "damaged", (int)file->damaged));
 }
 
-static int print_files(const struct arguments *arguments)
+static int print_files(const struct arguments *arguments, struct source *source)
 {
     static const char *const columns[] = {"hash", "stored_bytes", "damaged", NULL};
     char prefix[RECORD_KEY_BYTES_MAX];
-    struct source source;
     struct output output;
     snprintf(prefix, sizeof(prefix), "%s" RECORD_FILE_SEPARATOR, arguments_word(arguments, 1));
-    int code = source_open(&source, arguments_word(arguments, 0));
-    if (code == EXIT_FINE) {
-        output_begin(&output, arguments, columns);
-        code = output_end(&output, source_files(&source, prefix, print_file, &output));
-    }
-    source_close(&source);
-    return code;
+    output_begin(&output, arguments, columns);
+    return output_end(&output, source_files(source, prefix, print_file, &output));
 }
 
 static int dump(const struct arguments *arguments, struct weft_doc *doc)
@@ -148,13 +142,17 @@ static int dump(const struct arguments *arguments, struct weft_doc *doc)
 
 static int run_dump(const struct arguments *arguments)
 {
-    struct weft_doc *doc;
-    if (arguments_has(arguments, "files"))
-        return print_files(arguments);
-    int code = source_fetch(&doc, arguments);
-    if (code != EXIT_FINE)
-        return code;
-    code = dump(arguments, doc);
+    struct weft_doc *doc = NULL;
+    struct source source;
+    int code = source_open(&source, arguments_word(arguments, 0));
+    source.shows_old = true; // with a warning
+    if (code == EXIT_FINE)
+        code = arguments_has(arguments, "files")
+                   ? print_files(arguments, &source)
+                   : source_doc(&source, arguments_word(arguments, 1), &doc);
+    source_close(&source);
+    if (doc)
+        code = dump(arguments, doc);
     weft_doc_destroy(doc);
     return code;
 }

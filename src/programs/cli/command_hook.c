@@ -2,7 +2,8 @@
 // weft hook: posts a signed webhook for each document that changes (www.standardwebhooks.com).
 //
 // It follows /v1/changes, and saves the id of an event once the target has accepted all of its
-// webhooks. So after a restart, a webhook may come again, but none is missing.
+// webhooks. So after a restart, a webhook may come again, but none is missing. Each shard has its
+// own feed and id.
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -28,7 +29,8 @@
 
 struct hook {
     const char *state_path;
-    json_t *state; // {"since": ID, "secret": ..., "target": its hash}
+    json_t *state;  // {"since": ID, "shards": {NAME: ID}, "secret": ..., "target": its hash}
+    bool skips_old; // a shard without an id begins with its next change
     struct remote target;
     uint64_t deadline_ms; // of the current attempt
     uint8_t key[KEY_BYTES_MAX];
@@ -42,11 +44,11 @@ static const char *state_text(const struct hook *hook, const char *name)
     return json_string_value(json_object_get(hook->state, name));
 }
 
-/// Sets a value, and replaces the file in one step.
-static int save(struct hook *hook, const char *name, const char *value)
+/// Sets a member of the state or of an object in it, and replaces the file in one step.
+static int save(struct hook *hook, json_t *object, const char *name, const char *value)
 {
     char temporary[PATH_MAX];
-    if (json_object_set_new(hook->state, name, json_string(value)))
+    if (json_object_set_new(object, name, json_string(value)))
         return print_error(EXIT_REFUSED, "out of memory");
     snprintf(temporary, sizeof(temporary), "%s.new", hook->state_path);
     int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -69,7 +71,7 @@ static int load(struct hook *hook, const char *target)
     hex_format(hex, hash, sizeof(hash));
     if (access(hook->state_path, F_OK) != 0 && errno == ENOENT) {
         hook->state = json_object();
-        return save(hook, "target", hex);
+        return save(hook, hook->state, "target", hex);
     }
     hook->state = json_load_file(hook->state_path, 0, &error);
     if (!hook->state)
@@ -79,7 +81,7 @@ static int load(struct hook *hook, const char *target)
                            "%s belongs to another target; give --state another file, or remove its "
                            "line \"target\"",
                            hook->state_path);
-    return save(hook, "target", hex);
+    return save(hook, hook->state, "target", hex);
 }
 
 /// Reads the secret from a file, or else from the state, where it is created the first time.
@@ -101,7 +103,7 @@ static int load_key(struct hook *hook, const char *path)
         sodium_bin2base64(digits, sizeof(text) - strlen(SECRET_PREFIX), hook->key, hook->key_size,
                           BASE64);
         remark("the secret that signs the webhooks is in %s", hook->state_path);
-        return save(hook, "secret", text);
+        return save(hook, hook->state, "secret", text);
     }
     if (strncmp(text, SECRET_PREFIX, strlen(SECRET_PREFIX)) != 0)
         digits = text;
@@ -203,19 +205,45 @@ static int deliver(struct hook *hook, const char *type, json_t *document)
     return code;
 }
 
+/// Returns the current shard; NULL for the first one, whose id is that of a cluster without shards.
+static const char *other_shard(const struct follow *follow)
+{
+    const char *shard = follow->remote->shard;
+    return shard[0] != '\0' && strcmp(shard, SHARD_FIRST) != 0 ? shard : NULL;
+}
+
+static void on_prepare(struct follow *follow, bool is_late)
+{
+    const struct hook *hook = follow->context;
+    const json_t *others = json_object_get(hook->state, "shards");
+    const char *id = other_shard(follow)
+                         ? json_string_value(json_object_get(others, other_shard(follow)))
+                         : state_text(hook, "since");
+    follow->request.path[1] = id ? id : hook->skips_old && !is_late ? "now" : "";
+}
+
 static int on_event(struct follow *follow, const json_t *data, const char *id)
 {
     struct hook *hook = follow->context;
     const json_t *documents = json_object_get(data, "documents");
-    int code = json_is_true(json_object_get(data, "reset")) ? deliver(hook, "documents.reset", NULL)
-                                                            : EXIT_FINE;
+    int code = EXIT_FINE;
+    if (json_is_true(json_object_get(data, "reset"))) {
+        // The target now expects all documents, so the other shards must start over too.
+        code = deliver(hook, "documents.reset", NULL);
+        json_object_del(hook->state, "shards");
+        json_object_del(hook->state, "since");
+        hook->skips_old = false;
+        follow->restarts++;
+    }
     for (size_t i = 0; i < json_array_size(documents) && code == EXIT_FINE; i++)
         code = deliver(hook, "document.changed", json_array_get(documents, i));
     if (code != EXIT_FINE || !id || interrupted())
         return code;
-    code = save(hook, "since", id);
-    follow->request.path[1] = state_text(hook, "since");
-    return code;
+    if (!other_shard(follow))
+        return save(hook, hook->state, "since", id);
+    if (!json_is_object(json_object_get(hook->state, "shards")))
+        json_object_set_new(hook->state, "shards", json_object());
+    return save(hook, json_object_get(hook->state, "shards"), other_shard(follow), id);
 }
 
 static int run_hook(const struct arguments *arguments)
@@ -225,9 +253,10 @@ static int run_hook(const struct arguments *arguments)
     const char *path = arguments_value(arguments, "state");
     struct hook hook = {.state_path = path ? path : "weft-hook.json"};
     struct follow follow = {
-        .request = {.path = {"/v1/changes?since=", arguments_has(arguments, "all") ? "" : "now",
-                             "&prefix=", prefix ? prefix : ""},
+        .request = {.path = {"/v1/changes?since=", "", "&prefix=", prefix ? prefix : ""},
                     .subject = "the change feed"},
+        .per_shard = true,
+        .prepare = on_prepare,
         .receive = on_event,
         .context = &hook};
     if (!target)
@@ -239,8 +268,8 @@ static int run_hook(const struct arguments *arguments)
         code = load(&hook, target);
     if (code == EXIT_FINE)
         code = load_key(&hook, arguments_value(arguments, "secret"));
-    if (state_text(&hook, "since"))
-        follow.request.path[1] = state_text(&hook, "since");
+    hook.skips_old = !arguments_has(arguments, "all") && !state_text(&hook, "since") &&
+                     !json_object_get(hook.state, "shards");
     if (code == EXIT_FINE)
         code = follow_run(&follow, arguments);
     remote_finish(&hook.target);

@@ -9,6 +9,7 @@
 
 #include "base/moment.h"
 #include "programs/cli/output.h"
+#include "programs/cli/shards.h"
 #include "programs/cli/source.h"
 
 #define UPLOAD_BYTES_MAX (1ULL << 30) // of a text to upload; a node's own limit is lower
@@ -66,36 +67,13 @@ const struct command ls_command = {
 
 // ------------------------------------------------------------------------------------------ search
 
-/// Prints the rows of all pages.
-/// @param gap_out Why the node may have missed something; unchanged if it has not.
-static int search_pages(struct remote *remote, const char *words, struct output *output,
-                        char gap_out[16])
+static int search_row(void *context, json_t *row)
 {
-    char after[512] = "";
-    do {
-        struct remote_request request = {.path = {"/v1/docs?search=", words, "&after=", after},
-                                         .subject = "search"};
-        json_t *page;
-        json_t *row;
-        size_t i;
-        int code = remote_json(remote, &page, &request);
-        if (code != EXIT_FINE)
-            return code;
-        json_array_foreach(json_object_get(page, "documents"), i, row)
-        {
-            output_row(output, json_pack("{s:O, s:O*, s:O*, s:O*}", "document",
-                                         json_object_get(row, "name"), "title",
-                                         json_object_get(row, "title"), "trashed",
-                                         json_object_get(row, "trashed"), "excerpt",
-                                         json_object_get(row, "excerpt")));
-        }
-        const char *gap = json_string_value(json_object_get(page, "incomplete"));
-        const char *next = json_string_value(json_object_get(page, "next"));
-        if (gap)
-            snprintf(gap_out, 16, "%s", gap);
-        snprintf(after, sizeof(after), "%s", next ? next : "");
-        json_decref(page);
-    } while (after[0] != '\0');
+    output_row(context,
+               json_pack("{s:O, s:O*, s:O*, s:O*}", "document", json_object_get(row, "name"),
+                         "title", json_object_get(row, "title"), "trashed",
+                         json_object_get(row, "trashed"), "excerpt",
+                         json_object_get(row, "excerpt")));
     return EXIT_FINE;
 }
 
@@ -103,9 +81,17 @@ static int run_search(const struct arguments *arguments)
 {
     static const char *const columns[] = {"document", "title", "excerpt", NULL};
     char words[LIST_SEARCH_BYTES_MAX + 2] = "";
-    char gap[16] = "";
     struct remote remote;
     struct output output;
+    struct shards_list list = {.path = "/v1/docs?search=",
+                               .value = words,
+                               .subject = "search",
+                               .rows = "documents",
+                               .name = "name",
+                               .order = SHARDS_BY_RANK,
+                               .visit = search_row,
+                               .context = &output};
+    const char *gap = list.gap;
     size_t size = 0;
     for (int i = 1; arguments_word(arguments, i) && size <= LIST_SEARCH_BYTES_MAX; i++)
         size += (size_t)snprintf(words + size, sizeof(words) - size, "%s%s", i > 1 ? " " : "",
@@ -115,7 +101,7 @@ static int run_search(const struct arguments *arguments)
     int code = remote_init(&remote, arguments_word(arguments, 0));
     if (code == EXIT_FINE) {
         output_begin(&output, arguments, columns);
-        code = output_end(&output, search_pages(&remote, words, &output, gap));
+        code = output_end(&output, shards_list(&list, &remote));
     }
     remote_finish(&remote);
     if (code != EXIT_FINE || gap[0] == '\0')

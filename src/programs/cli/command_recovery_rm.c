@@ -6,8 +6,10 @@
 
 #include "base/moment.h"
 #include "programs/cli/output.h"
-#include "programs/cli/remote.h"
+#include "programs/cli/shards.h"
 #include "programs/cli/source.h"
+
+#define BATCH_COPIES 500U
 
 /// Recovery copies to remove.
 struct old_copies {
@@ -23,27 +25,17 @@ static void add_old_copy(void *context, const struct source_recovery *recovery)
         old->status = weft_buffer_append(&old->copies, recovery, sizeof(*recovery));
 }
 
-/// Asks the node to remove several copies at once.
+/// Asks a node to remove the copies that a body lists, and empties the body.
 /// @param removed Increased by the number of removed copies.
-static int remove_batch(const struct arguments *arguments, const struct source_recovery *copies,
-                        size_t count, size_t *removed)
+static int remove_batch(struct remote *remote, struct weft_buffer *body, size_t *removed)
 {
-    struct weft_buffer body;
     json_t *response = NULL;
-    weft_buffer_init(&body, NULL);
-    enum weft_status status = WEFT_OK;
-    for (size_t i = 0; i < count && status == WEFT_OK; i++) {
-        const char *parts[] = {copies[i].epoch, " ", copies[i].document, "\n"};
-        for (size_t k = 0; k < 4 && status == WEFT_OK; k++)
-            status = weft_buffer_append(&body, parts[k], strlen(parts[k]));
-    }
     struct remote_request request = {.method = "POST",
                                      .path = {"/v1/recoveries/remove"},
                                      .subject = "recovery copies",
-                                     .body = span_of_buffer(&body)};
-    int code = status == WEFT_OK ? remote_once(arguments_word(arguments, 0), &request, &response)
-                                 : print_error(EXIT_REFUSED, "out of memory");
-    weft_buffer_finish(&body);
+                                     .body = span_of_buffer(body)};
+    int code = remote_json(remote, &response, &request);
+    body->size = 0;
     *removed += (size_t)json_integer_value(json_object_get(response, "removed"));
     json_int_t refused = json_integer_value(json_object_get(response, "refused"));
     const json_t *problem = json_object_get(response, "problem");
@@ -58,9 +50,53 @@ static int remove_batch(const struct arguments *arguments, const struct source_r
     return code;
 }
 
+/// Removes the copies of one shard, in batches. A batch that fails does not stop the others.
+static int remove_at(struct remote *remote, struct slot_set slots,
+                     const struct source_recovery *copies, size_t count, size_t *removed)
+{
+    struct weft_buffer body;
+    size_t lines = 0;
+    int code = EXIT_FINE;
+    weft_buffer_init(&body, NULL);
+    for (size_t i = 0; i < count; i++) {
+        char line[sizeof(copies->epoch) + sizeof(copies->document) + 1];
+        snprintf(line, sizeof(line), "%s %s\n", copies[i].epoch, copies[i].document);
+        if (slot_set_has(&slots, slot_of(span_of_text(copies[i].document)))) {
+            lines++;
+            if (weft_buffer_append(&body, line, strlen(line)))
+                code = print_status_error(WEFT_NO_MEMORY);
+        }
+        if (body.size > 0 && (lines % BATCH_COPIES == 0 || i + 1 == count)) {
+            int batch_code = remove_batch(remote, &body, removed);
+            code = code != EXIT_FINE ? code : batch_code;
+        }
+    }
+    weft_buffer_finish(&body);
+    return code;
+}
+
+/// Removes copies, each at the shard of its document.
+static int remove_copies(const struct arguments *arguments, const struct source_recovery *copies,
+                         size_t count, size_t *removed)
+{
+    struct remote remote;
+    struct shards shards = {.count = 0};
+    int code = remote_init(&remote, arguments_word(arguments, 0));
+    if (code == EXIT_FINE)
+        code = shards_fetch(&shards, &remote, false);
+    if (code == EXIT_FINE && shards.count == 0)
+        code = remove_at(&remote, slot_set_all(), copies, count, removed);
+    for (size_t i = 0; i < shards.count; i++) {
+        memcpy(remote.shard, shards.list[i].name, sizeof(remote.shard));
+        int shard_code = remove_at(&remote, shards.list[i].served, copies, count, removed);
+        code = code != EXIT_FINE ? code : shard_code;
+    }
+    remote_finish(&remote);
+    return code;
+}
+
 static int remove_old(const struct arguments *arguments, const char *name, uint64_t last_ms)
 {
-    const size_t batch = 500;
     struct old_copies old = {.last_ms = last_ms};
     struct source source;
     weft_buffer_init(&old.copies, NULL);
@@ -73,10 +109,9 @@ static int remove_old(const struct arguments *arguments, const char *name, uint6
     if (code == EXIT_FINE && found == 0 && last_ms == UINT64_MAX)
         code = print_error(EXIT_DIFFERENT, "%s: no such recovery copy", source.text);
     size_t removed = 0;
-    for (size_t i = 0; i < found; i += batch) {
-        size_t count = found - i < batch ? found - i : batch;
-        int one = remove_batch(arguments, copies + i, count, &removed);
-        code = code != EXIT_FINE ? code : one; // continue with the others
+    if (found > 0) {
+        int remove_code = remove_copies(arguments, copies, found, &removed);
+        code = code != EXIT_FINE ? code : remove_code;
     }
     if (removed > 0 || code == EXIT_FINE)
         remark("%s: %zu recovery cop%s removed", source.text, removed, removed == 1 ? "y" : "ies");
@@ -94,7 +129,7 @@ static int remove_one(const struct arguments *arguments, const char *name, const
         return code;
     snprintf(copy.document, sizeof(copy.document), "%s", name);
     snprintf(copy.epoch, sizeof(copy.epoch), "%s", epoch);
-    return remove_batch(arguments, &copy, 1, &removed);
+    return remove_copies(arguments, &copy, 1, &removed);
 }
 
 static int run_recovery_rm(const struct arguments *arguments)
@@ -124,7 +159,7 @@ const struct command recovery_rm_command = {
     .arguments = "URL|DIR [DOC [EPOCH]]",
     .summary = "Delete recovery copies for good on one node: a single one, those of a document, or "
                "all old ones.",
-    .details = "Other nodes keep their copies.",
+    .details = "Other nodes keep their copies. With shards, this reaches one node of each.",
     .options = recovery_rm_options,
     .examples = {"weft recovery rm http://127.0.0.1:9338 notes",
                  "weft recovery rm http://127.0.0.1:9338 --before 2026-11-25"},

@@ -106,6 +106,7 @@ static int check_documents(const char *path, struct checking *checking)
 {
     struct source source;
     int code = source_open(&source, path);
+    source.shows_old = true;
     checking->source = &source;
     if (code == EXIT_FINE)
         code = source_list(&source, "", check_document, checking);

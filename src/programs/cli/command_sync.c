@@ -17,10 +17,11 @@
 #include "programs/cli/arguments.h"
 #include "programs/cli/follow.h"
 #include "programs/cli/interrupt.h"
+#include "programs/cli/shards.h"
 #include "programs/cli/sync.h"
 
 #define THREADS 16 // their edits share the node's writes to disk, and ours
-#define RETRIES_MAX 400
+#define RETRIES_MAX 1000
 #define TITLE_BYTES_MAX 200
 #define RANDOM_LENGTH 22 // "d-" and 20 digits, as the editor page makes them
 #define BAR_WIDTH 30
@@ -56,10 +57,11 @@ void sync_new_session(struct sync *sync)
 /// One pass. The members of type json_t are objects that serve as maps.
 struct pass {
     struct sync *sync;
-    json_t *files; // from sync_folder_scan()
-    json_t *rows;  // name -> its row in the list
-    json_t *paths; // name -> path, for each pair
-    json_t *used;  // path -> true, for each pair
+    json_t *files;           // from sync_folder_scan()
+    json_t *rows;            // name -> its row in the list
+    json_t *paths;           // name -> path, for each pair
+    json_t *used;            // path -> true, for each pair
+    struct slot_set missing; // their shards did not answer, so their files are left alone
     struct sync_pair *pairs;
     size_t count;
     atomic_size_t next;
@@ -67,29 +69,29 @@ struct pass {
     uint64_t shown_ms; // when the progress bar was drawn; under the lock
 };
 
+static int add_row(void *context, json_t *row)
+{
+    json_object_set(context, json_string_value(json_object_get(row, "name")), row);
+    return EXIT_FINE;
+}
+
+/// Fills `rows`. A shard that does not answer makes the pass fail, but does not stop it.
 static int list_documents(struct pass *pass, struct remote *remote)
 {
-    json_t *page = NULL;
-    const char *after = "";
-    int code = EXIT_FINE;
-    while (after && code == EXIT_FINE) {
-        struct remote_request request = {.path = {"/v1/docs?limit=1000&after=", after},
-                                         .subject = "the list of documents"};
-        json_t *next = NULL;
-        code = remote_json(remote, &next, &request);
-        json_decref(page);
-        page = next;
-        const json_t *rows = json_object_get(page, "documents");
-        if (code == EXIT_FINE && !json_is_array(rows))
-            code = print_error(EXIT_REFUSED, "%s is not a weft node", remote->base);
-        for (size_t i = 0; i < json_array_size(rows); i++) {
-            json_t *row = json_array_get(rows, i);
-            json_object_set(pass->rows, json_string_value(json_object_get(row, "name")), row);
-        }
-        after = json_string_value(json_object_get(page, "next"));
-    }
-    json_decref(page);
-    return code;
+    struct shards_list list = {.path = "/v1/docs?limit=",
+                               .value = "1000",
+                               .subject = "the list of documents",
+                               .rows = "documents",
+                               .name = "name",
+                               .order = SHARDS_BY_CURSOR,
+                               .visit = add_row,
+                               .context = pass->rows};
+    int code = shards_list(&list, remote);
+    if (!list.is_partial)
+        return code;
+    pass->missing = list.missing;
+    pass->sync->code = code;
+    return EXIT_FINE;
 }
 
 static bool is_rich(const json_t *row)
@@ -184,6 +186,8 @@ static bool pair_all(struct pass *pass)
         const char *name = json_object_iter_key(at);
         const char *path = json_string_value(json_object_iter_value(at));
         const json_t *row = json_object_get(pass->rows, name);
+        if (slot_set_has(&pass->missing, slot_of(span_of_text(name))))
+            continue;
         pass->pairs[pass->count++] = (struct sync_pair){
             name, path, row, json_object_get(pass->files, path) != NULL, is_rich(row)};
     }
@@ -333,6 +337,7 @@ static int keep_watching(struct sync *sync, const struct arguments *arguments)
     struct watch watch = {.sync = sync};
     struct follow follow = {
         .request = {.path = {"/v1/changes?since=now"}, .subject = "the changes of documents"},
+        .per_shard = true,
         .receive = on_changes,
         .poll = on_poll,
         .context = &watch};

@@ -2,6 +2,7 @@
 // weft verify: checks whether nodes have the same documents. It compares digests first. If they
 // differ, it finds the first operation that differs. If they are equal, it also compares the texts,
 // except when it checks all documents. With --all it compares recovery copies and files, too.
+// With shards, the nodes of each shard are compared with each other.
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,21 +12,33 @@
 #include "io/system/clock.h"
 #include "programs/cli/history.h"
 #include "programs/cli/output.h"
+#include "programs/cli/shards.h"
 #include "programs/cli/source.h"
 
-#define NODES_MAX 64
+#define NODES_MAX 256
 #define WAIT_MS_DEFAULT 2000
 #define RETRY_MS 100
 
 struct verification {
-    struct source nodes[NODES_MAX];
-    char *urls[NODES_MAX]; // owned
+    struct source given[NODES_MAX];
+    size_t given_count;
+    struct source *nodes; // those of `given` that are being compared
     size_t count;
+    struct shards shards;
     uint64_t wait_ms;
     uint64_t copies_until_ms; // how long to wait for all recovery copies, or all files
     struct output output;
     bool different;
 };
+
+/// Reports a difference that has no digest.
+static void report(struct verification *verification, const char *name, const char *difference)
+{
+    verification->different = true;
+    output_row(&verification->output, json_pack("{s:s#, s:b, s:s, s:s}", "document", name,
+                                                (int)strcspn(name, RECORD_FILE_SEPARATOR), "equal",
+                                                0, "digest", "", "difference", difference));
+}
 
 // ----------------------------------------------------------------------------------------- digests
 
@@ -127,14 +140,15 @@ static int find_difference(struct verification *verification, const char *name, 
     struct weft_doc *b = NULL;
     if (!has_first || !has_odd) {
         snprintf(text_out, room, "there is none at %s",
-                 has_first ? verification->urls[odd] : verification->urls[0]);
+                 has_first ? verification->nodes[odd].text : verification->nodes[0].text);
         return EXIT_FINE;
     }
     int code = source_doc(first, name, &a);
     if (code == EXIT_FINE)
         code = source_doc(other, name, &b);
     if (code == EXIT_FINE)
-        explain_difference(text_out, room, a, b, verification->urls[0], verification->urls[odd]);
+        explain_difference(text_out, room, a, b, verification->nodes[0].text,
+                           verification->nodes[odd].text);
     weft_doc_destroy(a);
     weft_doc_destroy(b);
     return code;
@@ -187,7 +201,7 @@ static int verify_document(struct verification *verification, const char *name, 
             snprintf(
                 difference, sizeof(difference),
                 "%s and %s have equal digests but different texts. This is a bug, please report it",
-                verification->urls[0], verification->urls[odd]);
+                verification->nodes[0].text, verification->nodes[odd].text);
     }
     bool equal = difference[0] == '\0';
     verification->different = verification->different || !equal;
@@ -220,11 +234,11 @@ static int compare_copy(struct verification *verification, const char *name, con
             return remote_refusal(remote, &request);
         if ((remote->status == 404) != (first->status == 404))
             snprintf(difference_out, room, "recovery copy %s: there is none at %s", epoch,
-                     verification->urls[remote->status == 404 ? i : 0]);
+                     verification->nodes[remote->status == 404 ? i : 0].text);
         else if (remote->status == 200 && first->status == 200 &&
                  !span_equal(span_of_buffer(&remote->body), span_of_buffer(&first->body)))
             snprintf(difference_out, room, "recovery copy %s: %s and %s have different texts",
-                     epoch, verification->urls[0], verification->urls[i]);
+                     epoch, verification->nodes[0].text, verification->nodes[i].text);
     }
     return EXIT_FINE;
 }
@@ -243,12 +257,9 @@ static int verify_copy(struct verification *verification, const char *key)
         nanosleep(&(struct timespec){.tv_nsec = RETRY_MS * 1000000L}, NULL);
         code = compare_copy(verification, name, epoch, difference, sizeof(difference));
     }
-    if (code != EXIT_FINE || difference[0] == '\0')
-        return code;
-    verification->different = true;
-    output_row(&verification->output, json_pack("{s:s, s:b, s:s, s:s}", "document", name, "equal",
-                                                0, "digest", "", "difference", difference));
-    return EXIT_FINE;
+    if (code == EXIT_FINE && difference[0] != '\0')
+        report(verification, name, difference);
+    return code;
 }
 
 // ------------------------------------------------------------------------------------------- files
@@ -268,7 +279,6 @@ static int verify_file(struct verification *verification, const char *name)
 {
     uint64_t sizes[NODES_MAX] = {0};
     char difference[900];
-    int length = (int)strcspn(name, RECORD_FILE_SEPARATOR);
     for (size_t i = 0; i < verification->count;) {
         sizes[i] = 0;
         int code = source_files(&verification->nodes[i], name, note_file, &sizes[i]);
@@ -281,12 +291,10 @@ static int verify_file(struct verification *verification, const char *name)
             i = 0;
         } else {
             snprintf(difference, sizeof(difference),
-                     "file %s: missing, incomplete or damaged at %s", name + length + 1,
-                     verification->urls[sizes[i] < sizes[0] ? i : 0]);
-            verification->different = true;
-            output_row(&verification->output,
-                       json_pack("{s:s#, s:b, s:s, s:s}", "document", name, length, "equal", 0,
-                                 "digest", "", "difference", difference));
+                     "file %s: missing, incomplete or damaged at %s",
+                     strstr(name, RECORD_FILE_SEPARATOR) + 1,
+                     verification->nodes[sizes[i] < sizes[0] ? i : 0].text);
+            report(verification, name, difference);
             break;
         }
     }
@@ -453,8 +461,10 @@ static int verify_all(struct verification *verification)
         code = verify_files(verification, &files);
     if (code != EXIT_FINE || verification->different)
         return code;
-    remark("%zu document%s equal on %zu nodes", documents, documents == 1 ? " is" : "s are",
-           verification->count);
+    const char *shard = verification->nodes->remote.shard;
+    remark("%zu document%s equal on %zu node%s%s%s", documents, documents == 1 ? " is" : "s are",
+           verification->count, verification->count == 1 ? "" : "s",
+           shard[0] != '\0' ? " of shard " : "", shard);
     if (copies > 0)
         remark("%zu recovery cop%s equal, too", copies, copies == 1 ? "y is" : "ies are");
     if (files > 0)
@@ -462,31 +472,83 @@ static int verify_all(struct verification *verification)
     return EXIT_FINE;
 }
 
+// ------------------------------------------------------------------------------------------ shards
+
+static int compare_shards(const void *a, const void *b)
+{
+    return strcmp(((const struct source *)a)->remote.shard,
+                  ((const struct source *)b)->remote.shard);
+}
+
+/// Verifies a document, or all, at the nodes of one shard.
+static int verify_shard(struct verification *verification, const struct shard_info *shard,
+                        const char *name)
+{
+    verification->count = 0;
+    for (size_t i = verification->given_count; i-- > 0;) {
+        if (strcmp(verification->given[i].remote.shard, shard->name) == 0) {
+            verification->nodes = &verification->given[i];
+            verification->count++;
+        }
+    }
+    if (verification->count == 0)
+        return print_error(EXIT_UNREACHABLE,
+                           "shard %s (%s) was not checked; add its nodes to --nodes", shard->name,
+                           shard->url);
+    return name ? verify_document(verification, name, true) : verify_all(verification);
+}
+
+/// Verifies a document, or all if `name` is NULL. A shard that fails does not stop the others.
+static int verify_shards(struct verification *verification, const char *name)
+{
+    const struct shards *shards = &verification->shards;
+    int code = EXIT_FINE;
+    qsort(verification->given, verification->given_count, sizeof(struct source), compare_shards);
+    for (const struct shard_info *shard = shards->list; shard < shards->list + shards->count;
+         shard++) {
+        char slots[SLOT_SET_TEXT_BYTES];
+        char difference[SLOT_SET_TEXT_BYTES + 100];
+        snprintf(difference, sizeof(difference),
+                 "slots %s may still have edits only at shard %.32s",
+                 slot_set_format(slots, shard->draining), shard->name);
+        uint32_t slot = name ? slot_of(span_of_text(name)) : 0;
+        if (name ? slot_set_has(&shard->draining, slot) : !slot_set_is_empty(shard->draining))
+            report(verification, name ? name : "", difference);
+        if (name ? !slot_set_has(&shard->served, slot) : slot_set_is_empty(shard->served))
+            continue;
+        int shard_code = verify_shard(verification, shard, name);
+        code = code != EXIT_FINE ? code : shard_code;
+    }
+    return code;
+}
+
 // ----------------------------------------------------------------------------------------- command
 
-static int open_nodes(struct verification *verification, const char *text)
+/// Opens the nodes, and points each of them at its own shard.
+/// @param urls Cut into pieces, which the nodes borrow.
+static int open_nodes(struct verification *verification, char *urls)
 {
-    while (*text != '\0') {
-        size_t size = strcspn(text, ",");
-        if (size > 0) {
-            if (verification->count == NODES_MAX)
-                return print_error(EXIT_USAGE, "at most %d nodes can be compared", NODES_MAX);
-            char *url = strndup(text, size);
-            if (!url)
-                return print_error(EXIT_REFUSED, "out of memory");
-            size_t index = verification->count++;
-            verification->urls[index] = url;
-            if (!source_is_url(url))
-                return print_error(EXIT_USAGE, "%s: must look like http://HOST:PORT", url);
-            int code = source_open(&verification->nodes[index], url);
-            if (code != EXIT_FINE)
-                return code;
-        }
-        text += size + (text[size] != '\0');
+    char *rest = NULL;
+    int code = EXIT_FINE;
+    for (char *url = strtok_r(urls, ",", &rest); url && code == EXIT_FINE;
+         url = strtok_r(NULL, ",", &rest)) {
+        if (verification->given_count == NODES_MAX)
+            return print_error(EXIT_USAGE, "at most %d nodes can be compared", NODES_MAX);
+        if (!source_is_url(url))
+            return print_error(EXIT_USAGE, "%s: must look like http://HOST:PORT", url);
+        code = source_open(&verification->given[verification->given_count++], url);
     }
-    if (verification->count < 2)
+    if (code == EXIT_FINE && verification->given_count < 2)
         return print_error(EXIT_USAGE, "--nodes needs at least two URLs, separated by commas");
-    return EXIT_FINE;
+    for (size_t i = 0; code == EXIT_FINE && i < verification->given_count; i++) {
+        struct remote *remote = &verification->given[i].remote;
+        code = shards_fetch(&verification->shards, remote, false);
+        if (code == EXIT_FINE && verification->shards.count > 0)
+            memcpy(remote->shard, verification->shards.own, sizeof(remote->shard));
+    }
+    verification->nodes = verification->given;
+    verification->count = verification->given_count;
+    return code;
 }
 
 static int run_verify(const struct arguments *arguments)
@@ -498,23 +560,28 @@ static int run_verify(const struct arguments *arguments)
     if (!nodes || (!name) != all)
         return print_error(EXIT_USAGE, "usage: weft verify %s", arguments->command->arguments);
     struct verification *verification = calloc(1, sizeof(*verification));
-    if (!verification)
+    char *urls = verification ? strdup(nodes) : NULL;
+    if (!urls) {
+        free(verification);
         return print_error(EXIT_REFUSED, "out of memory");
+    }
     verification->wait_ms = WAIT_MS_DEFAULT;
     int code = arguments_number(&verification->wait_ms, arguments, "wait", CONFIG_TIME, 0, 3600000);
     if (code == EXIT_FINE)
-        code = open_nodes(verification, nodes);
+        code = open_nodes(verification, urls);
     if (code == EXIT_FINE) {
         output_begin(&verification->output, arguments, columns);
-        code = all ? verify_all(verification) : verify_document(verification, name, true);
+        if (verification->shards.count > 0)
+            code = verify_shards(verification, name);
+        else
+            code = all ? verify_all(verification) : verify_document(verification, name, true);
         code = output_end(&verification->output, code);
     }
     if (code == EXIT_FINE && verification->different)
         code = EXIT_DIFFERENT;
-    for (size_t i = 0; i < verification->count; i++) {
-        source_close(&verification->nodes[i]);
-        free(verification->urls[i]);
-    }
+    for (size_t i = 0; i < verification->given_count; i++)
+        source_close(&verification->given[i]);
+    free(urls);
     free(verification);
     return code;
 }
@@ -532,7 +599,7 @@ const struct command verify_command = {
     .summary = "Check that nodes have the same documents.",
     .details = "Where documents differ, this shows the first operation that does. A single "
                "document's text is compared, too; --all compares digests. Exit code 0 means "
-               "equal, 1 different.",
+               "equal, 1 different. With shards, name the nodes of all of them.",
     .options = verify_options,
     .examples = {"weft verify notes --nodes http://127.0.0.1:9338,http://127.0.0.1:9348",
                  "weft verify --all --nodes http://a:9338,http://b:9338 --wait 10s"},

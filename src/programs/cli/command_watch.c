@@ -151,7 +151,7 @@ static int on_event(struct follow *follow, const json_t *event, const char *id)
     if (json_object_get(event, "patches"))
         on_patches(watch, json_object_get(event, "patches"));
     else if (json_object_get(event, "epoch"))
-        on_text(watch, event, follow->url);
+        on_text(watch, event, follow->remote->where);
     json_decref(watch->digest);
     watch->digest = json_incref(json_object_get(event, "digest"));
     follow->done = watch->changes_left == 0;

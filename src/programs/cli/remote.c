@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -12,6 +13,8 @@
 #include "programs/cli/credential.h"
 
 #define CONNECT_S 5L
+#define REDIRECTS_MAX 12
+#define REDIRECT_PAUSE_US 250000 // after two redirects in a row, until the shards' maps agree
 #define NO_CURL "libcurl.so.4 cannot be loaded; install it (libcurl4 on Debian)"
 
 /// Finds the control socket of a data directory.
@@ -46,9 +49,15 @@ int remote_init(struct remote *remote, const char *source)
     if (size >= sizeof(remote->base))
         return print_error(EXIT_USAGE, "%.200s...: too long for a URL", url);
     memcpy(remote->base, url, size);
-    const char *host = strstr(remote->base, "://") + 3;
+    char *host = strstr(remote->base, "://") + 3;
     if (*host == '\0' || *host == ':' || *host == '/' || strpbrk(host, "?#"))
         return print_error(EXIT_USAGE, "%s: must look like http://HOST:PORT", url);
+    char *name = strrchr(host, '/');
+    if (name && name - host > 6 && strncmp(name - 6, "/shard", 6) == 0 &&
+        shard_name_valid(span_of_text(name + 1))) {
+        strcpy(remote->shard, name + 1);
+        name[-6] = '\0';
+    }
     remote->curl = curl_easy_init();
     return remote->curl ? EXIT_FINE : print_error(EXIT_REFUSED, NO_CURL);
 }
@@ -123,6 +132,7 @@ static size_t take_head(char *data, size_t size, size_t count, void *context)
 {
     struct remote *remote = context;
     take_field(remote->etag, sizeof(remote->etag), "etag", data, size * count);
+    take_field(remote->slots, sizeof(remote->slots), "weft-slots", data, size * count);
     take_field(remote->epoch, sizeof(remote->epoch), "x-weft-epoch", data, size * count);
     take_field(remote->version, sizeof(remote->version), "x-weft-version", data, size * count);
     take_field(remote->durability, sizeof(remote->durability), "x-weft-durability", data,
@@ -138,6 +148,10 @@ static enum weft_status put_url(struct weft_buffer *url, const struct remote *re
     if (remote->other_url)
         base = remote->other_url;
     enum weft_status status = weft_buffer_append(url, base, strlen(base));
+    if (remote->shard[0] != '\0' &&
+        (status || weft_buffer_append(url, "/shard/", strlen("/shard/")) ||
+         weft_buffer_append(url, remote->shard, strlen(remote->shard))))
+        return WEFT_NO_MEMORY;
     for (size_t i = 0; params->path[i] && status == WEFT_OK; i++) {
         char *escaped = i % 2 != 0 ? curl_easy_escape(NULL, params->path[i], 0) : NULL;
         const char *part = i % 2 != 0 ? escaped : params->path[i];
@@ -188,6 +202,7 @@ static void set_options(struct remote *remote, const struct remote_request *para
     curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_head);
     curl_easy_setopt(curl, CURLOPT_HEADERDATA, remote);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, CONNECT_S);
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT, params->optional ? CONNECT_S : 0L);
     curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, params->slow ? 0L : 1L);
     curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
     curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, REMOTE_STALL_S);
@@ -226,6 +241,41 @@ static int on_stream_progress(void *context, curl_off_t expected, curl_off_t rec
     return stream->poll(stream->context) ? 0 : 1;
 }
 
+/// Makes the handle's request, and receives the response.
+static CURLcode transfer(struct remote *remote)
+{
+    remote->body.size = 0;
+    remote->etag[0] = remote->epoch[0] = remote->version[0] = '\0';
+    remote->durability[0] = remote->slots[0] = '\0';
+    if (remote->lock)
+        pthread_mutex_unlock(remote->lock);
+    CURLcode code = curl_easy_perform(remote->curl);
+    if (remote->lock)
+        pthread_mutex_lock(remote->lock);
+    curl_easy_getinfo(remote->curl, CURLINFO_RESPONSE_CODE, &remote->status);
+    return code;
+}
+
+/// Points the handle at the shard that the last response names. Other redirects are not followed,
+/// because a proxy's login page must not get the credential.
+/// @return false if there is no such shard, or if the request would lose its encryption.
+static bool redirect(struct remote *remote)
+{
+    const char *url = NULL;
+    if (remote->other_url || !remote_is(remote, 307, "moved"))
+        return false;
+    curl_easy_getinfo(remote->curl, CURLINFO_REDIRECT_URL, &url);
+    bool is_encrypted = strncmp(remote->where, "https://", 8) == 0;
+    const char *path = url ? strstr(url, "/v1/") : NULL;
+    if (!path ||
+        (strncmp(url, "https://", 8) != 0 && (is_encrypted || strncmp(url, "http://", 7) != 0)))
+        return false;
+    snprintf(remote->where, sizeof(remote->where), "%.*s", (int)(path - url), url);
+    curl_easy_setopt(remote->curl, CURLOPT_URL, url);
+    curl_easy_setopt(remote->curl, CURLOPT_UNIX_SOCKET_PATH, NULL);
+    return true;
+}
+
 /// Sends a request and receives the response.
 /// @param error_out Why that failed.
 static CURLcode perform(struct remote *remote, const struct remote_request *request,
@@ -234,15 +284,15 @@ static CURLcode perform(struct remote *remote, const struct remote_request *requ
     struct weft_buffer url;
     weft_buffer_init(&url, NULL);
     remote->status = 0;
+    snprintf(remote->where, sizeof(remote->where), "%s%s%s", remote->base,
+             remote->shard[0] != '\0' ? "/shard/" : "", remote->shard);
     if (put_url(&url, remote, request) != WEFT_OK) {
         weft_buffer_finish(&url);
         return CURLE_OUT_OF_MEMORY;
     }
     struct curl_slist *fields = make_fields(remote, request);
     remote->file = request->file;
-    remote->body.size = 0;
-    remote->etag[0] = remote->epoch[0] = remote->version[0] = remote->durability[0] = error_out[0] =
-        '\0';
+    error_out[0] = '\0';
     set_options(remote, request, (const char *)url.data);
     curl_easy_setopt(remote->curl, CURLOPT_HTTPHEADER, fields);
     curl_easy_setopt(remote->curl, CURLOPT_ERRORBUFFER, error_out);
@@ -253,8 +303,12 @@ static CURLcode perform(struct remote *remote, const struct remote_request *requ
         curl_easy_setopt(remote->curl, CURLOPT_NOPROGRESS, 0L);
         curl_easy_setopt(remote->curl, CURLOPT_LOW_SPEED_LIMIT, 0L); // a stream may be quiet
     }
-    CURLcode code = curl_easy_perform(remote->curl);
-    curl_easy_getinfo(remote->curl, CURLINFO_RESPONSE_CODE, &remote->status);
+    CURLcode code = transfer(remote);
+    for (int i = 0; i < REDIRECTS_MAX && code == CURLE_OK && redirect(remote); i++) {
+        if (i >= 2)
+            usleep(REDIRECT_PAUSE_US);
+        code = transfer(remote);
+    }
     curl_slist_free_all(fields);
     weft_buffer_finish(&url);
     if (error_out[0] == '\0')
@@ -268,32 +322,34 @@ static int report_failure(const struct remote *remote, CURLcode code, const char
     if (code == CURLE_OUT_OF_MEMORY)
         return print_error(EXIT_REFUSED, "out of memory");
     if (code == CURLE_URL_MALFORMAT)
-        return print_error(EXIT_USAGE, "%s: must look like http://HOST:PORT (%s)", remote->base,
+        return print_error(EXIT_USAGE, "%s: must look like http://HOST:PORT (%s)", remote->where,
                            why);
     if (code == CURLE_WRITE_ERROR && remote->file)
         return print_error(EXIT_REFUSED, "cannot write the output; is its disk full?");
     if (code == CURLE_WRITE_ERROR)
         return print_error(EXIT_REFUSED,
                            "%s: the answer is too large for the memory of this machine",
-                           remote->base);
+                           remote->where);
     if (code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_WEIRD_SERVER_REPLY)
         return print_error(EXIT_UNREACHABLE,
-                           "%s does not speak HTTP; is this a node's client port?", remote->base);
+                           "%s does not speak HTTP; is this a node's client port?", remote->where);
     if (code == CURLE_SSL_CONNECT_ERROR)
         return print_error(EXIT_UNREACHABLE, "%s does not speak TLS; use http:// for a node",
-                           remote->base);
+                           remote->where);
     if (code == CURLE_SSL_CACERT_BADFILE)
         return print_error(EXIT_UNREACHABLE,
                            "%s: no certificates to check it with (install ca-certificates); use "
                            "http:// for a node",
-                           remote->base);
-    return print_error(EXIT_UNREACHABLE, "%s: %s", remote->base, why);
+                           remote->where);
+    return print_error(EXIT_UNREACHABLE, "%s: %s", remote->where, why);
 }
 
 int remote_call(struct remote *remote, const struct remote_request *request)
 {
     char error[CURL_ERROR_SIZE];
     CURLcode code = perform(remote, request, error);
+    if (code != CURLE_OK && request->optional)
+        return EXIT_UNREACHABLE;
     return code == CURLE_OK ? EXIT_FINE : report_failure(remote, code, error);
 }
 
@@ -325,35 +381,57 @@ int remote_follow(struct remote *remote, const struct remote_request *request,
     }
 }
 
+void remote_problem(char text_out[REMOTE_DETAIL_BYTES], const struct remote *remote,
+                    const char *key)
+{
+    json_t *problem = json_loadb((const char *)remote->body.data, remote->body.size, 0, NULL);
+    const char *text = json_string_value(json_object_get(problem, key));
+    snprintf(text_out, REMOTE_DETAIL_BYTES, "%s", text ? text : "");
+    json_decref(problem);
+}
+
+bool remote_is(const struct remote *remote, long status, const char *reason)
+{
+    char given[REMOTE_DETAIL_BYTES];
+    if (remote->status != status)
+        return false;
+    remote_problem(given, remote, "reason");
+    return strcmp(given, reason) == 0;
+}
+
 int remote_refusal(const struct remote *remote, const struct remote_request *params)
 {
     char subject[300];
-    json_t *problem = json_loadb((const char *)remote->body.data, remote->body.size, 0, NULL);
-    const char *reason = json_string_value(json_object_get(problem, "reason"));
-    const char *detail = json_string_value(json_object_get(problem, "detail"));
-    int code = EXIT_REFUSED;
-    bool more = detail && detail[0] != '\0';
+    char reason[REMOTE_DETAIL_BYTES];
+    char detail[REMOTE_DETAIL_BYTES];
+    const char *where = remote->where;
+    long status = remote->status;
+    remote_problem(reason, remote, "reason");
+    remote_problem(detail, remote, "detail");
     if (params->subject)
         snprintf(subject, sizeof(subject), "%s", params->subject);
     else
         snprintf(subject, sizeof(subject), "document \"%.200s\"", params->path[1]);
-    if (more && remote->status == 404 && strcmp(detail, "no such document") == 0)
-        more = false; // the subject names the document
-    if (remote->status == 404 && (!reason || strcmp(reason, "no_document") != 0)) {
-        print_error(EXIT_REFUSED, "%s does not know this request; is this a node's client port?",
-                    remote->base);
-    } else if (remote->status == 404 && more) {
-        code = print_error(EXIT_DIFFERENT, "%s: %s: %.200s", remote->base, subject, detail);
-    } else if (remote->status == 404) {
-        code = print_error(EXIT_DIFFERENT, "%s: no %s", remote->base, subject);
-    } else {
-        if (remote->status == 502 || remote->status == 503 || remote->status == 504)
-            code = EXIT_UNREACHABLE;
-        print_error((enum exit_code)code, "%s: %s: %ld %s%s%.200s", remote->base, subject,
-                    remote->status, reason ? reason : "", more ? ": " : "", more ? detail : "");
-    }
-    json_decref(problem);
-    return code;
+    if (status == 404 && strcmp(reason, "no_document") != 0)
+        return print_error(EXIT_REFUSED,
+                           "%s does not know this request; is this a node's client port?", where);
+    if (status == 404 && (detail[0] == '\0' || strcmp(detail, "no such document") == 0))
+        return print_error(EXIT_DIFFERENT, "%s: no %s", where, subject);
+    if (status == 404)
+        return print_error(EXIT_DIFFERENT, "%s: %s: %s", where, subject, detail);
+    if (remote_is(remote, 307, "moved"))
+        return print_error(EXIT_UNREACHABLE,
+                           "%s: %s: not following the redirect to %s, which leads in a circle or "
+                           "from https to http",
+                           where, subject, detail);
+    if ((status == 401 || status == 403) && remote->socket[0] != '\0' && strstr(where, "://") &&
+        credential().size == 0)
+        return print_error(EXIT_REFUSED,
+                           "%s: ask the shard at %s; use one of its data directories, or --token",
+                           subject, where);
+    return print_error(status >= 502 && status <= 504 ? EXIT_UNREACHABLE : EXIT_REFUSED,
+                       "%s: %s: %ld %s%s%s", where, subject, status, reason,
+                       detail[0] != '\0' ? ": " : "", detail);
 }
 
 int remote_expect(struct remote *remote, const struct remote_request *params)
@@ -366,7 +444,7 @@ int remote_expect(struct remote *remote, const struct remote_request *params)
     if (params->file && !is_download(remote))
         return print_error(EXIT_REFUSED,
                            "%s%s: the answer is not a gzip file; is this a weft node?",
-                           remote->base, params->path[0]);
+                           remote->where, params->path[0]);
     return EXIT_FINE;
 }
 
@@ -380,7 +458,7 @@ int remote_json(struct remote *remote, json_t **json_out, const struct remote_re
         json_loadb((const char *)remote->body.data, remote->body.size, JSON_ALLOW_NUL, NULL);
     if (!json)
         return print_error(EXIT_REFUSED, "%s%s: the answer is not JSON; is this a weft node?",
-                           remote->base, params->path[0]);
+                           remote->where, params->path[0]);
     *json_out = json;
     return EXIT_FINE;
 }
@@ -393,5 +471,19 @@ int remote_once(const char *source, const struct remote_request *params, json_t 
         code = response_out ? remote_json(&remote, response_out, params)
                             : remote_expect(&remote, params);
     remote_finish(&remote);
+    return code;
+}
+
+int remote_post(const char *source, const char *path, const char *subject, json_t *body,
+                json_t **response_out)
+{
+    char *text = json_dumps(body, JSON_COMPACT);
+    json_decref(body);
+    if (!text)
+        return print_error(EXIT_USAGE, "names must be UTF-8");
+    struct remote_request request = {
+        .method = "POST", .path = {path}, .subject = subject, .body = span_of_text(text)};
+    int code = remote_once(source, &request, response_out);
+    free(text);
     return code;
 }

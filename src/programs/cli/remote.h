@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MIT
-// HTTP to a node, through libcurl.
-// May include: programs/cli/command.h, io/local.h, libcurl, jansson.
+// HTTP to a node, through libcurl. A request follows a node's redirect to another shard, with its
+// body and the credential.
+// May include: programs/cli/command.h, io/local.h, libcurl, jansson, POSIX.
 #ifndef WEFT_PROGRAMS_CLI_REMOTE_H
 #define WEFT_PROGRAMS_CLI_REMOTE_H
 
+#include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -14,11 +16,13 @@
 #include <weft/memory.h>
 
 #include "base/bytes.h"
+#include "base/slots.h"
 #include "io/local.h"
 #include "programs/cli/command.h"
 
 #define REMOTE_BODY_BYTES_MAX (4ULL << 30) // of an answer; it may be a whole history
 #define REMOTE_URL_BYTES 300
+#define REMOTE_DETAIL_BYTES 200
 #define REMOTE_FILE_TYPE "application/gzip" // of a response that goes into a file
 #define REMOTE_STALL_S 30L                  // without any data of an answer
 
@@ -28,12 +32,17 @@ struct remote {
     CURL *curl;
     char base[REMOTE_URL_BYTES];   // http://HOST:PORT without a slash at the end, or the directory
     char socket[LOCAL_PATH_BYTES]; // for a directory; otherwise empty
-    int directory_fd;              // keeps `socket` valid
-    const char *other_url;         // see remote_init_other(); NULL for a node
-    struct remote_stream *stream;  // during remote_follow()
-    FILE *file;                    // of the current request
+    char shard[SHARD_NAME_BYTES_MAX +
+               1];                // requests go below /shard/NAME/; empty: they have no prefix
+    pthread_mutex_t *lock;        // the caller holds it, except while a request waits; NULL: none
+    int directory_fd;             // keeps `socket` valid
+    const char *other_url;        // see remote_init_other(); NULL for a node
+    struct remote_stream *stream; // during remote_follow()
+    FILE *file;                   // of the current request
     // From the last answer:
     long status;
+    char where[REMOTE_URL_BYTES + 40]; // who was asked last, after any redirects; for messages
+    char slots[SLOT_SET_TEXT_BYTES];   // that a list covers; empty without shards
     struct weft_buffer body;
     char etag[64];       // digest in hex, and any format; or empty
     char epoch[52];      // in hex, or empty
@@ -60,6 +69,7 @@ struct remote_request {
     const char *fields[5]; // more header lines; ends with NULL
     struct span body;      // for POST and PUT
     bool slow;             // the node may work for a long time before it responds
+    bool optional;         // give up after a few seconds, and print nothing if there is no response
     FILE *file;            // receives the body of a 200 response instead of remote.body; NULL: none
 };
 
@@ -85,11 +95,21 @@ int remote_json(struct remote *remote, json_t **json_out, const struct remote_re
 /// Sends a single request to `source`.
 /// @param response_out As for remote_json(); NULL: not needed.
 int remote_once(const char *source, const struct remote_request *request, json_t **response_out);
+/// Posts JSON to `source`.
+/// @param body Taken.
+/// @param response_out As for remote_once().
+int remote_post(const char *source, const char *path, const char *subject, json_t *body,
+                json_t **response_out);
 /// Sends a request, and passes the body of a 200 response to `stream` as it arrives.
 /// @return EXIT_FINE once the connection has ended or failed: see `remote->status`, which is 0 if
 ///         there was no response. Another code, after printing the reason, if a retry cannot help.
 int remote_follow(struct remote *remote, const struct remote_request *request,
                   struct remote_stream *stream);
+/// Copies a member of the problem in the last response; empty if there is none.
+void remote_problem(char text_out[REMOTE_DETAIL_BYTES], const struct remote *remote,
+                    const char *key);
+/// Returns whether the last response is a node's problem with this status and reason.
+bool remote_is(const struct remote *remote, long status, const char *reason);
 /// Prints why the last request was refused.
 /// @return the exit code for it.
 int remote_refusal(const struct remote *remote, const struct remote_request *request);

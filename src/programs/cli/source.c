@@ -2,6 +2,7 @@
 #include "programs/cli/source.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -35,6 +36,7 @@ void source_close(struct source *source)
     if (source->is_url)
         remote_finish(&source->remote);
     store_lmdb_close(source->store);
+    free(source->map);
 }
 
 enum exit_code source_code(enum weft_status status)

@@ -29,6 +29,11 @@ struct source {
     struct remote remote;
     struct store_lmdb *store;
     struct doc_store doc_store;
+    // A directory of a cluster with shards may have old copies of documents that have moved.
+    struct shard_map *map; // owned; NULL: no shards
+    char shard[SHARD_NAME_BYTES_MAX + 1];
+    bool is_partial; // other shards serve some of the slots
+    bool shows_old;  // set by the caller; otherwise such copies are neither listed nor read
 };
 
 /// A row in a list of documents.

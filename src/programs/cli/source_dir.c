@@ -6,8 +6,106 @@
 
 #include <xxhash.h>
 
+#include "base/spans.h"
+#include "node/access/shard_map.h"
 #include "node/basics/epoch_hex.h"
 #include "programs/cli/source.h"
+
+static void release(struct source *source)
+{
+    source->doc_store.store->release(source->doc_store.store);
+}
+
+// ------------------------------------------------------------------------------------------ shards
+
+/// Reads the map from the text of the access list, if it has one.
+static enum weft_status read_map(struct source *source, struct span text)
+{
+    struct weft_buffer lines; // struct rule *
+    enum weft_status status = WEFT_OK;
+    weft_buffer_init(&lines, NULL);
+    while (text.size > 0 && status == WEFT_OK) {
+        struct span line = span_split(&text, '\n');
+        if (!span_begins(line, span_of_text("shard ")) &&
+            !span_begins(line, span_of_text("slots ")))
+            continue;
+        struct rule *rule = calloc(1, sizeof(*rule));
+        status = rule ? weft_buffer_append(&lines, &rule, sizeof(rule)) : WEFT_NO_MEMORY;
+        if (status)
+            free(rule);
+        else
+            rule->pattern = line;
+    }
+    struct rule **rules = (void *)lines.data;
+    size_t count = lines.size / sizeof(*rules);
+    if (count > 0 && status == WEFT_OK) {
+        source->map = malloc(sizeof(*source->map));
+        status = source->map ? WEFT_OK : WEFT_NO_MEMORY;
+    }
+    if (source->map)
+        shard_map_read(source->map, (struct rule_range){rules, rules + count});
+    while (count > 0)
+        free(rules[--count]);
+    weft_buffer_finish(&lines);
+    return status;
+}
+
+static void load_shards(struct source *source)
+{
+    struct store *store = source->doc_store.store;
+    struct span name = span_of_text(SHARD_FIRST);
+    struct span value;
+    struct doc_store_head head;
+    struct weft_doc *list = NULL;
+    struct weft_buffer text;
+    bool is_named = !store->get(store, &value, STORE_META, span_of_text(RECORD_META_SHARD)) &&
+                    !record_text_decode(&name, value);
+    snprintf(source->shard, sizeof(source->shard), "%.*s", (int)name.size, (const char *)name.data);
+    weft_buffer_init(&text, NULL);
+    if ((doc_store_load(&list, &head, &source->doc_store, span_of_text(ACCESS_LIST), NULL, 0,
+                        NULL) ||
+         weft_doc_text(&text, list) || read_map(source, span_of_buffer(&text))) &&
+        is_named)
+        remark("warning: %s: the map of shards is unreadable, so documents may be old copies",
+               source->text);
+    for (uint32_t i = 0; source->map && i < source->map->count; i++)
+        source->is_partial |= strcmp(source->map->shards[i].name, source->shard) != 0 &&
+                              !slot_set_is_empty(source->map->shards[i].served);
+    weft_buffer_finish(&text);
+    weft_doc_destroy(list);
+    release(source);
+}
+
+/// Returns the other shard that serves a document or file; NULL if the directory's own shard does.
+static const struct shard *other_shard(const struct source *source, struct span name)
+{
+    if (!source->map || slot_is_shared(name))
+        return NULL;
+    const struct shard *shard = &source->map->shards[source->map->shard_of[slot_of(name)]];
+    return strcmp(shard->name, source->shard) != 0 ? shard : NULL;
+}
+
+/// Says so if the directory lacks some of what a command wants.
+/// @param name A document or a prefix of its files; NULL: all documents.
+static int check_shard(const struct source *source, const char *name)
+{
+    const struct shard *shard = name ? other_shard(source, span_of_text(name)) : NULL;
+    if (!name && source->is_partial && !source->shows_old)
+        remark("%s has only the documents of shard %s", source->text, source->shard);
+    if (!shard)
+        return EXIT_FINE;
+    return print_error(source->shows_old ? EXIT_FINE : EXIT_REFUSED,
+                       "\"%.*s\" is at shard %s (%s); %s has at most an old copy",
+                       (int)strcspn(name, RECORD_FILE_SEPARATOR), name, shard->name, shard->url,
+                       source->text);
+}
+
+static bool is_hidden(const struct source *source, struct span name)
+{
+    return !source->shows_old && other_shard(source, name);
+}
+
+// --------------------------------------------------------------------------------------- documents
 
 int source_dir_open(struct source *source)
 {
@@ -20,12 +118,8 @@ int source_dir_open(struct source *source)
     }
     source->doc_store.store = store_lmdb_port(source->store);
     source->doc_store.allocator = weft_allocator_libc();
+    load_shards(source);
     return EXIT_FINE;
-}
-
-static void release(struct source *source)
-{
-    source->doc_store.store->release(source->doc_store.store);
 }
 
 static int load(struct source *source, const char *name, struct weft_doc **doc_out,
@@ -47,7 +141,9 @@ static int load(struct source *source, const char *name, struct weft_doc **doc_o
 int source_dir_doc(struct source *source, const char *name, struct weft_doc **doc_out,
                    struct times *times)
 {
-    int code = load(source, name, doc_out, times);
+    int code = check_shard(source, name);
+    if (code == EXIT_FINE)
+        code = load(source, name, doc_out, times);
     release(source);
     return code;
 }
@@ -168,7 +264,7 @@ static bool list_one(void *context, struct span name, const struct doc_store_hea
     struct listing *listing = context;
     struct source_document row = {.damaged = !head};
     uint64_t *numbers;
-    if (record_is_file(name) != listing->files)
+    if (record_is_file(name) != listing->files || is_hidden(listing->source, name))
         return true;
     size_t count = numbers_of(&numbers, listing, name);
     if (count == SIZE_MAX) {
@@ -200,6 +296,9 @@ int source_dir_list(struct source *source, const char *prefix, bool files,
 {
     struct listing listing = {
         .source = source, .files = files, .visit = visit, .context = context, .status = WEFT_OK};
+    int code = check_shard(source, strstr(prefix, RECORD_FILE_SEPARATOR) ? prefix : NULL);
+    if (code != EXIT_FINE)
+        return code;
     weft_buffer_init(&listing.tails, NULL);
     enum weft_status status = doc_store_journal(&source->doc_store, 0, add_tail, &listing);
     if (status == WEFT_OK && listing.status == WEFT_OK) {
@@ -220,6 +319,7 @@ int source_dir_list(struct source *source, const char *prefix, bool files,
 // -------------------------------------------------------------------------------------- recoveries
 
 struct recovery_visit {
+    const struct source *source;
     void (*visit)(void *context, const struct source_recovery *recovery);
     void *context;
 };
@@ -232,7 +332,8 @@ static bool visit_recovery(void *context, const struct doc_store_recovery *copy)
     snprintf(recovery.document, sizeof(recovery.document), "%.*s", (int)copy->document.size,
              (const char *)copy->document.data);
     epoch_hex(recovery.epoch, &copy->epoch);
-    visit->visit(visit->context, &recovery);
+    if (!is_hidden(visit->source, copy->document))
+        visit->visit(visit->context, &recovery);
     return true;
 }
 
@@ -240,7 +341,10 @@ int source_dir_recoveries(struct source *source, const char *document,
                           void (*visit)(void *context, const struct source_recovery *recovery),
                           void *context)
 {
-    struct recovery_visit wrapped = {visit, context};
+    struct recovery_visit wrapped = {source, visit, context};
+    int code = check_shard(source, document);
+    if (code != EXIT_FINE)
+        return code;
     struct span name = document ? span_of_text(document) : (struct span){NULL, 0};
     enum weft_status status =
         doc_store_recoveries(&source->doc_store, name, NULL, visit_recovery, &wrapped);
@@ -254,6 +358,9 @@ int source_dir_recovery_text(struct source *source, const char *document, const 
                              struct weft_buffer *text_out)
 {
     struct weft_epoch lost = {0};
+    int code = check_shard(source, document);
+    if (code != EXIT_FINE)
+        return code;
     (void)epoch_from_hex(&lost, span_of_text(epoch)); // source_recovery_text() has checked it
     enum weft_status status = doc_store_recovery_text(text_out, &source->doc_store,
                                                       span_of_text(document), &lost, UINT64_MAX);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/basics/epoch_hex.h"
+#include "programs/cli/shards.h"
 #include "programs/cli/source.h"
 
 static void copy_text(char *text_out, size_t room, const json_t *value)
@@ -36,83 +37,82 @@ static int complete(struct source *source, struct source_document *document)
     return EXIT_FINE;
 }
 
-static int list_page(struct source *source, const json_t *page,
-                     void (*visit)(void *context, const struct source_document *document),
-                     void *context)
+/// Turns the rows of a list into calls of one of the two functions.
+struct visitor {
+    struct source *source;
+    void (*document)(void *context, const struct source_document *document);
+    void (*recovery)(void *context, const struct source_recovery *recovery);
+    void *context;
+    const char *only; // the document whose recovery copies are wanted; NULL: all
+};
+
+static int visit_document(void *context, json_t *row)
 {
-    const json_t *rows = json_object_get(page, "documents");
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        const json_t *row = json_array_get(rows, i);
-        struct source_document document = {.length = number_of(row, "length"),
-                                           .changed_ms = number_of(row, "changed_ms")};
-        copy_text(document.name, sizeof(document.name), json_object_get(row, "name"));
-        copy_text(document.epoch, sizeof(document.epoch), json_object_get(row, "epoch"));
-        copy_text(document.digest, sizeof(document.digest), json_object_get(row, "digest"));
-        copy_text(document.title, sizeof(document.title), json_object_get(row, "title"));
-        document.trashed = json_is_true(json_object_get(row, "trashed"));
-        document.damaged = json_is_true(json_object_get(row, "damaged"));
-        if (document.digest[0] == '\0' && !document.damaged) {
-            int code = complete(source, &document);
-            if (code == EXIT_DIFFERENT)
-                continue; // deleted in the meantime
-            if (code != EXIT_FINE)
-                return code;
-        }
-        visit(context, &document);
-    }
-    return EXIT_FINE;
+    struct visitor *visitor = context;
+    struct source_document document = {.length = number_of(row, "length"),
+                                       .changed_ms = number_of(row, "changed_ms"),
+                                       .trashed = json_is_true(json_object_get(row, "trashed")),
+                                       .damaged = json_is_true(json_object_get(row, "damaged"))};
+    copy_text(document.name, sizeof(document.name), json_object_get(row, "name"));
+    copy_text(document.epoch, sizeof(document.epoch), json_object_get(row, "epoch"));
+    copy_text(document.digest, sizeof(document.digest), json_object_get(row, "digest"));
+    copy_text(document.title, sizeof(document.title), json_object_get(row, "title"));
+    bool is_complete = document.digest[0] != '\0' || document.damaged;
+    int code = is_complete ? EXIT_FINE : complete(visitor->source, &document);
+    if (code == EXIT_FINE)
+        visitor->document(visitor->context, &document);
+    return code == EXIT_DIFFERENT ? EXIT_FINE : code; // it was deleted in the meantime
 }
 
 int source_url_list(struct source *source, const char *prefix,
                     void (*visit)(void *context, const struct source_document *document),
                     void *context)
 {
-    char after[512] = "";
-    for (;;) {
-        struct remote_request request = {
-            .path = {"/v1/docs?limit=500&prefix=", prefix, "&after=", after},
-            .subject = "list of documents"};
-        json_t *page = NULL;
-        int code = remote_json(&source->remote, &page, &request);
-        if (code == EXIT_FINE)
-            code = list_page(source, page, visit, context);
-        copy_text(after, sizeof(after), json_object_get(page, "next"));
-        json_decref(page);
-        if (code != EXIT_FINE || after[0] == '\0')
-            return code;
-    }
+    struct visitor visitor = {.source = source, .document = visit, .context = context};
+    struct shards_list list = {.path = "/v1/docs?limit=500&prefix=",
+                               .value = prefix,
+                               .subject = "list of documents",
+                               .rows = "documents",
+                               .name = "name",
+                               .order = SHARDS_BY_CURSOR,
+                               .visit = visit_document,
+                               .context = &visitor};
+    return shards_list(&list, &source->remote);
+}
+
+static int visit_file(void *context, json_t *row)
+{
+    struct visitor *visitor = context;
+    struct source_document file = {.length = number_of(row, "stored_bytes"),
+                                   .damaged = json_is_true(json_object_get(row, "damaged"))};
+    char document[RECORD_NAME_BYTES_MAX + 1];
+    char hash[RECORD_HASH_DIGITS + 1];
+    copy_text(document, sizeof(document), json_object_get(row, "document"));
+    copy_text(hash, sizeof(hash), json_object_get(row, "hash"));
+    snprintf(file.name, sizeof(file.name), "%s" RECORD_FILE_SEPARATOR "%s", document, hash);
+    if (record_is_file(span_of_text(file.name)))
+        visitor->document(visitor->context, &file);
+    return EXIT_FINE;
 }
 
 int source_url_files(struct source *source, const char *prefix,
                      void (*visit)(void *context, const struct source_document *file),
                      void *context)
 {
-    char after[512] = "";
-    for (;;) {
-        struct remote_request request = {
-            .path = {"/v1/files?limit=500&prefix=", prefix, "&after=", after},
-            .subject = "list of files"};
-        json_t *page = NULL;
-        int code = remote_json(&source->remote, &page, &request);
-        const json_t *rows = json_object_get(page, "files");
-        for (size_t i = 0; i < json_array_size(rows); i++) {
-            const json_t *row = json_array_get(rows, i);
-            struct source_document file = {.length = number_of(row, "stored_bytes"),
-                                           .damaged =
-                                               json_is_true(json_object_get(row, "damaged"))};
-            char document[RECORD_NAME_BYTES_MAX];
-            char hash[RECORD_HASH_DIGITS + 1];
-            copy_text(document, sizeof(document), json_object_get(row, "document"));
-            copy_text(hash, sizeof(hash), json_object_get(row, "hash"));
-            snprintf(file.name, sizeof(file.name), "%s" RECORD_FILE_SEPARATOR "%s", document, hash);
-            if (record_is_file(span_of_text(file.name)))
-                visit(context, &file);
-        }
-        copy_text(after, sizeof(after), json_object_get(page, "next"));
-        json_decref(page);
-        if (code != EXIT_FINE || after[0] == '\0')
-            return code;
-    }
+    char document[RECORD_NAME_BYTES_MAX + 1];
+    int size = (int)strcspn(prefix, RECORD_FILE_SEPARATOR);
+    snprintf(document, sizeof(document), "%.*s", size, prefix);
+    struct visitor visitor = {.document = visit, .context = context};
+    struct shards_list list = {.path = "/v1/files?limit=500&prefix=",
+                               .value = prefix,
+                               .subject = "list of files",
+                               .rows = "files",
+                               .name = "document",
+                               .only = prefix[size] != '\0' ? document : NULL,
+                               .order = SHARDS_BY_NAME,
+                               .visit = visit_file,
+                               .context = &visitor};
+    return shards_list(&list, &source->remote);
 }
 
 // --------------------------------------------------------------------------------------- documents
@@ -218,40 +218,34 @@ int source_url_times(struct source *source, const char *name, struct times *time
 
 // -------------------------------------------------------------------------------------- recoveries
 
-static void recovery_page(const json_t *page, const char *document,
-                          void (*visit)(void *context, const struct source_recovery *recovery),
-                          void *context)
+static int visit_recovery(void *context, json_t *row)
 {
-    const json_t *rows = json_object_get(page, "recovery");
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        const json_t *row = json_array_get(rows, i);
-        struct source_recovery recovery = {.parts = number_of(row, "parts"),
-                                           .bytes = number_of(row, "bytes"),
-                                           .wall_ms = number_of(row, "wall_ms")};
-        copy_text(recovery.document, sizeof(recovery.document), json_object_get(row, "document"));
-        copy_text(recovery.epoch, sizeof(recovery.epoch), json_object_get(row, "epoch"));
-        if (!document || strcmp(document, recovery.document) == 0)
-            visit(context, &recovery);
-    }
+    struct visitor *visitor = context;
+    struct source_recovery recovery = {.parts = number_of(row, "parts"),
+                                       .bytes = number_of(row, "bytes"),
+                                       .wall_ms = number_of(row, "wall_ms")};
+    copy_text(recovery.document, sizeof(recovery.document), json_object_get(row, "document"));
+    copy_text(recovery.epoch, sizeof(recovery.epoch), json_object_get(row, "epoch"));
+    if (!visitor->only || strcmp(visitor->only, recovery.document) == 0)
+        visitor->recovery(visitor->context, &recovery);
+    return EXIT_FINE;
 }
 
 int source_url_recoveries(struct source *source, const char *document,
                           void (*visit)(void *context, const struct source_recovery *recovery),
                           void *context)
 {
-    char after[512] = "";
-    for (;;) {
-        struct remote_request request = {.path = {"/v1/recovery?limit=500&after=", after},
-                                         .subject = "list of recovery copies"};
-        json_t *page = NULL;
-        int code = remote_json(&source->remote, &page, &request);
-        if (code == EXIT_FINE)
-            recovery_page(page, document, visit, context);
-        copy_text(after, sizeof(after), json_object_get(page, "next"));
-        json_decref(page);
-        if (code != EXIT_FINE || after[0] == '\0')
-            return code;
-    }
+    struct visitor visitor = {.recovery = visit, .context = context, .only = document};
+    struct shards_list list = {.path = "/v1/recovery?limit=500&prefix=",
+                               .value = document ? document : "",
+                               .subject = "list of recovery copies",
+                               .rows = "recovery",
+                               .name = "document",
+                               .only = document,
+                               .order = SHARDS_BY_NAME,
+                               .visit = visit_recovery,
+                               .context = &visitor};
+    return shards_list(&list, &source->remote);
 }
 
 int source_url_recovery_text(struct source *source, const char *document, const char *epoch,
