@@ -20,6 +20,8 @@
 #define LIMIT_RECOVERY_BYTES (1ULL << 30) // beyond this, clients can add only a little
 #define LIMIT_CLIENTS (1U << 20)
 #define LIMIT_REQUESTS 4096U
+#define BASE_MISSES_MAX 64U // versions in ?base= that are remembered as missing
+#define BASE_LOST_MS 2000U // after this, a heartbeat was sent later than the request that named one
 #define REQUEST_MATCH_MS 500U // how long to wait for the text that If-Match names
 
 // ----------------------------------------------------------------------------------------- clients

@@ -256,8 +256,10 @@ static void take_heartbeat(struct node *node, const struct peer_message *message
     }
     cluster_id_received(node, member, &message->cluster);
     take_list(node, member, message->feeds);
-    if (member->lag == 0 && !compare_any(node))
+    if (member->lag == 0 && !compare_any(node)) {
+        member->settled_ms = node->now_ms;
         digests_check(node, member, message->digests);
+    }
     if (member->lag == 0)
         compare_checkpoint_follow(node, member, message->journal);
     catch_up_heartbeat(node, member, message, joining);

@@ -58,6 +58,16 @@ bool members_complete(const struct node *node)
     return true;
 }
 
+bool members_settled_since(const struct node *node, uint64_t since_ms)
+{
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (member->state == MEMBER_HERE && (member->settled_ms < since_ms || member->must_compare))
+            return false;
+    }
+    return true;
+}
+
 /// Notes that the people connected to a member are gone. If too many members disappear at once,
 /// some people stay until they time out.
 static void note_parted(struct node *node, const struct member *member)

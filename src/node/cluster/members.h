@@ -45,5 +45,7 @@ bool members_take_edits(const struct node *node);
 bool members_is_lost(const struct node *node, const struct member *member);
 /// Returns whether all members are connected. Then something that none of them has does not exist.
 bool members_complete(const struct node *node);
+/// Returns whether each member has reported since a time that this node has all of its entries.
+bool members_settled_since(const struct node *node, uint64_t since_ms);
 
 #endif

@@ -12,7 +12,9 @@
 #include "base/hash.h"
 #include "base/hex.h"
 #include "doc/past.h"
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
+#include "node/cluster/catch_up.h"
 #include "node/cluster/members.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
@@ -156,8 +158,31 @@ static bool has_cut_agent(const struct room *room, struct span version)
     return false;
 }
 
-enum weft_status base_find(struct weft_buffer *out, const struct node *node,
-                           const struct room *room, struct span hex)
+/// Returns whether no node has a version that this one lacks, for example after all were restored
+/// from a backup. That is known once this node has everything that the members had after the
+/// version was first requested.
+static bool is_lost(struct node *node, struct span name, struct span token)
+{
+    struct requests *requests = &node->requests;
+    const struct shard_map *map = node->access.map;
+    uint64_t token_hash = hash_of(name, token);
+    for (uint32_t i = 0; map && i < map->count; i++)
+        if (slot_set_has(&map->shards[i].draining, slot_of(name)))
+            return false; // its old shard may have it
+    if (members_count(node) == 0)
+        return true;
+    for (const struct base_miss *miss = requests->misses; miss < requests->misses + BASE_MISSES_MAX;
+         miss++)
+        if (miss->hash == token_hash)
+            return catch_up_is_done(node) &&
+                   members_settled_since(node, miss->first_ms + BASE_LOST_MS);
+    requests->misses[requests->miss_count++ % BASE_MISSES_MAX] =
+        (struct base_miss){token_hash, node->now_ms};
+    return false;
+}
+
+enum weft_status base_find(struct weft_buffer *out, struct node *node, const struct room *room,
+                           struct span hex)
 {
     struct span name = document_name(room->document);
     uint8_t token[TOKEN_SIZE_MAX];
@@ -179,7 +204,7 @@ enum weft_status base_find(struct weft_buffer *out, const struct node *node,
     enum weft_status status =
         order > 0 ? WEFT_BEHIND
                   : past_complete(out, room->doc, latest, endian_get_u64(token + ATOMS_AT));
-    if (status == WEFT_BEHIND && (members_count(node) == 0 || has_cut_agent(room, latest)))
+    if (status == WEFT_BEHIND && (has_cut_agent(room, latest) || is_lost(node, name, hex)))
         return WEFT_NOT_FOUND;
     if (status == WEFT_OK && hash_of(name, span_of_buffer(out)) != endian_get_u64(token + HASH_AT))
         return WEFT_NOT_FOUND;

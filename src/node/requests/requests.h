@@ -97,6 +97,12 @@ struct search_feed {
     uint64_t eager_until_ms; // until then, all rounds use SEARCH_REFRESH_MS
 };
 
+/// A version that a request has named, and that this node did not have.
+struct base_miss {
+    uint64_t hash; // of its token
+    uint64_t first_ms;
+};
+
 struct requests {
     struct search_feed search;
     struct request_outcome outcome; // of the handler that ran last
@@ -106,6 +112,8 @@ struct requests {
     struct request *awaiting;
     struct shared_changes *changes; // for the followers of all documents; NULL: there are none
     uint64_t reviewed_ms;           // when event streams were last checked for expired rights
+    struct base_miss misses[BASE_MISSES_MAX]; // a ring
+    uint32_t miss_count;
 };
 
 #endif
