@@ -69,7 +69,7 @@ scenarios = [
   ['readme', 'readme.py', {}, {}],
   ['edges', 'edges.py', {}, {}],
 ]
-long_scenarios = ['programs', 'files', 'kills']
+long_scenarios = ['sync', 'programs', 'files', 'kills']
 foreach scenario : scenarios
   test(scenario[0], python, args: files(scenario[1]), env: scenario_env + scenario[2],
     depends: [weft_binary, libweft, weft_recorder, weft_other_system],

@@ -7,7 +7,6 @@ import json
 import os
 import pathlib
 import pty
-import shutil
 import subprocess
 import threading
 import time
@@ -81,24 +80,56 @@ def merging():
         same(sync(node, folder), "0 uploaded, 0 downloaded, 0 deleted\n")
 
 
-def a_node_that_lost_edits():
-    """what a node has lost is uploaded again, and not deleted from the folder"""
-    with node_and_folder() as (node, folder):
-        (folder / "a").write_text("one\n")
-        sync(node, folder)
-        node.stop()
-        shutil.copytree(node.data, node.data + "-backup", ignore=shutil.ignore_patterns("control", "edges"))
-        node.start()
-        wanted = {"a": "one\ntwo\n", "b": "new\n"}
-        for name, text in wanted.items():
-            (folder / name).write_text(text)
-        sync(node, folder)
-        node.stop()
-        same(sync(node, folder, code=3).count("\n"), 1)
-        node.data += "-backup"
-        node.start()
-        sync(node, folder, "--delete")
-        same((files(folder), {name: node.text(name) for name in names(node)}), (wanted, wanted))
+def nodes_that_lost_edits():
+    """what a node or a whole cluster has lost is uploaded again, and not deleted from the folder"""
+    for count in (1, 2):
+        with Cluster(count).start() as cluster:
+            node, folder = cluster[0], pathlib.Path(cluster.folder, "folder")
+            folder.mkdir()
+            (folder / "a").write_text("one\n")
+            sync(node, folder)
+            cluster.wait_equal("a")
+            for each in cluster:
+                weft("backup", each.data, each.data + "-backup")
+            wanted = {"a": "one\ntwo\n", "b": "new\n"}
+            for name, text in wanted.items():
+                (folder / name).write_text(text)
+            sync(node, folder)
+            for each in cluster:
+                each.kill()
+                each.data += "-backup"
+            same(sync(node, folder, code=3).count("\n"), 1)
+            cluster.start()
+            wait_until(lambda: weft("sync", node.url, folder, "--delete", check=False).returncode == 0, 60, "a sync")
+            same((files(folder), {name: node.text(name) for name in names(node)}), (wanted, wanted))
+
+
+def an_upload_during_a_renewal():
+    """an upload that a renewal at another node has missed is made again, but words that somebody deleted are not"""
+    with Cluster(2).start() as cluster:
+        (node, other), file = cluster, pathlib.Path(cluster.folder, "folder", "a")
+        put(node, "a", "one\n")
+        sync(node, file.parent)
+        cluster.wait_equal("a")
+        other.kill()
+        file.write_text("one\nmine\n")
+        sync(node, file.parent)
+        node.kill()
+        other.start()
+        put(other, "a", "zero\none\n")
+        same(other.request("POST", other.document("a", "/renew")).status, 200)
+        sync(other, file.parent)
+        same((file.read_text(), other.text("a")), ("zero\none\nmine\n",) * 2)
+
+        file.write_text("zero\none\nmine\nsecret\n")
+        sync(other, file.parent)
+        [record] = (file.parent / ".weft").glob("*.json")
+        fields = json.loads(record.read_text())
+        record.write_text(json.dumps({**fields, "uploaded": fields["uploaded"] - 3600}))  # an hour passes
+        put(other, "a", "zero\none\nmine\n")
+        other.request("POST", other.document("a", "/renew"))
+        sync(other, file.parent)
+        same((file.read_text(), other.text("a")), ("zero\none\nmine\n",) * 2)
 
 
 @contextlib.contextmanager
@@ -313,6 +344,6 @@ def rights():
         same("401" in sync(node, folder, "--token", str(token), "--watch", code=4), True)
 
 
-run(merging, a_node_that_lost_edits, lost_responses_and_late_edits, responses_of_proxies,
+run(merging, nodes_that_lost_edits, an_upload_during_a_renewal, lost_responses_and_late_edits, responses_of_proxies,
     markdown_that_does_not_fit, names_and_links, rich_documents, deleting,
     many_files_twice_at_once, watching, rights)

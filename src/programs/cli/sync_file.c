@@ -6,6 +6,8 @@
 //   version      the token of that text; without one, changes are merged by comparing texts
 //   digest       the document's ETag, if `text` was its whole text
 //   before       of a rich document: `text` before our edits, until their result has been read
+//   previous     `text` before the last upload, in case a renewal at another node has missed that
+//   uploaded     when that was, in Unix seconds
 //   pending      {agent, text}: an edit of `version` that the node may or may not have received
 //
 // An edit is recorded before it is sent, and sent again until a node answers. Each try has the same
@@ -14,6 +16,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <xxhash.h>
@@ -23,8 +26,9 @@
 #include "programs/cli/sync.h"
 #include "programs/cli/sync_merge.h"
 
-#define ROUNDS_MAX 8 // while the file keeps changing
-#define RETRIES_MAX 20
+#define ROUNDS_MAX 8   // while the file keeps changing
+#define RETRIES_MAX 60 // a node takes 3 s to find out that no other node has a version
+#define RACE_S 30      // a renewal may have missed an edit that was made this much earlier
 #define PAUSE_US 100000
 
 enum outcome {
@@ -105,28 +109,22 @@ static bool call(struct job *job, struct remote_request request, const json_t *b
             job->sync->stopped = true;
             return false;
         }
-        if (job->remote->status != 503 || i == RETRIES_MAX || job->sync->retries-- <= 0)
+        if (job->remote->status != 503) {
+            job->sync->retries += i; // waiting has helped
+            return true;
+        }
+        if (i == RETRIES_MAX || job->sync->retries-- <= 0)
             return true;
         usleep(PAUSE_US);
     }
 }
 
-/// Copies a member of the problem in the last response.
-static void read_problem(char text_out[200], const struct job *job, const char *key)
-{
-    const struct weft_buffer *body = &job->remote->body;
-    json_t *problem = json_loadb((const char *)body->data, body->size, 0, NULL);
-    const char *text = json_string_value(json_object_get(problem, key));
-    snprintf(text_out, 200, "%s", text ? text : "");
-    json_decref(problem);
-}
-
 static enum outcome refused(struct job *job)
 {
-    char detail[200];
+    char detail[REMOTE_DETAIL_BYTES];
     char message[240];
     long status = job->remote->status;
-    read_problem(detail, job, "detail");
+    remote_problem(detail, job->remote, "detail");
     snprintf(message, sizeof(message), "not synced: %ld %s", status,
              detail[0] != '\0' ? detail : "from something that is not a weft node");
     finish(job, status >= 502 && status <= 504 ? EXIT_UNREACHABLE : EXIT_REFUSED, message);
@@ -135,14 +133,35 @@ static enum outcome refused(struct job *job)
     return FINISHED;
 }
 
+/// Returns whether the document's epoch began so early that it may lack the last upload. If it
+/// began later and lacks it, somebody has deleted those words, and they must not come back.
+static bool has_raced_renewal(struct job *job)
+{
+    struct remote_request request = {.path = {"/v1/docs/", job->pair->name, "/times"}};
+    json_t *response = NULL;
+    json_t *steps;
+    const char *agent;
+    json_int_t last_s = json_integer_value(get(job, "uploaded")) + RACE_S;
+    bool has_raced = false;
+    if (!get(job, "previous") || remote_json(job->remote, &response, &request) != EXIT_FINE)
+        return false;
+    json_object_foreach(json_object_get(response, "times"), agent, steps)
+    {
+        json_int_t second = json_integer_value(json_array_get(json_array_get(steps, 0), 1));
+        has_raced |= second > 0 && second <= last_s;
+    }
+    json_decref(response);
+    return has_raced;
+}
+
 /// Continues without the version, which the node has refused.
 static void drop_version(struct job *job)
 {
-    char reason[200];
-    read_problem(reason, job, "reason");
     // The node may have lost edits, so what it lacks must not count as deleted.
-    if (strcmp(reason, "unknown_base") == 0)
+    if (remote_is(job->remote, 410, "unknown_base"))
         json_object_del(job->record, "text");
+    if (!remote_is(job->remote, 410, "renewed") || !has_raced_renewal(job))
+        json_object_del(job->record, "previous");
     json_object_del(job->record, "version");
 }
 
@@ -150,6 +169,13 @@ static void drop_version(struct job *job)
 static bool has_succeeded(const struct job *job)
 {
     return job->remote->status / 100 == 2 && job->remote->epoch[0] != '\0';
+}
+
+/// Returns whether a node has said that the document does not exist. A proxy may answer 404, too,
+/// for example if it has no route to a shard.
+static bool is_absent(const struct job *job)
+{
+    return remote_is(job->remote, 404, "no_document");
 }
 
 /// Returns whether a status is about an edit itself. After any other, an earlier try may count.
@@ -182,6 +208,9 @@ static enum outcome send_pending(struct job *job, bool is_first)
     if (has_succeeded(job)) {
         if (job->pair->is_rich && get(job, "text") && !get(job, "before"))
             json_object_set(job->record, "before", get(job, "text"));
+        if (json_object_set(job->record, "previous", get(job, "text")) != 0)
+            json_object_del(job->record, "previous");
+        json_object_set_new(job->record, "uploaded", json_integer(time(NULL)));
         json_object_set(job->record, "text", text);
         set_string(job, "version", job->remote->version);
         json_object_del(job->record, "digest");
@@ -241,7 +270,7 @@ static enum outcome delete_document(struct job *job)
         return FINISHED;
     if (job->remote->status == 412)
         return CONTINUE;
-    if (job->remote->status >= 300 && job->remote->status != 404)
+    if (job->remote->status >= 300 && !is_absent(job))
         return refused(job);
     job->sync->deleted++;
     return forget(job);
@@ -252,6 +281,11 @@ static enum outcome delete_document(struct job *job)
 static json_t *merged_with(const struct job *job, json_t *remote)
 {
     const json_t *base = get(job, "text");
+    const json_t *previous = get(job, "version") ? NULL : get(job, "previous");
+    if (base && previous &&
+        sync_merge_distance(span_of_json(previous), span_of_json(remote)) <
+            sync_merge_distance(span_of_json(base), span_of_json(remote)))
+        base = previous; // the renewal has missed the last upload
     if (!job->file || json_equal(job->file, base) || json_equal(job->file, remote))
         return json_incref(remote);
     struct span base_text = span_of_json(base);
@@ -297,6 +331,8 @@ static enum outcome accept_text(struct job *job)
     json_t *before = job->record;
     job->record = json_copy(before);
     json_object_del(job->record, "before");
+    if (!get(job, "version"))
+        json_object_del(job->record, "previous");
     json_object_set_new(job->record, "text", text);
     set_string(job, "version", remote->version);
     remote->etag[strcspn(remote->etag, "-")] = '\0';
@@ -335,7 +371,7 @@ static enum outcome download(struct job *job)
     }
     if (has_succeeded(job))
         return accept_text(job);
-    if (job->remote->status != 404 || get(job, "version"))
+    if (!is_absent(job) || get(job, "version"))
         return refused(job);
     if (!job->file || json_equal(job->file, get(job, "text")))
         return follow_deletion(job, "its document was deleted; --delete removes the file, too");

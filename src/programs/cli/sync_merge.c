@@ -184,6 +184,19 @@ enum weft_status sync_merge(struct weft_buffer *out, const struct span *base, st
     return writer.failed ? WEFT_NO_MEMORY : WEFT_OK;
 }
 
+size_t sync_merge_distance(struct span from, struct span to)
+{
+    struct side side;
+    size_t bytes = 0;
+    weft_buffer_init(&side.edits, NULL);
+    bool failed =
+        from.size >= INT32_MAX || to.size >= INT32_MAX || diff_words(&side.edits, from, to);
+    for (const struct diff_words_edit *edit; (edit = peek(&side)); side.edits.size -= sizeof(*edit))
+        bytes += (size_t)(edit->old_end - edit->old_start + (edit->new_end - edit->new_start));
+    weft_buffer_finish(&side.edits);
+    return failed ? SIZE_MAX : bytes;
+}
+
 // ------------------------------------------------------------------------------------------- words
 
 /// Adds the words of a text to an object, as keys.

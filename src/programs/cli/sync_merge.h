@@ -17,6 +17,10 @@
 WEFT_MUST_USE enum weft_status sync_merge(struct weft_buffer *out, const struct span *base,
                                           struct span local, struct span remote);
 
+/// Returns how many bytes must be deleted and inserted to turn one text into the other, in whole
+/// words; SIZE_MAX if memory runs out.
+size_t sync_merge_distance(struct span from, struct span to);
+
 /// Returns whether a text has a word of three or more letters that two other texts both lack.
 bool sync_merge_has_own_words(struct span text, struct span first, struct span second);
 
