@@ -34,7 +34,7 @@ if core_found
   core_objects = []
   core_full_objects = []
   core_full_only = files('core_keep.c', 'core_past.c', 'core_rich.c')
-  core_left_out = ['rga_build.c', 'moment.c'] # see WEFT_SIZE_FIRST; dates would pull in half a libc
+  core_left_out = ['rga_build.c', 'moment.c', 'slots.c'] # see WEFT_SIZE_FIRST; printf would pull in half a libc
   foreach source : base_sources + crdt_sources + codec_sources + doc_sources + files(
       'blake2b.c', 'core.c', 'core_doc.c', 'core_memory.c', 'core_undo.c') + core_full_only
     name = fs.name(source)
