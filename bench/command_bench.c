@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: MIT
 // weft bench: benchmarks of the core and of running nodes.
-#include <errno.h>
-#include <netdb.h>
 #include <signal.h>
 #include <string.h>
 
@@ -9,7 +7,6 @@
 #include "bench/core.h"
 #include "bench/serve/dialect.h"
 #include "bench/serve/scenarios.h"
-#include "io/address.h"
 #include "programs/cli/arguments.h"
 #include "programs/cli/credential.h"
 #include "programs/cli/interrupt.h"
@@ -29,32 +26,15 @@ int run_bench_core(const struct arguments *arguments)
 
 // ------------------------------------------------------------------------------------------ a node
 
-/// Resolves the address in http://HOST[:PORT].
 /// @return EXIT_FINE, or another code after printing the error.
-static int resolve(struct sockaddr_in *address_out, const char *url)
+static int resolve(struct load_target *node_out, const char *url)
 {
-    static const char scheme[] = "http://";
-    struct address address;
-    struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
-    struct addrinfo *found;
-    struct span rest = span_of_text(url);
-    bool ok = strncmp(url, scheme, strlen(scheme)) == 0;
-    if (ok) {
-        rest.data += strlen(scheme);
-        rest.size -= strlen(scheme);
-    }
-    if (rest.size > 0 && rest.data[rest.size - 1] == '/')
-        rest.size--;
-    if (!ok || !address_parse(&address, rest, 9338))
+    if (!url_parse(&node_out->url, span_of_text(url), 9338))
         return print_error(
             EXIT_USAGE, "\"%s\" is not the URL of a node; it must look like http://HOST:PORT", url);
-    int code = getaddrinfo(address.host, NULL, &hints, &found);
-    if (code != 0)
-        return print_error(EXIT_UNREACHABLE, "%s: %s", address.host, gai_strerror(code));
-    memcpy(address_out, found->ai_addr, sizeof(*address_out));
-    address_out->sin_port = htons(address.port);
-    freeaddrinfo(found);
-    return EXIT_FINE;
+    const char *error = load_resolve(node_out);
+    return error ? print_error(EXIT_UNREACHABLE, "%s: %s", node_out->url.address.host, error)
+                 : EXIT_FINE;
 }
 
 static const struct scenario *find_scenario(const char *name)
@@ -106,10 +86,7 @@ static int run_scenarios(struct scenarios *scenarios, const struct arguments *ar
 static int show_figures(const struct scenarios *scenarios, const struct arguments *arguments)
 {
     static const char *const no_columns[] = {NULL};
-    const char *plot = arguments_value(arguments, "plot");
     struct output output;
-    if (plot && !figures_draw(scenarios->figures, plot))
-        return print_error(EXIT_REFUSED, "%s: %s", plot, strerror(errno));
     if (arguments->format == FORMAT_TABLE) {
         figures_print(scenarios->figures);
         return EXIT_FINE;

@@ -2,7 +2,6 @@
 #include "bench/client/client_impl.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,8 +52,14 @@ static uint64_t jittered_us(struct client *client)
     return wait;
 }
 
+static const struct url *current_url(const struct client *client)
+{
+    return client->redirects > 0 ? &client->shard : &client->urls[client->url];
+}
+
 static void leave(struct client *client)
 {
+    client->redirects = 0;
     client->url = (client->url + 1) % client->options.url_count;
     client->state = CLIENT_CONNECTING;
     client->open = false;
@@ -68,10 +73,24 @@ void client_lose(struct client *client, const char *why)
     char text[CLIENT_ERROR_BYTES];
     if (client->state == CLIENT_ENDED)
         return;
-    snprintf(text, sizeof(text), "%s: %s", client_url(client), why);
+    snprintf(text, sizeof(text), "%.150s: %.100s", client_url(client), why);
     leave(client);
     client->retry_us = client_now_us() + jittered_us(client);
     client_notify(client, CLIENT_NOTICE_LOST, text);
+}
+
+void client_follow(struct client *client, struct span url)
+{
+    unsigned redirects = client->redirects + 1;
+    if (redirects > REDIRECTS_MAX) {
+        client_lose(client, "the shards disagree about where the document is");
+    } else if (url_parse(&client->shard, url, 80)) {
+        client_switch_node(client);
+        client->redirects = redirects;
+    } else {
+        client_end(client, WIRE_MOVED, "the document is at %.*s, but only http:// is supported",
+                   (int)url.size, (const char *)url.data);
+    }
 }
 
 void client_switch_node(struct client *client)
@@ -135,41 +154,6 @@ static void on_closed(void *context, uint16_t code, const char *reason)
 
 // ---------------------------------------------------------------------------------------- creating
 
-/// Parses HOST[:PORT] after http:// or ws://, up to a slash.
-static bool parse_url(struct client_url *url, const char *text)
-{
-    static const char *const schemes[] = {"http://", "ws://"};
-    const char *at = NULL;
-    for (size_t i = 0; i < 2; i++)
-        if (strncmp(text, schemes[i], strlen(schemes[i])) == 0)
-            at = text + strlen(schemes[i]);
-    if (!at)
-        return false;
-    const char *host = at;
-    const char *end = at[0] == '[' ? strchr(at, ']') : at + strcspn(at, ":/");
-    if (!end)
-        return false;
-    host += at[0] == '[';
-    size_t size = (size_t)(end - host);
-    end += *end == ']';
-    unsigned long port = PORT_DEFAULT;
-    if (*end == ':') {
-        char *rest;
-        if (!isdigit((unsigned char)end[1]))
-            return false;
-        port = strtoul(end + 1, &rest, 10);
-        end = rest;
-    }
-    if (size == 0 || size >= sizeof(url->host) || port == 0 || port > 65535 ||
-        (*end != '\0' && strcmp(end, "/") != 0))
-        return false;
-    memcpy(url->host, host, size);
-    url->host[size] = '\0';
-    url->port = (uint16_t)port;
-    url->text = strdup(text);
-    return url->text != NULL;
-}
-
 enum weft_status client_renew(struct client *client, const struct weft_epoch *epoch)
 {
     struct weft_doc_options options = {
@@ -196,7 +180,7 @@ static enum weft_status set_up(struct client *client, char *error)
     static const struct socket_handlers handlers = {on_opened, on_message, on_writable, on_closed};
     struct client_options *options = &client->options;
     for (size_t i = 0; i < options->url_count; i++) {
-        if (!parse_url(&client->urls[i], options->urls[i])) {
+        if (!url_parse(&client->urls[i], span_of_text(options->urls[i]), PORT_DEFAULT)) {
             snprintf(error, CLIENT_ERROR_BYTES, "%.200s: must look like http://HOST:PORT",
                      options->urls[i]);
             return WEFT_INVALID;
@@ -247,8 +231,6 @@ void client_destroy(struct client *client)
     weft_buffer_finish(&client->base);
     weft_buffer_finish(&client->node_version);
     weft_buffer_finish(&client->piece);
-    for (size_t i = 0; i < CLIENT_URLS_MAX; i++)
-        free(client->urls[i].text);
     free(client->name);
     free(client);
 }
@@ -257,13 +239,12 @@ void client_destroy(struct client *client)
 
 static void connect_next(struct client *client, uint64_t now_us)
 {
-    const struct client_url *url = &client->urls[client->url];
     client->heard_us = now_us;
     client->pinged_us = 0;
     client->retry_us = 0;
     client->frame_bytes = 0;
     client->state = CLIENT_JOINING; // connecting
-    socket_connect(client->socket, url->host, url->port, CLIENT_FRAME_BYTES_MAX);
+    socket_connect(client->socket, current_url(client), CLIENT_FRAME_BYTES_MAX);
 }
 
 /// Does everything that is due.
@@ -346,5 +327,5 @@ const char *client_failure(const struct client *client)
 
 const char *client_url(const struct client *client)
 {
-    return client->urls[client->url].text;
+    return current_url(client)->text;
 }

@@ -57,7 +57,7 @@ struct client_notice {
 };
 
 struct client_options {
-    const char *const *urls; // http://HOST[:PORT]; copied; used in turn
+    const char *const *urls; // http://HOST[:PORT][/PREFIX]; copied; used in turn
     size_t url_count;        // 1 to CLIENT_URLS_MAX
     struct span document;    // copied
     struct span credential;  // a token, a pass or a link's key; borrowed; empty: none

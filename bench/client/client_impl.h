@@ -9,18 +9,13 @@
 
 #include "bench/client/client.h"
 #include "bench/client/socket.h"
+#include "bench/client/url.h"
 #include "codec/wire.h"
 
-#define HOST_BYTES 256
+#define REDIRECTS_MAX 2 // in a row; then the client backs off and starts over
 #define JOIN_REF 1
 #define ENVELOPE_BYTES 64 // the most that a DELTA message adds to its delta
 #define LATENCY_BUCKETS 256
-
-struct client_url {
-    char *text; // owned
-    char host[HOST_BYTES];
-    uint16_t port;
-};
 
 /// A DELTA message without a durable ack.
 struct client_sent {
@@ -32,9 +27,11 @@ struct client_sent {
 
 struct client {
     struct client_options options; // texts are replaced by owned copies
-    struct client_url urls[CLIENT_URLS_MAX];
+    struct url urls[CLIENT_URLS_MAX];
     size_t url;
-    char *name; // the document's
+    struct url shard;   // where a node said that the document is
+    unsigned redirects; // since the last of `urls`; 0: `shard` is not in use
+    char *name;         // the document's
     struct weft_doc *doc;
     struct socket *socket;
     enum client_state state;
@@ -80,6 +77,8 @@ void client_notify(struct client *client, enum client_notice_kind kind, const ch
 /// Ends the client permanently.
 void client_end(struct client *client, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/// Reconnects to the shard that a node named.
+void client_follow(struct client *client, struct span url);
 /// Gives up the connection. The next URL is tried after the back-off.
 void client_lose(struct client *client, const char *why);
 /// Replaces the replica by an empty one in `epoch`.

@@ -170,6 +170,8 @@ static void on_error(struct client *client, const struct wire_message *message)
     bool passes = message->code >= 4500;
     if (message->code == WIRE_EPOCH_MISMATCH) {
         on_epoch_over(client);
+    } else if (message->code == WIRE_MOVED) {
+        client_follow(client, message->detail);
     } else if (message->code == WIRE_BEHIND) {
         client->retry_us = client_now_us() + JOIN_RETRY_US;
     } else if (!passes) {

@@ -174,9 +174,9 @@ void socket_destroy(struct socket *socket)
     free(socket);
 }
 
-void socket_connect(struct socket *socket, const char *host, uint16_t port, uint32_t message_max)
+void socket_connect(struct socket *socket, const struct url *url, uint32_t message_max)
 {
-    char authority[300];
+    char authority[ADDRESS_TEXT_BYTES];
     struct lws_client_connect_info info;
     // Each connection gets a new context: lws 4.1.6 was seen to follow a pointer to an earlier
     // connection.
@@ -190,15 +190,15 @@ void socket_connect(struct socket *socket, const char *host, uint16_t port, uint
     }
     socket->used = true;
     memset(&info, 0, sizeof(info));
-    snprintf(authority, sizeof(authority), strchr(host, ':') ? "[%s]:%u" : "%s:%u", host, port);
+    address_format(authority, &url->address);
     socket->message_max = message_max;
     socket->incoming.size = 0;
     socket->close_code = 1006;
     set_reason(socket, "no connection", 13);
     info.context = socket->context;
-    info.address = host;
-    info.port = port;
-    info.path = "/";
+    info.address = url->address.host;
+    info.port = url->address.port;
+    info.path = url->path;
     info.host = authority;
     info.protocol = WIRE_SUBPROTOCOL;
     info.local_protocol_name = WIRE_SUBPROTOCOL;

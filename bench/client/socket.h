@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A WebSocket to one node at a time, using libwebsockets' client with its poll loop. Private to
-// client. May include: base/, libwebsockets.
+// client. May include: base/, url.h, libwebsockets.
 #ifndef WEFT_BENCH_CLIENT_SOCKET_H
 #define WEFT_BENCH_CLIENT_SOCKET_H
 
@@ -10,6 +10,7 @@
 #include <weft/memory.h>
 
 #include "base/bytes.h"
+#include "bench/client/url.h"
 
 #define SOCKET_REASON_BYTES 160
 
@@ -32,7 +33,7 @@ void socket_destroy(struct socket *socket);
 
 /// Starts to connect. closed() may be called as soon as the next socket_wait(). No connection may
 /// be open.
-void socket_connect(struct socket *socket, const char *host, uint16_t port, uint32_t message_max);
+void socket_connect(struct socket *socket, const struct url *url, uint32_t message_max);
 /// Gives up the connection; no further events of it follow. It ends at the latest with the next
 /// socket_connect() or socket_destroy(). Does nothing if there is none.
 void socket_close(struct socket *socket);

@@ -88,6 +88,8 @@ static struct answer weft_hear(struct said *said, struct talker *talker, struct 
     case WIRE_RESYNC:
         return (struct answer){.heard = HEARD_REFUSAL, .why = "this program reads too slowly"};
     case WIRE_ERROR:
+        if (message.code == WIRE_MOVED)
+            return (struct answer){.heard = HEARD_MOVED, .url = message.detail};
         return refusal_of(&message);
     default:
         return (struct answer){.heard = HEARD_NOTHING};

@@ -35,6 +35,7 @@ enum heard {
     HEARD_READY,   // the client has the document
     HEARD_EDITS,   // text of edits is somewhere in the message
     HEARD_ACK,     // its edits up to `number` are on a disk
+    HEARD_MOVED,   // the document is at the shard at `url`
     HEARD_REFUSAL,
 };
 
@@ -42,6 +43,7 @@ struct answer {
     enum heard heard;
     uint32_t number;
     const char *why; // of a refusal; static
+    struct span url; // borrowed from the message
 };
 
 struct dialect {

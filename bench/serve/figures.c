@@ -5,14 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum {
-    NUMBER_BYTES = 32,
-    CELL_BYTES = 80,
-    ROW_HEIGHT = 15,
-    PANEL_GAP = 24,
-    BAR_WIDTH = 420,
-    LABEL_WIDTH = 90
-};
+enum { NUMBER_BYTES = 32, CELL_BYTES = 80 };
 
 static const char *const quantile_names[FIGURE_QUANTILES] = {"p50", "p90", "p99", "p999", "max"};
 static const double quantile_shares[FIGURE_QUANTILES - 1] = {0.5, 0.9, 0.99, 0.999};
@@ -28,7 +21,7 @@ static const struct about {
                             "1,000 people in 1 document: deliveries a second", MORE},
     [READERS_CPU] = {"readers_cpu_us", "1,000 people in 1 document: CPU for a delivery, us", LESS},
     [READERS_LATENCY] = {"readers_delivery_ms",
-                         "1,000 people in 1 document, at half that rate: delivery, ms", TIMES},
+                         "1,000 people in 1 document, 50 edits a second: delivery, ms", TIMES},
     [STORM_SECONDS] = {"storm_s", "12,000 people connect at once: until all can edit, s", LESS},
     [STORM_JOIN] = {"storm_join_ms", "12,000 people connect at once: until each can edit, ms",
                     TIMES},
@@ -45,10 +38,21 @@ static const struct about {
     [NODES_CPU] = {"nodes_cpu_us", "two nodes: CPU for an edit from the other, us", LESS},
     [NODES_CPU_UNREAD] = {"nodes_cpu_unread_us",
                           "two nodes: CPU for an edit that nobody here reads, us", LESS},
+    [SHARDS_1_EDITS] = {"shards_1_edits_per_s", "1 shard: edits a second", MORE},
+    [SHARDS_1_CPU] = {"shards_1_cpu_us", "1 shard: CPU of the busiest node for an edit, us", LESS},
+    [SHARDS_1_CPU_ALL] = {"shards_1_cpu_all_us", "1 shard: CPU of all nodes for an edit, us", LESS},
+    [SHARDS_2_EDITS] = {"shards_2_edits_per_s", "2 shards: edits a second", MORE},
+    [SHARDS_2_CPU] = {"shards_2_cpu_us", "2 shards: CPU of the busiest node for an edit, us", LESS},
+    [SHARDS_2_CPU_ALL] = {"shards_2_cpu_all_us", "2 shards: CPU of all nodes for an edit, us",
+                          LESS},
+    [SHARDS_4_EDITS] = {"shards_4_edits_per_s", "4 shards: edits a second", MORE},
+    [SHARDS_4_CPU] = {"shards_4_cpu_us", "4 shards: CPU of the busiest node for an edit, us", LESS},
+    [SHARDS_4_CPU_ALL] = {"shards_4_cpu_all_us", "4 shards: CPU of all nodes for an edit, us",
+                          LESS},
     [OPENING_LATENCY] = {"opening_ms", "first opening of a document after a restart, ms", TIMES},
-    [DURABLE_LATENCY] = {"durable_ack_ms", "until an edit is on disk (bare: fdatasync), ms", TIMES},
-    [DURABLE_EDITS] = {"durable_edits_per_s",
-                       "edits that reach the disk a second (bare: fdatasync)", MORE},
+    [DURABLE_LATENCY] = {"durable_ack_ms",
+                         "until an edit is on disk (bare: one synced overwrite), ms", TIMES},
+    [DURABLE_EDITS] = {"durable_edits_per_s", "edits that reach the disk a second", MORE},
     [STEADY_LATENCY] = {"steady_delivery_ms", "1,000 documents, 1,000 edits a second: delivery, ms",
                         TIMES},
     [STEADY_WRITTEN] = {"steady_written_mb_per_s",
@@ -213,60 +217,4 @@ void figures_print(const struct figures *all)
             format_number(ratio, all[SERVER_WEFT].values[i][0] / all[SERVER_LIMIT].values[i][0]);
         print_cells(widths, (const char *const[]){about[i].text, limit, peer, weft, ratio});
     }
-}
-
-// ------------------------------------------------------------------------------------------ a plot
-
-static int draw_panel(FILE *file, const struct figures *all, int figure, int y)
-{
-    double greatest = 0;
-    for (int kind = 0; kind < SERVER_KINDS; kind++)
-        if (all[kind].known[figure] && all[kind].values[figure][0] > greatest)
-            greatest = all[kind].values[figure][0];
-    if (!all[SERVER_WEFT].known[figure] || greatest <= 0)
-        return y;
-    y += PANEL_GAP;
-    fprintf(file, "<text x=\"0\" y=\"%d\" font-weight=\"bold\">\n%s (%s)</text>\n", y,
-            about[figure].text, about[figure].kind == MORE ? "more is better" : "less is better");
-    for (int kind = 0; kind < SERVER_KINDS; kind++) {
-        char cell[CELL_BYTES];
-        if (!all[kind].known[figure])
-            continue;
-        double width = all[kind].values[figure][0] / greatest * BAR_WIDTH;
-        y += ROW_HEIGHT;
-        format_cell(cell, &all[kind], figure);
-        fprintf(file,
-                "<text x=\"%d\" y=\"%d\" text-anchor=\"end\">%s</text>\n"
-                "<rect x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\" fill=\"%s\"/>\n"
-                "<text x=\"%.1f\" y=\"%d\">%s</text>\n",
-                LABEL_WIDTH - 6, y, servers[kind].name, LABEL_WIDTH, y - 9, width < 1 ? 1 : width,
-                ROW_HEIGHT - 4, kind == SERVER_WEFT ? "#c2410c" : "#94a3b8",
-                LABEL_WIDTH + width + 6, y, cell);
-    }
-    return y;
-}
-
-bool figures_draw(const struct figures *all, const char *path)
-{
-    FILE *file = fopen(path, "w");
-    int height = PANEL_GAP;
-    if (file == NULL)
-        return false;
-    for (int i = 0; i < FIGURES; i++) {
-        int rows = 0;
-        for (int kind = 0; kind < SERVER_KINDS; kind++)
-            rows += all[kind].known[i];
-        height += all[SERVER_WEFT].known[i] ? PANEL_GAP + rows * ROW_HEIGHT : 0;
-    }
-    fprintf(file,
-            "<!-- SPDX-License-Identifier: MIT; by ./dev bench serve -->\n"
-            "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"-10 0 680 %d\" "
-            "font-family=\"sans-serif\" font-size=\"11\">\n"
-            "<rect x=\"-10\" width=\"680\" height=\"%d\" fill=\"white\"/>\n",
-            height, height);
-    int y = 0;
-    for (int i = 0; i < FIGURES; i++)
-        y = draw_panel(file, all, i, y);
-    fputs("</svg>\n", file);
-    return fclose(file) == 0;
 }

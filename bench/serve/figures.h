@@ -24,6 +24,15 @@ enum figure {
     NODES_LATENCY,
     NODES_CPU,
     NODES_CPU_UNREAD,
+    SHARDS_1_EDITS, // the three figures of each number of shards stay in this order
+    SHARDS_1_CPU,
+    SHARDS_1_CPU_ALL,
+    SHARDS_2_EDITS,
+    SHARDS_2_CPU,
+    SHARDS_2_CPU_ALL,
+    SHARDS_4_EDITS,
+    SHARDS_4_CPU,
+    SHARDS_4_CPU_ALL,
     OPENING_LATENCY,
     DURABLE_LATENCY,
     DURABLE_EDITS,
@@ -67,8 +76,5 @@ json_t *figures_object(const struct figures *figures, enum server_kind kind);
 /// Prints a Markdown table: weft beside the bare server, and the best of the others if there are
 /// any.
 void figures_print(const struct figures *all);
-/// Draws all servers as SVG.
-/// @return false if the file could not be written.
-bool figures_draw(const struct figures *all, const char *path);
 
 #endif

@@ -25,7 +25,7 @@
 
 enum {
     PEOPLE = 10,           // in a document
-    SHARDS_MAX = 64,       // servers, and generators
+    GENERATORS_MAX = 64,   // servers, and generators
     AT_ONCE = 64,          // connections that each generator is opening
     CONNECT_SECONDS = 600, // for all
     REST_SECONDS = 5,      // before they type
@@ -40,7 +40,7 @@ static const double typing_rate = 520.0 / 500000;
 enum phase { CONNECTING, TYPING, ENDING };
 
 /// A generator, in memory that it shares with this program.
-struct shard {
+struct generator {
     pid_t pid;
     atomic_uint ready; // for the next phase
     const char *error; // static
@@ -49,31 +49,31 @@ struct shard {
 
 struct shared {
     atomic_uint phase;
-    struct shard shards[SHARDS_MAX];
+    struct generator generators[GENERATORS_MAX];
 };
 
 struct hold {
-    uint32_t count;     // of shards
+    uint32_t count;     // of generators
     uint32_t each;      // connections
     struct server node; // none for bare servers
-    struct server edges[SHARDS_MAX];
+    struct server edges[GENERATORS_MAX];
     struct shared *shared;
 };
 
 // -------------------------------------------------------------------------------------- generators
 
 /// Keeps the connections alive until this program begins a phase.
-static void await_phase(struct hold *hold, struct shard *shard, unsigned phase)
+static void await_phase(struct hold *hold, struct generator *generator, unsigned phase)
 {
-    atomic_store(&shard->ready, phase);
+    atomic_store(&generator->ready, phase);
     while (atomic_load(&hold->shared->phase) < phase && !interrupted())
-        load_listen(&shard->load, 0.1);
+        load_listen(&generator->load, 0.1);
 }
 
 /// The life of a generator.
 static void generate(struct hold *hold, uint32_t index, double seconds)
 {
-    struct shard *shard = &hold->shared->shards[index];
+    struct generator *generator = &hold->shared->generators[index];
     const struct server *server = &hold->edges[index];
     const struct server *other =
         server->kind == SERVER_WEFT ? &hold->edges[(index + 1) % hold->count] : server;
@@ -87,15 +87,15 @@ static void generate(struct hold *hold, uint32_t index, double seconds)
         .writers = hold->each / PEOPLE,
         .source = index * SOURCES,
     };
-    shard->error = load_init(&shard->load, &options);
-    if (shard->error == NULL) {
-        load_connect(&shard->load, AT_ONCE, CONNECT_SECONDS);
-        await_phase(hold, shard, TYPING);
-        if (!load_type(&shard->load, &pace))
-            shard->error = "out of memory";
-        await_phase(hold, shard, ENDING);
+    generator->error = load_init(&generator->load, &options);
+    if (generator->error == NULL) {
+        load_connect(&generator->load, AT_ONCE, CONNECT_SECONDS);
+        await_phase(hold, generator, TYPING);
+        if (!load_type(&generator->load, &pace))
+            generator->error = "out of memory";
+        await_phase(hold, generator, ENDING);
     }
-    load_finish(&shard->load);
+    load_finish(&generator->load);
 }
 
 static const char *begin_generators(struct hold *hold, double seconds)
@@ -109,7 +109,7 @@ static const char *begin_generators(struct hold *hold, double seconds)
             generate(hold, i, seconds);
             _exit(0);
         }
-        hold->shared->shards[i].pid = pid;
+        hold->shared->generators[i].pid = pid;
     }
     return NULL;
 }
@@ -121,11 +121,11 @@ static const char *await_all(struct hold *hold, struct scenarios *scenarios, uns
         uint32_t ready = 0;
         uint32_t joined = 0;
         for (uint32_t i = 0; i < hold->count; i++) {
-            struct shard *shard = &hold->shared->shards[i];
-            ready += atomic_load(&shard->ready) >= phase;
-            joined += shard->load.joined;
-            if (shard->error != NULL || waitpid(shard->pid, NULL, WNOHANG) != 0)
-                return shard->error != NULL ? shard->error : "a process with clients died";
+            struct generator *generator = &hold->shared->generators[i];
+            ready += atomic_load(&generator->ready) >= phase;
+            joined += generator->load.joined;
+            if (generator->error != NULL || waitpid(generator->pid, NULL, WNOHANG) != 0)
+                return generator->error != NULL ? generator->error : "a process with clients died";
         }
         if (ready == hold->count)
             return NULL;
@@ -188,7 +188,7 @@ static const char *measure(struct hold *hold, struct scenarios *scenarios, enum 
         return error;
     memset(&delivering, 0, sizeof(delivering));
     for (uint32_t i = 0; i < hold->count; i++) {
-        const struct load *load = &hold->shared->shards[i].load;
+        const struct load *load = &hold->shared->generators[i].load;
         joined += load->joined;
         deliveries += load->deliveries;
         expected += load->expected;
@@ -217,7 +217,7 @@ const char *hold_run(struct scenarios *scenarios, enum server_kind kind)
     memset(&hold, 0, sizeof(hold));
     hold.count = (uint32_t)(connections + each - 1) / each;
     hold.each = (uint32_t)(connections / hold.count / PEOPLE * PEOPLE);
-    if (hold.count > SHARDS_MAX)
+    if (hold.count > GENERATORS_MAX)
         return "so many connections need more processes than this program can start";
     hold.shared =
         mmap(NULL, sizeof(*hold.shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -226,14 +226,14 @@ const char *hold_run(struct scenarios *scenarios, enum server_kind kind)
     const char *error = measure(&hold, scenarios, kind);
     atomic_store(&hold.shared->phase, ENDING);
     for (uint32_t i = 0; error != NULL && i < hold.count; i++) { // all at once, which is quicker
-        if (hold.shared->shards[i].pid > 0)
-            kill(hold.shared->shards[i].pid, SIGKILL);
+        if (hold.shared->generators[i].pid > 0)
+            kill(hold.shared->generators[i].pid, SIGKILL);
         if (hold.edges[i].pids[0] > 0)
             kill(hold.edges[i].pids[0], SIGKILL);
     }
     for (uint32_t i = 0; i < hold.count; i++) {
-        if (hold.shared->shards[i].pid > 0)
-            waitpid(hold.shared->shards[i].pid, NULL, 0);
+        if (hold.shared->generators[i].pid > 0)
+            waitpid(hold.shared->generators[i].pid, NULL, 0);
         server_stop(&hold.edges[i]);
     }
     server_stop(&hold.node);

@@ -3,6 +3,7 @@
 #include "load_impl.h"
 
 #include <errno.h>
+#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,6 +35,19 @@ uint64_t load_now_ns(void)
 }
 
 // --------------------------------------------------------------------------------------- sockets
+
+const char *load_resolve(struct load_target *target)
+{
+    struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
+    struct addrinfo *found;
+    int code = getaddrinfo(target->url.address.host, NULL, &hints, &found);
+    if (code != 0)
+        return gai_strerror(code);
+    memcpy(&target->address, found->ai_addr, sizeof(target->address));
+    target->address.sin_port = htons(target->url.address.port);
+    freeaddrinfo(found);
+    return NULL;
+}
 
 static void fail(struct load *load, struct load_connection *connection, const char *why)
 {
@@ -78,6 +92,8 @@ static void begin_connection(struct load *load, uint32_t index)
         index < load->options.writers ? &load->options.writers_to : &load->options.readers_to;
     struct epoll_event writes = {.events = EPOLLOUT, .data.u32 = index};
     int on = 1;
+    if (connection->shard > 0)
+        to = &load->shards[connection->shard - 1].address;
     connection->state = CONNECTING;
     connection->fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (connection->fd >= 0)
@@ -92,14 +108,17 @@ static void begin_connection(struct load *load, uint32_t index)
 static void upgrade(struct load *load, struct load_connection *connection)
 {
     const struct dialect *dialect = load->options.dialect;
-    char request[512];
+    const struct url *url =
+        connection->shard > 0 ? &load->shards[connection->shard - 1].url : load->options.url;
+    char request[2 * URL_BYTES + 256];
     int size = snprintf(request, sizeof(request),
                         "GET %s%s HTTP/1.1\r\nHost: %s:%u\r\nUpgrade: websocket\r\n"
                         "Connection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
                         "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n%s%s%s\r\n",
-                        dialect->path, dialect->names_path ? connection->talker.document : "",
-                        inet_ntoa(load->options.writers_to.sin_addr),
-                        ntohs(load->options.writers_to.sin_port),
+                        url ? url->path : dialect->path,
+                        dialect->names_path ? connection->talker.document : "",
+                        url ? url->address.host : inet_ntoa(load->options.writers_to.sin_addr),
+                        url ? url->address.port : ntohs(load->options.writers_to.sin_port),
                         dialect->subprotocol != NULL ? "Sec-WebSocket-Protocol: " : "",
                         dialect->subprotocol != NULL ? dialect->subprotocol : "",
                         dialect->subprotocol != NULL ? "\r\n" : "");
@@ -115,6 +134,41 @@ static void become_ready(struct load *load, struct load_connection *connection)
     load->joined++;
     load->joined_of[connection->document]++;
     latency_add(&load->joining, load_now_ns() - connection->began_ns);
+}
+
+/// Tries again later, as browsers do.
+static void come_back(struct load *load, struct load_connection *connection, uint64_t seconds)
+{
+    close(connection->fd);
+    connection->fd = -1;
+    connection->rest_size = 0;
+    connection->state = WAITING;
+    connection->retry_ns = load_now_ns() + seconds * LOAD_SECOND_NS;
+    load->waiting++;
+}
+
+/// Reconnects to the shard that a node named. After a second redirect it waits, because the nodes
+/// may disagree for a moment.
+/// @return NULL, or what went wrong.
+static const char *follow(struct load *load, struct load_connection *connection, struct span url)
+{
+    struct load_target target;
+    uint32_t i = 0;
+    if (connection->state == JOINED)
+        return "the document moved to another shard during the measurement";
+    if (!url_parse(&target.url, url, 80))
+        return "the document is at a shard whose URL does not begin with http://";
+    while (i < load->shard_count && strcmp(load->shards[i].url.text, target.url.text) != 0)
+        i++;
+    if (i == load->shard_count) {
+        const char *error = i < LOAD_TARGETS_MAX ? load_resolve(&target) : "too many shards";
+        if (error)
+            return error;
+        load->shards[load->shard_count++] = target;
+    }
+    come_back(load, connection, connection->shard > 0 ? 1 : 0);
+    connection->shard = (uint8_t)(i + 1);
+    return NULL;
 }
 
 // --------------------------------------------------------------------------------------- messages
@@ -133,9 +187,11 @@ static void on_message(struct load *load, struct load_connection *connection, st
         load_take_edits(load, connection, message, now);
     else if (answer.heard == HEARD_ACK)
         load_take_ack(load, connection, answer.number, now);
-    else if (answer.heard == HEARD_REFUSAL)
+    else if (answer.heard == HEARD_MOVED)
+        answer.why = follow(load, connection, answer.url);
+    if (answer.why)
         fail(load, connection, answer.why);
-    if (connection->state != CLOSED)
+    if (connection->fd >= 0)
         load_send(load, connection, said.bytes, said.size);
 }
 
@@ -177,16 +233,6 @@ static size_t take_frame(struct load *load, struct load_connection *connection, 
     on_frame(load, connection, bytes.data[0] & 15, (struct span){bytes.data + head, (size_t)size},
              now);
     return head + (size_t)size;
-}
-
-/// Tries again later, as browsers do.
-static void come_back(struct load *load, struct load_connection *connection, uint64_t seconds)
-{
-    close(connection->fd);
-    connection->fd = -1;
-    connection->state = WAITING;
-    connection->retry_ns = load_now_ns() + seconds * LOAD_SECOND_NS;
-    load->waiting++;
 }
 
 /// Takes the answer to the upgrade.
@@ -366,7 +412,8 @@ const char *load_init(struct load *load, const struct load_options *options)
     load->options.name >>= options->name == 0; // agents are numbered from here, up to 2^63
     load->connections = calloc(count, sizeof(*load->connections));
     load->joined_of = calloc(options->documents, sizeof(*load->joined_of));
-    if (load->connections == NULL || load->joined_of == NULL)
+    load->shards = calloc(LOAD_TARGETS_MAX, sizeof(*load->shards));
+    if (!load->connections || !load->joined_of || !load->shards)
         return "out of memory";
     for (uint32_t i = 0; i < count; i++) {
         struct load_connection *connection = &load->connections[i];
@@ -398,11 +445,13 @@ void load_finish(struct load *load)
     }
     free(load->connections);
     free(load->joined_of);
+    free(load->shards);
     free(load->edits);
     if (load->epoll >= 0)
         close(load->epoll);
     load->connections = NULL;
     load->joined_of = NULL;
+    load->shards = NULL;
     load->edits = NULL;
     load->epoll = -1;
 }

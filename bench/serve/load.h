@@ -14,16 +14,25 @@
 
 #include <netinet/in.h>
 
+#include "bench/client/url.h"
 #include "bench/latency.h"
 #include "bench/serve/dialect.h"
 
 enum {
     LOAD_ERROR_BYTES = 160,
+    LOAD_TARGETS_MAX = 255,
     LOAD_SOURCE_PORTS = 10000, // of one loopback address: the kernel searches long for more
+};
+
+/// A node that is known by its URL.
+struct load_target {
+    struct url url;
+    struct sockaddr_in address;
 };
 
 struct load_options {
     const struct dialect *dialect;
+    const struct url *url; // of the two addresses; borrowed; NULL: they have no name or prefix
     struct sockaddr_in writers_to; // the first `writers` connections go here
     struct sockaddr_in readers_to; // and all others here
     uint64_t name;                 // documents are named bench-NAME-0, -1 ...; 0: a random one
@@ -43,6 +52,7 @@ struct pace {
 struct load_connection {
     int fd; // -1: closed
     uint8_t state;
+    uint8_t shard; // 1 + its index in `shards`; 0: it was not redirected
     uint32_t document;
     uint32_t unacked;   // its first edit that is not on a disk, as an index into `edits`
     uint32_t last;      // its last edit
@@ -65,7 +75,9 @@ struct load {
     struct load_options options;
     int epoll;
     struct load_connection *connections;
-    uint32_t *joined_of; // connections of each document that have it
+    uint32_t *joined_of;        // connections of each document that have it
+    struct load_target *shards; // that nodes have named; owned
+    uint32_t shard_count;
     uint32_t opened;
     uint32_t joined;
     uint32_t failed;
@@ -91,6 +103,10 @@ struct load {
 };
 
 uint64_t load_now_ns(void);
+
+/// Looks up the address of `target->url`.
+/// @return NULL, or what went wrong.
+const char *load_resolve(struct load_target *target);
 
 /// @return NULL, or what went wrong; call load_finish() in both cases.
 const char *load_init(struct load *load, const struct load_options *options);

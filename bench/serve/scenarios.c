@@ -21,7 +21,8 @@ enum {
     SYNCED_BYTES = 4096,   // of a write whose fdatasync() is measured
     HISTORY_EDITS = 20000, // of each document that is opened
     HISTORY_AUTHORS = 5,
-    WARM_SECONDS = 1, // before courses: caches, and Node.js's compiler
+    READERS_RATE = 50, // edits a second for 1,000 readers; the same for all servers
+    WARM_SECONDS = 1,  // before courses: caches, and Node.js's compiler
 };
 
 /// A server with its clients.
@@ -37,8 +38,9 @@ struct crowd {
     uint32_t connections;
     uint32_t documents;
     uint32_t writers;
-    uint32_t at_once; // 0: AT_ONCE
-    bool two_nodes;   // those who only read are at another node
+    uint32_t at_once;      // 0: AT_ONCE
+    bool two_nodes;        // those who only read are at another node
+    const struct url *url; // of a node that this program did not start
 };
 
 static char note[SCENARIO_NOTE_BYTES];
@@ -67,6 +69,7 @@ static const char *gather(struct trial *trial, const struct crowd *crowd)
 {
     const struct load_options options = {
         .dialect = servers[trial->server.kind].dialect,
+        .url = crowd->url,
         .writers_to = trial->server.address,
         .readers_to = crowd->two_nodes ? trial->other.address : trial->server.address,
         .connections = crowd->connections,
@@ -140,17 +143,19 @@ static const char *run_readers(struct scenarios *scenarios, enum server_kind kin
     const struct load *load = &trial.load;
     const char *error = begin(&trial, scenarios, kind, &crowd);
     if (error == NULL)
-        error = type(&trial, 0, 400, WARM_SECONDS);
+        error = type(&trial, READERS_RATE, 0, WARM_SECONDS);
+    // Latencies come first, because the top rate may leave a server with a queue.
     if (error == NULL)
-        error = type(&trial, 0, 400, scenarios->seconds);
+        error = type(&trial, READERS_RATE, 0, scenarios->seconds);
+    if (error != NULL)
+        return error;
+    figure_set_latency(figures, READERS_LATENCY, &load->delivering);
+    error = type(&trial, 0, 400, scenarios->seconds);
     if (error != NULL)
         return error;
     figure_set(figures, READERS_DELIVERIES, (double)load->deliveries / load->seconds);
     set_cpu(figures, READERS_CPU, &trial, load->deliveries);
-    error = type(&trial, load->edit_count / load->seconds / 2, 0, scenarios->seconds);
-    if (error == NULL)
-        figure_set_latency(figures, READERS_LATENCY, &load->delivering);
-    return error;
+    return NULL;
 }
 
 static const char *run_storm(struct scenarios *scenarios, enum server_kind kind)
@@ -242,6 +247,74 @@ static const char *run_nodes(struct scenarios *scenarios, enum server_kind kind)
     return error;
 }
 
+enum { SHARDS_MAX = 4, SHARD_NODES = 2, SHARD_RATE = 1000 };
+
+/// Starts shards with equally many slots. `nodes` has the nodes of each shard next to each other.
+static const char *start_shards(struct server *nodes, struct server_place *place, int shards)
+{
+    for (int i = 0; i < shards * SHARD_NODES; i++) {
+        const struct server *other = i % SHARD_NODES > 0 ? &nodes[i - 1] : &nodes[0];
+        const char *error = server_start_shard(&nodes[i], place, (char)('a' + i / SHARD_NODES),
+                                               i > 0 ? other : NULL);
+        if (error)
+            return error;
+    }
+    return shards > 1 ? server_spread_slots(&nodes[0]) : NULL;
+}
+
+/// All clients connect to the first node, and follow its redirects. CPU time is measured with the
+/// same load on each shard, because larger batches would make an edit cheaper.
+/// @param first The first of the three figures for this number of shards.
+static const char *measure_shards(struct scenarios *scenarios, const struct server *nodes,
+                                  int shards, enum figure first)
+{
+    const struct crowd crowd = {.connections = 2000, .documents = 1000, .writers = 1000};
+    struct figures *figures = &scenarios->figures[SERVER_WEFT];
+    double before_us[SHARDS_MAX * SHARD_NODES];
+    double busiest_us = 0;
+    double all_us = 0;
+    trial.server = (struct server){.kind = SERVER_WEFT, .address = nodes[0].address};
+    const char *error = gather(&trial, &crowd);
+    if (!error && trial.load.shard_count < (uint32_t)shards - 1)
+        error = "a shard got no clients";
+    if (!error)
+        error = type(&trial, SHARD_RATE * shards, 0, 2 * WARM_SECONDS); // creates the documents
+    for (int i = 0; i < shards * SHARD_NODES; i++)
+        before_us[i] = server_usage(&nodes[i]).cpu_us;
+    if (!error)
+        error = type(&trial, SHARD_RATE * shards, 0, scenarios->seconds);
+    if (error)
+        return error;
+    for (int i = 0; i < shards * SHARD_NODES; i++) {
+        double used_us = server_usage(&nodes[i]).cpu_us - before_us[i];
+        busiest_us = used_us > busiest_us ? used_us : busiest_us;
+        all_us += used_us;
+    }
+    figure_set(figures, first + 1, busiest_us / trial.load.edit_count);
+    figure_set(figures, first + 2, all_us / trial.load.edit_count);
+    error = type(&trial, 0, 1000, scenarios->seconds);
+    if (!error)
+        figure_set(figures, first, trial.load.edit_count / trial.load.seconds);
+    return error;
+}
+
+static const char *run_shards(struct scenarios *scenarios, enum server_kind kind)
+{
+    static const enum figure firsts[] = {SHARDS_1_EDITS, SHARDS_2_EDITS, SHARDS_4_EDITS};
+    const char *error = NULL;
+    (void)kind;
+    for (int i = 0, shards = 1; !error && shards <= SHARDS_MAX; i++, shards *= 2) {
+        struct server nodes[SHARDS_MAX * SHARD_NODES] = {0};
+        error = start_shards(nodes, &scenarios->place, shards);
+        if (!error)
+            error = measure_shards(scenarios, nodes, shards, firsts[i]);
+        load_finish(&trial.load);
+        for (int node = 0; node < shards * SHARD_NODES; node++)
+            server_stop(&nodes[node]);
+    }
+    return error;
+}
+
 /// Makes a message with a history that people might have typed.
 static const char *make_history(struct weft_buffer *out)
 {
@@ -315,7 +388,7 @@ static const char *run_slow(struct scenarios *scenarios, enum server_kind kind)
     return error;
 }
 
-/// Writes and syncs a file for a second.
+/// Overwrites and syncs one block for a second. Appending would also sync the file's size.
 static const char *sync_disk(struct scenarios *scenarios)
 {
     static const uint8_t bytes[SYNCED_BYTES];
@@ -329,14 +402,13 @@ static const char *sync_disk(struct scenarios *scenarios)
     bool ok = fd >= 0;
     while (ok && now < begin + 1000000000U) {
         uint64_t before = now;
-        ok = write(fd, bytes, sizeof(bytes)) == (ssize_t)sizeof(bytes) && fdatasync(fd) == 0;
+        ok = pwrite(fd, bytes, sizeof(bytes), 0) == (ssize_t)sizeof(bytes) && fdatasync(fd) == 0;
         now = load_now_ns();
         latency_add(&latency, now - before);
     }
     int error = errno;
     close(fd);
     figure_set_latency(figures, DURABLE_LATENCY, &latency);
-    figure_set(figures, DURABLE_EDITS, (double)latency.count / (double)(now - begin) * 1e9);
     return ok ? NULL : strerror(error);
 }
 
@@ -364,10 +436,12 @@ static const char *run_people(struct scenarios *scenarios, enum server_kind kind
     uint32_t documents = scenarios->documents > 0 ? (uint32_t)scenarios->documents : 100;
     if (documents > connections)
         documents = connections;
-    const struct crowd crowd = {
-        .connections = connections, .documents = documents, .writers = documents};
+    const struct crowd crowd = {.connections = connections,
+                                .documents = documents,
+                                .writers = documents,
+                                .url = &scenarios->node.url};
     struct figures *figures = &scenarios->figures[kind];
-    trial.server = (struct server){.kind = kind, .address = scenarios->node};
+    trial.server = (struct server){.kind = kind, .address = scenarios->node.address};
     const char *error = gather(&trial, &crowd);
     if (error == NULL)
         error = type(&trial, scenarios->rate * documents, 0, scenarios->seconds);
@@ -390,6 +464,7 @@ const struct scenario scenarios_all[SCENARIOS_MAX] = {
     {.name = "documents", .kinds = ALL, .run = run_documents},
     {.name = "steady", .kinds = ALL, .run = run_steady},
     {.name = "nodes", .kinds = SHARING, .run = run_nodes},
+    {.name = "shards", .kinds = 1 << SERVER_WEFT, .run = run_shards},
     {.name = "opening", .kinds = OURS, .run = run_opening},
     {.name = "durable", .kinds = OURS, .run = run_durable},
     {.name = "slow", .kinds = OURS, .run = run_slow},

@@ -4,6 +4,7 @@
 #define WEFT_BENCH_SERVE_SCENARIOS_H
 
 #include "bench/serve/figures.h"
+#include "bench/serve/load.h"
 
 enum { SCENARIOS_MAX = 16, SCENARIO_NOTE_BYTES = 256 };
 
@@ -11,7 +12,7 @@ struct scenarios {
     struct server_place place;
     double seconds; // of each course
     // Of `people`, `store` and `hold`:
-    struct sockaddr_in node; // a running one
+    struct load_target node; // a running one
     uint64_t connections;    // 0: as many as the scenario has otherwise
     uint64_t documents;      // the same
     double rate;             // edits a second in each document

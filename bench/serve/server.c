@@ -155,6 +155,8 @@ static pid_t begin_weft(const struct server *server, const struct server *other)
         add_word(&words, "--tls-cert=%s", server->certificate);
         add_word(&words, "--tls-key=%s", server->certificate);
     }
+    if (server->shard != 0)
+        add_word(&words, "--shard=%c", server->shard);
     if (other != NULL)
         add_word(&words, "--join=tcp://127.0.0.1:%u", other->link);
     pid_t pid = begin_process(server);
@@ -286,6 +288,35 @@ const char *server_start_tls(struct server *server_out, struct server_place *pla
     server_out->link = free_port();
     server_out->certificate = certificate;
     return error != NULL ? error : begin(server_out, place, NULL);
+}
+
+const char *server_start_shard(struct server *server_out, struct server_place *place, char shard,
+                               const struct server *other)
+{
+    const char *error = settle(server_out, place, SERVER_WEFT);
+    server_out->link = free_port();
+    server_out->shard = shard;
+    if (!error)
+        error = begin(server_out, place, other);
+    if (!error && !server_wait_until_ready(server_out))
+        error = "a node did not become ready";
+    return error;
+}
+
+const char *server_spread_slots(const struct server *node)
+{
+    static struct words words;
+    int status = 0;
+    words.count = 0;
+    add_weft(&words);
+    add_word(&words, "shard");
+    add_word(&words, "move");
+    add_word(&words, "%s/data", node->data);
+    add_word(&words, "--even");
+    pid_t pid = begin_process(node);
+    if (pid == 0)
+        run_words(&words);
+    return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0 ? NULL : last_words(node);
 }
 
 const char *server_start_slow_link(struct server *server_out, struct server_place *place,

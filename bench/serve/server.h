@@ -44,6 +44,7 @@ struct server {
     uint16_t link;                // port where other servers join: weft's gossip, or Redis
     char data[SERVER_PATH_BYTES];
     const char *certificate; // of weft, with its key; borrowed; NULL: no TLS
+    char shard;              // its name, a letter; 0: none
 };
 
 /// What the processes of a server use.
@@ -72,6 +73,13 @@ bool server_wait_until_ready(const struct server *node);
 /// @param certificate A PEM file that also has the key.
 const char *server_start_tls(struct server *server_out, struct server_place *place,
                              const char *certificate);
+/// Starts a node of a shard, and waits until it is ready.
+/// @param shard A letter; the first shard is 'a'.
+/// @param other A node to join; NULL for the first one.
+const char *server_start_shard(struct server *server_out, struct server_place *place, char shard,
+                               const struct server *other);
+/// Gives all shards of a node's cluster equally many slots, and waits until they serve them.
+const char *server_spread_slots(const struct server *node);
 /// Starts a proxy that leads to another server over a slow link (slow_link.h).
 const char *server_start_slow_link(struct server *server_out, struct server_place *place,
                                    const struct server *target);

@@ -60,7 +60,6 @@ static const struct command_option serve_options[] = {
     {"connections", 'c', "N", "number of clients for URL (default 1000) or hold (500000)"},
     {"documents", 'd', "N", "number of documents for URL (default 100) or store (1000000)"},
     {"rate", 'r', "R", "edits per second in each document for URL; default 1"},
-    {"plot", '\0', "FILE", "also draw the figures as SVG"},
     {"peers", '\0', "DIR", "also measure the other servers, in bench/serve/peers of weft's source"},
     {.name = NULL},
 };
@@ -78,6 +77,7 @@ const struct command bench_serve_command = {
         "  documents  5 people type in each of 1,000 documents\n"
         "  steady     1,000 edits a second in 1,000 documents: latency, and bytes written\n"
         "  nodes      people at one node read what others type at another\n"
+        "  shards     people type in a cluster of 1, 2 and 4 shards\n"
         "  opening    documents are opened for the first time after a restart\n"
         "  durable    edits reach the disk\n"
         "  slow       a document is opened over a slow link\n"
