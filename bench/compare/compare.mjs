@@ -11,7 +11,7 @@ import { parseArgs } from "node:util";
 
 import { find, nameOf, read } from "./trace.mjs";
 
-const PEERS = ["weft", "weft_snapshot", "diamond_types", "json_joy", "yjs", "ywasm", "loro", "automerge"];
+const PEERS = ["weft", "diamond_types", "json_joy", "yjs", "ywasm", "loro", "automerge"];
 const PACKAGES = { yjs: "yjs", ywasm: "ywasm", loro: "loro-crdt", automerge: "@automerge/automerge",
   json_joy: "json-joy", diamond_types: "diamond-types-node" };
 const DEFAULT_TRACES = ["automerge-paper", "rustcode", "friendsforever", "node_nodecc"];
@@ -24,9 +24,7 @@ without one: automerge-paper, rustcode, friendsforever, node_nodecc.
   -s SECONDS     for each task of each library, once at least; default 2
   -l SECONDS     limit of one library on one trace, after which its other tasks are left out; default 300
   -p PEER,...    some of ${PEERS.join(", ")}
-  -f FILE        takes results of an earlier run (ndjson) instead of measuring
   --editors      only measures rich text in ProseMirror, which otherwise follows the traces when all is measured
-  --plot FILE    draws the results as SVG; docs/compare.svg when all is measured
 `;
 
 function fail(message) {
@@ -47,8 +45,7 @@ const { values: options, positionals } = argumentsOf({
   options: {
     output: { type: "string", short: "o", default: "table" }, seconds: { type: "string", short: "s", default: "2" },
     limit: { type: "string", short: "l", default: "300" }, peers: { type: "string", short: "p", default: PEERS.join() },
-    from: { type: "string", short: "f" }, plot: { type: "string" }, help: { type: "boolean", short: "h" },
-    editors: { type: "boolean" },
+    help: { type: "boolean", short: "h" }, editors: { type: "boolean" },
   },
 });
 
@@ -56,8 +53,7 @@ const peers = options.peers.split(",");
 if (!["table", "ndjson"].includes(options.output)) fail(`-o takes table or ndjson, not ${options.output}`);
 if (!(options.seconds >= 0) || !(options.limit > 0)) fail("-s and -l take seconds");
 for (const peer of peers) if (!PEERS.includes(peer)) fail(`-p takes some of ${PEERS.join(", ")}, not ${peer}`);
-const all = positionals.length === 0 && !options.from && options.peers === PEERS.join();
-if (all) options.plot ??= fileURLToPath(new URL("../../docs/compare.svg", import.meta.url));
+const all = positionals.length === 0 && options.peers === PEERS.join();
 
 const versionOf = (peer) => peer in PACKAGES
   ? JSON.parse(fs.readFileSync(new URL("package.json", import.meta.url))).dependencies[PACKAGES[peer]] : "";
@@ -113,14 +109,14 @@ function measureNative(file) {
 // ------------------------------------------------------------------------------------------------------------ showing
 
 const LABELS = { weft_native: "weft, native", weft_native_snapshot: "weft, native, snapshot", weft: "weft",
-  weft_snapshot: "weft, snapshot", json_joy: "json-joy", diamond_types: "diamond-types", loro: "Loro", yjs: "Yjs",
+  json_joy: "json-joy", diamond_types: "diamond-types", loro: "Loro", yjs: "Yjs",
   ywasm: "Yrs (ywasm)", automerge: "Automerge" };
-export const label = (result) => LABELS[result.peer] + (result.version ? ` ${result.version}` : "");
+const label = (result) => LABELS[result.peer] + (result.version ? ` ${result.version}` : "");
 const figure = (value) => value >= 100 ? value.toFixed(0) : value >= 10 ? value.toFixed(1) : value.toFixed(2);
 
 function cell(result, task) {
   const figures = result[task];
-  if (figures?.ms === undefined) return result.stopped_after_s && !result.peer.endsWith("snapshot") ? "-" : "";
+  if (figures?.ms === undefined) return result.stopped_after_s ? "-" : "";
   return `${figure(figures.ms)} / ${figure(figures.median_ms)}`;
 }
 
@@ -179,13 +175,9 @@ if (options.help) {
     if (options.output === "ndjson") console.log(JSON.stringify(result));
     else process.stderr.write(`${result.trace} ${result.peer}${result.failed ? `: ${result.failed}` : ""}\n`);
   };
-  if (options.from) {
-    for (const line of fs.readFileSync(options.from, "utf8").trim().split("\n")) report(JSON.parse(line));
-  } else {
-    for (const file of filesOf(positionals.length > 0 ? positionals : DEFAULT_TRACES)) {
-      measureNative(file).forEach(report);
-      for (const peer of peers) report(await measure(peer, file));
-    }
+  for (const file of filesOf(positionals.length > 0 ? positionals : DEFAULT_TRACES)) {
+    measureNative(file).forEach(report);
+    for (const peer of peers) report(await measure(peer, file));
   }
   if (options.output === "table") {
     const [{ model }, { length }] = [os.cpus()[0], os.cpus()];
@@ -193,9 +185,5 @@ if (options.help) {
     console.log(table(results));
   }
   if (all) compareEditors();
-  if (options.plot) {
-    const { draw } = await import("./plot.mjs");
-    fs.writeFileSync(options.plot, draw(results.map((result) => ({ ...result, label: label(result) }))));
-  }
   if (results.some((result) => result.failed)) process.exitCode = 1;
 }

@@ -6,6 +6,7 @@
 //   local     apply each edit of a single-author trace to an empty document, as a separate transaction
 //   encode    encode the whole document, with its history if the library keeps it
 //   load      turn these bytes into an editable document, and get its text
+//   first     the same once in a new process, before the compiler has warmed up
 //   memory    the cost of each additional document loaded from them: JavaScript heap plus wasm memories
 //   update    apply each transaction's encoded update to an empty document, in order
 //
@@ -17,6 +18,7 @@ import path from "node:path";
 import { performance } from "node:perf_hooks";
 import { fileURLToPath } from "node:url";
 import v8 from "node:v8";
+import { deflateRawSync } from "node:zlib";
 
 import { read, replay } from "./trace.mjs";
 
@@ -57,14 +59,16 @@ function bytesUsed() {
   return heapUsed + arrayBuffers + [...memories].reduce((sum, { buffer }) => sum + buffer.byteLength, 0);
 }
 
-// Measures documents that were loaded from the bytes and read once, not counting the first.
+// Measures the time to load the first document from the bytes, and the memory of further ones.
 function measureMemory(bytes) {
   const open = () => {
     const opened = peer.open(bytes);
     peer.text(opened);
     return opened;
   };
-  const held = [open()], before = bytesUsed();
+  const then = process.cpuUsage(), held = [open()];
+  report("first", { ms: processorMs(then) });
+  const before = bytesUsed();
   for (let i = 0; i < COPIES; i++) held.push(open());
   report("memory", { bytes: Math.round((bytesUsed() - before) / COPIES), documents: held.length });
 }
@@ -117,7 +121,6 @@ function build(message) {
   return doc;
 }
 
-const isSnapshot = name.endsWith("_snapshot"); // a variant of a library that is also measured
 report("about", { code: peer.code, notes: peer.notes });
 let doc;
 if (trace.sequential) {
@@ -127,8 +130,11 @@ if (trace.sequential) {
     for (const edit of edits) peer.edit(made, edit);
     return made;
   };
-  if (!isSnapshot) report("local", repeat(local, rightAndFree));
-  doc = local();
+  report("local", repeat(local, (made) => {
+    right(made);
+    if (doc) peer.free(doc);
+    doc = made;
+  }));
 } else {
   doc = build(() => {});
 }
@@ -136,7 +142,7 @@ right(doc);
 
 const encode = repeat(() => peer.encode(doc), () => {});
 const bytes = peer.encode(doc);
-report("encode", { ...encode, bytes: bytes.length });
+report("encode", { ...encode, bytes: bytes.length, deflated_bytes: deflateRawSync(bytes).length });
 peer.free(doc);
 doc = null;
 
@@ -148,15 +154,13 @@ report("load", repeat(() => {
 
 measureMemoryApart(bytes);
 
-if (!isSnapshot) {
-  const updates = [];
-  peer.free(build((_, update) => updates.push(update)));
-  const size = updates.reduce((sum, update) => sum + (update?.length ?? 0), 0);
-  report("update", {
-    ...repeat(() => {
-      const target = peer.create(trace.agents + 2);
-      for (const update of updates) peer.apply(target, update);
-      return target;
-    }, rightAndFree), updates: updates.length, bytes: size,
-  });
-}
+const updates = [];
+peer.free(build((_, update) => updates.push(update)));
+const size = updates.reduce((sum, update) => sum + (update?.length ?? 0), 0);
+report("update", {
+  ...repeat(() => {
+    const target = peer.create(trace.agents + 2);
+    for (const update of updates) peer.apply(target, update);
+    return target;
+  }, rightAndFree), updates: updates.length, bytes: size,
+});

@@ -1,9 +1,9 @@
 #!/usr/bin/env node
 // SPDX-License-Identifier: MIT
 // Measures searching: what the index costs while people type, and queries among many documents. Times are the node's
-// processor time, so that a busy machine changes little. docs/benchmarks.md explains each row.
+// processor time, so that a busy machine changes little. It prints one JSON object.
 //
-//     search.mjs [DOCUMENTS]        default: 100000
+//     search.mjs [DOCUMENTS [SECONDS]]        default: 100000 documents, and 61 seconds of typing
 import { readFileSync, readdirSync, statSync } from "node:fs";
 import { Agent, request } from "node:http";
 import { Cluster, sleep, until } from "../../tests/browser/support/cluster.mjs";
@@ -14,7 +14,7 @@ const STORED_BYTES = 2000;
 const TYPED_BYTES = 10000;
 const TYPISTS = 20;
 const KEY_MS = 200;
-const TYPING_MS = 61000;
+const TYPING_MS = 1000 * Number(process.argv[3] ?? 61);
 
 // Word number n is about 1/n times as common as the first, as in real texts.
 const random = seeded(1), LETTERS = "eeeetttaaooiinnsshhrrdlcumwfgypbvk";
@@ -43,8 +43,6 @@ async function measure(node, work) {
   await work();
   return processorMs(node) - before;
 }
-
-const report = (what, figure) => console.log(`| ${what} | ${figure} |`);
 
 /** Returns the processor time for TYPING_MS of typing, and how long it took to find a word that was typed then. */
 async function type(options, isSearching) {
@@ -76,12 +74,12 @@ async function type(options, isSearching) {
   return { ms, foundMs };
 }
 
+// The three nodes run side by side, so whatever disturbs one disturbs all.
 async function measureTyping() {
-  const off = await type(["--search", "off"], false), idle = await type([], false), used = await type([], true);
-  const more = ({ ms }) => `${Math.round(100 * (ms / off.ms - 1))} % more than ${Math.round(off.ms)} ms`;
-  report("typing, while nobody searches", more(idle));
-  report("typing, with a search every 10 s", more(used));
-  report("an edit is found after at most", `${(used.foundMs / 1000).toFixed(1)} s`);
+  const [off, idle, used] = await Promise.all([type(["--search", "off"], false), type([], false), type([], true)]);
+  return { "typing, nobody searches: CPU beyond `--search off`, %": 100 * (idle.ms / off.ms - 1),
+    "typing, a search every 10 s: CPU beyond `--search off`, %": 100 * (used.ms / off.ms - 1),
+    "an edit is found after at most, s": used.foundMs / 1000 };
 }
 
 async function measureQueries() {
@@ -93,16 +91,16 @@ async function measureQueries() {
     }));
     await indexed(node);
   });
-  report(`storing and indexing ${DOCUMENTS} documents`, `${Math.round(filling / 1000)} s`);
-  report("the index", `${Math.round(statSync(`${node.data}/search.db`).size / 1e6)} MB`);
+  const figures = { documents: DOCUMENTS, "storing and indexing them, s": filling / 1000,
+    "the index, MB": statSync(`${node.data}/search.db`).size / 1e6 };
   for (const [what, words, more] of [
     ["two rare words", `${vocabulary[2000]} ${vocabulary[3000]}`], ["one letter", "e"], ["three letters", "eet"],
     ["a word that all documents have", vocabulary[0]], ["five common words", vocabulary.slice(0, 5).join(" ")],
     ["that word, if only one document may be shown", vocabulary[0], "&prefix=stored-0"]])
-    report(what, `${Math.round(await measure(node, () => search(node, words, more)))} ms`);
+    figures[`a query: ${what}, ms`] = await measure(node, () => search(node, words, more));
   await cluster.stop();
+  return figures;
 }
 
-await measureTyping();
-if (DOCUMENTS > 0) await measureQueries();
+console.log(JSON.stringify({ ...await measureTyping(), ...(DOCUMENTS > 0 && await measureQueries()) }));
 process.exit();

@@ -1,22 +1,27 @@
 #!/usr/bin/env node
 // SPDX-License-Identifier: MIT
-// Measures the editor page in Chromium, with two local nodes and a recorded document. docs/benchmarks.md explains each
-// row.
+// Measures the editor page in Chromium, with two local nodes and a recorded document, as plain and as rich text.
+// docs/benchmarks.md explains the rows.
 //
-//     web.mjs [TRACE]        part of a trace's name in $WEFT_TRACES; default: automerge-paper
+//     web.mjs [--opened N] [--keys N] [-o ndjson] [TRACE]        a part of a trace's name; default: automerge-paper
 import { execFileSync } from "node:child_process";
 import { createServer } from "node:http";
 import { cpus, loadavg } from "node:os";
+import { parseArgs } from "node:util";
 import { find, nameOf } from "../compare/trace.mjs";
 import { launch } from "../../tests/browser/support/browser.mjs";
 import { Cluster, sleep, until } from "../../tests/browser/support/cluster.mjs";
 import { Device } from "../../tests/client/support.mjs";
 
-const OPENED = 12;
+const { values: options, positionals } = parseArgs({ allowPositionals: true, options: {
+  opened: { type: "string", default: "12" }, keys: { type: "string", default: "1000" },
+  output: { type: "string", short: "o" } } });
+const OPENED = Number(options.opened), KEYS = Number(options.keys);
+const EDITOR = "#paper [contenteditable=true]";
+const SLOW_LINK = { offline: false, latency: 150, downloadThroughput: 200000, uploadThroughput: 200000 }; // 1.6 Mbit/s
 const QUIET_MS = 700; // wait after a measurement before querying the page, which takes it 30 ms
 const READ = 5000; // characters in the plain-text page
-const KEYS = 1000; // the ten slowest give the 99th percentile
-const WARM_KEYS = 50; // typed first, and not counted
+const WARM_KEYS = Math.min(50, KEYS); // typed first, and not counted
 const BEHIND_MS = 25; // by then a key is done: shown, sent and acked
 const KEY_MS = 70;
 const OTHER_MS = 50;
@@ -30,12 +35,12 @@ const LAYOUT = ["Layout", "UpdateLayoutTree"];
 // Only what we read, because recording an event also costs the page time.
 const CATEGORIES = ["devtools.timeline", "disabled-by-default-devtools.timeline"];
 
-const [trace] = find([process.argv[2] ?? "automerge-paper"]);
+const [trace] = find([positionals[0] ?? "automerge-paper"]);
 const browser = await launch();
 const cluster = await Cluster.start(2);
 
 // Runs before the page's own scripts. Records when the text is on screen, and when it can be edited.
-function watch() {
+function watch(editor) {
   const noted = (globalThis.noted = {});
   new PerformanceObserver((list) => {
     const text = list.getEntries().find(({ size }) => size > 20000); // square pixels
@@ -43,15 +48,20 @@ function watch() {
   }).observe({ type: "largest-contentful-paint", buffered: true });
   // Requests no extra frames, which would get in the way of the page's own.
   new MutationObserver((_, observer) => {
-    if (!(document.querySelector("#paper .cm-content, #plain")?.textContent.length > 200)) return;
+    if (!(document.querySelector(`${editor}, #plain`)?.textContent.length > 200)) return;
     observer.disconnect();
     requestAnimationFrame(() => setTimeout(() => console.log("there", (noted.edited = performance.now()))));
-  }).observe(document, { childList: true, subtree: true });
+  }).observe(document, { childList: true, subtree: true, attributeFilter: ["contenteditable"] });
 }
 
 // Opens a page, and returns the ms from its first byte until it could be read and edited.
-async function opened(context, url) {
+async function opened(context, url, link = null) {
   const page = await context.newPage();
+  if (link) {
+    const session = await context.newCDPSession(page);
+    await session.send("Network.enable");
+    await session.send("Network.emulateNetworkConditions", link);
+  }
   const there = page.waitForEvent("console", (message) => message.text().startsWith("there"));
   await page.goto(url, { waitUntil: "commit" });
   await there;
@@ -74,12 +84,12 @@ async function servePlain(text) {
 
 // Opens each page in a fresh browser context with no other page open, since that would affect the time.
 async function measureOpening(name) {
-  const rows = { plain: [], read: [], edited: [], again: [] };
+  const rows = { plain: [], read: [], edited: [], again: [], slow: [] };
   const server = await servePlain(await cluster.nodes[0].text(name));
   const newcomer = async () => {
     await sleep(QUIET_MS); // the browser closes the last one
     const context = await browser.newContext();
-    await context.addInitScript(watch);
+    await context.addInitScript(watch, EDITOR);
     return context;
   };
   for (let round = 0; round < OPENED; round++) {
@@ -92,8 +102,12 @@ async function measureOpening(name) {
     await first.page.waitForFunction(async () => (await navigator.serviceWorker.ready).active?.state === "activated");
     await first.page.close();
     await sleep(QUIET_MS);
-    rows.again.push((await opened(context, url)).read);
+    rows.again.push((await opened(context, url)).edited);
     await context.close();
+    if (round % 4 > 0) continue; // it is slow, and hardly varies
+    const distant = await newcomer();
+    rows.slow.push((await opened(distant, url, SLOW_LINK)).edited);
+    await distant.close();
   }
   server.close();
   return rows;
@@ -183,7 +197,7 @@ async function measureTyping(name) {
   const page = await browser.newPage();
   await page.goto(`${cluster.nodes[0].origin}/?doc=${name}`);
   await page.waitForFunction(() => document.querySelector("#state")?.dataset.tone === "good");
-  await page.click("#paper .cm-content");
+  await page.locator(`${EDITOR} > *`).nth(5).click();
   const session = await page.context().newCDPSession(page);
   const stop = await typeBeside(cluster.nodes[1], name);
   const type = async (count) => {
@@ -203,24 +217,46 @@ async function measureTyping(name) {
 
 const share = (values, part) => [...values].sort((a, b) => a - b)[Math.max(Math.ceil(values.length * part), 1) - 1];
 const print = (...columns) => console.log(columns.map((text, i) => (i ? text.padStart(9) : text.padEnd(30))).join(""));
-const PARTS = [0, 0.5, 0.99, 1];
+
+// Turns each line into a paragraph whose first word is bold, and LaTeX's sections into headings. The history stays.
+async function makeRich(node, name) {
+  const block = (line) => {
+    if (/^\\(sub)*section/.test(line))
+      return { type: "heading", attrs: { level: 2 }, content: [{ type: "text", text: line }] };
+    const [, first, rest] = /^(\S*)(.*)$/s.exec(line);
+    return { type: "paragraph", content: [{ type: "text", text: first, marks: [{ type: "bold" }] },
+      { type: "text", text: rest }].filter(({ text }) => text !== "") };
+  };
+  const body = JSON.stringify({ type: "doc", content: (await node.text(name)).split("\n").map(block) });
+  const response = await fetch(`${node.origin}/v1/docs/${name}`,
+    { method: "PUT", headers: { "Content-Type": "application/vnd.weft.rich+json" }, body });
+  if (!response.ok) throw new Error(await response.text());
+}
+
+async function measure(kind) {
+  execFileSync(process.env.WEFT_BINARY, ["replay", trace, "--doc", kind, "--to", cluster.nodes[0].origin],
+    { stdio: ["ignore", "ignore", "inherit"] });
+  if (kind === "rich") await makeRich(cluster.nodes[0], kind);
+  await cluster.equal(kind);
+  const { plain, read, edited, again, slow } = await measureOpening(kind), key = await measureTyping(kind);
+  const rows = {
+    "first byte to text": read, "a page of text alone": plain, "first byte to editor": edited,
+    "editor, second visit": again, "editor, slow link": slow, "a key, script": key.script,
+    "until the next key": key.scriptAll, "a key, all tasks": key.task, "a fixed piece of script": key.fixed,
+  };
+  if (options.output !== "ndjson") print(`${kind} text, ms`, "best", "median", "99 %", "worst");
+  for (const [row, values] of Object.entries(rows)) {
+    const [min, p50, p99, max] = [0, 0.5, 0.99, 1].map((part) => share(values, part));
+    if (options.output !== "ndjson") print(row, ...[min, p50, p99, max].map((ms) => ms.toFixed(1)));
+    else console.log(JSON.stringify({ kind, row, count: values.length, min, p50, p99, max }));
+  }
+}
 
 try {
-  execFileSync(process.env.WEFT_BINARY, ["replay", trace, "--doc", "paper", "--to", cluster.nodes[0].origin],
-    { stdio: ["ignore", "ignore", "inherit"] });
-  await cluster.equal("paper");
-  const { plain, read, edited, again } = await measureOpening("paper"), key = await measureTyping("paper");
-  console.log(`${nameOf(trace)}, Chromium ${browser.version()}, ${cpus().length} x ${cpus()[0].model}, load ${
-    loadavg()[0].toFixed(1)}\n`);
-  print("ms", "best", "median", "99 %", "worst");
-  const rows = {
-    "first byte to text": read, "  opened again": again,
-    "  a page of text alone": plain, "first byte to editor": edited,
-    "a key, script": key.script, "  until the next key": key.scriptAll, "a key, all tasks": key.task,
-    "  a fixed piece of script": key.fixed,
-  };
-  for (const [name, values] of Object.entries(rows))
-    print(name, ...PARTS.map((part) => share(values, part).toFixed(1)));
+  console.error(`${nameOf(trace)}, Chromium ${browser.version()}, ${cpus().length} x ${cpus()[0].model}, load ${
+    loadavg()[0].toFixed(1)}`);
+  await measure("plain");
+  await measure("rich");
 } finally {
   await Promise.all([browser.close(), cluster.stop()]);
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
-// weft's core as WebAssembly, through core.js. $WEFT_CORE is the folder with weft_core_full.wasm.
+// weft's core as WebAssembly, as the client uses it for plain text. $WEFT_CORE is the folder with weft_core.wasm.
 import fs from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 
-import { Core } from "../../../src/web/core/complete.js";
+import { Core } from "../../../src/web/core/core.js";
 
 const folder = process.env.WEFT_CORE ?? fileURLToPath(new URL("../../../build/src/web/core", import.meta.url));
-const core = await Core.load(fs.readFileSync(path.join(folder, "weft_core_full.wasm")));
+const core = await Core.load(fs.readFileSync(path.join(folder, "weft_core.wasm")));
 
 const weft = {
   code: "wasm",
@@ -32,20 +32,10 @@ const weft = {
   open(delta) {
     const doc = core.create();
     doc.apply(delta, { patches: false });
+    doc.digest(); // the client compares it with the node's
     return doc;
   },
   text: (doc) => doc.text(),
   free: (doc) => doc.destroy(),
 };
 export default weft;
-
-// The same document, kept as a snapshot.
-export const snapshot = {
-  ...weft,
-  notes: "snapshot: order and text apart",
-  encode(doc) {
-    const { structure, text, tombs } = doc.snapshot();
-    return { structure, text, tombs, length: structure.length + text.length + tombs.length };
-  },
-  open: (parts) => core.open(parts),
-};

@@ -1,2 +1,0 @@
-// SPDX-License-Identifier: MIT
-export { snapshot as default } from "./weft.mjs";
