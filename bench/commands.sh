@@ -8,7 +8,7 @@ bench_compare() {
   need "${packages_build[@]}" "${packages_web[@]}"
   build
   enabled wasm || meson configure build -Dwasm=enabled >build/setup.log
-  ninja_in build weft src/web/core/weft_core_full.wasm
+  ninja_in build weft src/web/core/weft_core.wasm
   modules bench/compare --omit=dev
   modules src/web # ProseMirror
   exec node bench/compare/compare.mjs "$@"
@@ -21,33 +21,47 @@ bench_serve() {
     need nodejs ca-certificates redis-server
     modules bench/serve/peers
     shift
-    [ $# != 0 ] || set -- --plot docs/serve.svg # plot a full run
     set -- --peers bench/serve/peers "$@"
   fi
   exec build/weft bench serve "$@"
 }
 
-# The editor page in Chromium.
-bench_web() {
-  need "${packages_build[@]}" "${packages_web[@]}" chromium
+# Builds what the benchmarks in bench/web need, and tells them where it is.
+prepare_pages() {
+  need "${packages_build[@]}" "${packages_web[@]}"
   build
   modules src/web # the browser driver is a dev dependency
   ninja_in build src/web/core/weft_core.wasm
+  export WEFT_BINARY=$PWD/build/weft WEFT_CORE=$PWD/build/src/web/core/weft_core.wasm
   export WEFT_CHROMIUM=${WEFT_CHROMIUM:-chromium} # what people use, not the headless shell
-  WEFT_BINARY=$PWD/build/weft WEFT_CORE=$PWD/build/src/web/core/weft_core.wasm exec node bench/web/web.mjs "$@"
+}
+
+# The editor page in Chromium.
+bench_web() {
+  need chromium
+  prepare_pages
+  exec node bench/web/web.mjs "$@"
 }
 
 bench_search() {
-  need "${packages_build[@]}" "${packages_web[@]}"
-  build
-  modules src/web
-  ninja_in build src/web/core/weft_core.wasm
-  WEFT_BINARY=$PWD/build/weft WEFT_CORE=$PWD/build/src/web/core/weft_core.wasm exec node bench/web/search.mjs "$@"
+  prepare_pages
+  exec node bench/web/search.mjs "$@"
+}
+
+# Runs all benchmarks, and updates the docs from their results.
+bench_all() {
+  [[ " $* " != *" -h "* && " $* " != *" --help "* ]] || exec python3 -B bench/run.py --help
+  need chromium redis-server
+  build_tests # for the simulator and the browser driver
+  ninja_in build src/web/core/weft_core.wasm bench/bench_worst bench/bench_crowd tests/sim/sim_cost
+  modules bench/compare --omit=dev
+  modules bench/serve/peers --omit=dev
+  exec python3 -B bench/run.py "$@"
 }
 
 bench() {
   case ${1:-} in
-  compare | search | serve | web) "bench_$1" "${@:2}" ;;
+  all | compare | search | serve | web) "bench_$1" "${@:2}" ;;
   esac
   build
   exec build/weft bench "$@"

@@ -1,0 +1,332 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""Writes the benchmarks' tables and plots into the docs, from bench/results: report.py [--check].
+
+A page has `<!-- bench: NAME -->` and `<!-- end -->` around the text of the function NAME below. With --check, this
+changes nothing, and exits with 1 if a file is out of date.
+"""
+import glob
+import json
+import math
+import os
+import re
+import sys
+import textwrap
+
+ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+RESULTS = os.path.join(ROOT, "bench/results")
+PAGES = ["docs/benchmarks.md", "README.md", "docs/deploy/README.md"]
+BLOCK = re.compile(r"(<!-- bench: (\w+) -->\n).*?(<!-- end -->)", re.DOTALL)
+MISSING = "not measured"
+LEVEL = 1.25  # two figures that differ by a smaller factor count as equal
+SERVERS = {"epoll": "bare epoll", "weft": "weft", "socketio": "Socket.IO", "ywebsocket": "y-websocket",
+           "hocuspocus": "Hocuspocus"}
+LIBRARIES = {"weft_native": "weft, native", "weft_native_snapshot": "weft, native, snapshot", "weft": "weft",
+             "diamond_types": "diamond-types", "json_joy": "json-joy", "yjs": "Yjs", "ywasm": "Yrs", "loro": "Loro",
+             "automerge": "Automerge"}
+BINDINGS = {"none": "ProseMirror alone", "weft": "weft", "yjs": "y-prosemirror"}
+NOT_PEERS = ("weft", "bare epoll", "ProseMirror alone")
+
+# A figure of `weft bench serve`: what it means. Its first word names the part.
+NODE = {
+    "storm_s": "12,000 people connect at once: until all can edit, s",
+    "storm_cpu_us": "12,000 people connect at once: CPU for each, us",
+    "idle_bytes": "10,000 idle connections: memory for each, bytes",
+    "readers_delivery_ms": "1,000 readers of one document, 50 edits a second: delivery, ms",
+    "readers_deliveries_per_s": "1,000 readers of one document: most deliveries a second",
+    "steady_delivery_ms": "1,000 documents, 1,000 edits a second: delivery, ms",
+    "steady_written_mb_per_s": "1,000 documents, 1,000 edits a second: written to disk, MB/s",
+    "documents_cpu_us": "1,000 documents of 5 people, 5,000 edits a second: CPU for a delivery, us",
+    "documents_delivery_ms": "1,000 documents of 5 people, 5,000 edits a second: delivery, ms",
+    "documents_edits_per_s": "1,000 documents of 5 people: most edits a second",
+    "nodes_delivery_ms": "two nodes, 1,000 edits a second: delivery at the other one, ms",
+    "nodes_cpu_unread_us": "two nodes: CPU for an edit that nobody here reads, us",
+    "durable_ack_ms": "100 edits a second: until one is on disk, ms",
+    "durable_edits_per_s": "100 people: most edits a second that reach the disk",
+    "opening_ms": "first opening of a document after a restart, ms",
+    "slow_s": "opening a document over the slow link, s",
+    "tls_s": "1,500 people connect over TLS: until all are served, s",
+    "tls_wait_ms": "1,500 people connect over TLS: a request of somebody else, ms",
+    "hold_connections": "many connections: open at once",
+    "hold_s": "many connections: until all can edit, s",
+    "hold_bytes": "many connections: memory for each, bytes",
+    "hold_delivery_ms": "many connections, 520 edits a second: delivery, ms",
+    "store_documents": "a large store: documents",
+    "store_import_per_s": "a large store: documents imported a second",
+    "store_list_ms": "a large store: listing the latest 30, ms",
+    "store_copy_s": "a large store: until a new node has everything, s",
+}
+# The most that we wanted a figure to be; for latencies, their 99th percentile.
+GOALS = {"storm_s": 0.8, "storm_cpu_us": 60, "idle_bytes": 1700, "steady_written_mb_per_s": 10, "documents_cpu_us": 15,
+         "documents_delivery_ms": 5, "nodes_cpu_unread_us": 30, "tls_wait_ms": 20, "hold_s": 90, "hold_delivery_ms": 50}
+COMPARED = ["storm_s", "idle_bytes", "readers_delivery_ms", "readers_deliveries_per_s", "steady_delivery_ms",
+            "documents_edits_per_s", "nodes_delivery_ms", "nodes_cpu_unread_us"]
+# A figure of compare.mjs: its column, and its row in the summary.
+CRDT = {"local.ms": ("local, ms", "applying local edits, ms"), "update.ms": ("update, ms", "applying updates, ms"),
+        "encode.ms": ("encode, ms", None), "load.ms": ("load, ms", None),
+        "first.ms": ("first load, ms", "loading it in a new process, ms"), "encode.bytes": ("bytes", None),
+        "encode.deflated_bytes": ("compressed", "the compressed document, bytes"),
+        "memory.bytes": ("memory, bytes", "memory, bytes")}
+RICH = {"key.author_ms": "a key, ms", "enter.author_ms": "Enter, ms", "mark.author_ms": "a mark, ms",
+        "key.reader_ms": "a key at a reader, ms", "open_ms": "open, ms", "enter.bytes": "Enter, bytes",
+        "mark.bytes": "a mark, bytes"}
+
+results = {}  # by the name of the part
+used = set()  # the parts that the current block has read
+
+# --------------------------------------------------------------------------------------------------------- figures
+
+
+def rows_of(part, **wanted):
+    used.add(part)
+    return [row for row in results.get(part, {}).get("rows", []) if all(row[key] == wanted[key] for key in wanted)]
+
+
+def get(row, path):
+    for key in path.split("."):
+        row = row.get(key) if row else None
+    return row
+
+
+def figures_of(rows, names, name_key, path):
+    """Returns {name: figure} for the rows that have the figure."""
+    return {names[row[name_key]]: get(row, path) for row in rows if get(row, path) is not None}
+
+
+def served(key):
+    figures = figures_of(rows_of(key.split("_")[0]), SERVERS, "server", key)
+    if key == "documents_delivery_ms":  # near a server's limit, its latency is only the length of a queue
+        return {name: figures[name] for name, most in served("documents_edits_per_s").items()
+                if name in figures and (name == "weft" or most > 1.5 * 5000)}
+    return figures
+
+
+def quantile(figure, name="p50"):
+    return figure[name] if isinstance(figure, dict) else figure
+
+
+def show(figure, missing=""):
+    """Formats a number with three significant digits or as an integer, and a latency as median / 99 %."""
+    if figure is None:
+        return missing
+    if isinstance(figure, str):
+        return figure
+    if isinstance(figure, dict):
+        return f"{show(figure['p50'])} / {show(figure['p99'])}"
+    return f"{figure:,.0f}" if abs(figure) >= 99.95 else f"{round(figure, 3):.3g}"
+
+
+def cost(figure, key):
+    """Turns a figure into a number of which less is better."""
+    return 1 / figure if key.endswith(("edits_per_s", "deliveries_per_s")) else quantile(figure)
+
+
+def best_peer(figures, key):
+    peers = [name for name in figures if not name.startswith(NOT_PEERS)]
+    return min(peers, key=lambda name: cost(figures[name], key), default=None)
+
+
+def peer_cell(figures, key):
+    peer = best_peer(figures, key)
+    return peer and f"{show(figures[peer])} ({peer})"
+
+
+def table(header, rows, labels=1):
+    if not rows:
+        return "Not measured yet.\n"
+    lines = [header, ["---"] * labels + ["---:"] * (len(header) - labels), *rows]
+    return "".join("|" + "".join(f" {show(cell)}".rstrip() + " |" for cell in line) + "\n" for line in lines)
+
+
+def comparisons():
+    """Returns (label, key, {name: figure}) for each row of the summary."""
+    paper, rich = rows_of("compare", trace="automerge-paper"), rows_of("editors", shape="paragraphs")
+    return ([(NODE[key], key, served(key)) for key in COMPARED]
+            + [(f"260,000 edits in JavaScript: {label}", key, figures_of(paper, LIBRARIES, "peer", key))
+               for key, (_, label) in CRDT.items() if label]
+            + [(f"rich text in ProseMirror: {RICH[key]}", key, figures_of(rich, BINDINGS, "peer", key))
+               for key in ("key.author_ms", "enter.author_ms", "open_ms")])
+
+# ---------------------------------------------------------------------------------------------------------- blocks
+
+
+def summary():
+    rows = []
+    for label, key, figures in comparisons():
+        peer, factor, verdict = best_peer(figures, key), 0, MISSING
+        if peer and "weft" in figures:
+            factor = cost(figures[peer], key) / cost(figures["weft"], key)
+            times = max(factor, 1 / factor)
+            verdict = "level" if times < LEVEL else f"**{'ahead' if factor > 1 else 'behind'}**, {times:.1f} times"
+        rows.append((-factor, [verdict, label, figures.get("weft"), peer_cell(figures, key)]))
+    return table(["weft is", "work", "weft", "best peer"], [row for _, row in sorted(rows, key=lambda row: row[0])], 2)
+
+
+def node(keys=NODE, with_goals=True):
+    rows = []
+    for key in keys:
+        figures, goal = served(key), GOALS.get(key)
+        weft = figures.get("weft")
+        rows.append([NODE[key], figures.get("bare epoll"), peer_cell(figures, key), show(weft, MISSING)])
+        if with_goals:
+            rows[-1].append(goal and show(goal) + (", missed" if weft and quantile(weft, "p99") > goal else ""))
+    return table(["latencies: median / 99 %", "bare server", "best peer", "weft"] + ["goal"] * with_goals, rows)
+
+
+def readme():
+    return node(["storm_s", "readers_delivery_ms", "steady_delivery_ms", "hold_connections", "hold_delivery_ms"], False)
+
+
+def sizing():
+    return table(["what", "costs"], [[label, show(served(key).get("weft"), MISSING)] for label, key in [
+        ("a connected person: memory, bytes", "idle_bytes"), ("a person who connects: CPU, us", "storm_cpu_us"),
+        ("an edit, for each of the four others in a document: CPU, us", "documents_cpu_us")]])
+
+
+def shards():
+    keys = ("cpu_us", "cpu_all_us", "edits_per_s")
+    return table(["shards", "nodes", "CPU for an edit at the busiest node, us", "at all nodes together, us",
+                  "most edits a second"],
+                 [[count, 2 * count, *(row.get(f"shards_{count}_{key}") for key in keys)]
+                  for row in rows_of("shards") for count in (1, 2, 4)], 0)
+
+
+def model():
+    """Each machine has 520 edits a second of its own, and gets those of the other members of its shard."""
+    edit_us, counted = served("nodes_cpu_unread_us").get("weft"), rows_of("gossip")
+    if not edit_us or not counted:
+        return table([], [])
+    nodes, _, heartbeat_bytes, _, edit_bytes = map(float, counted[0][-1][:5])  # the largest cluster
+    rows = []
+    for machines, count in [(3, 1), (40, 1), (40, 13), (256, 1), (1000, 64)]:
+        members = math.ceil(machines / count)
+        others = (members - 1) / (nodes - 1)
+        sent = 520 * edit_bytes * others + heartbeat_bytes * others * members / nodes
+        percent = 520 * (members - 1) * edit_us / 1e4
+        rows.append([machines, count, members, 520 * machines, f"{percent:.0f} %" + ", too much" * (percent > 100),
+                     sent / 1e6, f"1/{count}" if count > 1 else "all", round(count * 1e6 / edit_us, -3)])
+    return table(["machines", "shards", "members of a shard", "edits a second", "a core's time for others' edits",
+                  "each node sends, MB/s", "documents on each disk", "ceiling, edits a second"], rows, 0)
+
+
+def gossip():
+    return table(["nodes", "heartbeats from each node, bytes a second", "messages for an edit", "bytes for an edit"],
+                 [[float(row[i]) for i in (0, 2, 3, 4)] for counted in rows_of("gossip") for row in counted[1:]], 0)
+
+
+def compare():
+    traces = dict.fromkeys(row["trace"] for row in rows_of("compare"))
+    return "\n".join(table([trace, *(column for column, _ in CRDT.values())],
+                           [[f"{LIBRARIES[row['peer']]} {row['version']}".strip(),
+                             *(show(get(row, key), "-" if "stopped_after_s" in row else "") for key in CRDT)]
+                            for row in rows_of("compare", trace=trace)]) for trace in traces) or table([], [])
+
+
+def editors():
+    return table(["", "in", *RICH.values()], [[BINDINGS[row["peer"]], row["shape"], *(get(row, key) for key in RICH)]
+                                              for row in rows_of("editors") if row["peer"] != "none"], 2)
+
+
+def core():
+    columns = {"edits": "edits", "agents": "authors", "local_ms.min": "local, ms",
+               "gap_buffer_ms.min": "gap buffer, ms", "remote_message_ms.min": "update, ms",
+               "delta_ms.min": "whole delta, ms", "load_ms.min": "snapshot, ms",
+               "memory_loaded_bytes": "memory, bytes", "history_bytes": "history, bytes", "text_bytes": "text, bytes"}
+    return table(["trace", *columns.values()], [[row["trace"], *(get(row, key) for key in columns)]
+                                                for row in rows_of("core")])
+
+
+def worst():
+    return table(["one operation, us", "count", "mean", "median", "99.9 %", "worst"],
+                 [row[:6] for row in rows_of("worst")])
+
+
+def crowd():
+    columns = ["agents", "memory", "version", "the whole history", "snapshot", "its message"]
+    return table([*columns[:-1], "the message of a key"],
+                 [[row[key] for key in columns] for row in rows_of("crowd")], 0)
+
+
+def web():
+    def cell(row):  # a few openings have no 99th percentile
+        return row if row["count"] >= 100 else row["p50"]
+    return table(["ms", "plain text", "rich text"],
+                 [[row["row"], cell(row), *map(cell, rows_of("web", kind="rich", row=row["row"]))]
+                  for row in rows_of("web", kind="plain")])
+
+
+def search():
+    return table(["", "the node"], [list(item) for row in rows_of("search") for item in row.items()])
+
+
+BLOCKS = {block.__name__: block for block in [summary, node, readme, sizing, shards, model, gossip, compare, editors,
+                                              core, worst, crowd, web, search]}
+
+# ----------------------------------------------------------------------------------------------------------- files
+
+
+def origins():
+    """Says when, at which commit and on which machine the parts in `used` were measured."""
+    groups = {}
+    for part in sorted(used & set(results)):
+        result = results[part]
+        origin = "; ".join([f"{result['date']} at {result['commit']}, on {result['machine']}", *result["warnings"]])
+        groups.setdefault(origin, []).append(part)
+    text = " ".join(f"{', '.join(parts).capitalize() + ': m' if len(groups) > 1 else 'M'}easured {origin}."
+                    for origin, parts in groups.items())
+    return "\n" + textwrap.fill(f"<sub>{text}</sub>", 150, break_on_hyphens=False) + "\n" if text else ""
+
+
+def fill(match):
+    used.clear()
+    return f"{match[1]}\n{BLOCKS[match[2]]()}{origins()}\n{match[3]}"
+
+
+def plot():
+    """Draws each row of the summary with all peers, as bars in two columns."""
+    lines, bottoms = [], [0, 0]
+    for label, key, figures in comparisons():
+        if "weft" not in figures:
+            continue
+        column = bottoms.index(min(bottoms))
+        x, y = 10 + 480 * column, bottoms[column] + 26
+        lines.append(f'<text x="{x}" y="{y}" font-weight="bold">\n{label}</text>')
+        for name in sorted(figures, key=lambda name: cost(figures[name], key)):
+            y += 15
+            width = max(1, round(240 * quantile(figures[name]) / max(map(quantile, figures.values()))))
+            color = "#c2410c" if name.startswith("weft") else "#94a3b8"
+            lines += [f'<text x="{x + 124}" y="{y}" text-anchor="end">{name}</text>',
+                      f'<rect x="{x + 130}" y="{y - 9}" width="{width}" height="11" fill="{color}"/>',
+                      f'<text x="{x + 136 + width}" y="{y}">{show(figures[name])}</text>']
+        bottoms[column] = y
+    return "\n".join(["<!-- SPDX-License-Identifier: MIT; generated by bench/report.py -->",
+                      f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 960 {max(bottoms) + 15}"',
+                      ' font-family="sans-serif" font-size="11">', '<rect width="100%" height="100%" fill="white"/>',
+                      *lines, "</svg>\n"])
+
+
+def read(path):
+    with open(path, encoding="utf-8") as file:
+        return file.read()
+
+
+def generate(folder):
+    """Returns {path below the root: text} for the results in a folder."""
+    results.update({os.path.basename(path)[:-5]: json.loads(read(path)) for path in glob.glob(f"{folder}/*.json")})
+    return {**{page: BLOCK.sub(fill, read(f"{ROOT}/{page}")) for page in PAGES}, "docs/benchmarks.svg": plot()}
+
+
+def write(folder, root):
+    for path, text in generate(folder).items():
+        os.makedirs(os.path.dirname(f"{root}/{path}"), exist_ok=True)
+        with open(f"{root}/{path}", "w", encoding="utf-8") as file:
+            file.write(text)
+
+
+if __name__ == "__main__":
+    if sys.argv[1:] == ["--check"]:
+        stale = [path for path, text in generate(RESULTS).items() if text != read(f"{ROOT}/{path}")]
+        sys.exit(f"{', '.join(stale)} and bench/results disagree; run bench/report.py" if stale else 0)
+    if sys.argv[1:]:
+        sys.exit("usage: report.py [--check]")
+    write(RESULTS, ROOT)

@@ -1,0 +1,172 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""Runs benchmarks one after the other, writes each result to bench/results, and updates the docs from them.
+
+./dev bench all builds what they need and calls this. A part that fails does not stop the others.
+"""
+import argparse
+import contextlib
+import datetime
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+import report
+
+QUICK_FOLDER = "build/bench-quick"
+SERVE = "build/weft bench serve -o ndjson --peers bench/serve/peers"
+COMPARE = "node bench/compare/compare.mjs -o ndjson"
+PAGE = "WEFT_BINARY=build/weft WEFT_CORE=build/src/web/core/weft_core.wasm WEFT_CHROMIUM=chromium node bench/web"
+QUIET_PERCENT = 10  # of all cores; more than that from other programs spoils the times
+
+
+def json_lines(output):
+    return [json.loads(line) for line in output.splitlines() if line.startswith("{")]
+
+
+def worst_lines(output):
+    return [[name.strip(), *map(float, figures.split())]
+            for name, figures in re.findall(r"^(.{34})((?: +[\d.]+){7})$", output, re.MULTILINE)]
+
+
+def crowd_lines(output):
+    return [{"agents": int(part.split()[0]),
+             **{name: int(size) for name, size in re.findall(r" +(.*?) +(\d+) B", part)}}
+            for part in re.split(r"\n(?=\d)", output.strip())]
+
+
+def markdown_tables(output):
+    return [[[cell.strip() for cell in line.split("|")[1:-1]] for line in table.splitlines() if "---" not in line]
+            for table in re.findall(r"(?:^\|.*\n)+", output, re.MULTILINE)]
+
+
+def serve(scenario, seconds, full="", quick="-s 1"):
+    return seconds, f"{SERVE} {scenario}", full, quick, json_lines
+
+
+# name: (seconds on two cores, command, arguments, arguments with --quick, parser). The last three only count
+# instructions and bytes, so they don't need a quiet machine.
+PARTS = {
+    "hold": serve("hold", 150, "-s 10", "-s 2 -c 2000"),
+    "storm": serve("storm", 35),
+    "readers": serve("readers", 50),
+    "steady": serve("steady", 50, "-s 5"),
+    "shards": serve("shards", 50),
+    "documents": serve("documents", 60),
+    "nodes": serve("nodes", 30),
+    "idle": serve("idle", 30),
+    "durable": serve("durable", 10),
+    "opening": serve("opening", 5),
+    "slow": serve("slow", 5),
+    "tls": serve("tls", 10),
+    "compare": (130, COMPARE, "-s 0.5 -l 25 automerge-paper friendsforever",
+                "-s 0 -l 5 json-crdt-blog-post", json_lines),
+    "web": (130, f"{PAGE}/web.mjs -o ndjson", "--opened 5 --keys 300", "--opened 1 --keys 5", json_lines),
+    "editors": (30, f"{COMPARE} --editors", "", "", json_lines),
+    "core": (30, "build/weft bench core -o ndjson", "--seconds 0.2", "--seconds 0.01 friendsforever", json_lines),
+    "store": serve("store", 40, "-d 100000", "-d 300"),
+    "search": (85, f"{PAGE}/search.mjs", "20000", "200 1", json_lines),
+    "worst": (60, "build/bench/bench_worst", "", "500", worst_lines),
+    "crowd": (10, "build/bench/bench_crowd", "", "50", crowd_lines),
+    "gossip": (10, "build/tests/sim/sim_cost", "", "2 3", markdown_tables),
+}
+
+
+def read(path):
+    with open(path, encoding="utf-8") as file:
+        return file.read()
+
+
+def busy_percent():
+    """Returns how much of all cores other programs use. Gives the previous benchmark's sockets time to close."""
+    for _ in range(10):
+        before = [int(ticks) for ticks in read("/proc/stat").split()[1:9]]
+        time.sleep(0.5)
+        spent = [int(ticks) - then for ticks, then in zip(read("/proc/stat").split()[1:9], before)]
+        percent = round(100 - 100 * (spent[3] + spent[4]) / sum(spent))  # idle, and waiting for the disk
+        if percent <= QUIET_PERCENT:
+            break
+    return percent
+
+
+def optimization():
+    options = json.loads(read("build/meson-info/intro-buildoptions.json"))
+    return next(option["value"] for option in options if option["name"] == "optimization")
+
+
+def origin():
+    """Describes the code and the machine."""
+    commit = subprocess.getoutput("git rev-parse --short=8 HEAD")
+    changed = subprocess.getoutput("git status --porcelain -- src include bench ':!bench/results'")
+    model = re.search(r"model name\s*: (.*)", read("/proc/cpuinfo"))
+    return {"date": datetime.date.today().isoformat(), "commit": commit + ("+changes" if changed else ""),
+            "machine": f"{os.cpu_count()} cores of {model[1] if model else os.uname().machine}, -O{optimization()}"}
+
+
+def execute(command, limit_s):
+    """Returns the output of a command, and why it failed, or None. Ends all processes that it started."""
+    with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:
+        process = subprocess.Popen(command, shell=True, stdout=output, stderr=errors, start_new_session=True)
+        try:
+            failure = f"exit code {process.returncode}" if process.wait(limit_s) else None
+        except subprocess.TimeoutExpired:
+            failure = f"stopped after {limit_s} s"
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGINT)  # lets it delete its data
+                time.sleep(1)
+                os.killpg(process.pid, signal.SIGKILL)
+        output.seek(0)
+        errors.seek(0)
+        lines = errors.read().splitlines()
+        for line in lines[-12:] if failure else [line for line in lines if line.count(": ") > 1]:  # a peer's failure
+            print(f"    {line}")
+        return output.read(), failure
+
+
+def run(name, folder, quick):
+    """Runs one part. Returns whether it succeeded. Without any figures, the previous result stays."""
+    seconds, command, full_arguments, quick_arguments, parse = PARTS[name]
+    command = f"{command} {quick_arguments if quick else full_arguments}".strip()
+    print(f"{name}: {command}", flush=True)
+    result = {**origin(), "command": command}
+    busy = 0 if quick or name in ("crowd", "gossip", "scaling") else busy_percent()
+    began = time.monotonic()
+    output, failure = execute(command, 2 * seconds + 60)
+    warnings = [f"other programs used {busy} % of the machine"] if busy > QUIET_PERCENT else []
+    warnings += [f"incomplete: {failure}"] if failure else []
+    rows = parse(output) if output else []
+    if rows:
+        with open(f"{folder}/{name}.json", "w", encoding="utf-8") as file:
+            file.write(json.dumps({**result, "warnings": warnings, "rows": rows}, indent=1) + "\n")
+    print(f"{name}: {'; '.join([f'{time.monotonic() - began:.0f} s', *warnings])}", flush=True)
+    return bool(rows) and not failure
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="./dev bench all", description=__doc__.partition("\n")[0], epilog=(
+        "Parts, and seconds on two cores: " + ", ".join(f"{name} {part[0]}" for name, part in PARTS.items())))
+    parser.add_argument("parts", nargs="*", metavar="PART", help="default: all; `none` only builds, and updates docs")
+    parser.add_argument("--quick", action="store_true", help=f"try each part briefly, and write to {QUICK_FOLDER}")
+    arguments = parser.parse_args()
+    names = [name for name in arguments.parts or PARTS if name != "none"]
+    if set(names) - set(PARTS):
+        parser.error(f"the parts are {', '.join(PARTS)}")
+    os.chdir(report.ROOT)
+    if names and not arguments.quick and optimization() != "3":
+        sys.exit("build/ is not a release build; run meson configure build --buildtype=release -Doptimization=3")
+    folder = QUICK_FOLDER if arguments.quick else report.RESULTS
+    os.makedirs(folder, exist_ok=True)
+    try:
+        failed = [name for name in names if not run(name, folder, arguments.quick)]
+    finally:  # also after Ctrl-C
+        report.write(folder, QUICK_FOLDER if arguments.quick else report.ROOT)
+    sys.exit(f"failed: {' '.join(failed)}" if failed else 0)
+
+
+main()
