@@ -48,6 +48,15 @@ static void read_document_or_empty(struct pack_reader *reader, void *value)
 
 static const struct pack_kind document_or_empty = {read_document_or_empty, write_str};
 
+static void read_shard(struct pack_reader *reader, void *value)
+{
+    struct span text = pack_read_str(reader);
+    reader->failed |= !shard_name_valid(text);
+    *(struct span *)value = text;
+}
+
+static const struct pack_kind shard = {read_shard, write_str};
+
 static const struct pack_field feed_fields[] = {FIELD(feed, incarnation, pack_kind_u64),
                                                 FIELD(feed, prefix, pack_kind_u64),
                                                 FIELD(feed, continues, pack_kind_u64),
@@ -301,11 +310,12 @@ static const struct pack_kind response = {read_status, write_status};
 static const struct layout {
     enum peer_type type;
     uint32_t least; // required fields; older nodes omit the others
-    struct pack_field fields[16];
+    struct pack_field fields[18];
 } layouts[] = {
     {PEER_ENTRIES,
      3,
-     {MESSAGE(self, feed), MESSAGE(wants_synced, pack_kind_bool), MESSAGE(entries, entries)}},
+     {MESSAGE(self, feed), MESSAGE(wants_synced, pack_kind_bool), MESSAGE(entries, entries),
+      MESSAGE(shard, shard)}},
     {PEER_HEARTBEAT,
      9,
      {MESSAGE(self, feed), MESSAGE(flags, pack_kind_u32), MESSAGE(name, name),
@@ -313,7 +323,8 @@ static const struct layout {
       MESSAGE(members, members), MESSAGE(feeds, feeds), MESSAGE(digests, digests),
       MESSAGE(cluster, cluster_ids_kind), MESSAGE(build, name),
       MESSAGE(journal, pack_kind_later_u64), MESSAGE(documents_fetched, pack_kind_later_u64),
-      MESSAGE(entries_received, pack_kind_later_u64), MESSAGE(notices, notices)}},
+      MESSAGE(entries_received, pack_kind_later_u64), MESSAGE(notices, notices),
+      MESSAGE(shard, shard), MESSAGE(slots, record_kind_slots)}},
     {PEER_SYNCED, 2, {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(feeds, feeds)}},
     {PEER_PRESENCE,
      4,
@@ -328,7 +339,7 @@ static const struct layout {
      {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(checkpoint_incarnation, pack_kind_u64),
       MESSAGE(checkpoint, pack_kind_u64), MESSAGE(cursor, pack_kind_bin),
       MESSAGE(count_max, pack_kind_u32), MESSAGE(followed_incarnation, pack_kind_later_u64),
-      MESSAGE(followed, pack_kind_later_u64)}},
+      MESSAGE(followed, pack_kind_later_u64), MESSAGE(slots, record_kind_slots)}},
     {PEER_PULL_DOCUMENT,
      5,
      {MESSAGE(self.incarnation, pack_kind_u64), MESSAGE(document, document),
@@ -349,7 +360,8 @@ static const struct layout {
     {PEER_PULL_COPIES,
      3,
      {MESSAGE(document, document_or_empty), MESSAGE(local_only, pack_kind_bool),
-      MESSAGE(cursor, pack_kind_bin)}},
+      MESSAGE(cursor, pack_kind_bin), MESSAGE(slots, record_kind_slots)}},
+    {PEER_PULL_SHARD, 1, {MESSAGE(self.incarnation, pack_kind_u64)}},
     {PEER_RANGE,
      4,
      {MESSAGE(response, response), MESSAGE(more, pack_kind_bool), MESSAGE(entries, entries),
@@ -373,6 +385,11 @@ static const struct layout {
      3,
      {MESSAGE(response, response), MESSAGE(cursor, wire_kind_bin_or_nil),
       MESSAGE(entries, entries)}},
+    {PEER_SHARD,
+     6,
+     {MESSAGE(response, response), MESSAGE(self.incarnation, pack_kind_u64),
+      MESSAGE(cluster, cluster_ids_kind), MESSAGE(shard, shard), MESSAGE(slots, record_kind_slots),
+      MESSAGE(released, record_kind_slots)}},
 };
 
 /// Returns NULL for an unknown type.
@@ -407,9 +424,17 @@ enum weft_status peer_decode(struct peer_message *message_out, struct span bytes
 static uint32_t count_optional(const struct peer_message *message)
 {
     switch (message->type) {
+    case PEER_ENTRIES:
+        return message->shard.size > 0;
+    case PEER_PULL_COPIES:
+        return !slot_set_is_empty(message->slots);
     case PEER_HEARTBEAT:
+        if (message->flags & PEER_SHARDED)
+            return 8;
         return message->flags & PEER_EXTENDED ? 6U : message->build.size > 0 ? 2U : 1U;
     case PEER_PULL_CHANGED:
+        if (!slot_set_is_empty(message->slots))
+            return 3;
         return message->followed_incarnation != 0 ? 2U : 0U;
     case PEER_DOCUMENT:
         return message->wall_ms > 0 ? 3U : message->times.size > 0 ? 1U : 0U;
@@ -441,4 +466,12 @@ void peer_put_heartbeat_end(struct pack_writer *writer, const struct peer_messag
         pack_u64(writer, message->documents_fetched);
         pack_u64(writer, message->entries_received);
     }
+}
+
+void peer_put_shard(struct pack_writer *writer, const struct peer_message *message)
+{
+    if (message->shard.size > 0)
+        pack_str(writer, message->shard);
+    if (message->flags & PEER_SHARDED)
+        record_kind_slots.write(writer, &message->slots);
 }

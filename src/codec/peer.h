@@ -15,6 +15,7 @@
 #include <weft/doc.h>
 
 #include "base/bytes.h"
+#include "base/slots.h"
 #include "codec/cluster_ids.h"
 #include "codec/pack.h"
 
@@ -102,12 +103,14 @@ enum peer_type {
     PEER_PULL_ACCESS = 20,
     PEER_PULL_BATCH = 21,
     PEER_PULL_COPIES = 22, // only in a batch
+    PEER_PULL_SHARD = 23,
     PEER_RANGE = 32,
     PEER_CHANGED = 33,
     PEER_DOCUMENT = 34,
     PEER_CHAINS = 35,
     PEER_BATCH = 36,
     PEER_COPIES = 37,
+    PEER_SHARD = 38,
 };
 
 enum peer_heartbeat_flag {
@@ -122,6 +125,8 @@ enum peer_heartbeat_flag {
     PEER_EXTENDED = 128,
     PEER_KNOWS_NOTES = 256, // understands runs with a header of names, unlike version 0.9
     PEER_USES_NOTES = 512,  // documents of its cluster have such runs
+    PEER_SHARDED = 1024,    // its heartbeat names its shard and the slots that it holds
+    PEER_IMPORTS = 2048,    // has copied from another shard, so its notices concern whole copies
 };
 
 enum peer_presence_flag {
@@ -170,13 +175,17 @@ struct peer_message {
     uint64_t documents_fetched;    // HEARTBEAT: since the sender started
     uint64_t entries_received;     // HEARTBEAT: the same
     struct peer_list notices;      // HEARTBEAT
-    bool local_only;           // PULL_COPIES: only parts that other nodes do not make themselves
-    struct span cursor;        // PULL_CHANGED, PULL_COPIES; in responses, nil: the end
-    struct span document;      // PULL_DOCUMENT, PULL_CHAINS, PRESENCE; PULL_COPIES: or empty
-    struct weft_epoch epoch;   // PULL_DOCUMENT, DOCUMENT, PULL_CHAINS, CHAINS, PULL_ACCESS
-    struct span version;       // PULL_DOCUMENT, PULL_ACCESS; PULL_CHAINS: where each chain ends
-    struct span cuts;          // PULL_CHAINS, CHAINS (weft/fork.h)
-    enum peer_status response; // RANGE, CHANGED, DOCUMENT, CHAINS
+    bool local_only;         // PULL_COPIES: only parts that other nodes do not make themselves
+    struct span cursor;      // PULL_CHANGED, PULL_COPIES; in responses, nil: the end
+    struct span document;    // PULL_DOCUMENT, PULL_CHAINS, PRESENCE; PULL_COPIES: or empty
+    struct weft_epoch epoch; // PULL_DOCUMENT, DOCUMENT, PULL_CHAINS, CHAINS, PULL_ACCESS
+    struct span version;     // PULL_DOCUMENT, PULL_ACCESS; PULL_CHAINS: where each chain ends
+    struct span cuts;        // PULL_CHAINS, CHAINS (weft/fork.h)
+    struct span shard;       // ENTRIES, HEARTBEAT, SHARD; empty: SHARD_FIRST
+    // HEARTBEAT, SHARD: that the sender holds; PULL_CHANGED, PULL_COPIES: to look at, unless empty
+    struct slot_set slots;
+    struct slot_set released;  // SHARD: that no member of the sender's shard holds
+    enum peer_status response; // RANGE, CHANGED, DOCUMENT, CHAINS, SHARD
     bool more;                 // RANGE, DOCUMENT: there is more, ask again
 };
 
@@ -200,6 +209,8 @@ void peer_put_entries(struct pack_writer *writer, const struct weft_buffer *list
 /// Writes the single fields of a HEARTBEAT that follow its digests. With PEER_EXTENDED, the list of
 /// notices must come next.
 void peer_put_heartbeat_end(struct pack_writer *writer, const struct peer_message *message);
+/// Writes the fields that end an ENTRIES or a HEARTBEAT of a sharded cluster; otherwise nothing.
+void peer_put_shard(struct pack_writer *writer, const struct peer_message *message);
 // Write the head of any other list with pack_array().
 
 #endif

@@ -397,3 +397,42 @@ enum weft_status record_text_decode(struct span *text_out, struct span value)
     *text_out = text;
     return WEFT_OK;
 }
+
+// ------------------------------------------------------------------------------------------- slots
+
+static void read_slots(struct pack_reader *reader, void *value)
+{
+    struct span text = pack_read_str(reader);
+    reader->failed |= text.size >= SLOT_SET_TEXT_BYTES || !slot_set_parse(value, text);
+}
+
+static void write_slots(struct pack_writer *writer, const void *value)
+{
+    char text[SLOT_SET_TEXT_BYTES];
+    pack_str(writer, span_of_text(slot_set_format(text, *(const struct slot_set *)value)));
+}
+
+const struct pack_kind record_kind_slots = {read_slots, write_slots};
+
+static const struct pack_field slots_fields[] = {
+    PACK_FIELD(record_slots, held, record_kind_slots),
+    PACK_FIELD(record_slots, wanted, record_kind_slots),
+    {NULL, 0}};
+
+enum weft_status record_slots_encode(struct weft_buffer *out, const struct record_slots *slots)
+{
+    struct pack_writer writer = pack_writer_begin(out);
+    pack_struct(&writer, slots, slots_fields, 2);
+    return pack_writer_end(&writer);
+}
+
+enum weft_status record_slots_decode(struct record_slots *slots_out, struct span value)
+{
+    struct pack_reader reader = pack_reader_of(value);
+    struct record_slots slots;
+    pack_read_struct(&reader, &slots, slots_fields, 2);
+    if (reader.failed || pack_left(&reader) > 0)
+        return WEFT_MALFORMED;
+    *slots_out = slots;
+    return WEFT_OK;
+}

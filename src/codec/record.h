@@ -30,7 +30,9 @@
 #include <weft/doc.h>
 
 #include "base/bytes.h"
+#include "base/slots.h"
 #include "codec/cluster_ids.h"
+#include "codec/pack.h"
 
 #define RECORD_FORMAT_FIRST 0    // of everything in this file
 #define RECORD_FORMAT_NOTES 1    // the same, but documents may have notes; greater ones are refused
@@ -208,5 +210,17 @@ WEFT_MUST_USE enum weft_status record_u64_encode(struct weft_buffer *out, uint64
 WEFT_MUST_USE enum weft_status record_u64_decode(uint64_t *value_out, struct span value);
 WEFT_MUST_USE enum weft_status record_text_encode(struct weft_buffer *out, struct span text);
 WEFT_MUST_USE enum weft_status record_text_decode(struct span *text_out, struct span value);
+
+/// The slots of a node of a sharded cluster.
+struct record_slots {
+    struct slot_set held;   // it has all of their documents
+    struct slot_set wanted; // its shard serves or copies them, so it may have edits for them
+};
+extern const struct pack_kind record_kind_slots; // a struct slot_set, as text
+
+WEFT_MUST_USE enum weft_status record_slots_encode(struct weft_buffer *out,
+                                                   const struct record_slots *slots);
+WEFT_MUST_USE enum weft_status record_slots_decode(struct record_slots *slots_out,
+                                                   struct span value);
 
 #endif

@@ -20,8 +20,10 @@
 #include "node/cluster/cluster_id.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/compare_checkpoint.h"
+#include "node/cluster/contacts.h"
 #include "node/cluster/fetch.h"
 #include "node/cluster/gossip.h"
+#include "node/cluster/handover.h"
 #include "node/cluster/members.h"
 #include "node/cluster/replicas.h"
 #include "node/cluster/upgrade.h"
@@ -202,6 +204,7 @@ static enum weft_status open_store(struct node *node, const struct node_config *
     if (status)
         return status;
     catch_up_load(node);
+    handover_load(node);
     compare_checkpoint_start(node);
     return WEFT_OK;
 }
@@ -260,6 +263,7 @@ void node_destroy(struct node *node)
     authors_finish(node);
     documents_finish(node);
     members_finish(node);
+    contacts_finish(node);
     feeds_finish(node);
     replicas_finish(node);
     gossip_finish(node);

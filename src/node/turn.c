@@ -29,6 +29,7 @@
 #include "node/cluster/compare.h"
 #include "node/cluster/fetch.h"
 #include "node/cluster/gossip.h"
+#include "node/cluster/handover.h"
 #include "node/cluster/members.h"
 #include "node/cluster/members_dial.h"
 #include "node/cluster/pull.h"
@@ -149,14 +150,19 @@ static void end_turn(struct node *node)
         handle_pending_flags(node);
         if (node->clients.reviews > 0)
             rights_review(node);
-        spread_run(node);
     }
+    if (node->access.list)
+        spread_run(node);
     presence_turn(node);
     checkpoint_prune_journal(node, JOURNAL_PRUNE_CHECKPOINTS);
     handle_pending_flags(node);
     cluster_id_stage(node);
     upgrade_stage(node);
     catch_up_run(node);
+    if (node->access.list) {
+        handover_run(node);
+        handle_pending_flags(node);
+    }
     commit_begin(node);
     acks_flush(node);
     gossip_flush(node, node->draining);
@@ -206,6 +212,7 @@ static void committed(struct node *node, const struct node_event *event)
     cluster_id_committed(node, event->status);
     upgrade_committed(node, event->status);
     catch_up_committed(node, event->status);
+    handover_committed(node, event->status);
     if (event->status)
         compare_abort_all(node);
     commit_done(node, event->batch, event->status);

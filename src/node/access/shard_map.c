@@ -117,6 +117,7 @@ static void assign_slots(struct shard_map *map, struct rule_range lines)
     }
     for (uint32_t slot = 0; slot < SLOT_COUNT; slot++) {
         slot_set_add(&map->shards[map->shard_of[slot]].served, slot);
+        map->is_moving |= targets[slot] != NULL;
         if (targets[slot])
             slot_set_add(&targets[slot]->incoming, slot);
     }
@@ -144,6 +145,7 @@ static void describe_shards(struct shard_map *map, struct rule_range lines)
             add_page(map, line.url);
         if (line.kind == SHARD_LINE_FROM) {
             shard->draining = slot_set_union(shard->draining, line.slots);
+            map->is_moving = true;
         } else if (line.number >= registered_ms[shard - map->shards]) {
             registered_ms[shard - map->shards] = line.number;
             memcpy(shard->url, line.url.data, line.url.size);
@@ -211,4 +213,10 @@ const struct shard *shard_map_redirect(const struct node *node, struct span docu
         return NULL;
     const struct shard *shard = &map->shards[map->shard_of[slot_of(document)]];
     return shard->url[0] ? shard : NULL;
+}
+
+bool shard_map_wants(const struct node *node, struct span document)
+{
+    const struct shard_map *map = node->access.map;
+    return !map || slot_is_shared(document) || slot_set_has(&map->wanted, slot_of(document));
 }

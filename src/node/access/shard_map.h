@@ -33,6 +33,7 @@ struct shard_map {
     struct slot_set wanted;                               // the same, and those that it copies
     char pages[SHARD_PAGES_MAX][PEER_NAME_BYTES_MAX + 1]; // the different URLs of all nodes
     uint32_t page_count;
+    bool is_moving;         // some shard copies or drains slots
     uint8_t shard_of[SLOT_COUNT];
     uint64_t decided_ms[SLOT_COUNT]; // the time in the `at` line that counts
 };
@@ -71,6 +72,8 @@ bool shard_map_serves(const struct node *node, struct span document);
 /// Returns the other shard that serves a document.
 /// @return NULL if this node's shard serves it, or if the other shard's URL is not known yet.
 const struct shard *shard_map_redirect(const struct node *node, struct span document);
+/// Returns whether this node's shard serves or copies a document. Without a map, it does.
+bool shard_map_wants(const struct node *node, struct span document);
 
 /// Returns the lines of the map, for shard_map_next_line().
 struct rule_range shard_map_lines(const struct node *node);

@@ -8,8 +8,6 @@
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 
-#define NODE_LINES_MAX 8U // for one shard; the oldest ones are mostly of nodes that are gone
-
 /// Appends "slots SLOTS VERB SHARD [to TO] NUMBER", unless there are no slots.
 static void put_slots(struct list_edit *edit, struct slot_set slots, const char *verb,
                       struct span shard, const char *to, uint64_t number)
@@ -186,7 +184,7 @@ enum weft_status shard_map_register(struct node *node, bool alone, uint64_t agen
             time_ms = line.number >= time_ms ? line.number + 1 : time_ms;
         }
     }
-    if (count >= NODE_LINES_MAX && oldest.rule)
+    if (count >= SHARD_NODES_MAX && oldest.rule)
         list_edit_delete(&edit, oldest.rule);
     list_edit_printf(&edit, "shard %s %s %s %" PRIu64 "\n", node->shard, node->shard_url,
                      node->pull_address, time_ms);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/spans.h"
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/cluster/cluster_id.h"
 #include "node/cluster/compare.h"
@@ -80,9 +81,36 @@ static bool is_unreadable(const struct catch_up *catch_up, struct span name)
     return false;
 }
 
+/// Returns whether this node holds all slots that its shard serves (handover.h).
+static bool has_all_slots(const struct node *node)
+{
+    const struct shard_map *map = node->access.map;
+    const struct slot_set *held = &node->cluster.handover.stored.held;
+    if (map)
+        return slot_set_includes(*held, map->served);
+    return !node->cluster.handover.is_recorded && held->words[0] != 0; // all by default, or none
+}
+
+static bool has_slot(const struct node *node, struct span name)
+{
+    const struct shard_map *map = node->access.map;
+    if (!map || slot_is_shared(name))
+        return map || has_all_slots(node);
+    uint32_t slot = slot_of(name);
+    return slot_set_has(&map->served, slot) &&
+           slot_set_has(&node->cluster.handover.stored.held, slot);
+}
+
+bool catch_up_is_done(const struct node *node)
+{
+    return catch_up_is_serving(node) && has_all_slots(node);
+}
+
 bool catch_up_knows(struct node *node, struct span name)
 {
     const struct catch_up *catch_up = &node->cluster.catch_up;
+    if (!has_slot(node, name))
+        return false;
     if (catch_up->stage == CATCH_UP_SERVING)
         return !is_unreadable(catch_up, name) || has_document(node, name);
     return catch_up->stage == CATCH_UP_RETURNING && has_document(node, name);
@@ -92,6 +120,8 @@ const char *catch_up_detail(const struct node *node)
 {
     if (cluster_id_is_awaited(node))
         return "this node is new, and has not reached its cluster (--join); retry on another node";
+    if (!shard_map_is_active(node) && !shard_map_is_first(node))
+        return "this node has no map of shards yet; the nodes of the first shard need --shard a";
     return CATCH_UP_DETAIL;
 }
 
@@ -141,7 +171,7 @@ static bool is_nobody_ahead(const struct node *node)
 
 uint32_t catch_up_flags(const struct node *node)
 {
-    if (catch_up_is_done(node))
+    if (catch_up_is_serving(node))
         return 0;
     bool knows_of_more = catch_up_is_copying(node) && !has_all_of_members(node);
     return PEER_CATCHING_UP | (knows_of_more ? PEER_COPYING : 0U);
@@ -178,7 +208,7 @@ bool catch_up_is_needed(const struct node *node)
             return false;
         needed = true;
     }
-    return needed && catch_up_is_done(node);
+    return needed && catch_up_is_serving(node);
 }
 
 bool catch_up_is_joining(struct node *node, const struct peer_message *heartbeat)
@@ -234,7 +264,7 @@ void catch_up_heartbeat(struct node *node, struct member *member,
     struct catch_up *catch_up = &node->cluster.catch_up;
     if (joining && has_anything(member, heartbeat))
         start_copying(node, member);
-    if (catch_up_is_done(node) || !catch_up_is_source(node, member) ||
+    if (catch_up_is_serving(node) || !catch_up_is_source(node, member) ||
         (member->lag > 0 && has_target(node)))
         return;
     catch_up->source =
@@ -250,7 +280,7 @@ void catch_up_progress(struct node *node)
 void catch_up_exhausted(struct node *node, const struct member *member)
 {
     struct catch_up *catch_up = &node->cluster.catch_up;
-    if (catch_up_is_done(node) || !catch_up_is_source(node, member))
+    if (catch_up_is_serving(node) || !catch_up_is_source(node, member))
         return;
     catch_up->source = member->incarnation;
     catch_up->target.count = 0;
@@ -353,7 +383,7 @@ static bool is_complete(struct node *node)
 
 static void start_serving(struct node *node)
 {
-    assert(!catch_up_is_done(node) && node->cluster.catch_up.copy_fetches == 0);
+    assert(!catch_up_is_serving(node) && node->cluster.catch_up.copy_fetches == 0);
     if (catch_up_is_copying(node))
         node_log(node, NODE_LOG_NOTICE, "copying_done", "documents=%llu entries=%llu",
                  (unsigned long long)node->metrics.documents_fetched,
@@ -400,7 +430,7 @@ static void stage_record(struct node *node)
 void catch_up_run(struct node *node)
 {
     struct catch_up *catch_up = &node->cluster.catch_up;
-    if (catch_up_is_done(node))
+    if (catch_up_is_serving(node))
         return;
     log_progress(node);
     if (compare_any(node))

@@ -25,11 +25,20 @@ void catch_up_finish(struct node *node);
 /// Chooses the first stage. Call it after the seeds and the cluster's id have been loaded.
 void catch_up_load(struct node *node);
 
-/// Returns whether this node has all documents, so that its lists are complete.
-static inline bool catch_up_is_done(const struct node *node)
+/// Returns whether this node has caught up with its members.
+static inline bool catch_up_is_serving(const struct node *node)
 {
     return node->cluster.catch_up.stage == CATCH_UP_SERVING;
 }
+
+/// Returns whether this node has had all documents of its members at some time.
+static inline bool catch_up_was_complete(const struct node *node)
+{
+    return catch_up_is_serving(node) || node->cluster.catch_up.stage == CATCH_UP_RETURNING;
+}
+
+/// Returns whether this node has all documents of its shard, so that its lists are complete.
+bool catch_up_is_done(const struct node *node);
 
 /// Returns whether this node has yet to get all documents for the first time.
 static inline bool catch_up_is_copying(const struct node *node)

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/list.h"
 #include "codec/peer.h"
+#include "codec/record.h"
 #include "node/limits.h"
 #include "node/ports.h"
 #include "node/storage/storage.h"
@@ -54,15 +55,19 @@ struct member {
     uint64_t notice_serial;     // of its last notice about recovery copies that was handled
     uint64_t documents_fetched; // its progress, from its last heartbeat
     uint64_t entries_received;
-    bool access_synced;                // both nodes have each other's access list
-    bool access_inflight;              // a request for that is in progress
-    bool access_partial;               // that request carries only a part of what the member lacks
-    bool access_old;                   // the member runs weft 0.9, which does not send its version
+    bool access_synced;   // both nodes have each other's access list
+    bool access_inflight; // a request for that is in progress
+    bool access_again;    // the list has got edits from another shard since the last request
+    bool access_partial;  // that request carries only a part of what the member lacks
+    bool access_old;      // the member runs weft 0.9, which does not send its version
     struct weft_buffer access_version; // of its list, as of its last response; empty: not known
     uint64_t access_sent_ms;           // when the last request was sent
     uint64_t clock_skew_ms;   // how much its clock differs at least; 0: too little to matter
     uint64_t access_retry_ms; // wait until then, after a failure
     uint64_t access_edits;    // how many edits of the access list it has confirmed
+    uint64_t imports;         // how much of handover.feed it has on its disk
+    struct slot_set released; // slots that it does not hold; everything that it stored is here
+    struct contact *contact;  // NULL, unless this is a part of that contact and no real member
 };
 
 /// Whether the cluster uses operations that weft 0.9 does not understand (upgrade.h).
@@ -101,7 +106,7 @@ struct pipe {
 
 // ------------------------------------------------------------------------------------- catching up
 
-enum pull_kind { PULL_RANGE, PULL_CHANGED, PULL_FETCH, PULL_ACCESS };
+enum pull_kind { PULL_RANGE, PULL_CHANGED, PULL_FETCH, PULL_ACCESS, PULL_SHARD };
 
 struct pull {
     uint64_t ticket; // 0: free
@@ -132,6 +137,7 @@ struct fetch {
     uint32_t position;     // in the batch of that pull
     uint64_t requested_ms; // when that pull began, or when the fetch was added
     bool refused;          // the last response said that the member cannot read the document
+    bool is_foreign;       // `incarnation` is the alias of a contact in another shard
     bool missed_epoch;     // an epoch ended while this node was not looking
     uint32_t failures;
     uint32_t missing; // answers that lacked something that the own journal depends on
@@ -174,6 +180,7 @@ struct comparison {
     struct journal_position compared; // where it starts (compare_checkpoint.h)
     struct journal_position followed; // the same
     struct journal_position next;     // where the next comparison can start
+    bool is_foreign;                  // with a contact in another shard
     bool from_source;                 // the member was a source (catch_up.h) when it began
     bool incomplete;                  // the member could not read some documents
     struct weft_buffer cursor;
@@ -220,6 +227,70 @@ struct digest_sweep {
     bool moved;                         // the last step found a document
 };
 
+// ------------------------------------------------------------------------------------------ shards
+
+enum job_stage {
+    JOB_IDLE,
+    JOB_ASKING,          // which slots the contact holds
+    JOB_COMPARING,       // documents
+    JOB_FETCHING_COPIES, // recovery copies
+    JOB_CONFIRMING,      // that the contact is still the same process
+    JOB_REPLICATING,     // to the members
+};
+
+/// One round of fetching from another shard (handover.h).
+struct job {
+    enum job_stage stage;
+    struct slot_set slots;   // that are compared
+    struct slot_set copied;  // those that this shard can serve afterwards
+    struct slot_set drained; // those of which the other shard has nothing more afterwards
+    uint64_t stamp;          // of the `from` lines when it began
+    uint64_t process;        // the incarnation of the contact then
+    uint64_t began_ms;
+    uint64_t next_ms;                   // when the next one may begin
+    uint32_t rounds;                    // jobs that took too long for a switch
+    struct journal_position checkpoint; // up to which earlier jobs have compared `slots`
+    struct journal_position reached;    // the same for this one
+    bool is_compared;
+    bool is_ahead;     // the contact has yet to end an epoch that has ended here
+    bool is_fetching;  // recovery copies
+    bool has_copies;   // it fetches them
+    bool is_announced; // the members were notified of everything that jobs have fetched
+};
+
+/// A node of another shard (contacts.h).
+struct contact {
+    struct member member; // for pulls. Its incarnation is an alias, and it is named after its shard
+    char shard[SHARD_NAME_BYTES_MAX + 1];
+    uint32_t address_index; // of the next address to try
+    uint32_t failures;      // since the last success
+    bool failed;            // another address must be tried
+    bool asking;            // a PULL_SHARD is in progress
+    bool was_listed;        // its shard has been in the map
+    bool logged;            // that its shard is unreachable
+    // From its last response:
+    uint64_t process; // its incarnation
+    struct slot_set held;
+    struct slot_set released; // see handover_released()
+    struct job job;
+};
+
+/// The slots that this node has (handover.h).
+struct handover {
+    struct record_slots stored; // on disk, so this is what counts
+    struct record_slots staged; // in a batch, if `is_staged`
+    struct record_slots next;   // to be staged
+    bool is_recorded;           // the store has a record; otherwise `stored` is the default
+    bool is_staged;
+    bool is_registered;          // this process has written its line
+    bool is_registering;         // that line is not on disk yet
+    struct slot_set late;        // slots that need a `from` line
+    struct slot_set late_staged; // slots whose line is not on disk yet
+    struct slot_set recovering;  // served, held by no member, and requested from all other shards
+    uint64_t feed;               // the one that counts imports; 0: none yet
+    uint64_t imports;
+};
+
 // --------------------------------------------------------------------------------------- the layer
 
 struct cluster {
@@ -264,6 +335,10 @@ struct cluster {
     struct idmap fetch_index; // by hash of the name, chained
     uint32_t fetch_count;
     struct comparison comparisons[COMPARISONS_MAX];
+
+    struct contact *contacts[SHARDS_MAX];
+    uint32_t contact_count;
+    struct handover handover;
 
     struct barrier barriers[BARRIERS_MAX];
     uint64_t next_barrier;

@@ -153,10 +153,9 @@ static void pick(struct node *node)
     changed(node);
 }
 
-void cluster_id_received(struct node *node, struct member *member, const struct cluster_ids *ids)
+void cluster_id_merge(struct node *node, const struct cluster_ids *ids)
 {
     bool known = node->cluster.identity.ids.count > 0;
-    member->cluster = *ids;
     if (cluster_ids_merge(&node->cluster.identity.ids, ids)) {
         node->cluster.identity.joining = known;
         changed(node);

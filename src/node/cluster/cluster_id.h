@@ -31,8 +31,8 @@ static inline bool cluster_id_is_awaited(const struct node *node)
 /// Finds the address of a seed or member that has not been heard yet.
 /// @return Borrowed until the members change; NULL if there is none.
 const char *cluster_id_find_unanswered(const struct node *node);
-/// Adopts the ids in a member's heartbeat.
-void cluster_id_received(struct node *node, struct member *member, const struct cluster_ids *ids);
+/// Adopts the ids of a member, or of a node of another shard.
+void cluster_id_merge(struct node *node, const struct cluster_ids *ids);
 /// Chooses an id if nobody else can, and decides whether clients may be told. Called every tick and
 /// after each commit. Cost: O(1) once clients may be told.
 void cluster_id_check(struct node *node);

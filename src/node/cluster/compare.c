@@ -54,22 +54,28 @@ static void reset(struct node *node, struct comparison *comparison)
     comparison->incarnation = 0;
 }
 
-/// Returns whether another comparison may start. It would fetch much the same documents, so it
-/// starts only if the others take long.
-static bool may_begin(const struct node *node)
+/// Returns whether another comparison may start. With a member, it would fetch much the same
+/// documents, so it starts only if the others take long. Contacts may use half of the places.
+static bool may_begin(const struct node *node, const struct member *member)
 {
-    for (uint32_t i = 0; i < COMPARISONS_MAX; i++)
-        if (node->cluster.comparisons[i].incarnation != 0 &&
-            node->now_ms - node->cluster.comparisons[i].started_ms < COMPARISON_PATIENCE_MS)
-            return false;
-    return true;
+    uint32_t contacts = 0;
+    bool is_early = false;
+    for (uint32_t i = 0; i < COMPARISONS_MAX; i++) {
+        const struct comparison *other = &node->cluster.comparisons[i];
+        if (other->incarnation == 0)
+            continue;
+        contacts += other->is_foreign;
+        is_early |= !other->is_foreign && node->now_ms - other->started_ms < COMPARISON_PATIENCE_MS;
+    }
+    return member->contact ? contacts < COMPARISONS_MAX / 2 : !is_early;
 }
 
-void compare_begin(struct node *node, struct member *member)
+bool compare_begin(struct node *node, struct member *member)
 {
     struct comparison *comparison = find(node, 0);
-    if (!comparison || find(node, member->incarnation) || !may_begin(node))
-        return;
+    if (!comparison || find(node, member->incarnation) || !may_begin(node, member))
+        return false;
+    comparison->is_foreign = member->contact != NULL;
     comparison->incarnation = member->incarnation;
     comparison->first_page = true;
     comparison->pages_done = false;
@@ -80,6 +86,11 @@ void compare_begin(struct node *node, struct member *member)
     comparison->incomplete = false;
     comparison->from_source = catch_up_is_source(node, member);
     comparison->compared = comparison->followed = (struct journal_position){0};
+    if (member->contact) {
+        comparison->compared = member->contact->job.checkpoint;
+        pull_soon(node);
+        return true;
+    }
     if (!node->cluster.unsure) { // otherwise any document may have lost an edit
         comparison->compared =
             compare_checkpoint_load(node, CHECKPOINT_COMPARED, member->incarnation);
@@ -88,6 +99,7 @@ void compare_begin(struct node *node, struct member *member)
     }
     node->metrics.comparisons++;
     node_log(node, NODE_LOG_INFO, "comparison_began", "peer=%s", member->name);
+    return true;
 }
 
 static void give_up(struct node *node, struct comparison *comparison)
@@ -115,6 +127,8 @@ static void request_page(struct node *node, struct comparison *comparison, struc
         .count_max = PULL_PAGE_NAMES,
     };
     request.self.incarnation = node->storage.incarnation;
+    if (member->contact)
+        request.slots = member->contact->job.slots;
     struct pack_writer writer = node_begin_message(node, &request);
     if (pack_writer_end(&writer) == WEFT_OK) {
         comparison->inflight =
@@ -157,7 +171,16 @@ static void adopt_feeds(struct node *node, struct peer_list list)
 static void finish(struct node *node, struct comparison *comparison, struct member *member)
 {
     assert(!comparison->first_page && !comparison->incomplete && comparison->fetches == 0);
+    if (member->contact) {
+        struct job *job = &member->contact->job;
+        job->is_compared = true;
+        job->reached = job->is_ahead ? job->checkpoint : comparison->next;
+        reset(node, comparison);
+        return;
+    }
     adopt_feeds(node, feed_list_read(&comparison->feeds));
+    // With shards, a move may be waiting for this node.
+    node->cluster.synced_due |= node->access.map != NULL;
     // A member that is sure names at least its own feed.
     member->unsure = comparison->feeds.count == 0;
     if (node->cluster.unsure && (!member->unsure || nobody_is_sure(node))) {
@@ -190,7 +213,9 @@ static void advance(struct node *node, struct comparison *comparison)
     if (failed || (done && comparison->incomplete)) {
         if (!failed && comparison->from_source)
             catch_up_exhausted(node, member);
-        if (member)
+        if (member && member->contact)
+            member->contact->failed = true;
+        else if (member)
             member->pull_after_ms = node->now_ms + 4 * PULL_RETRY_MS;
         give_up(node, comparison);
         return;

@@ -29,6 +29,7 @@
 
 struct page {
     struct node *node;
+    const struct peer_message *request;
     struct weft_buffer names; // u32 size, name, ...; the names in this page, each once
     uint32_t count;
     uint32_t count_max;
@@ -285,7 +286,9 @@ static uint32_t put_items(struct page *page, uint32_t *count_out, bool *dirty_ou
         size_t before = page->node->scratch.size;
         if (page->node->metrics.documents_loads >= loads && page->loaded_bytes >= PULL_LOAD_BYTES)
             break;
-        page->status = put_item(page, span_next(&page->names, &at), dirty_out);
+        struct span name = span_next(&page->names, &at);
+        if (compare_includes(page->request, name))
+            page->status = put_item(page, name, dirty_out);
         if (page->status || *dirty_out)
             break;
         *count_out += page->node->scratch.size > before;
@@ -315,7 +318,7 @@ enum weft_status compare_collect(struct node *node, const struct peer_message *r
                                  bool *dirty_out)
 {
     struct peer_message chosen = choose_checkpoint(node, request);
-    struct page page = {.node = node, .count_max = request->count_max};
+    struct page page = {.node = node, .request = request, .count_max = request->count_max};
     if (page.count_max == 0 || page.count_max > PULL_PAGE_NAMES)
         page.count_max = PULL_PAGE_NAMES;
     weft_buffer_init(&page.names, &node->allocator);

@@ -5,6 +5,7 @@
 #include "base/spans.h"
 #include "node/basics/erasure.h"
 #include "node/cluster/catch_up.h"
+#include "node/cluster/compare.h"
 #include "node/cluster/fetch.h"
 #include "node/rooms/yjs_log.h"
 #include "node/storage/doc_store.h"
@@ -44,7 +45,8 @@ static bool add_record(void *context, struct span key, struct span value)
     }
     page->scanned++;
     page->scanned_bytes += value.size;
-    if (!value.data || (page->request->local_only && !doc_store_is_local_part(part, value)))
+    if (!value.data || !compare_includes(page->request, document) ||
+        (page->request->local_only && !doc_store_is_local_part(part, value)))
         return true;
     page->count += 2;
     if (span_push(&page->records, key) || span_push(&page->records, value))
@@ -143,12 +145,13 @@ void copies_put_notices(struct node *node, struct pack_writer *writer)
 void copies_receive_notices(struct node *node, struct member *member, struct peer_list notices)
 {
     struct peer_notice notice;
-    while (catch_up_is_done(node) && peer_next_notice(&notice, &notices)) {
+    while (catch_up_is_serving(node) && peer_next_notice(&notice, &notices)) {
         if (notice.serial <= member->notice_serial)
             continue;
         // A fetch that is in progress may miss the new parts, so wait for the next heartbeat.
-        if (fetch_add(node, FETCH_LOCAL_COPIES, member->incarnation, notice.document, NULL) !=
-            FETCH_ADDED)
+        bool is_whole = notice.document.size == 0 && (member->flags & PEER_IMPORTS);
+        if (fetch_add(node, is_whole ? FETCH_COPIES : FETCH_LOCAL_COPIES, member->incarnation,
+                      notice.document, NULL) != FETCH_ADDED)
             return;
         member->notice_serial = notice.serial;
         if (notice.document.size == 0)

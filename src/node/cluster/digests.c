@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/cluster/fetch.h"
 #include "node/rooms/room.h"
@@ -137,7 +138,8 @@ void digests_check(struct node *node, struct member *member, struct peer_list di
         return;
     while (peer_next_digest(&item, &digests)) {
         struct peer_digest own;
-        if (!is_quiet(node, item.document))
+        // Old copies of another shard's documents may have been compacted away here.
+        if (!is_quiet(node, item.document) || !shard_map_wants(node, item.document))
             continue;
         enum weft_status status = digests_of(node, item.document, &own);
         struct document *document = documents_find(node, item.document);

@@ -47,6 +47,25 @@ static void compare_chains(struct node *node, const struct fetch *fetch)
     }
 }
 
+/// Returns the contact in another shard that a fetch asks, or NULL.
+static struct contact *contact_of(const struct node *node, const struct fetch *fetch)
+{
+    const struct member *member = fetch->is_foreign ? members_find(node, fetch->incarnation) : NULL;
+    return member ? member->contact : NULL;
+}
+
+/// Reports the end of a fetch of all recovery copies.
+static void end_all_copies(struct node *node, const struct fetch *fetch, bool done)
+{
+    struct contact *contact = contact_of(node, fetch);
+    if (!fetch->is_foreign) {
+        catch_up_copies_fetched(node, !done && fetch->reason == FETCH_COPIES);
+    } else if (contact) {
+        contact->job.is_fetching = false;
+        contact->failed |= !done;
+    }
+}
+
 /// Removes a fetch that is done or was given up.
 static void end(struct node *node, struct fetch *fetch, bool done)
 {
@@ -59,7 +78,7 @@ static void end(struct node *node, struct fetch *fetch, bool done)
     else if (fetch->reason == FETCH_COMPARE)
         compare_fetched(node, fetch->incarnation, done);
     if (is_for_copies(fetch) && fetch->name_size == 0)
-        catch_up_copies_fetched(node, !done && fetch->reason == FETCH_COPIES);
+        end_all_copies(node, fetch, done);
     node->metrics.documents_fetched +=
         done && fetch->reason != FETCH_CHAINS && !is_for_copies(fetch);
     fetch_remove(node, fetch);
@@ -146,6 +165,8 @@ static bool encode_request(struct node *node, struct fetch *fetch)
         request.type = PEER_PULL_COPIES;
         request.local_only = fetch->reason == FETCH_LOCAL_COPIES;
         request.cursor = span_of_buffer(&fetch->cursor);
+        if (contact_of(node, fetch))
+            request.slots = contact_of(node, fetch)->job.slots;
     } else if (fetch->reason == FETCH_CHAINS) {
         status = request_chains(node, fetch, &request);
     } else {
@@ -168,8 +189,8 @@ static bool encode_request(struct node *node, struct fetch *fetch)
 /// Counts the pulls for documents that are in progress with each member.
 static void count_fetches(struct node *node)
 {
-    for (uint32_t i = 0; i < node->cluster.member_count; i++)
-        node->cluster.members[i]->fetches = 0;
+    for (uint32_t i = 0; members_or_contact(node, i); i++)
+        members_or_contact(node, i)->fetches = 0;
     for (uint32_t i = 0; i < PULLS_MAX; i++) {
         const struct pull *pull = &node->cluster.pulls[i];
         struct member *member =
@@ -307,8 +328,8 @@ void fetch_run(struct node *node)
         else if (!member)
             fetch->not_before_ms = node->now_ms + PULL_RETRY_MS;
     }
-    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
-        struct member *member = node->cluster.members[i];
+    for (uint32_t i = 0; members_or_contact(node, i); i++) {
+        struct member *member = members_or_contact(node, i);
         while ((member->flags & PEER_EXTENDED) && may_send_batch(node, member) &&
                send_batch(node, member))
             member->fetches++;
@@ -349,16 +370,15 @@ static bool take_pieces(struct node *node, struct fetch *fetch, struct room *roo
     struct peer_list pieces = message->entries;
     struct span delta;
     int order = weft_epoch_compare(&message->epoch, &room->head.epoch);
+    struct contact *contact = contact_of(node, fetch);
+    if (contact) {
+        contact->job.is_ahead |= order < 0;
+        contact->job.is_announced &= order < 0 || (order == 0 && pieces.count == 0);
+    }
     if (order < 0)
         return true; // the peer is behind, and its epoch has ended
-    if (!epoch_is_credible(room, &message->epoch) || !journal_writable(node, NULL) ||
-        node->storage.pending->failed)
+    if (!epoch_adopt(node, room, &message->epoch))
         return false;
-    if (order > 0 && (epoch_begin(node, room, &message->epoch, false, (struct span){0}) ||
-                      stage_loose(node, room, RECORD_EPOCH, (struct span){0}))) {
-        journal_fail(node);
-        return false;
-    }
     bool stalled = false;
     fetch->missed_epoch |= order > 0;
     *more_out = message->more;
@@ -395,6 +415,8 @@ static void receive_chains(struct node *node, struct fetch *fetch,
 static void receive_copies(struct node *node, struct fetch *fetch,
                            const struct peer_message *message)
 {
+    if (fetch->name_size > 0 && message->entries.count > 0)
+        journal_note_slot(node, fetch_name(fetch));
     if (!copies_receive(node, message->entries) ||
         weft_buffer_reserve(&fetch->cursor, message->cursor.size)) {
         fail(node, fetch);

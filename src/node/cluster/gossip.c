@@ -6,13 +6,16 @@
 #include <string.h>
 
 #include "base/spans.h"
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/cluster/catch_up.h"
 #include "node/cluster/cluster_id.h"
 #include "node/cluster/compare.h"
 #include "node/cluster/compare_checkpoint.h"
+#include "node/cluster/contacts.h"
 #include "node/cluster/copies.h"
 #include "node/cluster/digests.h"
+#include "node/cluster/handover.h"
 #include "node/cluster/members.h"
 #include "node/cluster/members_dial.h"
 #include "node/cluster/pull.h"
@@ -64,10 +67,13 @@ static bool send_entries(struct node *node, const struct weft_buffer *entries, s
 {
     struct peer_message message = {
         .type = PEER_ENTRIES, .self = self_of(node), .wants_synced = wants_synced};
+    if (!shard_map_is_first(node))
+        message.shard = span_of_text(node->shard);
     struct pack_writer writer = node_begin_message(node, &message);
     pack_array(&writer, count);
     for (uint32_t i = 0; i < count; i++)
         pack_bin(&writer, span_next(entries, &at));
+    peer_put_shard(&writer, &message);
     return send(node, &writer);
 }
 
@@ -157,12 +163,18 @@ void gossip_beat(struct node *node, bool now)
         (disk_is_well(node) ? 0U : PEER_READ_ONLY) | (node->leaving ? PEER_LEAVING : 0U) |
         (node->cluster.identity.seeking ? PEER_SEEKING : 0U) | (node->guard ? PEER_GUARDED : 0U);
     message.flags |= upgrade_flags(node);
+    if (shard_map_is_active(node) || !shard_map_is_first(node)) {
+        message.flags |= PEER_SHARDED | (node->cluster.handover.imports > 0 ? PEER_IMPORTS : 0U);
+        message.shard = span_of_text(node->shard);
+        message.slots = node->cluster.handover.stored.held;
+    }
     struct pack_writer writer = node_begin_message(node, &message);
     put_members(node, &writer);
     feeds_put_list(node, &writer, true, FEEDS_NEEDED);
     digests_put(node, &writer);
     peer_put_heartbeat_end(&writer, &message);
     copies_put_notices(node, &writer);
+    peer_put_shard(&writer, &message);
     if (send(node, &writer)) {
         node->cluster.beat_ms = node->now_ms;
         node->cluster.beat_soon = false;
@@ -220,6 +232,8 @@ static void take_list(struct node *node, struct member *member, struct peer_list
     member->lag_ms = member->lag == 0 ? 0 : member->lag_ms > 0 ? member->lag_ms : node->now_ms;
     member->behind = member->lag > 0;
     member->own_synced = feeds_own(node)->peer_prefix;
+    const struct feed *imports = feeds_find(node, node->cluster.handover.feed);
+    member->imports = imports ? imports->peer_prefix : 0;
     node->metrics.lag_entries = 0;
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
         if (node->cluster.members[i]->lag > node->metrics.lag_entries)
@@ -237,8 +251,6 @@ static void take_list(struct node *node, struct member *member, struct peer_list
 static void take_heartbeat(struct node *node, const struct peer_message *message)
 {
     node->metrics.gossip_heartbeats_received++;
-    if (node->insecure && (message->flags & PEER_GUARDED))
-        node->pending_flags |= NODE_EXPOSED;
     const struct member *before = members_find(node, message->self.incarnation);
     bool met = before && before->met;
     bool joining = catch_up_is_joining(node, message);
@@ -254,7 +266,8 @@ static void take_heartbeat(struct node *node, const struct peer_message *message
             feeds_prefix(node, message->self.continues) > message->self.continued_to;
         node->cluster.beat_soon = true;
     }
-    cluster_id_received(node, member, &message->cluster);
+    member->cluster = message->cluster;
+    cluster_id_merge(node, &message->cluster);
     take_list(node, member, message->feeds);
     if (member->lag == 0 && !compare_any(node)) {
         member->settled_ms = node->now_ms;
@@ -263,6 +276,7 @@ static void take_heartbeat(struct node *node, const struct peer_message *message
     if (member->lag == 0)
         compare_checkpoint_follow(node, member, message->journal);
     catch_up_heartbeat(node, member, message, joining);
+    handover_heartbeat(node, member, message);
     copies_receive_notices(node, member, message->notices);
 }
 
@@ -282,10 +296,16 @@ bool gossip_message(struct node *node, struct pipe_id pipe, struct span bytes,
     }
     switch (message.type) {
     case PEER_ENTRIES:
-        receive_entries(node, &message);
+        if (!contacts_is_foreign(node, &message))
+            receive_entries(node, &message);
         break;
     case PEER_HEARTBEAT:
-        take_heartbeat(node, &message);
+        if (node->insecure && (message.flags & PEER_GUARDED))
+            node->pending_flags |= NODE_EXPOSED;
+        if (contacts_is_foreign(node, &message))
+            contacts_heartbeat(node, &message);
+        else
+            take_heartbeat(node, &message);
         break;
     case PEER_PRESENCE:
         *presence_out = message;

@@ -10,7 +10,17 @@
 
 #include "node/state.h"
 
-/// Finds a member.
+/// Returns the members one by one, then the contacts in other shards (contacts.h), then NULL.
+static inline struct member *members_or_contact(const struct node *node, uint32_t index)
+{
+    const struct cluster *cluster = &node->cluster;
+    if (index < cluster->member_count)
+        return cluster->members[index];
+    index -= cluster->member_count;
+    return index < cluster->contact_count ? &cluster->contacts[index]->member : NULL;
+}
+
+/// Finds a member, or a contact by its alias.
 /// @return NULL if it is unknown.
 struct member *members_find(const struct node *node, uint64_t incarnation);
 /// Loads the members known before the restart, and dials them and the given seeds.

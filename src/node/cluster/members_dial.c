@@ -23,10 +23,11 @@ static struct seed *find_seed(struct node *node, struct span address)
 
 struct member *members_find(const struct node *node, uint64_t incarnation)
 {
-    for (uint32_t i = 0; i < node->cluster.member_count; i++)
-        if (node->cluster.members[i]->incarnation == incarnation)
-            return node->cluster.members[i];
-    return NULL;
+    struct member *member;
+    for (uint32_t i = 0; (member = members_or_contact(node, i)); i++)
+        if (member->incarnation == incarnation)
+            break;
+    return member;
 }
 
 static void dial(struct node *node, const char *address)
@@ -114,6 +115,17 @@ enum weft_status members_add_seed(struct node *node, struct span address)
     copy[address.size] = '\0';
     node->cluster.seeds[node->cluster.seed_count++] = (struct seed){copy, false};
     return WEFT_OK;
+}
+
+bool members_remove_seed(struct node *node, struct span address)
+{
+    struct seed *seed = find_seed(node, address);
+    if (!seed)
+        return false;
+    node->transport->hang_up(node->transport, address);
+    node_free(node, seed->address, address.size + 1);
+    *seed = node->cluster.seeds[--node->cluster.seed_count];
+    return true;
 }
 
 void members_note_dialing(struct node *node, struct member *member)

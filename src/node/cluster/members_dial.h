@@ -10,6 +10,9 @@
 
 /// Adds a seed. Ignores empty and known addresses.
 WEFT_MUST_USE enum weft_status members_add_seed(struct node *node, struct span address);
+/// Stops dialing an address for good.
+/// @return false if it is no seed.
+bool members_remove_seed(struct node *node, struct span address);
 void members_dial(struct node *node, struct member *member);
 void members_hang_up(struct node *node, struct member *member);
 /// Notes that a member's address may be dialed already, as a seed.

@@ -7,6 +7,7 @@
 #include "node/basics/basics.h"
 #include "node/cluster/catch_up.h"
 #include "node/cluster/compare.h"
+#include "node/cluster/contacts.h"
 #include "node/cluster/fetch.h"
 #include "node/cluster/members.h"
 #include "node/cluster/replicas.h"
@@ -42,6 +43,7 @@ static bool may_request(const struct node *node, const struct member *member)
 void pull_schedule(struct node *node)
 {
     node->cluster.pull_due = false;
+    contacts_run(node);
     if (!node->opened || !journal_writable(node, NULL) || node->storage.pending->failed ||
         node->storage.journal_full)
         return;
@@ -140,6 +142,8 @@ static void pull_failed(struct node *node, const struct pull *pull, struct membe
     node->metrics.pulls_failed++;
     if (member)
         member->pull_after_ms = node->now_ms + PULL_RETRY_MS;
+    if (member && member->contact && pull->kind != PULL_FETCH)
+        member->contact->failed = true;
     if (pull->kind == PULL_CHANGED)
         compare_failed(node, pull->incarnation);
     else if (pull->kind == PULL_FETCH)
@@ -153,6 +157,7 @@ static bool fits(enum pull_kind kind, enum peer_type type)
     return (kind == PULL_RANGE && type == PEER_RANGE) ||
            (kind == PULL_CHANGED && type == PEER_CHANGED) ||
            (kind == PULL_ACCESS && type == PEER_DOCUMENT) ||
+           (kind == PULL_SHARD && type == PEER_SHARD) ||
            (kind == PULL_FETCH &&
             (type == PEER_DOCUMENT || type == PEER_CHAINS || type == PEER_BATCH));
 }
@@ -185,6 +190,8 @@ void pull_reply(struct node *node, uint64_t ticket, enum weft_status status, str
         fetch_response(node, ticket, member, &message);
     else if (pull.kind == PULL_ACCESS)
         spread_reply(node, member, &message, pull.edits);
+    else if (member && member->contact)
+        contacts_status(node, member->contact, &message);
     else if (member)
         take_range(node, member, &message);
 }

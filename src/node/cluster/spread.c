@@ -3,15 +3,19 @@
 #include "node/cluster/spread.h"
 
 #include "node/access/list.h"
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/cluster/catch_up.h"
 #include "node/cluster/cluster_id.h"
 #include "node/cluster/members.h"
 #include "node/rooms/edit.h"
+#include "node/rooms/epoch.h"
 #include "node/rooms/room.h"
 
 bool spread_reaches(const struct node *node, const struct member *member)
 {
+    if (member->contact)
+        return member->met;
     bool recent =
         node->cluster.spread_ms && node->now_ms - node->cluster.spread_ms < ACCESS_WAIT_MS;
     return member->state == MEMBER_HERE && member->pull_address[0] &&
@@ -27,23 +31,31 @@ static bool was_complete(const struct node *node)
 void spread_changed(struct node *node)
 {
     node->cluster.spread_ms = node->now_ms;
-    for (uint32_t i = 0; i < node->cluster.member_count; i++)
-        node->cluster.members[i]->access_synced = false;
+    for (uint32_t i = 0; members_or_contact(node, i); i++)
+        members_or_contact(node, i)->access_synced = false;
 }
 
 // ----------------------------------------------------------------------------------------- replies
 
-bool spread_take(struct node *node, const struct weft_epoch *epoch, struct peer_list deltas)
+bool spread_take(struct node *node, const struct weft_epoch *epoch, struct peer_list deltas,
+                 bool is_member)
 {
     struct room *room;
     struct span delta;
     if (room_open(node, span_of_text(ACCESS_LIST), &room))
         return false;
-    if (weft_epoch_compare(epoch, &room->head.epoch) != 0)
-        return false; // deleted before there was access control; the feeds bring the new epoch
+    // It was deleted before there was access control. Feeds bring the new epoch, but no feed leads
+    // to a new shard.
+    int order = weft_epoch_compare(epoch, &room->head.epoch);
+    if (order > 0 && !shard_map_is_first(node) && epoch_adopt(node, room, epoch))
+        order = 0;
+    if (order != 0)
+        return false;
     bool taken = true;
     while (taken && peer_next_bytes(&delta, &deltas))
         taken = edit_admit_loose(node, room, delta, false) == EDIT_ADMITTED;
+    for (uint32_t i = 0; !is_member && node->access.changed && i < node->cluster.member_count; i++)
+        node->cluster.members[i]->access_again = node->access.map || !shard_map_is_first(node);
     access_list_refresh(node);
     room_settle(node, room);
     return taken;
@@ -89,18 +101,22 @@ void spread_reply(struct node *node, struct member *member, const struct peer_me
         weft_buffer_init(&member->access_version, &node->allocator);
     }
     if (message->response != PEER_STATUS_OK ||
-        !spread_take(node, &message->epoch, message->entries)) {
+        !spread_take(node, &message->epoch, message->entries, member && !member->contact)) {
         spread_failed(node, member);
         return;
     }
     // A member that is catching up may lack the list too.
+    // The whole shard may have been away, so with other shards only their word counts.
     node->cluster.access_ready |=
-        !message->more && (was_complete(node) || (member && !(member->flags & PEER_CATCHING_UP)));
+        !message->more && (node->cluster.contact_count == 0 || (member && member->contact)) &&
+        (was_complete(node) || (member && !(member->flags & PEER_CATCHING_UP)));
     node->pending_flags |= NODE_REPLICATED; // somebody may be waiting for this
     if (!member)
         return;
     if (weft_buffer_append(&member->access_version, message->version.data, message->version.size))
         member->access_retry_ms = node->now_ms + PULL_RETRY_MS;
+    if (member->contact && member->contact->job.stage == JOB_IDLE)
+        member->contact->failures = 0;
     member->access_old = message->wall_ms == 0;
     if (!member->access_old)
         compare_clocks(node, member, message->wall_ms);
@@ -115,7 +131,8 @@ void spread_reply(struct node *node, struct member *member, const struct peer_me
 
 bool spread_ready(const struct node *node)
 {
-    bool alone = node->cluster.seed_count == 0 && members_count(node) == 0;
+    bool alone = node->cluster.seed_count == 0 && members_count(node) == 0 &&
+                 node->cluster.contact_count == 0;
     return !node->guard || node->cluster.access_ready || alone ||
            (was_complete(node) && node->now_ms - node->started_ms >= ACCESS_WAIT_MS);
 }
@@ -133,9 +150,9 @@ uint32_t spread_count(const struct node *node, uint64_t edits, bool skip_old)
 
 bool spread_waits(const struct node *node, uint64_t edits)
 {
-    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
-        const struct member *member = node->cluster.members[i];
-        if (spread_reaches(node, member) && member->access_edits < edits)
+    for (uint32_t i = 0; members_or_contact(node, i); i++) {
+        const struct member *member = members_or_contact(node, i);
+        if ((member->contact || spread_reaches(node, member)) && member->access_edits < edits)
             return true;
     }
     return false;

@@ -6,7 +6,7 @@
 //              <-- its version and clock, what this node lacks --
 //
 // After a change, every connected member is asked; after a start or when a member returns, that
-// one. Private to node/. May include: node/state.h.
+// one. The contacts in other shards are asked like members, and every 10 s. Private to node/. May include: node/state.h.
 #ifndef WEFT_NODE_SPREAD_H
 #define WEFT_NODE_SPREAD_H
 
@@ -29,8 +29,10 @@ uint32_t spread_count(const struct node *node, uint64_t edits, bool skip_old);
 bool spread_waits(const struct node *node, uint64_t edits);
 
 /// Adopts a member's edits of the list.
+/// @param is_member False for another shard's node: its edits are passed on to the members.
 /// @return false: not now.
-bool spread_take(struct node *node, const struct weft_epoch *epoch, struct peer_list deltas);
+bool spread_take(struct node *node, const struct weft_epoch *epoch, struct peer_list deltas,
+                 bool is_member);
 /// Handles a reply.
 /// @param member NULL if it is not known any more.
 void spread_reply(struct node *node, struct member *member, const struct peer_message *message,

@@ -6,6 +6,7 @@
 
 #include "base/spans.h"
 #include "node/basics/basics.h"
+#include "node/cluster/members.h"
 #include "node/cluster/pull.h"
 #include "node/cluster/spread.h"
 #include "node/rooms/room.h"
@@ -74,13 +75,15 @@ void spread_run(struct node *node)
 {
     struct room *room = node->access.list;
 
-    if (!node->guard || !room || !node->opened)
+    if (!room || !node->opened)
         return;
     node->cluster.access_ready = spread_ready(node); // a member that joins later does not undo that
-    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
-        struct member *member = node->cluster.members[i];
+    for (uint32_t i = 0; members_or_contact(node, i); i++) {
+        struct member *member = members_or_contact(node, i);
         // A clock may be set at any time, so they are compared again from time to time.
-        if (node->now_ms - member->access_sent_ms >= CLOCK_COMPARE_MS)
+        if (node->now_ms - member->access_sent_ms >=
+                (member->contact ? SHARD_EXCHANGE_MS : CLOCK_COMPARE_MS) ||
+            member->access_again)
             member->access_synced = false;
         if (member->access_synced || member->access_inflight || !spread_reaches(node, member) ||
             node->now_ms < member->access_retry_ms)
@@ -88,6 +91,7 @@ void spread_run(struct node *node)
         if (!room_clean(room) || write_request(node, room, member))
             return; // only edits on disk are sent
         member->access_sent_ms = node->now_ms;
+        member->access_again = false;
         member->access_inflight =
             pull_send(node, PULL_ACCESS, member, span_of_buffer(&node->message));
     }

@@ -461,6 +461,20 @@ static bool is_new_kind(struct node *node, const struct request_params *params)
             rule_key_of(params->grantee, RULE_REVOKE).whom == WHOM_PERSON);
 }
 
+static void put_unconfirmed_shards(struct json *json, const struct node *node, uint64_t edits)
+{
+    json_name(json, "unconfirmed_shards");
+    json_raw(json, "[");
+    for (uint32_t i = 0, count = 0; i < node->cluster.contact_count; i++) {
+        const struct contact *contact = node->cluster.contacts[i];
+        if (contact->member.access_edits >= edits)
+            continue;
+        json_raw(json, count++ > 0 ? "," : "");
+        json_put_string(json, span_of_text(contact->shard));
+    }
+    json_raw(json, "]");
+}
+
 bool request_respond_spread(struct node *node, struct request *request)
 {
     if (request->params.endpoint == &endpoint_record_invitation) {
@@ -478,6 +492,8 @@ bool request_respond_spread(struct node *node, struct request *request)
     json_add_u64(&json, "in_force",
                  spread_count(node, request->list_edits, is_new_kind(node, &request->params)));
     json_add_u64(&json, "of", members_count(node) + 1);
+    if (node->cluster.contact_count > 0)
+        put_unconfirmed_shards(&json, node, request->list_edits);
     uint64_t until_ms = grant_end_ms(node, &request->params);
     if (until_ms != 0 && until_ms != RULE_FOREVER)
         json_add_u64(&json, "expires", until_ms / 1000);

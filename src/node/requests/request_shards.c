@@ -9,6 +9,7 @@
 #include "base/spans.h"
 #include "node/access/shard_map.h"
 #include "node/basics/json.h"
+#include "node/cluster/handover.h"
 #include "node/requests/request.h"
 
 #define NO_SHARD "no node of this shard has registered; start one with --shard"
@@ -127,7 +128,8 @@ void handle_list_shards(struct node *node, struct request_id id,
     weft_buffer_init(&body, &node->allocator);
     json_raw(&json, "{");
     json_add_string(&json, "shard", span_of_text(node->shard));
-    json_add_string(&json, "waiting", span_of_text(""));
+    char waiting[HANDOVER_STATUS_BYTES];
+    json_add_string(&json, "waiting", span_of_text(handover_status(waiting, node)));
     put_shards(&json, node->access.map, true);
     request_respond_json(node, id, 200, &json, NULL, NULL);
 }

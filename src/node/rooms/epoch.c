@@ -278,7 +278,21 @@ void epoch_save_part(struct node *node, struct room *room, const struct doc_stor
                                 node->clock->wall_ms(node->clock)))
         journal_fail(node);
     stage_room(node, room);
-    recovery_announce(node, room);
+    recovery_announce(node, document_name(room->document));
     yjs_log_copied(node, document_name(room->document));
     node->metrics.recoveries++;
+}
+
+bool epoch_adopt(struct node *node, struct room *room, const struct weft_epoch *epoch)
+{
+    if (!epoch_is_credible(room, epoch) || !journal_writable(node, NULL) ||
+        node->storage.pending->failed)
+        return false;
+    if (weft_epoch_compare(epoch, &room->head.epoch) > 0 &&
+        (epoch_begin(node, room, epoch, false, (struct span){0}) ||
+         stage_loose(node, room, RECORD_EPOCH, (struct span){0}))) {
+        journal_fail(node);
+        return false;
+    }
+    return true;
 }

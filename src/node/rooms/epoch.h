@@ -54,5 +54,9 @@ void epoch_save_to_recovery(struct node *node, struct room *room, const struct w
 /// Stores edits as a late part of a copy. The same edits are stored once.
 void epoch_save_part(struct node *node, struct room *room, const struct doc_store_copy *copy,
                      struct span delta);
+/// Begins and stages another node's epoch outside any feed, unless the room is in it already. It
+/// must not be older than the room's.
+/// @return false if it is not credible, or nothing can be stored now.
+bool epoch_adopt(struct node *node, struct room *room, const struct weft_epoch *epoch);
 
 #endif

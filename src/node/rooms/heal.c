@@ -39,7 +39,7 @@ static enum weft_status save_whole(struct node *node, struct room *room, struct 
     enum weft_status status = doc_store_save_recovery_whole(&parts, &node->storage.doc_store,
                                                             document_name(room->document), copy,
                                                             doc, node->clock->wall_ms(node->clock));
-    recovery_announce(node, room);
+    recovery_announce(node, document_name(room->document));
     node->metrics.recoveries += parts;
     stage_room(node, room);
     return status;

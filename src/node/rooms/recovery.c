@@ -57,12 +57,13 @@ uint64_t recovery_size(const struct room *room)
     return weft_doc_length(room->doc, WEFT_UTF8) + weft_doc_stats(room->doc).atoms;
 }
 
-void recovery_announce(struct node *node, const struct room *room)
+void recovery_announce(struct node *node, struct span name)
 {
     struct recovery_notice *notices = node->rooms.recovery_notices;
-    struct span name = document_name(room->document);
     uint32_t count = node->rooms.recovery_notice_count;
     uint64_t serial = count > 0 ? notices[count - 1].serial + 1 : 1;
+    if (name.size > 0)
+        journal_note_slot(node, name);
     // The new notice replaces one for the same document, or else the oldest if there is no room.
     uint32_t old = 0;
     while (old < count &&

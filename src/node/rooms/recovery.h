@@ -17,9 +17,9 @@ uint64_t recovery_bytes(struct node *node);
 bool recovery_charge(struct node *node, const struct room *room, uint64_t bytes);
 /// Estimates the size of a copy of the whole document in bytes.
 uint64_t recovery_size(const struct room *room);
-/// Notes that the recovery copies of a room's document grew, so that other nodes fetch the new
-/// parts.
-void recovery_announce(struct node *node, const struct room *room);
+/// Notes that the recovery copies of a document grew, so that other nodes fetch the new parts.
+/// @param name Empty: of all documents.
+void recovery_announce(struct node *node, struct span name);
 
 /// Deletes a recovery copy that nobody needs any more: up to RECOVERY_REMOVED_MAX of its parts.
 /// @param more_out Whether parts remain.

@@ -132,6 +132,19 @@ enum weft_status journal_put_meta(struct node *node, const char *key, uint64_t v
 
 // ----------------------------------------------------------------------------------------- staging
 
+void journal_note_slot(struct node *node, struct span name)
+{
+    if (node->access.map && !slot_is_shared(name))
+        slot_set_add(&node->storage.touched, slot_of(name));
+}
+
+struct slot_set journal_take_slots(struct node *node)
+{
+    struct slot_set touched = node->storage.touched;
+    node->storage.touched = (struct slot_set){0};
+    return touched;
+}
+
 enum weft_status journal_put(struct node *node, struct document *document, struct span value,
                              uint64_t *number_out)
 {
@@ -144,6 +157,7 @@ enum weft_status journal_put(struct node *node, struct document *document, struc
     if (node->store->put(node->store, STORE_JOURNAL, record_key_span(&key), value))
         batch->failed = true; // the store has lost the batch, and its commit will report that
     document_push(document, node->storage.journal_next);
+    journal_note_slot(node, document_name(document));
     document->emptied = false;
     node->storage.journal_bytes += value.size;
     node->storage.journal_entries++;

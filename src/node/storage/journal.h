@@ -63,6 +63,10 @@ WEFT_MUST_USE enum weft_status journal_read_low(struct node *node, uint64_t *low
 /// @return WEFT_OK or WEFT_NO_MEMORY.
 WEFT_MUST_USE enum weft_status journal_put(struct node *node, struct document *document,
                                            struct span value, uint64_t *number_out);
+/// Notes that something of a document was staged, if the cluster has shards.
+void journal_note_slot(struct node *node, struct span name);
+/// Returns the slots that were noted since the last call.
+struct slot_set journal_take_slots(struct node *node);
 /// Adds an entry of the own feed, which is broadcast once it is on disk.
 WEFT_MUST_USE enum weft_status journal_put_own(struct node *node, struct document *document,
                                                struct span value, uint64_t *number_out);

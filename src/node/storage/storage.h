@@ -9,6 +9,7 @@
 #define WEFT_NODE_STORAGE_H
 
 #include "base/bytes.h"
+#include "base/slots.h"
 #include "codec/peer.h"
 #include "codec/record.h"
 #include "node/basics/idmap.h"
@@ -160,6 +161,7 @@ struct storage {
     uint64_t journal_bytes;
     uint64_t journal_entries;
     bool journal_full; // the current batch makes room in the journal, and all edits wait for it
+    struct slot_set touched; // by what was staged since journal_take_slots(); only with shards
     struct pace pace;
     struct batch batches[2];
     struct batch *pending;

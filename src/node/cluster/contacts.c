@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: MIT
+// Implements node/cluster/contacts.h.
+#include "node/cluster/contacts.h"
+
+#include "base/spans.h"
+#include "node/access/shard_map.h"
+#include "node/basics/basics.h"
+#include "node/cluster/cluster_id.h"
+#include "node/cluster/members_dial.h"
+#include "node/cluster/pull.h"
+
+#define QUICK_FAILURES_MAX 3U // addresses that are tried without a pause
+#define UNREACHABLE_MS 10000U // without a contact, before this is logged
+
+struct contact *contacts_find(const struct node *node, struct span shard)
+{
+    for (uint32_t i = 0; i < node->cluster.contact_count; i++)
+        if (span_is(shard, node->cluster.contacts[i]->shard))
+            return node->cluster.contacts[i];
+    return NULL;
+}
+
+static void set_address(struct contact *contact, struct span address)
+{
+    memcpy(contact->member.pull_address, address.data, address.size);
+    contact->member.pull_address[address.size] = '\0';
+}
+
+/// Adds a contact that has yet to get an address.
+/// @return NULL if there is no room.
+static struct contact *add(struct node *node, struct span shard)
+{
+    struct contact *contact =
+        node->cluster.contact_count < SHARDS_MAX ? node_alloc(node, sizeof(*contact)) : NULL;
+    if (!contact)
+        return NULL;
+    memcpy(contact->shard, shard.data, shard.size);
+    memcpy(contact->member.name, shard.data, shard.size);
+    contact->member.contact = contact;
+    contact->member.flags = PEER_EXTENDED;
+    contact->member.lone_ms = node->now_ms;
+    contact->failed = true;
+    contact->address_index = (uint32_t)node_random(node); // spreads the load
+    node->cluster.contacts[node->cluster.contact_count++] = contact;
+    return contact;
+}
+
+static void remove_at(struct node *node, uint32_t index)
+{
+    struct contact *contact = node->cluster.contacts[index];
+    node->cluster.contacts[index] = node->cluster.contacts[--node->cluster.contact_count];
+    weft_buffer_finish(&contact->member.access_version);
+    node_free(node, contact, sizeof(*contact));
+}
+
+void contacts_finish(struct node *node)
+{
+    while (node->cluster.contact_count > 0)
+        remove_at(node, 0);
+}
+
+// ----------------------------------------------------------------------------------------- joining
+
+static struct span shard_of(const struct peer_message *message)
+{
+    return message->shard.size > 0 ? message->shard : span_of_text(SHARD_FIRST);
+}
+
+bool contacts_is_foreign(const struct node *node, const struct peer_message *message)
+{
+    return !span_is(shard_of(message), node->shard);
+}
+
+void contacts_heartbeat(struct node *node, const struct peer_message *heartbeat)
+{
+    struct span shard = shard_of(heartbeat);
+    if (heartbeat->cluster.count == 0 && !shard_map_is_first(node))
+        return; // it is new too, and the first shard chooses the id
+    bool is_seed = members_remove_seed(node, heartbeat->gossip_address);
+    if (!is_seed && node->cluster.identity.ids.count > 0)
+        return; // it has dialed this node, and will hang up
+    cluster_id_merge(node, &heartbeat->cluster);
+    struct contact *contact = contacts_find(node, shard);
+    if (!contact && heartbeat->cluster.count > 0)
+        contact = add(node, shard);
+    if (contact && !contact->member.met)
+        set_address(contact, heartbeat->pull_address);
+}
+
+// --------------------------------------------------------------------------------------- addresses
+
+/// Takes the next address of the contact's shard from the map, if that has any.
+static void choose_address(struct node *node, struct contact *contact)
+{
+    struct span addresses[SHARD_NODES_MAX];
+    uint32_t count = 0;
+    struct shard_line line;
+    for (struct rule_range lines = shard_map_lines(node);
+         count < SHARD_NODES_MAX && shard_map_next_line(&line, &lines);)
+        if (line.kind == SHARD_LINE_NODE && span_is(line.shard, contact->shard))
+            addresses[count++] = line.address;
+    if (count > 0)
+        set_address(contact, addresses[contact->address_index++ % count]);
+}
+
+/// Starts over with another node. The new alias cuts off everything that was asked of the old one.
+static void replace(struct node *node, struct contact *contact)
+{
+    struct member *member = &contact->member;
+    if (member->met)
+        member->lone_ms = node->now_ms;
+    choose_address(node, contact);
+    member->incarnation = node_random(node) | 1;
+    member->met = member->access_synced = member->access_inflight = false;
+    member->access_retry_ms = 0;
+    member->pull_after_ms =
+        node->now_ms + (contact->failures++ < QUICK_FAILURES_MAX ? 0 : PULL_RETRY_MS);
+    contact->failed = contact->asking = false;
+    contact->job.stage = JOB_IDLE;
+    if (!contact->logged && node->now_ms - member->lone_ms >= UNREACHABLE_MS) {
+        contact->logged = true;
+        node_log(node, NODE_LOG_WARNING, "shard_unreachable", "shard=%s address=%s", contact->shard,
+                 member->pull_address);
+    }
+}
+
+void contacts_request_status(struct node *node, struct contact *contact)
+{
+    struct peer_message request = {.type = PEER_PULL_SHARD};
+    request.self.incarnation = node->storage.incarnation;
+    struct pack_writer writer = node_begin_message(node, &request);
+    contact->asking = pack_writer_end(&writer) == WEFT_OK &&
+                      pull_send(node, PULL_SHARD, &contact->member, span_of_buffer(&node->message));
+    contact->failed |= !contact->asking;
+}
+
+void contacts_status(struct node *node, struct contact *contact, const struct peer_message *message)
+{
+    struct cluster_ids both = node->cluster.identity.ids;
+    (void)cluster_ids_merge(&both, &message->cluster);
+    // A backup that was restored as a new cluster still has the addresses of the old one.
+    bool is_related = both.count < node->cluster.identity.ids.count + message->cluster.count;
+    if (message->response != PEER_STATUS_OK || !span_is(message->shard, contact->shard) ||
+        !is_related) {
+        contact->failed = true;
+        return;
+    }
+    cluster_id_merge(node, &message->cluster);
+    if (contact->logged)
+        node_log(node, NODE_LOG_NOTICE, "shard_reachable", "shard=%s", contact->shard);
+    contact->member.met = true;
+    contact->asking = contact->logged = false;
+    contact->process = message->self.incarnation;
+    contact->held = message->slots;
+    contact->released = message->released;
+}
+
+void contacts_run(struct node *node)
+{
+    const struct shard_map *map = node->access.map;
+    for (uint32_t i = 0; map && i < map->count; i++) {
+        struct span name = span_of_text(map->shards[i].name);
+        if (map->shards[i].url[0] && !span_is(name, node->shard) && !contacts_find(node, name))
+            add(node, name);
+    }
+    for (uint32_t i = node->cluster.contact_count; i-- > 0;) {
+        struct contact *contact = node->cluster.contacts[i];
+        struct member *member = &contact->member;
+        bool is_listed = shard_map_find(node, span_of_text(contact->shard));
+        if (contact->was_listed && !is_listed) {
+            remove_at(node, i);
+            continue;
+        }
+        contact->was_listed = is_listed;
+        if (contact->failed)
+            replace(node, contact);
+        if (!member->met && !contact->asking && node->now_ms >= member->pull_after_ms)
+            contacts_request_status(node, contact);
+    }
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: MIT
+// Contacts: one node of each other shard. A contact is no member. It has no pipe, and none of its
+// feeds is followed here; this node only sends it pulls, for the access list and for documents.
+//
+//   an address from the map --PULL_SHARD--> the right shard and cluster? --yes--> met
+//        ^                                           | no                          | a pull fails
+//        +---------------- the next address ---------+-----------------------------+
+//
+// A new shard has no map yet, so its first contact is a node that --join led to. Private to node/.
+// May include: node/state.h.
+#ifndef WEFT_NODE_CONTACTS_H
+#define WEFT_NODE_CONTACTS_H
+
+#include "node/state.h"
+
+/// Finds the contact for a shard.
+/// @return NULL if there is none.
+struct contact *contacts_find(const struct node *node, struct span shard);
+/// Returns whether a message on the bus comes from another shard.
+bool contacts_is_foreign(const struct node *node, const struct peer_message *message);
+/// Takes the cluster's id and a first contact from another shard's heartbeat, and hangs up.
+void contacts_heartbeat(struct node *node, const struct peer_message *heartbeat);
+/// Adds and removes contacts as the map says, and replaces those that have failed.
+void contacts_run(struct node *node);
+/// Asks a contact about its slots. `contact->asking` is true until it has answered.
+void contacts_request_status(struct node *node, struct contact *contact);
+/// Handles the response.
+void contacts_status(struct node *node, struct contact *contact,
+                     const struct peer_message *message);
+void contacts_finish(struct node *node);
+
+#endif

@@ -1,0 +1,487 @@
+// SPDX-License-Identifier: MIT
+// Implements node/cluster/handover.h.
+#include "node/cluster/handover.h"
+
+#include <stdio.h>
+
+#include "base/spans.h"
+#include "node/access/list.h"
+#include "node/access/shard_map.h"
+#include "node/basics/basics.h"
+#include "node/cluster/catch_up.h"
+#include "node/cluster/compare.h"
+#include "node/cluster/compare_checkpoint.h"
+#include "node/cluster/contacts.h"
+#include "node/cluster/fetch.h"
+#include "node/cluster/spread.h"
+#include "node/rooms/authors.h"
+#include "node/rooms/edit.h"
+#include "node/rooms/recovery.h"
+#include "node/rooms/room.h"
+#include "node/storage/feeds.h"
+#include "node/storage/journal.h"
+
+#define JOB_PAUSE_MS 500U
+#define JOB_FRESH_MS 2000U // a copy that took longer is brought up to date before the switch
+#define JOB_ROUNDS_MAX 3U  // of that, so that busy documents cannot hold up the switch
+
+// -------------------------------------------------------------------------------------- the record
+
+void handover_load(struct node *node)
+{
+    struct handover *handover = &node->cluster.handover;
+    struct span value;
+    enum weft_status status =
+        node->store->get(node->store, &value, STORE_META, span_of_text(RECORD_META_SLOTS));
+    handover->is_recorded = status != WEFT_NOT_FOUND;
+    handover->stored = (struct record_slots){0};
+    if (status == WEFT_NOT_FOUND && shard_map_is_first(node))
+        handover->stored = (struct record_slots){slot_set_all(), slot_set_all()};
+    else if (status != WEFT_NOT_FOUND && (status || record_slots_decode(&handover->stored, value)))
+        handover->stored.wanted = slot_set_all(); // it may have edits for any slot
+    handover->next = handover->stored;
+}
+
+static void stage_record(struct node *node)
+{
+    struct handover *handover = &node->cluster.handover;
+    if (memcmp(&handover->next, &handover->stored, sizeof(handover->next)) == 0 &&
+        handover->is_recorded)
+        return;
+    node->scratch.size = 0;
+    if (record_slots_encode(&node->scratch, &handover->next) ||
+        node->store->put(node->store, STORE_META, span_of_text(RECORD_META_SLOTS),
+                         span_of_buffer(&node->scratch)))
+        journal_fail(node);
+    handover->staged = handover->next;
+    handover->is_staged = true;
+}
+
+void handover_committed(struct node *node, enum weft_status status)
+{
+    struct handover *handover = &node->cluster.handover;
+    if (status) {
+        // Anything since the last commit may be lost: copied documents, lines and the record.
+        handover->next = handover->stored;
+        handover->is_registered &= !handover->is_registering;
+        handover->recovering = (struct slot_set){0};
+        handover->late = slot_set_union(handover->late, handover->late_staged);
+        for (uint32_t i = 0; i < node->cluster.contact_count; i++) {
+            node->cluster.contacts[i]->job = (struct job){0};
+            node->cluster.contacts[i]->failed = true;
+        }
+    } else if (handover->is_staged) {
+        handover->stored = handover->staged;
+        handover->is_recorded = true;
+        node->cluster.beat_soon = true;
+        node->pending_flags |= NODE_MAP_CHANGED;
+    }
+    handover->is_staged = handover->is_registering = false;
+    if (shard_map_is_active(node))
+        handover->late_staged = (struct slot_set){0};
+}
+
+// ----------------------------------------------------------------------------------------- members
+
+void handover_heartbeat(struct node *node, struct member *member,
+                        const struct peer_message *heartbeat)
+{
+    struct handover *handover = &node->cluster.handover;
+    bool is_sharded = heartbeat->flags & PEER_SHARDED;
+    if (is_sharded && !handover->is_recorded && !catch_up_was_complete(node))
+        handover->stored = handover->next = (struct record_slots){0}; // it has not had them all
+    if (member->lag > 0 || (!is_sharded && !handover->is_recorded))
+        return;
+    struct slot_set held = is_sharded ? heartbeat->slots : slot_set_all();
+    member->released = slot_set_difference(slot_set_all(), held);
+    if (catch_up_is_serving(node) && !(heartbeat->flags & PEER_CATCHING_UP))
+        handover->next.held = slot_set_union(handover->next.held, held);
+}
+
+struct slot_set handover_released(const struct node *node)
+{
+    struct slot_set released =
+        slot_set_difference(slot_set_all(), node->cluster.handover.stored.held);
+    for (uint32_t i = 0; i < node->cluster.member_count; i++)
+        if (node->cluster.members[i]->state == MEMBER_HERE)
+            released = slot_set_intersection(released, node->cluster.members[i]->released);
+    return released;
+}
+
+static bool is_running(const struct member *member)
+{
+    return member->state == MEMBER_HERE && member->near && member->pipe_count > 0;
+}
+
+/// Returns the member that copies for this shard, or NULL if this node does. If two nodes do so for
+/// a while, they only repeat each other's work.
+static const struct member *find_leader(const struct node *node)
+{
+    const uint32_t unfit = PEER_READ_ONLY | PEER_DRAINING | PEER_LEAVING | PEER_CATCHING_UP;
+    const struct member *leader = NULL;
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (is_running(member) && (member->flags & (unfit | PEER_SHARDED)) == PEER_SHARDED &&
+            member->incarnation < (leader ? leader->incarnation : node->storage.incarnation))
+            leader = member;
+    }
+    return leader;
+}
+
+/// Returns a running member that lacks something that was copied, or NULL.
+static const struct member *find_straggler(const struct node *node, const struct job *job)
+{
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (is_running(member) &&
+            (member->imports < node->cluster.handover.imports ||
+             !slot_set_is_empty(slot_set_intersection(job->copied, member->released))))
+            return member;
+    }
+    return NULL;
+}
+
+/// Makes the members compare with this node, because it has copied documents from another shard.
+static bool announce_import(struct node *node)
+{
+    struct handover *handover = &node->cluster.handover;
+    if (handover->feed == 0)
+        handover->feed = node_random(node) | 1;
+    struct feed *feed = feeds_get(node, &(struct peer_feed){.incarnation = handover->feed});
+    if (!feed)
+        return false;
+    feeds_adopt(node, feed, ++handover->imports);
+    compare_checkpoint_adopted(node);
+    node->cluster.synced_due = true;
+    return true;
+}
+
+// ----------------------------------------------------------------------------------- writing lines
+
+static uint64_t list_agent(struct node *node)
+{
+    return authors_agent(node, node->access.list, (struct span){0}, (struct span){0});
+}
+
+/// Stages an edit of the map, and sends it to all nodes.
+/// @param status What the edit returned.
+/// @return Whether it has succeeded.
+static bool publish(struct node *node, enum weft_status status)
+{
+    edit_stage_new(node, node->access.list, EDIT_MADE_HERE, 0);
+    access_list_refresh(node);
+    room_settle(node, node->access.list);
+    spread_changed(node);
+    return status == WEFT_OK;
+}
+
+/// Adds this node to the map, once after each start.
+static void register_node(struct node *node)
+{
+    struct handover *handover = &node->cluster.handover;
+    if (handover->is_registered || !node->shard_url[0] || !node->pull_address[0] ||
+        !node->cluster.identity.ready || (!shard_map_is_active(node) && !shard_map_is_first(node)))
+        return;
+    enum weft_status status =
+        shard_map_register(node, node->cluster.identity.renewing, list_agent(node));
+    if (status == WEFT_LIMIT)
+        node_log(node, NODE_LOG_ERROR, "too_many_shards", "limit=%u", SHARDS_MAX);
+    handover->is_registered = handover->is_registering =
+        publish(node, status) || status == WEFT_LIMIT;
+}
+
+/// Stops holding the slots that the shard has lost, and asks their shards to fetch what is here.
+static void release_slots(struct node *node)
+{
+    struct handover *handover = &node->cluster.handover;
+    struct slot_set wanted = node->access.map->wanted;
+    struct slot_set touched = slot_set_union(journal_take_slots(node), handover->next.wanted);
+    handover->late = slot_set_difference(slot_set_union(handover->late, touched), wanted);
+    if (!slot_set_is_empty(handover->late)) {
+        if (!publish(node, shard_map_drain(node, span_of_text(node->shard), handover->late,
+                                           list_agent(node))))
+            journal_fail(node); // without the line, these edits would stay here
+        handover->late_staged = slot_set_union(handover->late_staged, handover->late);
+        handover->late = (struct slot_set){0};
+    }
+    handover->next.held = slot_set_intersection(handover->next.held, wanted);
+    handover->next.wanted = wanted;
+    handover->recovering = slot_set_intersection(handover->recovering, node->access.map->served);
+}
+
+/// Handles slots that this shard serves although no member holds them, as after it was restored
+/// from a backup. It takes whatever the other shards still have of them.
+static void recover_slots(struct node *node)
+{
+    struct handover *handover = &node->cluster.handover;
+    const struct shard_map *map = node->access.map;
+    struct slot_set lost = slot_set_difference(map->served, handover->next.held);
+    lost = slot_set_intersection(lost, handover_released(node));
+    struct slot_set fresh = slot_set_difference(lost, handover->recovering);
+    if (!slot_set_is_empty(fresh)) {
+        node_log(node, NODE_LOG_WARNING, "slots_missing",
+                 "slots=%u reason=\"no member has them; fetching what other shards still have\"",
+                 slot_set_count(fresh));
+        for (uint32_t i = 0; i < node->cluster.contact_count; i++) {
+            struct span shard = span_of_text(node->cluster.contacts[i]->shard);
+            if (!publish(node, shard_map_drain(node, shard, fresh, list_agent(node))))
+                return;
+        }
+        handover->recovering = slot_set_union(handover->recovering, fresh);
+    }
+    for (uint32_t i = 0; i < map->count; i++)
+        lost = slot_set_difference(lost, map->shards[i].draining);
+    handover->next.held = slot_set_union(handover->next.held, lost);
+    handover->recovering = slot_set_difference(handover->recovering, lost);
+}
+
+// -------------------------------------------------------------------------------------------- jobs
+
+/// Returns the slots that this shard is to copy from another one.
+static struct slot_set incoming_from(const struct shard_map *map, const struct shard *source)
+{
+    return slot_set_intersection(map->wanted, source->served);
+}
+
+/// Returns the slots for which another shard may have edits that this one lacks.
+static struct slot_set draining_from(const struct shard_map *map, const struct shard *source)
+{
+    return slot_set_intersection(map->served, source->draining);
+}
+
+/// Returns a number that changes with a shard's `from` lines for these slots.
+static uint64_t drain_stamp(const struct node *node, const char *shard, struct slot_set slots)
+{
+    struct shard_line line;
+    uint64_t stamp = 0;
+    for (struct rule_range lines = shard_map_lines(node); shard_map_next_line(&line, &lines);)
+        if (line.kind == SHARD_LINE_FROM && span_is(line.shard, shard) &&
+            !slot_set_is_empty(slot_set_intersection(line.slots, slots)))
+            stamp += line.number;
+    return stamp;
+}
+
+static void begin_job(struct node *node, struct contact *contact, const struct shard *source)
+{
+    struct job *job = &contact->job;
+    job->copied = incoming_from(node->access.map, source);
+    job->drained = draining_from(node->access.map, source);
+    struct slot_set slots = slot_set_union(job->copied, job->drained);
+    if (slot_set_is_empty(slots))
+        return;
+    if (!slot_set_includes(job->slots, slots))
+        job->checkpoint = (struct journal_position){0};
+    job->slots = slots;
+    job->stamp = drain_stamp(node, contact->shard, slots);
+    job->began_ms = node->now_ms;
+    job->is_compared = job->is_ahead = false;
+    job->stage = JOB_ASKING;
+    contacts_request_status(node, contact);
+}
+
+/// Starts to fetch the recovery copies, unless this job only keeps an earlier one up to date.
+static void begin_copies(struct node *node, struct contact *contact)
+{
+    struct job *job = &contact->job;
+    if (job->is_ahead)
+        job->drained = (struct slot_set){0};
+    job->has_copies = !slot_set_is_empty(job->drained) ||
+                      !slot_set_includes(node->cluster.handover.stored.held, job->copied);
+    job->is_fetching = job->has_copies;
+    job->stage = JOB_FETCHING_COPIES;
+    if (job->has_copies && fetch_add(node, FETCH_COPIES, contact->member.incarnation,
+                                     span_of_text(""), NULL) != FETCH_ADDED)
+        contact->failed = true;
+}
+
+/// Passes on to the members what a job has fetched.
+static void announce_job(struct node *node, struct contact *contact)
+{
+    struct handover *handover = &node->cluster.handover;
+    struct job *job = &contact->job;
+    bool has_news = !job->is_announced || job->has_copies;
+    if (contact->process != job->process || (has_news && !announce_import(node))) {
+        contact->failed = true; // a new process there may have answered with an empty disk
+        return;
+    }
+    if (job->has_copies)
+        recovery_announce(node, span_of_text(""));
+    job->is_announced = true;
+    job->checkpoint = job->reached;
+    handover->next.held = slot_set_union(handover->next.held, job->copied);
+    job->stage = JOB_REPLICATING;
+}
+
+/// Writes the next lines of the map, now that all running members have what a job has fetched.
+static void end_job(struct node *node, struct contact *contact)
+{
+    struct job *job = &contact->job;
+    struct span name = span_of_text(contact->shard);
+    job->stage = JOB_IDLE;
+    job->next_ms = node->now_ms + JOB_PAUSE_MS;
+    contact->failures = 0;
+    if (!slot_set_is_empty(job->drained) &&
+        drain_stamp(node, contact->shard, job->slots) == job->stamp &&
+        publish(node, shard_map_drained(node, name, job->drained, list_agent(node))))
+        node_log(node, NODE_LOG_NOTICE, "slots_drained", "slots=%u from=%s",
+                 slot_set_count(job->drained), contact->shard);
+    if (slot_set_is_empty(job->copied))
+        return;
+    job->next_ms = node->now_ms;
+    if (node->now_ms - job->began_ms > JOB_FRESH_MS && ++job->rounds < JOB_ROUNDS_MAX)
+        return;
+    job->rounds = 0;
+    if (publish(node, shard_map_switch(node, job->copied, list_agent(node))))
+        node_log(node, NODE_LOG_NOTICE, "slots_arrived", "slots=%u from=%s",
+                 slot_set_count(job->copied), contact->shard);
+}
+
+static bool is_on_disk(struct node *node, const struct job *job)
+{
+    const struct handover *handover = &node->cluster.handover;
+    const struct feed *feed = feeds_find(node, handover->feed);
+    return feed && feed->synced >= handover->imports &&
+           slot_set_includes(handover->stored.held, job->copied);
+}
+
+static void advance_job(struct node *node, struct contact *contact, bool leads)
+{
+    const struct shard_map *map = node->access.map;
+    const struct shard *source = shard_map_find(node, span_of_text(contact->shard));
+    struct job *job = &contact->job;
+    if (!slot_set_includes(map->wanted, job->slots))
+        job->checkpoint = job->reached = (struct journal_position){0}; // they may be compacted away
+    if (!source)
+        return;
+    job->copied = slot_set_intersection(job->copied, incoming_from(map, source));
+    job->drained = slot_set_intersection(job->drained, draining_from(map, source));
+    if (!contact->member.met || contact->asking || contact->failed)
+        return;
+    switch (job->stage) {
+    case JOB_IDLE:
+        if (leads && node->now_ms >= job->next_ms)
+            begin_job(node, contact, source);
+        break;
+    case JOB_ASKING:
+        job->process = contact->process;
+        job->copied = slot_set_intersection(job->copied, contact->held);
+        job->drained = slot_set_intersection(job->drained, contact->released);
+        if (compare_begin(node, &contact->member))
+            job->stage = JOB_COMPARING;
+        break;
+    case JOB_COMPARING:
+        if (job->is_compared)
+            begin_copies(node, contact);
+        break;
+    case JOB_FETCHING_COPIES:
+        if (!job->is_fetching) {
+            job->stage = JOB_CONFIRMING;
+            contacts_request_status(node, contact);
+        }
+        break;
+    case JOB_CONFIRMING:
+        announce_job(node, contact);
+        break;
+    case JOB_REPLICATING:
+        if (is_on_disk(node, job) && !find_straggler(node, job))
+            end_job(node, contact);
+        break;
+    }
+}
+
+/// Returns whether there is nothing to do, which is so in almost every turn.
+static bool is_settled(const struct node *node)
+{
+    const struct handover *handover = &node->cluster.handover;
+    const struct shard_map *map = node->access.map;
+    struct record_slots settled = {map->wanted, map->wanted};
+    return !map->is_moving && handover->is_recorded && slot_set_is_empty(handover->late) &&
+           memcmp(&handover->stored, &settled, sizeof(settled)) == 0;
+}
+
+void handover_run(struct node *node)
+{
+    // Between two batches, so that lines and the record are written together with their cause.
+    if (!node->access.readable || !node->opened || !catch_up_was_complete(node) ||
+        node->storage.inflight || node->storage.pending->failed || !journal_writable(node, NULL))
+        return;
+    register_node(node);
+    const struct shard_map *map = node->access.map;
+    if (!map)
+        return;
+    if (node->access.changed)
+        access_list_refresh(node);
+    node->metrics.slots_moving = 0;
+    release_slots(node);
+    if (is_settled(node))
+        return;
+    bool leads = catch_up_is_serving(node) && !node->draining && !find_leader(node);
+    for (uint32_t i = 0; i < node->cluster.contact_count; i++)
+        advance_job(node, node->cluster.contacts[i], leads);
+    const struct shard *own = shard_map_find(node, span_of_text(node->shard));
+    if (own && leads) {
+        struct slot_set returned = draining_from(map, own);
+        if (!slot_set_is_empty(returned))
+            publish(node,
+                    shard_map_drained(node, span_of_text(node->shard), returned, list_agent(node)));
+        recover_slots(node);
+    }
+    if (own)
+        node->metrics.slots_moving = slot_set_count(slot_set_union(own->incoming, own->draining));
+    stage_record(node);
+}
+
+// ------------------------------------------------------------------------------------------ status
+
+/// Returns a member that may still hold some of these slots, or NULL.
+static const struct member *find_holder(const struct node *node, struct slot_set slots)
+{
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (member->state == MEMBER_HERE && !is_running(member) &&
+            !slot_set_includes(member->released, slots))
+            return member;
+    }
+    return NULL;
+}
+
+static void describe_job(char *out, const struct node *node, const struct contact *contact)
+{
+    const struct member *leader = find_leader(node);
+    const struct member *straggler = find_straggler(node, &contact->job);
+    if (!contact->member.met)
+        snprintf(out, HANDOVER_STATUS_BYTES, "shard %s does not answer at %s", contact->shard,
+                 contact->member.pull_address);
+    else if (contact->job.stage == JOB_REPLICATING && straggler)
+        snprintf(out, HANDOVER_STATUS_BYTES, "node %s is copying from its shard (%llu documents)",
+                 straggler->name, (unsigned long long)straggler->documents_fetched);
+    else
+        snprintf(out, HANDOVER_STATUS_BYTES, "node %s is copying from shard %s (%llu documents)",
+                 leader ? leader->name : node->name, contact->shard,
+                 (unsigned long long)(leader ? leader->documents_fetched
+                                             : node->metrics.documents_fetched));
+}
+
+const char *handover_status(char out[HANDOVER_STATUS_BYTES], const struct node *node)
+{
+    const struct shard_map *map = node->access.map;
+    const struct shard *own = shard_map_find(node, span_of_text(node->shard));
+    out[0] = '\0';
+    if (!own)
+        return out;
+    struct slot_set missing = slot_set_difference(own->served, node->cluster.handover.stored.held);
+    const struct member *holder = find_holder(node, slot_set_union(own->draining, missing));
+    if (holder) {
+        snprintf(out, HANDOVER_STATUS_BYTES,
+                 "node %s is down and may have edits; start it, or run weft cluster forget",
+                 holder->name);
+    }
+    for (uint32_t i = 0; i < node->cluster.contact_count && !out[0]; i++) {
+        const struct contact *contact = node->cluster.contacts[i];
+        const struct shard *source = shard_map_find(node, span_of_text(contact->shard));
+        if (source && !slot_set_is_empty(
+                          slot_set_union(incoming_from(map, source), draining_from(map, source))))
+            describe_job(out, node, contact);
+    }
+    return out;
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: MIT
+// Hands documents over from one shard to another, so that edits follow the map (access/shard_map.h).
+// See docs/decisions/0130-shards.md.
+//
+//   the map says     the node of shard b with the smallest incarnation ...
+//   at a to b        compares these slots with a node of a. Once its running members have the
+//                    result, it writes `at b` and `from a`.
+//   from a           compares again. Once no member of a holds the slots any more, and its own
+//                    running members have the result, it deletes the line.
+//
+// Each node keeps two rules, which are all that safety needs:
+//
+//   - It answers only for slots that it *holds*: it has all of their documents.
+//   - If it stores anything for a slot that its shard neither serves nor copies, or if its shard
+//     loses a slot, it writes a new `from` line in the same batch.
+//
+// What a node copies from another shard is in none of its shard's feeds. So it counts up a feed
+// without entries, and its members catch up with that one as with any other: they compare.
+//
+// Private to node/. May include: node/state.h.
+#ifndef WEFT_NODE_HANDOVER_H
+#define WEFT_NODE_HANDOVER_H
+
+#include "node/state.h"
+
+/// Reads which slots this node holds.
+void handover_load(struct node *node);
+/// Does the next steps of all moves, and stages their results. Called before each commit.
+void handover_run(struct node *node);
+/// Handles the result of the batch in flight, before the journal does.
+void handover_committed(struct node *node, enum weft_status status);
+
+/// Notes which slots a member holds, after its lag has been updated.
+void handover_heartbeat(struct node *node, struct member *member,
+                        const struct peer_message *heartbeat);
+/// Returns the slots that no member holds, as far as this node has everything that they stored.
+struct slot_set handover_released(const struct node *node);
+
+#define HANDOVER_STATUS_BYTES 512
+/// Describes what this node's moves are waiting for.
+/// @return A sentence in `out`; empty if there is nothing to wait for.
+const char *handover_status(char out[HANDOVER_STATUS_BYTES], const struct node *node);
+
+#endif
