@@ -99,6 +99,8 @@ static void handle_pending_flags(struct node *node)
     }
     if (pending_flags & NODE_COPYING)
         client_close_joined(node, WIRE_BEHIND);
+    if (pending_flags & NODE_MAP_CHANGED)
+        handover_map_changed(node);
     if (pending_flags & NODE_EXPOSED)
         end_exposure(node);
     if (pending_flags & NODE_ACCESS_CHANGED) {

@@ -43,6 +43,7 @@ scenarios = [
   ['replay_switches', 'replay_switches.py', {}, {}],
   ['kills', 'kills.py', {'WEFT_BUS_LOSS': '0.5'}, {'WEFT_BUS_LOSS': '0.5', 'WEFT_ROUNDS': '400', 'WEFT_EDGES': '1'}],
   ['power_loss_node', 'power_loss_node.py', {}, {'WEFT_ROUNDS': '400'}],
+  ['handover', 'handover.py', {}, {}],
   ['sick_disk', 'sick_disk.py', {}, {}],
   ['backups', 'backups.py', {}, {}],
   ['cold_and_live', 'cold_and_live.py', {}, {}],

@@ -24,7 +24,8 @@ static bool parse(struct shard_line *line, struct span text)
         line->shard = words[1];
         line->url = words[2];
         line->address = words[3];
-        return count == 5 && shard_name_valid(line->shard) &&
+        line->gossip = words[4];
+        return count == 6 && shard_name_valid(line->shard) &&
                line->url.size <= PEER_NAME_BYTES_MAX && line->address.size <= PEER_NAME_BYTES_MAX;
     }
     line->kind = span_is(words[2], "at") ? SHARD_LINE_AT : SHARD_LINE_FROM;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The map: which shard serves which slots. It is a part of the access list, so all shards have it.
 //
-//   shard b https://docs.example.org/shard/b/ tcp://weft-b-0:9341 1798261100000    one for each node
+//   shard b URL PULL GOSSIP 1798261100000      a node of shard b, with its addresses
 //   slots 512-1023 at a to b 1798261200000     a serves these slots, and b copies them
 //   slots 512-1023 at b 1798261200000          b serves them
 //   slots 512-1023 from a 7410935528           a may have edits that their shard lacks
@@ -33,7 +33,7 @@ struct shard_map {
     struct slot_set wanted;                               // the same, and those that it copies
     char pages[SHARD_PAGES_MAX][PEER_NAME_BYTES_MAX + 1]; // the different URLs of all nodes
     uint32_t page_count;
-    bool is_moving;         // some shard copies or drains slots
+    bool is_moving; // some shard copies or drains slots
     uint8_t shard_of[SLOT_COUNT];
     uint64_t decided_ms[SLOT_COUNT]; // the time in the `at` line that counts
 };
@@ -45,6 +45,7 @@ struct shard_line {
     struct span to;        // AT; empty: the slots are not moving
     struct span url;       // NODE
     struct span address;   // NODE: for pulls
+    struct span gossip;    // NODE
     struct slot_set slots; // AT, FROM
     uint64_t number;       // the last word
     struct rule *rule;

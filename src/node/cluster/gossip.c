@@ -302,10 +302,13 @@ bool gossip_message(struct node *node, struct pipe_id pipe, struct span bytes,
     case PEER_HEARTBEAT:
         if (node->insecure && (message.flags & PEER_GUARDED))
             node->pending_flags |= NODE_EXPOSED;
-        if (contacts_is_foreign(node, &message))
-            contacts_heartbeat(node, &message);
-        else
+        if (!contacts_is_foreign(node, &message)) {
             take_heartbeat(node, &message);
+            break;
+        }
+        if (message.cluster.count > 0 && node->cluster.identity.ids.count == 0)
+            handover_join(node);
+        contacts_heartbeat(node, &message);
         break;
     case PEER_PRESENCE:
         *presence_out = message;

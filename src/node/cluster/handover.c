@@ -13,6 +13,7 @@
 #include "node/cluster/compare_checkpoint.h"
 #include "node/cluster/contacts.h"
 #include "node/cluster/fetch.h"
+#include "node/cluster/members_dial.h"
 #include "node/cluster/spread.h"
 #include "node/rooms/authors.h"
 #include "node/rooms/edit.h"
@@ -83,13 +84,20 @@ void handover_committed(struct node *node, enum weft_status status)
 
 // ----------------------------------------------------------------------------------------- members
 
+void handover_join(struct node *node)
+{
+    struct handover *handover = &node->cluster.handover;
+    if (!handover->is_recorded && !catch_up_was_complete(node))
+        handover->stored = handover->next = (struct record_slots){0};
+}
+
 void handover_heartbeat(struct node *node, struct member *member,
                         const struct peer_message *heartbeat)
 {
     struct handover *handover = &node->cluster.handover;
     bool is_sharded = heartbeat->flags & PEER_SHARDED;
-    if (is_sharded && !handover->is_recorded && !catch_up_was_complete(node))
-        handover->stored = handover->next = (struct record_slots){0}; // it has not had them all
+    if (is_sharded)
+        handover_join(node);
     if (member->lag > 0 || (!is_sharded && !handover->is_recorded))
         return;
     struct slot_set held = is_sharded ? heartbeat->slots : slot_set_all();
@@ -111,6 +119,33 @@ struct slot_set handover_released(const struct node *node)
 static bool is_running(const struct member *member)
 {
     return member->state == MEMBER_HERE && member->near && member->pipe_count > 0;
+}
+
+/// Finds a node of this shard that is in the map, but that this node does not know as a member.
+/// @param lines The lines that are left to search.
+static bool next_stranger(struct shard_line *line_out, const struct node *node,
+                          struct rule_range *lines)
+{
+    while (shard_map_next_line(line_out, lines)) {
+        bool is_known = line_out->kind != SHARD_LINE_NODE ||
+                        !span_is(line_out->shard, node->shard) ||
+                        span_is(line_out->gossip, node->gossip_address);
+        for (uint32_t i = 0; i < node->cluster.member_count && !is_known; i++)
+            is_known = span_is(line_out->gossip, node->cluster.members[i]->gossip_address);
+        if (!is_known)
+            return true;
+    }
+    return false;
+}
+
+void handover_map_changed(struct node *node)
+{
+    struct shard_line line;
+    if (node->cluster.identity.renewing && !node->cluster.handover.is_registered)
+        return; // the lines are still those of the cluster that this one was copied from
+    for (struct rule_range lines = shard_map_lines(node); next_stranger(&line, node, &lines);)
+        if (members_add_seed(node, line.gossip) == WEFT_OK)
+            node->cluster.seeds_ms = node->now_ms - 60000; // dialed in the next tick
 }
 
 /// Returns the member that copies for this shard, or NULL if this node does. If two nodes do so for
@@ -217,6 +252,10 @@ static void recover_slots(struct node *node)
     const struct shard_map *map = node->access.map;
     struct slot_set lost = slot_set_difference(map->served, handover->next.held);
     lost = slot_set_intersection(lost, handover_released(node));
+    struct rule_range lines = shard_map_lines(node);
+    if (slot_set_is_empty(lost) ||
+        (node->cluster.identity.is_new && next_stranger(&(struct shard_line){0}, node, &lines)))
+        return; // a new node may not have met the member that has them
     struct slot_set fresh = slot_set_difference(lost, handover->recovering);
     if (!slot_set_is_empty(fresh)) {
         node_log(node, NODE_LOG_WARNING, "slots_missing",
@@ -475,6 +514,15 @@ const char *handover_status(char out[HANDOVER_STATUS_BYTES], const struct node *
         snprintf(out, HANDOVER_STATUS_BYTES,
                  "node %s is down and may have edits; start it, or run weft cluster forget",
                  holder->name);
+    }
+    struct rule_range lines = shard_map_lines(node);
+    struct shard_line line;
+    if (!slot_set_is_empty(missing) && node->cluster.identity.is_new &&
+        next_stranger(&line, node, &lines)) {
+        snprintf(out, HANDOVER_STATUS_BYTES,
+                 "the node at %.*s may have this shard's documents; start it, or if it is gone for "
+                 "good, restart node %s",
+                 (int)line.gossip.size, (const char *)line.gossip.data, node->name);
     }
     for (uint32_t i = 0; i < node->cluster.contact_count && !out[0]; i++) {
         const struct contact *contact = node->cluster.contacts[i];

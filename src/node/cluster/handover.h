@@ -30,13 +30,17 @@ void handover_run(struct node *node);
 /// Handles the result of the batch in flight, before the journal does.
 void handover_committed(struct node *node, enum weft_status status);
 
+/// Dials the nodes of this shard that are in the map, so that --join need not name them.
+void handover_map_changed(struct node *node);
+/// Notes that the cluster has shards already. If this node is new, it then holds no slots.
+void handover_join(struct node *node);
 /// Notes which slots a member holds, after its lag has been updated.
 void handover_heartbeat(struct node *node, struct member *member,
                         const struct peer_message *heartbeat);
 /// Returns the slots that no member holds, as far as this node has everything that they stored.
 struct slot_set handover_released(const struct node *node);
 
-#define HANDOVER_STATUS_BYTES 512
+#define HANDOVER_STATUS_BYTES 768
 /// Describes what this node's moves are waiting for.
 /// @return A sentence in `out`; empty if there is nothing to wait for.
 const char *handover_status(char out[HANDOVER_STATUS_BYTES], const struct node *node);

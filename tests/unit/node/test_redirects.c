@@ -24,7 +24,8 @@ static void assign(struct rig *rig, const char *slots, const char *shard)
     struct room *list;
     cr_assert_eq(room_open(rig->node, rig_text(ACCESS_LIST), &list), WEFT_OK);
     cr_assert(list_edit_begin(&edit, rig->node));
-    list_edit_printf(&edit, "shard a " URL_A " tcp://a:1 1\nshard b " URL_B " tcp://b:1 1\n");
+    list_edit_printf(&edit, "shard a " URL_A " tcp://a:1 tcp://a:2 1\nshard b " URL_B
+                            " tcp://b:1 tcp://b:2 1\n");
     list_edit_printf(&edit, "slots %s at %s %u\n", slots, shard, ++time);
     cr_assert_eq(list_edit_end(&edit, rig->node, 99), WEFT_OK);
     edit_stage_new(rig->node, list, EDIT_MADE_HERE, 0);

@@ -1,0 +1,144 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""Shards find each other, and documents follow their slots, also when nodes are down or restored."""
+import json
+import shutil
+import urllib.parse
+import zlib
+
+from support.cluster import Cluster, Failed, wait_until, weft
+from support.tap import run
+
+UPPER = "512-1023"
+NAMES = [f"note {number}" for number in range(40)]
+MOVING = [name for name in NAMES if zlib.crc32(name.encode()) % 1024 >= 512]
+
+
+def put(node, name, text):
+    response = node.request("PUT", node.document(name), body=text.encode())
+    if response.status not in (200, 201, 204):
+        raise Failed(f"{node.name}: PUT {name}: {response.status} {response.body[:200]!r}")
+
+
+def expect_text(node, name, text, never_missing=True):
+    """Waits for a text. Until then, the node may say "not yet", but must not deny the document."""
+    def has_it():
+        response = node.get(node.document(name))
+        if response.status == 404 and never_missing:
+            raise Failed(f"{node.name} says that {name} does not exist")
+        return response.status == 200 and response.body.decode() == text
+
+    wait_until(has_it, 30, lambda: f"{name} at {node.name}: {node.get(node.document(name)).body!r}")
+
+
+def start_move(cluster, node, to):
+    cluster.wait_map(lambda shards: to in shards)
+    response = node.request("POST", "/v1/shards/move", json.dumps({"slots": UPPER, "to": to}))
+    if response.status != 200:
+        raise Failed(f"move: {response.status} {response.body!r}")
+
+
+def wait_finished(cluster):
+    cluster.wait_map(lambda shards: not any(row["incoming"] or row["draining"] for row in shards.values()))
+
+
+def start_filled(cluster, a):
+    cluster.start()
+    for name in NAMES:
+        put(a, name, name)
+
+
+def there_and_back():
+    """documents and recovery copies move to a new shard and back; its nodes find each other through the map"""
+    with Cluster(0) as cluster:
+        a, b = cluster.add_shard("a", 2), cluster.add_shard("b", 2)
+        b[1].joins = [a[0].gossip]
+        start_filled(cluster, a[0])
+        a[0].request("DELETE", a[0].document(MOVING[0]))
+        cluster.move(UPPER, "b")
+        for node in b:
+            for name in MOVING[1:]:
+                expect_text(node, name, name)
+            wait_until(lambda node=node: MOVING[0].encode() in node.get("/shard/b/v1/recovery").body, 30,
+                       f"the recovery copy at {node.name}")
+        put(b[1], MOVING[1], "changed at b")
+        cluster.move(UPPER, "a")
+        for node in a:
+            expect_text(node, MOVING[1], "changed at b")
+
+
+def late_edits():
+    """a move waits for a node that is down, and what it acks with its old map arrives, even in a deleted document"""
+    with Cluster(0) as cluster:
+        a, (b,) = cluster.add_shard("a", 2), cluster.add_shard("b")
+        start_filled(cluster, a[1])
+        expect_text(a[0], NAMES[-1], NAMES[-1], never_missing=False)
+        a[1].stop()
+        start_move(cluster, a[0], "b")
+        expect_text(b, MOVING[0], MOVING[0])
+        wait_until(lambda: "a-1 is down" in json.loads(a[0].get("/v1/shards").body)["waiting"], 30, "the reason")
+        epoch = b.digest(MOVING[1])["epoch"]
+        b.request("DELETE", b.document(MOVING[1]))
+        if a[0].shards()["a"]["draining"] != UPPER:
+            raise Failed("the move has finished without a-1")
+        a[0].stop()
+        b.stop()
+        a[1].start()
+        put(a[1], MOVING[0], "late")
+        put(a[1], MOVING[1], "too late")
+        cluster.start()
+        expect_text(b, MOVING[0], "late")
+        wait_finished(cluster)
+        copy = b.get(f"/v1/recovery/{urllib.parse.quote(MOVING[1])}?epoch={epoch}")
+        if b.text(MOVING[1]) is not None or b"too late" not in copy.body:
+            raise Failed(f"the deleted document: {b.text(MOVING[1])!r}, and its copy: {copy.body!r}")
+
+
+def restored_from_before_the_move():
+    """a shard that is restored from before a move fetches its slots again, and never denies a document"""
+    with Cluster(0) as cluster:
+        (a,), (b,) = cluster.add_shard("a"), cluster.add_shard("b")
+        start_filled(cluster, a)
+        b.stop()
+        shutil.copytree(b.data, b.data + ".backup")
+        b.start()
+        cluster.move(UPPER, "b")
+        b.kill()
+        shutil.rmtree(b.data)
+        shutil.move(b.data + ".backup", b.data)
+        b.start()
+        for name in MOVING:
+            expect_text(b, name, name)
+        wait_finished(cluster)
+
+
+def new_node_waits_for_its_shard():
+    """an empty node serves nothing while the node that has its shard's documents is down"""
+    with Cluster(0) as cluster:
+        (a,), (b,) = cluster.add_shard("a"), cluster.add_shard("b")
+        start_filled(cluster, a)
+        cluster.move(UPPER, "b")
+        put(b, MOVING[0], "changed at b")
+        b.stop()
+        new = cluster.add("b-1")
+        new.shard = "b"
+        new.start(wait=False)
+        wait_until(lambda: not new.ready() and "cluster" in new.tail(50), 30, "the cluster's id")
+        wait_until(lambda: b.gossip in json.loads(new.get("/v1/shards").body)["waiting"], 30, "the reason")
+        if new.get(new.document(MOVING[0])).status != 503:
+            raise Failed("it has answered")
+        b.start()
+        expect_text(new, MOVING[0], "changed at b")
+
+
+def directory_keeps_its_shard():
+    """a directory cannot change its shard"""
+    with Cluster(1) as cluster:
+        put(cluster.start()[0], "note", "text")
+        cluster[0].stop()
+        result = weft(*cluster[0].command()[1:], "--shard", "b", check=False)
+        if result.returncode == 0 or b"belongs to shard a" not in result.stderr:
+            raise Failed(f"exit {result.returncode}: {result.stderr!r}")
+
+
+run(there_and_back, late_edits, restored_from_before_the_move, new_node_waits_for_its_shard, directory_keeps_its_shard)
