@@ -648,7 +648,7 @@ Test(forks, a_copy_that_nodes_began_with_different_branches_reads_the_same_at_al
                                                    rig_text(document), &copy, author.doc, 1),
                      WEFT_OK);
         stage_room(node, room);
-        recovery_announce(node, room);
+        recovery_announce(node, document_name(room->document));
         rig_settle(rigs[i]);
         author_finish(&author);
     }
