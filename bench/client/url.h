@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The URL of a node without TLS, which may be below a path prefix. May include: base/, io/address.h.
+// The URL of a node without TLS, which may be below a path prefix.
+// May include: base/, io/address.h.
 #ifndef WEFT_BENCH_CLIENT_URL_H
 #define WEFT_BENCH_CLIENT_URL_H
 
