@@ -417,6 +417,8 @@ enum weft_status peer_decode(struct peer_message *message_out, struct span bytes
     memset(message_out, 0, sizeof(*message_out));
     message_out->type = (enum peer_type)type;
     pack_read_fields(&reader, message_out, layout->fields, elements - 2);
+    if (type == PEER_HEARTBEAT)
+        reader.failed |= !(message_out->flags & PEER_SHARDED) != (message_out->shard.size == 0);
     return reader.failed || pack_left(&reader) > 0 ? WEFT_MALFORMED : WEFT_OK;
 }
 

@@ -225,7 +225,8 @@ bool node_drained(const struct node *node);
 const char *node_name(const struct node *node);
 
 /// Returns the address at which browsers reach a node of the cluster: index 0 is this node, the
-/// members and then the nodes of all shards follow. They announce it, so it may be any text up to PEER_NAME_BYTES_MAX, or empty.
+/// members and then the nodes of all shards follow. They announce it, so it may be any text up to
+/// PEER_NAME_BYTES_MAX, or empty.
 /// @return NULL after the last one. Borrowed until the next step.
 const char *node_page_url(const struct node *node, uint32_t index);
 

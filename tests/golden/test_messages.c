@@ -265,12 +265,12 @@ Test(golden, messages_between_clients_and_nodes)
 // ------------------------------------------------------------------------------------------ nodes
 
 static const struct shape peer_shapes[] = {
-    {PEER_ENTRIES, "ENTRIES", "Swb"},
-    {PEER_HEARTBEAT, "HEARTBEAT", "SfngpcmhdE"},
+    {PEER_ENTRIES, "ENTRIES", "SwbT"},
+    {PEER_HEARTBEAT, "HEARTBEAT", "SfngpcmhdET"},
     {PEER_SYNCED, "SYNCED", "ih"},
     {PEER_PRESENCE, "PRESENCE", "iDfP"},
     {PEER_PULL_RANGE, "PULL_RANGE", "ixh"},
-    {PEER_PULL_CHANGED, "PULL_CHANGED", "iCKukF"},
+    {PEER_PULL_CHANGED, "PULL_CHANGED", "iCKukFL"},
     {PEER_PULL_DOCUMENT, "PULL_DOCUMENT", "iDeVx"},
     {PEER_RANGE, "RANGE", "aobh"},
     {PEER_CHANGED, "CHANGED", "aCKudh"},
@@ -280,8 +280,10 @@ static const struct shape peer_shapes[] = {
     {PEER_PULL_ACCESS, "PULL_ACCESS", "ieVb"},
     {PEER_PULL_BATCH, "PULL_BATCH", "ixb"},
     {PEER_BATCH, "BATCH", "b"},
-    {PEER_PULL_COPIES, "PULL_COPIES", "Dlu"},
+    {PEER_PULL_COPIES, "PULL_COPIES", "DluL"},
     {PEER_COPIES, "COPIES", "aub"},
+    {PEER_PULL_SHARD, "PULL_SHARD", "i"},
+    {PEER_SHARD, "SHARD", "aiIL"},
 };
 
 static void say_feed(struct golden *golden, const char *what, const struct peer_feed *feed)
@@ -373,6 +375,18 @@ static void say_followed(struct golden *golden, const struct peer_message *messa
         golden_say(golden, "followed %016llx to %llu",
                    (unsigned long long)message->followed_incarnation,
                    (unsigned long long)message->followed);
+}
+
+/// Says the fields that only a sharded cluster sends.
+static void say_shard(struct golden *golden, const struct peer_message *message)
+{
+    char text[SLOT_SET_TEXT_BYTES];
+    if (message->shard.size > 0)
+        golden_say_text(golden, "shard", message->shard);
+    if (!slot_set_is_empty(message->slots))
+        golden_say(golden, "slots %s", slot_set_format(text, message->slots));
+    if (!slot_set_is_empty(message->released))
+        golden_say(golden, "released %s", slot_set_format(text, message->released));
 }
 
 static void say_peer_field(struct golden *golden, char field, const struct peer_message *message)
@@ -468,10 +482,16 @@ Test(golden, messages_between_nodes)
                 say_heartbeat_end(&golden, &message, &writer);
             else if (*field == 'F')
                 say_followed(&golden, &message);
+            else if (*field == 'I')
+                say_cluster(&golden, "cluster", &message.cluster);
+            else if (*field == 'T' || *field == 'L')
+                say_shard(&golden, &message);
             else if (list)
                 say_list(&golden, *field, &message, &writer);
             else
                 say_peer_field(&golden, *field, &message);
+            if (*field == 'T')
+                peer_put_shard(&writer, &message);
         }
         golden_check_said(&golden);
         cr_assert_eq(pack_writer_end(&writer), WEFT_OK);

@@ -6,8 +6,8 @@
 //                                     +--> access_right() --> one of enum right
 //   .weft/access --> rules -----------+
 //
-// A node without a guard uses only the map of shards. Private to node/. May include: base/, codec/, weft/,
-// node/.
+// A node without a guard uses only the map of shards. Private to node/. May include: base/, codec/,
+// weft/, node/.
 #ifndef WEFT_NODE_ACCESS_H
 #define WEFT_NODE_ACCESS_H
 

@@ -17,7 +17,8 @@
 // A revocation's id is the hash of its line. Its time starts with a zero, which weft 0.9 reads but
 // never writes; without the zero, a revocation only ends what was issued before that time. Spaces
 // and percent signs in a name are written as %20 and %25. Unreadable lines are ignored. See
-// docs/decisions/0031-revocations-have-ids.md, and shard_map.h for the lines about shards. Private to node/. May include: node/state.h.
+// docs/decisions/0031-revocations-have-ids.md, and shard_map.h for the lines about shards. Private
+// to node/. May include: node/state.h.
 #ifndef WEFT_NODE_LIST_H
 #define WEFT_NODE_LIST_H
 

@@ -121,7 +121,8 @@ const char *catch_up_detail(const struct node *node)
     if (cluster_id_is_awaited(node))
         return "this node is new, and has not reached its cluster (--join); retry on another node";
     if (!shard_map_is_active(node) && !shard_map_is_first(node))
-        return "this node has no map of shards yet; the nodes of the first shard need --shard a";
+        return "this node has no map of shards yet; all nodes of the first shard need this "
+               "version, and --shard a";
     return CATCH_UP_DETAIL;
 }
 

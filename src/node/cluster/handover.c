@@ -15,6 +15,7 @@
 #include "node/cluster/fetch.h"
 #include "node/cluster/members_dial.h"
 #include "node/cluster/spread.h"
+#include "node/cluster/upgrade.h"
 #include "node/rooms/authors.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/recovery.h"
@@ -210,12 +211,13 @@ static bool publish(struct node *node, enum weft_status status)
     return status == WEFT_OK;
 }
 
-/// Adds this node to the map, once after each start.
+/// Adds this node to the map, once after each start, and only when no member runs version 0.9.
 static void register_node(struct node *node)
 {
     struct handover *handover = &node->cluster.handover;
     if (handover->is_registered || !node->shard_url[0] || !node->pull_address[0] ||
-        !node->cluster.identity.ready || (!shard_map_is_active(node) && !shard_map_is_first(node)))
+        !node->cluster.identity.ready || !upgrade_is_complete(node) ||
+        (!shard_map_is_active(node) && !shard_map_is_first(node)))
         return;
     enum weft_status status =
         shard_map_register(node, node->cluster.identity.renewing, list_agent(node));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Hands documents over from one shard to another, so that edits follow the map (access/shard_map.h).
-// See docs/decisions/0130-shards.md.
+// Hands documents over from one shard to another, so that edits follow the map
+// (access/shard_map.h). See docs/decisions/0130-shards.md.
 //
 //   the map says     the node of shard b with the smallest incarnation ...
 //   at a to b        compares these slots with a node of a. Once its running members have the

@@ -6,7 +6,8 @@
 //              <-- its version and clock, what this node lacks --
 //
 // After a change, every connected member is asked; after a start or when a member returns, that
-// one. The contacts in other shards are asked like members, and every 10 s. Private to node/. May include: node/state.h.
+// one. The contacts in other shards are asked like members, and every 10 s. Private to node/. May
+// include: node/state.h.
 #ifndef WEFT_NODE_SPREAD_H
 #define WEFT_NODE_SPREAD_H
 

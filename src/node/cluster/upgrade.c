@@ -2,6 +2,7 @@
 // Holds new kinds of operations back until every member understands them.
 #include "node/cluster/upgrade.h"
 
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/storage/journal.h"
 
@@ -55,7 +56,7 @@ static void begin_use(struct node *node)
         return;
     upgrade->in_use = upgrade->due = true;
     node_log(node, NODE_LOG_NOTICE, "format_raised",
-             "format=%d reason=\"documents now have operations that weft 0.9 cannot read\"",
+             "format=%d reason=\"this directory now has data that weft 0.9 cannot read\"",
              RECORD_FORMAT_NOTES);
 }
 
@@ -74,7 +75,8 @@ void upgrade_received(struct node *node, const struct member *member, bool met)
 void upgrade_stage(struct node *node)
 {
     struct cluster_upgrade *upgrade = &node->cluster.upgrade;
-    if (node->rooms.has_new_kinds)
+    // Version 0.9 would serve the documents of all shards.
+    if (node->rooms.has_new_kinds || shard_map_is_active(node) || !shard_map_is_first(node))
         begin_use(node);
     if (!upgrade->due || node->storage.pending->failed ||
         node->store->health(node->store) != STORE_WRITABLE)
