@@ -53,7 +53,9 @@ void cluster_init(struct cluster *cluster, uint64_t seed, bool verbose,
     if (plan->renews)
         ledger_add_line(&cluster->ledger); // also an empty document may be renewed
     for (uint32_t i = 0; i < plan->node_count; i++)
-        cluster_add_node(cluster);
+        cluster_add_node(cluster)->shard = plan->shard_count > 0 ? i % plan->shard_count : 0;
+    for (uint32_t i = 0; plan->shard_count > 0 && i < plan->node_count; i++)
+        shards_set_seeds(cluster->nodes[i]);
     for (uint32_t i = 0; i < plan->client_count; i++)
         cluster_add_client(cluster);
 }
@@ -90,20 +92,30 @@ struct sim_node *cluster_add_node(struct cluster *cluster)
 
 struct sim_client *cluster_add_client(struct cluster *cluster)
 {
-    assert(cluster->client_count < SIM_CLIENTS_MAX);
+    assert(cluster->client_count < SIM_SOCKETS_MAX);
     struct sim_client *client = sim_client_create(cluster, cluster->client_count);
     cluster->clients[cluster->client_count++] = client;
     return client;
 }
 
+static bool is_up_in(const struct sim_node *node, uint32_t shard)
+{
+    return node->node != NULL && (shard == SIM_SHARD_ANY || node->shard == shard);
+}
+
 struct sim_node *cluster_pick_node(struct cluster *cluster)
+{
+    return cluster_pick_node_of(cluster, SIM_SHARD_ANY);
+}
+
+struct sim_node *cluster_pick_node_of(struct cluster *cluster, uint32_t shard)
 {
     uint32_t up = 0;
     for (uint32_t i = 0; i < cluster->node_count; i++)
-        up += cluster->nodes[i]->node != NULL ? 1 : 0;
+        up += is_up_in(cluster->nodes[i], shard);
     uint64_t pick = world_random(&cluster->world, up);
     for (uint32_t i = 0; i < cluster->node_count; i++)
-        if (cluster->nodes[i]->node != NULL && pick-- == 0)
+        if (is_up_in(cluster->nodes[i], shard) && pick-- == 0)
             return cluster->nodes[i];
     return NULL;
 }

@@ -4,6 +4,7 @@
 //      world      time, chance                      sim_network   who reaches whom, how badly
 //      sim_node   one directory and its process     sim_client    a session with its documents
 //      ledger     what was acked                    faults        what goes wrong, and when
+//      shards     moves of slots
 //
 // May include: node/, codec/wire.h, weft/.
 #ifndef WEFT_SIM_CLUSTER_H
@@ -11,11 +12,13 @@
 
 #include "faults.h"
 #include "ledger.h"
+#include "shards.h"
 #include "sim_network.h"
 #include "world.h"
 
 #define SIM_NODES_MAX SIM_STORES_MAX
-#define SIM_CLIENTS_MAX 32 // all that ever were, sessions that ended included
+#define SIM_CLIENTS_MAX 32                    // all that ever were, sessions that ended included
+#define SIM_SOCKETS_MAX (4 * SIM_CLIENTS_MAX) // with their connections to up to three shards
 
 struct sim_client;
 struct sim_node;
@@ -25,9 +28,10 @@ struct cluster {
     struct fault_plan plan;
     struct ledger ledger;
     struct sim_network network;
+    struct sim_shards shards;
     struct sim_node *nodes[SIM_NODES_MAX]; // by slot, which is also the store's number
     uint32_t node_count;
-    struct sim_client *clients[SIM_CLIENTS_MAX];
+    struct sim_client *clients[SIM_SOCKETS_MAX];
     uint32_t client_count;
     uint32_t document_count;
     struct marker_list shared_texts[SIM_DOCUMENTS_MAX]; // what CREATE writes, the same everywhere
@@ -52,6 +56,8 @@ struct sim_node *cluster_add_node(struct cluster *cluster);
 struct sim_client *cluster_add_client(struct cluster *cluster);
 /// A node that is up, by chance; NULL when there is none.
 struct sim_node *cluster_pick_node(struct cluster *cluster);
+/// The same within a shard, which may be SIM_SHARD_ANY.
+struct sim_node *cluster_pick_node_of(struct cluster *cluster, uint32_t shard);
 
 /// The name of a document, in static storage.
 struct span cluster_document_name(uint32_t document);

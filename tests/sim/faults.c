@@ -14,7 +14,6 @@
 #include "sim_user.h"
 
 #define CLONES_MAX 2
-#define LOSSES_MAX 12 // disks lost in one simulation
 #define FULL_US_MAX 4000000
 #define CUT_US_MAX 12000000
 #define PAUSE_US_MAX 6000000
@@ -74,7 +73,9 @@ void fault_plan_note(const struct fault_plan *plan, struct world *world)
     FAULT_PLAN_MAP(FAULT_PLAN_NOTE)
 #undef FAULT_PLAN_NOTE
     if (plan->rot && at < sizeof(line))
-        snprintf(line + at, sizeof(line) - at, " rot");
+        at += (size_t)snprintf(line + at, sizeof(line) - at, " rot");
+    if (plan->shard_count > 0 && at < sizeof(line))
+        snprintf(line + at, sizeof(line) - at, "; %u shards", plan->shard_count);
     world_note(world, "%s", line);
 }
 
@@ -114,6 +115,18 @@ static void cut(struct cluster *cluster, uint32_t from, uint32_t to, uint64_t le
     world_after(&cluster->world, length_us, mend, cluster, from, to, NULL);
 }
 
+void faults_isolate(struct sim_node *node, uint64_t length_us)
+{
+    struct cluster *cluster = node->cluster;
+    world_note(&cluster->world, "n%u is cut off for %.3f s", node->slot, (double)length_us / 1e6);
+    for (uint32_t other = 0; other < SIM_NODES_MAX; other++) {
+        if (other == node->slot)
+            continue;
+        cut(cluster, node->slot, other, length_us);
+        cut(cluster, other, node->slot, length_us);
+    }
+}
+
 static void partition(struct cluster *cluster)
 {
     struct world *world = &cluster->world;
@@ -144,6 +157,12 @@ static void start(void *context, uint64_t a, uint64_t b, void *owned)
     sim_node_start(context);
 }
 
+void faults_crash(struct sim_node *node, uint64_t down_us)
+{
+    sim_node_crash(node);
+    world_after(&node->cluster->world, down_us, start, node, 0, 0, NULL);
+}
+
 static void crash(struct cluster *cluster, struct sim_node *node)
 {
     struct world *world = &cluster->world;
@@ -167,7 +186,7 @@ static void restore(struct cluster *cluster, struct sim_node *node)
         sim_node_take_backup(node);
         return;
     }
-    if (cluster->ledger.loss_count >= LOSSES_MAX)
+    if (cluster->ledger.loss_count >= FAULTS_LOSSES_MAX)
         return;
     crash(cluster, node);
     sim_node_restore(node);
@@ -175,7 +194,7 @@ static void restore(struct cluster *cluster, struct sim_node *node)
 
 static void empty(struct cluster *cluster, struct sim_node *node)
 {
-    if (cluster->ledger.loss_count >= LOSSES_MAX)
+    if (cluster->ledger.loss_count >= FAULTS_LOSSES_MAX)
         return;
     crash(cluster, node);
     sim_node_empty(node);
@@ -188,6 +207,9 @@ static void clone(struct cluster *cluster, struct sim_node *node)
         return;
     struct sim_node *copy = cluster_add_node(cluster);
     sim_node_copy_directory(node, copy);
+    copy->shard = node->shard;
+    if (cluster->plan.shard_count > 0)
+        shards_set_seeds(copy);
     sim_node_start(copy);
 }
 
@@ -243,7 +265,8 @@ static bool is_elsewhere(struct cluster *cluster, struct span name)
     for (uint32_t i = 1; i < cluster->node_count && !found; i++) {
         struct store *store = sim_disk_port(cluster->nodes[i]->disk);
         struct span value;
-        found = store->get(store, &value, STORE_DOCUMENTS, name) == WEFT_OK;
+        found = cluster->nodes[i]->shard == 0 &&
+                store->get(store, &value, STORE_DOCUMENTS, name) == WEFT_OK;
         store->release(store);
     }
     return found;
@@ -272,7 +295,7 @@ static void rot(struct cluster *cluster)
     uint32_t document = (uint32_t)world_random(world, cluster->plan.document_count);
     struct span name = cluster_document_name(document);
     bool hit = false;
-    if (cluster->ledger.loss_count >= LOSSES_MAX || !is_elsewhere(cluster, name))
+    if (cluster->ledger.loss_count >= FAULTS_LOSSES_MAX || !is_elsewhere(cluster, name))
         return;
     crash(cluster, node);
     if (world_chance(world, 650)) {
@@ -349,6 +372,15 @@ void fault_plan_fork(struct fault_plan *plan)
     plan->rot = false;
     if (plan->node_count == 1)
         plan->node_count = 3;
+}
+
+void fault_plan_shard(struct fault_plan *plan, uint64_t seed)
+{
+    struct random_stream stream = {seed ^ UINT64_C(0x54A2D)};
+    plan->shard_count = 2 + (uint32_t)(random_next(&stream) % 2);
+    plan->node_count =
+        plan->shard_count + (uint32_t)(random_next(&stream) % (2 * plan->shard_count + 1));
+    plan->duration_us += SHARDS_ORIGIN_US;
 }
 
 void fault_plan_renew(struct fault_plan *plan)

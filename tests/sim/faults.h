@@ -13,6 +13,9 @@
 #include "world.h"
 
 struct cluster;
+struct sim_node;
+
+#define FAULTS_LOSSES_MAX 12 // disks lost in one simulation
 
 #define FAULT_PLAN_MAP(X)                                                                          \
     X(loss, "bus messages are lost")                                                               \
@@ -49,6 +52,7 @@ struct fault_plan {
     bool renews;    // documents begin anew with their text, also at two nodes at once
     bool rot;       // records on the first node's disk are damaged; all other disks stay whole
     uint32_t node_count;
+    uint32_t shard_count; // 0: nodes know nothing of shards
     uint32_t client_count;
     uint32_t document_count;
     uint64_t duration_us; // until everything is healed
@@ -62,6 +66,8 @@ void fault_plan_fork(struct fault_plan *plan);
 void fault_plan_undelete(struct fault_plan *plan);
 /// Lets documents be renewed now and then.
 void fault_plan_renew(struct fault_plan *plan);
+/// Divides the cluster into two or three shards of up to three nodes.
+void fault_plan_shard(struct fault_plan *plan, uint64_t seed);
 /// Draws the plan of a seed.
 void fault_plan_draw(struct fault_plan *plan, uint64_t seed);
 /// One line that names what is switched on.
@@ -69,6 +75,10 @@ void fault_plan_note(const struct fault_plan *plan, struct world *world);
 
 /// Begins to do harm, until faults_heal().
 void faults_start(struct cluster *cluster);
+/// Kills a node, and starts it again after a while.
+void faults_crash(struct sim_node *node, uint64_t down_us);
+/// Cuts a node off from all other nodes, but not from clients.
+void faults_isolate(struct sim_node *node, uint64_t length_us);
 /// Everything works again: the network, the disks; every process is up.
 void faults_heal(struct cluster *cluster);
 

@@ -8,6 +8,7 @@ sim_sources = files(
   'ledger.c',
   'scenarios.c',
   'probe.c',
+  'shards.c',
   'sim_bus.c',
   'sim_client.c',
   'sim_clock.c',

@@ -69,6 +69,14 @@ static void void_span(struct transport *self, struct span bytes)
     (void)bytes;
 }
 
+static void void_pull(struct transport *self, uint64_t ticket, struct span address,
+                      struct span request)
+{
+    (void)ticket;
+    (void)address;
+    void_span(self, request);
+}
+
 static uint64_t clock_ms(struct clock *self)
 {
     return ((struct probe *)((char *)self - offsetof(struct probe, clock)))->now_ms;
@@ -98,7 +106,8 @@ static bool probe_open(struct probe *probe, struct sim_node *node)
                       .respond = take_response,
                       .broadcast = void_span,
                       .dial = void_span,
-                      .hang_up = void_span},
+                      .hang_up = void_span,
+                      .pull = void_pull},
         .clock = {.now_ms = clock_ms, .wall_ms = clock_ms},
         .world = &node->cluster->world,
         .now_ms = 1000,
@@ -160,11 +169,13 @@ static uint64_t covered_end(const struct sim_room *room, uint32_t number)
 }
 
 /// Whether the disk is in a later epoch already, while acks of the last one are still on their way.
+/// Or its map has changed, so that a new process does not answer for the document.
 static bool has_moved_on(struct probe *probe, const struct sim_room *room)
 {
     struct weft_epoch epoch;
     struct span json = {probe->text.data, probe->text.size};
-    return probe->status == 404 ||
+    bool is_sharded = room->client->cluster->plan.shard_count > 0;
+    return probe->status == 404 || (is_sharded && (probe->status == 307 || probe->status == 503)) ||
            (survey_read_epoch(&epoch, json) && weft_epoch_compare(&epoch, &room->epoch) > 0);
 }
 

@@ -2,6 +2,7 @@
 // The session: connecting, greeting, switching nodes, and choosing the client's next action.
 #include "sim_client.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,7 +36,8 @@ struct sim_client *sim_client_create(struct cluster *cluster, uint32_t index)
 {
     struct world *world = &cluster->world;
     struct sim_client *client = world_resize(NULL, sizeof(*client));
-    *client = (struct sim_client){.cluster = cluster, .index = index};
+    *client = (struct sim_client){
+        .cluster = cluster, .index = index, .person = index, .shard = SIM_SHARD_ANY};
     weft_buffer_init(&client->scratch, NULL);
     client->typist = world_chance(world, 600);
     client->think_us_max = world_between(world, 20000, 900000);
@@ -100,6 +102,43 @@ void sim_client_end(struct sim_client *client)
     for (uint32_t i = 0; i < client->room_count; i++)
         sim_room_finish(&client->rooms[i]);
     client->room_count = 0;
+}
+
+/// Returns the client that the same program has for a shard. It is created on first use.
+static struct sim_client *get_sibling(const struct sim_client *client, uint32_t shard)
+{
+    struct cluster *cluster = client->cluster;
+    for (uint32_t i = 0; i < cluster->client_count; i++) {
+        struct sim_client *other = cluster->clients[i];
+        if (other->person == client->person && other->shard == shard &&
+            other->state != CLIENT_ENDED)
+            return other;
+    }
+    struct sim_client *sibling = cluster_add_client(cluster);
+    while (sibling->room_count > 0)
+        sim_room_finish(&sibling->rooms[--sibling->room_count]);
+    sibling->person = client->person;
+    sibling->shard = shard;
+    sibling->home = client->home;
+    sibling->remakes = client->remakes;
+    sibling->scripted = client->scripted;
+    sibling->replicas = client->replicas;
+    sim_client_start(sibling);
+    sibling->online_at_us = cluster->world.now_us;
+    return sibling;
+}
+
+void sim_client_redirect(struct sim_room *room, uint32_t shard)
+{
+    struct sim_client *client = room->client;
+    struct sim_client *sibling = get_sibling(client, shard);
+    struct sim_room *last = &client->rooms[--client->room_count];
+    assert(sibling != client);
+    client->cluster->shards.redirects++;
+    sim_room_disconnect(room);
+    sim_room_move(&sibling->rooms[sibling->room_count++], room, sibling);
+    if (room != last)
+        sim_room_move(room, last, client);
 }
 
 bool sim_client_is_settled(const struct sim_client *client)
@@ -195,7 +234,9 @@ static bool is_at_home(struct sim_client *client, const struct cluster_ids *ids)
     struct world *world = &client->cluster->world;
     struct cluster_ids all = *ids;
     if (cluster_ids_merge(&all, &client->home) && ++client->strangers < STRANGERS_MAX) {
-        if (client->scripted)
+        bool shards_are_whole =
+            client->cluster->plan.shard_count > 0 && client->cluster->ledger.loss_count == 0;
+        if (client->scripted || shards_are_whole)
             world_fail(world, "client %u was greeted by another cluster at n%u", client->index,
                        client->slot);
         sim_client_go_offline(client, world->now_us + world_random(world, 2000000));
@@ -256,8 +297,8 @@ void sim_client_frame(struct sim_client *client, struct connection *connection, 
 static void connect_somewhere(struct sim_client *client)
 {
     struct world *world = &client->cluster->world;
-    struct sim_node *node =
-        client->pinned ? client->cluster->nodes[client->slot] : cluster_pick_node(client->cluster);
+    struct sim_node *node = client->pinned ? client->cluster->nodes[client->slot]
+                                           : cluster_pick_node_of(client->cluster, client->shard);
     if (node == NULL) {
         client->online_at_us = world->now_us + 500000;
         return;

@@ -30,6 +30,8 @@ enum client_state {
 struct sim_client {
     struct cluster *cluster;
     uint32_t index;
+    uint32_t person; // index of the first client of the same program, which has one for each shard
+    uint32_t shard;  // that it connects to, or SIM_SHARD_ANY
     enum client_state state;
     struct connection *connection; // NULL while offline
     uint32_t slot;                 // of the node it is or was connected to
@@ -64,6 +66,9 @@ void sim_client_go_offline(struct sim_client *client, uint64_t online_at_us);
 void sim_client_end(struct sim_client *client);
 /// From now on it connects to this node only; it moves there if it is elsewhere.
 void sim_client_pin(struct sim_client *client, uint32_t slot);
+/// Follows `moved`: hands a room over to the client that the same program has for a shard. Pointers
+/// to the rooms of both clients become invalid.
+void sim_client_redirect(struct sim_room *room, uint32_t shard);
 /// Whether all its documents are joined and nothing is unsent or unacked.
 bool sim_client_is_settled(const struct sim_client *client);
 /// Sends a message on its connection.

@@ -329,6 +329,25 @@ static void on_behind(struct sim_room *room)
     sim_room_create_document(room, &(struct weft_epoch){0});
 }
 
+/// Follows a redirect. It pauses, because maps may disagree for a while.
+static void on_moved(struct sim_room *room, const struct wire_message *message)
+{
+    struct span url = message->detail;
+    struct world *world = world_of(room);
+    const struct cluster *cluster = room->client->cluster;
+    uint32_t shard = shards_find(cluster, url);
+    if (shard == SIM_SHARD_ANY || shard == cluster->nodes[room->client->slot]->shard) {
+        world_fail(world, "n%u sends client %u to %.*s", room->client->slot, room->client->index,
+                   (int)url.size, (const char *)url.data);
+        return;
+    }
+    room->retry_us = world->now_us + (room->state == ROOM_IN ? 0 : world_random(world, 300000));
+    if (message->number != WIRE_NONE) // the room is still open
+        sim_client_send(room->client,
+                        &(struct wire_message){.type = WIRE_LEAVE, .room = room->number_of_room});
+    sim_client_redirect(room, shard);
+}
+
 static void on_error(struct sim_room *room, const struct wire_message *message)
 {
     struct world *world = world_of(room);
@@ -341,6 +360,9 @@ static void on_error(struct sim_room *room, const struct wire_message *message)
         return;
     }
     switch (message->code) {
+    case WIRE_MOVED:
+        on_moved(room, message);
+        break;
     case WIRE_AGENT_CONFLICT:
     case WIRE_INVALID_EDIT: // what its edit names is another thing in the node's branch
         if (!sim_room_is_forked(room))

@@ -45,20 +45,20 @@ void sim_join_begin(struct sim_node *node)
     struct cluster *cluster = node->cluster;
     struct sim_join *join = &node->join;
     sim_join_finish(join);
-    join->promised = cluster->node_count > 1 && !cluster->plan.forks;
     join->began_us = cluster->world.now_us;
     join->loss_count = cluster->ledger.loss_count;
     join->node_count = cluster->node_count;
     for (uint32_t document = 0; document < SIM_DOCUMENTS_MAX; document++)
         join->everywhere[document] = true;
     for (uint32_t i = 0; i < cluster->node_count; i++) {
-        if (cluster->nodes[i] == node)
+        if (cluster->nodes[i] == node || cluster->nodes[i]->shard != node->shard)
             continue;
         struct join_replica *replicas = join->replicas[join->replica_count++];
         for (uint32_t document = 0; document < SIM_DOCUMENTS_MAX; document++)
             join->everywhere[document] &=
                 read_replica(&replicas[document], cluster->nodes[i], document);
     }
+    join->promised = join->replica_count > 0 && !cluster->plan.forks;
 }
 
 static bool is_promised(const struct sim_node *node, uint32_t document)
@@ -76,6 +76,8 @@ void sim_join_check_response(struct sim_node *node, const struct request_params 
     uint32_t document = cluster_find_document(cluster, params->document);
     bool denies = (params->endpoint->kind == ENDPOINT_READ && status == 404) ||
                   (params->endpoint == &endpoint_create_document && status == 201);
+    if (denies)
+        shards_check_denial(node, document);
     if (denies && !cluster->plan.deletes && !cluster->plan.renews && is_promised(node, document))
         world_fail(&cluster->world,
                    "n%u denies document %u (%s: %u), which all had before it joined", node->slot,
@@ -100,6 +102,7 @@ void sim_join_check_synced(struct sim_node *node, uint32_t document, const struc
     struct weft_epoch epoch = weft_doc_epoch(doc);
     struct weft_buffer version;
     bool enough = false;
+    shards_check_synced(node, document, doc);
     if (!is_promised(node, document) || sent_us <= node->join.began_us)
         return;
     weft_buffer_init(&version, NULL);

@@ -10,6 +10,7 @@
 //   ... --notes                              with clients that write marks and comments
 //   ... --undeletes                          with documents that are deleted and restored
 //   ... --renews                             with documents that are renewed
+//   ... --shards                             with shards, and slots that move
 //
 // Exit: 0 all held, 1 something broke, 2 usage.
 #include <errno.h>
@@ -52,6 +53,8 @@ struct totals {
     uint64_t markers_void;
     uint64_t made_again;
     uint64_t set_aside;
+    uint64_t moves;
+    uint64_t redirects;
 };
 
 static void add(struct totals *totals, uint64_t seed, const struct simulation_result *result)
@@ -64,6 +67,8 @@ static void add(struct totals *totals, uint64_t seed, const struct simulation_re
     totals->markers_void += result->markers_void;
     totals->made_again += result->made_again;
     totals->set_aside += result->set_aside;
+    totals->moves += result->moves;
+    totals->redirects += result->redirects;
     if (result->heal_us > totals->heal_us_max) {
         totals->heal_us_max = result->heal_us;
         totals->slowest = seed;
@@ -141,6 +146,9 @@ static int summarize(const struct totals *totals, double seconds)
         printf("sim: of documents that were renewed while someone wrote in them, pages went on in "
                "%llu, and kept a copy of %llu\n",
                (unsigned long long)totals->made_again, (unsigned long long)totals->set_aside);
+    if (totals->moves > 0)
+        printf("sim: %llu moves of slots, and %llu redirects of clients\n",
+               (unsigned long long)totals->moves, (unsigned long long)totals->redirects);
     return totals->failed == 0 ? 0 : 1;
 }
 
@@ -187,7 +195,7 @@ struct arguments {
     const char *kept;
     const char *scenario; // "" means all
     bool plan;
-    struct simulation_options mode; // forks, undeletes, renews, notes
+    struct simulation_options mode; // forks, undeletes, renews, notes, shards
 };
 
 static int run_many(const struct arguments *arguments)
@@ -224,15 +232,10 @@ static int run_one(const struct arguments *arguments)
     }
     struct totals totals = {.seeds = 1};
     double began = now_seconds();
-    struct simulation_options options = {
-        .seed = arguments->seed,
-        .steps_max = arguments->steps,
-        .forks = arguments->mode.forks,
-        .undeletes = arguments->mode.undeletes,
-        .notes = arguments->mode.notes,
-        .renews = arguments->mode.renews,
-        .verbose = arguments->verbose,
-    };
+    struct simulation_options options = arguments->mode;
+    options.seed = arguments->seed;
+    options.steps_max = arguments->steps;
+    options.verbose = arguments->verbose;
     struct simulation_result result = run_seed(&options, true);
     add(&totals, arguments->seed, &result);
     totals.failed = result.failed ? 1 : 0;
@@ -245,11 +248,9 @@ static bool parse_switch(struct arguments *arguments, const char *text)
     const struct {
         const char *name;
         bool *value;
-    } switches[] = {{"--verbose", &arguments->verbose},
-                    {"--forks", &mode->forks},
-                    {"--undeletes", &mode->undeletes},
-                    {"--renews", &mode->renews},
-                    {"--notes", &mode->notes}};
+    } switches[] = {{"--verbose", &arguments->verbose}, {"--forks", &mode->forks},
+                    {"--undeletes", &mode->undeletes},  {"--renews", &mode->renews},
+                    {"--shards", &mode->shards},        {"--notes", &mode->notes}};
     for (size_t i = 0; i < sizeof(switches) / sizeof(switches[0]); i++)
         if (strcmp(text, switches[i].name) == 0)
             return *switches[i].value = true;
@@ -314,7 +315,7 @@ int main(int argc, char **argv)
             stderr,
             "usage: sim --seed S [--steps N] [--verbose] | --seeds A..B [--shard I/N] "
             "[--kept FILE] | --scenario NAME [--verbose] | --scenarios | --plan S, and --forks, "
-            "--undeletes, --renews, --notes\n");
+            "--undeletes, --renews, --notes, --shards\n");
         return 2;
     }
     if (arguments.scenario != NULL)

@@ -224,6 +224,10 @@ static enum weft_status create(struct sim_node *node)
         .log = log_line,
         .log_context = node,
     };
+    if (cluster->plan.shard_count > 0) {
+        config.shard = shards_name(node->shard);
+        config.client_address = span_of(SIM_SHARD_URL);
+    }
     node->frame_bytes_max =
         config.limits.frame_bytes_max == 0 ? 65536 : config.limits.frame_bytes_max;
     return node_create(&node->node, &config);

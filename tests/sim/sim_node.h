@@ -38,6 +38,7 @@ struct sim_links {
 struct sim_node {
     struct cluster *cluster;
     uint32_t slot;
+    uint32_t shard; // 0 also without shards
     char name[16];
     char gossip[32];
     char pull[32];

@@ -116,6 +116,13 @@ void sim_room_finish(struct sim_room *room)
     *room = (struct sim_room){0};
 }
 
+void sim_room_move(struct sim_room *room, const struct sim_room *from, struct sim_client *client)
+{
+    *room = *from;
+    room->client = client;
+    weft_doc_observe(room->doc, observe, room);
+}
+
 void sim_room_adopt(struct sim_room *room)
 {
     sim_former_finish(&room->former);

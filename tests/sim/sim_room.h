@@ -83,6 +83,8 @@ struct sim_room {
 
 void sim_room_init(struct sim_room *room, struct sim_client *client, uint32_t document);
 void sim_room_finish(struct sim_room *room);
+/// Moves a room to another place in memory, and to the client that owns that place.
+void sim_room_move(struct sim_room *room, const struct sim_room *from, struct sim_client *client);
 /// A new session takes over what the last one stored: the same document, another agent.
 void sim_room_adopt(struct sim_room *room);
 

@@ -152,6 +152,8 @@ static void send(struct sim_node *node, struct intent *intent, struct request_pa
     if (params->document.size == 0)
         params->document = cluster_document_name(intent->document);
     intent->cluster->writes_under_way += is_write(intent->endpoint);
+    intent->cluster->shards.deleted[intent->document] |=
+        intent->endpoint == &endpoint_delete_document;
     sim_request_send(node, params, answered, intent, 0);
 }
 

@@ -53,7 +53,7 @@ static void agree(struct cluster *cluster, struct survey *survey, const char *af
 {
     struct world *world = &cluster->world;
     uint64_t until_us = world->now_us + SIMULATION_HEAL_US_MAX;
-    char why[400] = "";
+    char why[800] = "";
     while (!world->failed && world->now_us < until_us) {
         world_run_until(world, world->now_us + POLL_US);
         if (!nodes_stay(cluster, why, sizeof(why)) ||
@@ -63,6 +63,8 @@ static void agree(struct cluster *cluster, struct survey *survey, const char *af
             snprintf(why, sizeof(why), "%u writes are not answered", cluster->writes_under_way);
             continue;
         }
+        if (cluster->plan.shard_count > 0 && !shards_are_at_rest(cluster, why, sizeof(why)))
+            continue;
         survey_take(survey);
         if (survey_agrees(survey, why, sizeof(why)))
             return;
@@ -120,6 +122,8 @@ void simulation_conclude(struct cluster *cluster, struct simulation_result *resu
     result->synced = cluster->synced;
     result->made_again = cluster->made_again;
     result->set_aside = cluster->set_aside;
+    result->moves = cluster->shards.moves;
+    result->redirects = cluster->shards.redirects;
     result->markers = cluster->ledger.marker_count;
     ledger_count(&cluster->ledger, &result->markers_bound, &result->markers_void);
 }
@@ -140,7 +144,10 @@ void simulation_start_nodes(struct cluster *cluster)
 
 static void start_all(struct cluster *cluster)
 {
-    simulation_start_nodes(cluster);
+    if (cluster->plan.shard_count > 0)
+        shards_start(cluster);
+    else
+        simulation_start_nodes(cluster);
     for (uint32_t i = 0; i < cluster->client_count; i++)
         sim_client_start(cluster->clients[i]);
     if (cluster->plan.requests)
@@ -151,9 +158,9 @@ static void start_all(struct cluster *cluster)
 const char *simulation_modes(const struct simulation_options *options)
 {
     static char modes[50];
-    snprintf(modes, sizeof(modes), "%s%s%s%s", options->forks ? " --forks" : "",
+    snprintf(modes, sizeof(modes), "%s%s%s%s%s", options->forks ? " --forks" : "",
              options->undeletes ? " --undeletes" : "", options->renews ? " --renews" : "",
-             options->notes ? " --notes" : "");
+             options->notes ? " --notes" : "", options->shards ? " --shards" : "");
     return modes;
 }
 
@@ -162,7 +169,7 @@ struct simulation_result simulation_run(const struct simulation_options *options
     struct simulation_result result = {0};
     struct fault_plan plan;
     static struct cluster cluster; // large
-    char replay[64];
+    char replay[96];
     fault_plan_draw(&plan, options->seed);
     if (options->forks)
         fault_plan_fork(&plan);
@@ -170,6 +177,8 @@ struct simulation_result simulation_run(const struct simulation_options *options
         fault_plan_undelete(&plan);
     if (options->renews)
         fault_plan_renew(&plan);
+    if (options->shards)
+        fault_plan_shard(&plan, options->seed);
     plan.notes = options->notes;
     cluster_init(&cluster, options->seed, options->verbose, &plan);
     struct world *world = &cluster.world;

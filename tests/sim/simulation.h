@@ -32,6 +32,8 @@ struct simulation_result {
     uint32_t markers_void;  // whose promises went with their disks
     uint32_t made_again;    // replicas whose edits were made again in a renewed document
     uint32_t set_aside;     // and whose were not
+    uint32_t moves;         // of slots
+    uint32_t redirects;     // that clients followed
 };
 
 struct simulation_options {
@@ -41,6 +43,7 @@ struct simulation_options {
     bool notes;         // clients write marks and comments too
     bool undeletes;     // recovery copies are put back too
     bool renews;        // documents are renewed too
+    bool shards;        // the cluster has shards, and slots move
     bool verbose;
     bool quiet; // print nothing, not even a failure
 };

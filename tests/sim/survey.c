@@ -191,6 +191,8 @@ void survey_recover(struct survey *survey)
         survey->recovered[d].count = 0;
     for (uint32_t n = 0; n < cluster->node_count; n++) {
         for (uint32_t d = 0; d < cluster->document_count; d++) {
+            if (survey->views[n][d].status == 307)
+                continue;
             struct request_params params = {.endpoint = &endpoint_list_copies,
                                             .document = cluster_document_name(d),
                                             .limit = 1000};
@@ -236,20 +238,31 @@ static bool room_agrees(const struct sim_room *room, const struct view *view, ch
     return strcmp(hex, view->digest) == 0 && weft_epoch_compare(&room->epoch, &view->epoch) == 0;
 }
 
+/// Returns the first node that does not redirect for a document; the last one if all do.
+static uint32_t first_owner(const struct survey *survey, uint32_t document)
+{
+    uint32_t n = 0;
+    while (n + 1 < survey->cluster->node_count && survey->views[n][document].status == 307)
+        n++;
+    return n;
+}
+
 bool survey_agrees(const struct survey *survey, char *why, size_t why_size)
 {
     const struct cluster *cluster = survey->cluster;
     for (uint32_t d = 0; d < cluster->document_count; d++) {
-        const struct view *first = &survey->views[0][d];
-        for (uint32_t n = 1; n < cluster->node_count; n++) {
+        uint32_t owner = first_owner(survey, d);
+        const struct view *first = &survey->views[owner][d];
+        for (uint32_t n = 0; n < cluster->node_count; n++) {
             const struct view *view = &survey->views[n][d];
             snprintf(why, why_size,
-                     "document %u: n0 %u, epoch %llu, %s, %zu bytes; n%u %u, epoch %llu, %s, "
+                     "document %u: n%u %u, epoch %llu, %s, %zu bytes; n%u %u, epoch %llu, %s, "
                      "%zu bytes",
-                     d, first->status, (unsigned long long)first->epoch.counter, first->digest,
-                     first->text.size, n, view->status, (unsigned long long)view->epoch.counter,
-                     view->digest, view->text.size);
-            if (!views_agree(first, view))
+                     d, owner, first->status, (unsigned long long)first->epoch.counter,
+                     first->digest, first->text.size, n, view->status,
+                     (unsigned long long)view->epoch.counter, view->digest, view->text.size);
+            bool serves = cluster->nodes[n]->shard == cluster->nodes[owner]->shard;
+            if (serves == (view->status == 307) || (serves && !views_agree(first, view)))
                 return false;
         }
     }
@@ -257,7 +270,9 @@ bool survey_agrees(const struct survey *survey, char *why, size_t why_size)
         const struct sim_client *client = cluster->clients[c];
         for (uint32_t r = 0; r < client->room_count; r++) {
             const struct sim_room *room = &client->rooms[r];
-            if (!room_agrees(room, &survey->views[0][room->document], why, why_size) ||
+            const struct view *view =
+                &survey->views[first_owner(survey, room->document)][room->document];
+            if (!room_agrees(room, view, why, why_size) ||
                 !sim_people_agree(cluster, room, why, why_size))
                 return false;
         }
@@ -343,7 +358,7 @@ void survey_check(const struct survey *survey)
         for (uint32_t r = 0; r < cluster->clients[c]->room_count; r++)
             check_replica(survey, &cluster->clients[c]->rooms[r]);
     for (uint32_t d = 0; d < cluster->document_count; d++) {
-        const struct view *view = &survey->views[0][d];
+        const struct view *view = &survey->views[first_owner(survey, d)][d];
         struct final_document final = {.document = d,
                                        .epoch_known = view->epoch_known,
                                        .epoch = view->epoch,

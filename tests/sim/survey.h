@@ -19,7 +19,7 @@
 
 /// One document at one node.
 struct view {
-    uint16_t status; // of reading the text: 200, 404, 0 nobody answered
+    uint16_t status; // of reading the text: 200, 404, 307 at another shard, 0 nobody answered
     struct weft_buffer text;
     char digest[DIGEST_HEX + 1];
     bool epoch_known;
