@@ -11,19 +11,21 @@
 
 #define SHARED_TEXT_MAX 9000 // markers; past 16 KiB of text it takes several runs
 
-static const char *const names[SIM_DOCUMENTS_MAX] = {
+static char names[SIM_DOCUMENTS_MAX][24] = {
     "minutes", "a/b c%", "\303\274bersicht", "z", "notes-2026", "todo",
 };
 
 struct span cluster_document_name(uint32_t document)
 {
+    if (names[document][0] == '\0')
+        snprintf(names[document], sizeof(names[document]), "page %u", document);
     return (struct span){(const uint8_t *)names[document], strlen(names[document])};
 }
 
 uint32_t cluster_find_document(const struct cluster *cluster, struct span name)
 {
     for (uint32_t i = 0; i < cluster->document_count; i++)
-        if (strlen(names[i]) == name.size && memcmp(names[i], name.data, name.size) == 0)
+        if (span_equal(cluster_document_name(i), name))
             return i;
     return SIM_DOCUMENTS_MAX;
 }

@@ -2,12 +2,17 @@
 // Counts the messages and bytes that clusters of different sizes send: while idle, while one person
 // types alone, and while someone on another node watches. It prints the table in
 // docs/benchmarks.md.
+//
+//   sim_cost [NODES]...
+//   sim_cost --shards SHARDS NODES | --copy DOCUMENTS | --moves COUNT     see cost_shards.h
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "node/metrics.h"
 
 #include "cluster.h"
+#include "cost_shards.h"
 #include "sim_client.h"
 #include "sim_node.h"
 #include "simulation.h"
@@ -100,11 +105,28 @@ static bool run(uint32_t nodes)
     return !failed;
 }
 
+static bool run_shards(int argc, char **argv)
+{
+    uint32_t count = (uint32_t)strtoul(argv[2], NULL, 10);
+    uint32_t nodes = argc == 4 ? (uint32_t)strtoul(argv[3], NULL, 10) : 0;
+    if (strcmp(argv[1], "--shards") == 0 && nodes > 0 && nodes <= SIM_NODES_MAX && count <= nodes &&
+        count <= SIM_SHARDS_MAX)
+        return cost_of_shards(count, nodes);
+    if (strcmp(argv[1], "--copy") == 0)
+        return cost_of_copying(count);
+    if (strcmp(argv[1], "--moves") == 0)
+        return cost_of_moving(count);
+    fprintf(stderr, "usage: sim_cost --shards SHARDS NODES | --copy DOCUMENTS | --moves COUNT\n");
+    return false;
+}
+
 int main(int argc, char **argv)
 {
     static const uint32_t usual[] = {2, 3, 5, 10, 20, 40};
     bool passed = true;
     setvbuf(stdout, NULL, _IOLBF, 0);
+    if (argc > 2 && argv[1][0] == '-')
+        return run_shards(argc, argv) ? 0 : 1;
     printf("| nodes | idle: messages/s for each node | bytes/s | alone: messages for each edit | "
            "bytes | with a reader elsewhere: messages | bytes |\n"
            "| ---: | ---: | ---: | ---: | ---: | ---: | ---: |\n");

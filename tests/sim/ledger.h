@@ -27,7 +27,9 @@
 #ifndef SIM_STORES_MAX
 #define SIM_STORES_MAX 12 // directories of one simulation, clones included
 #endif
+#ifndef SIM_DOCUMENTS_MAX
 #define SIM_DOCUMENTS_MAX 6
+#endif
 #define LEDGER_LEVELS_MAX 6 // replicated:n is tracked for n below this
 #define LEDGER_LOSSES_MAX 64
 #define LEDGER_MARKERS_MAX 1000000       // scalars that there are

@@ -54,9 +54,9 @@ sim = executable('sim', 'sim_main.c', sim_sources,
   override_options: hot)
 
 # Measures the traffic in clusters of up to 64 nodes (docs/benchmarks.md).
-executable('sim_cost', 'cost.c', sim_sources,
+executable('sim_cost', 'cost.c', 'cost_shards.c', sim_sources,
   include_directories: root_inc,
-  c_args: '-DSIM_STORES_MAX=64',
+  c_args: ['-DSIM_STORES_MAX=64', '-DSIM_DOCUMENTS_MAX=64'],
   dependencies: [node_dep, xxhash],
   override_options: hot,
   build_by_default: false)

@@ -17,6 +17,7 @@
 #include "ledger.h"
 
 #define SIM_SHARD_URL "http://weft" // nodes append /shard/NAME/
+#define SIM_SHARDS_MAX 26           // each is named by a letter
 #define SIM_SHARD_ANY UINT32_MAX    // the load balancer chooses
 #define SHARDS_ORIGIN_US 4000000
 

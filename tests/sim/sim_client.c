@@ -50,12 +50,17 @@ struct sim_client *sim_client_create(struct cluster *cluster, uint32_t index)
     return client;
 }
 
+void sim_client_drop_rooms(struct sim_client *client)
+{
+    while (client->room_count > 0)
+        sim_room_finish(&client->rooms[--client->room_count]);
+}
+
 void sim_client_destroy(struct sim_client *client)
 {
     if (client == NULL)
         return;
-    for (uint32_t i = 0; i < client->room_count; i++)
-        sim_room_finish(&client->rooms[i]);
+    sim_client_drop_rooms(client);
     weft_buffer_finish(&client->scratch);
     free(client);
 }
@@ -99,9 +104,7 @@ void sim_client_end(struct sim_client *client)
     world_note(&client->cluster->world, "client %u ends", client->index);
     sim_client_go_offline(client, UINT64_MAX);
     client->state = CLIENT_ENDED;
-    for (uint32_t i = 0; i < client->room_count; i++)
-        sim_room_finish(&client->rooms[i]);
-    client->room_count = 0;
+    sim_client_drop_rooms(client);
 }
 
 /// Returns the client that the same program has for a shard. It is created on first use.
@@ -115,8 +118,7 @@ static struct sim_client *get_sibling(const struct sim_client *client, uint32_t 
             return other;
     }
     struct sim_client *sibling = cluster_add_client(cluster);
-    while (sibling->room_count > 0)
-        sim_room_finish(&sibling->rooms[--sibling->room_count]);
+    sim_client_drop_rooms(sibling);
     sibling->person = client->person;
     sibling->shard = shard;
     sibling->home = client->home;

@@ -62,6 +62,8 @@ void sim_client_destroy(struct sim_client *client);
 void sim_client_start(struct sim_client *client);
 /// Goes offline now and comes back at `online_at_us`, perhaps at another node.
 void sim_client_go_offline(struct sim_client *client, uint64_t online_at_us);
+/// Forgets all its documents.
+void sim_client_drop_rooms(struct sim_client *client);
 /// Closes for good.
 void sim_client_end(struct sim_client *client);
 /// From now on it connects to this node only; it moves there if it is elsewhere.

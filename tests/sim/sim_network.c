@@ -35,5 +35,6 @@ bool sim_network_reaches(const struct sim_network *network, uint32_t from, uint3
 
 uint64_t sim_network_delay(struct sim_network *network)
 {
-    return world_between(&network->cluster->world, 100, network->weather.delay_us_max);
+    return network->distance_us +
+           world_between(&network->cluster->world, 100, network->weather.delay_us_max);
 }

@@ -50,6 +50,8 @@ struct sim_network {
     uint64_t bus_messages;
     uint64_t bus_bytes;
     uint64_t bus_lost;
+    uint64_t pull_bytes;  // of questions and replies
+    uint64_t distance_us; // is added to every delay
 };
 
 void sim_network_init(struct sim_network *network, struct cluster *cluster);

@@ -112,6 +112,7 @@ void sim_pull_ask(struct sim_node *node, uint64_t ticket, struct span address, s
     struct cluster *cluster = node->cluster;
     struct sim_network *network = &cluster->network;
     struct world *world = &cluster->world;
+    network->pull_bytes += question.size;
     world_trace(world, 0xA5C, question.data, question.size);
     if (world->verbose)
         printf("%10.6f  n%u asks %.*s: %zu bytes, ticket %llu, type %u\n",
@@ -159,6 +160,7 @@ void sim_pull_answer(struct sim_node *node, struct pull_id answer, struct span r
     *at = owed->next;
     struct pull *pull = owed->pull;
     free(owed);
+    network->pull_bytes += reply.size;
     world_trace(world, 0xA45, reply.data, reply.size);
     if (world_chance(world, network->weather.reply_loss_per_mille))
         return;
