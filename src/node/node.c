@@ -140,9 +140,7 @@ static enum weft_status set_shard(struct node *node, struct span given)
     if (snprintf(node->shard_url, sizeof(node->shard_url), "%s/shard/%s/", node->client_address,
                  node->shard) >= (int)sizeof(node->shard_url))
         return WEFT_LIMIT;
-    node->scratch.size = 0;
-    return put_meta(node, RECORD_META_SHARD,
-                    record_text_encode(&node->scratch, span_of_text(node->shard)));
+    return WEFT_OK; // the journal stores the name together with the incarnation
 }
 
 static void init(struct node *node, const struct node_config *config)

@@ -230,11 +230,23 @@ enum weft_status journal_list_pruned(struct node *node, struct document *documen
 
 // ----------------------------------------------------------------------------------------- batches
 
+/// Stages the name of the shard, without which the directory would count as one of the first shard.
+static enum weft_status stage_shard(struct node *node)
+{
+    node->scratch.size = 0;
+    enum weft_status status = record_text_encode(&node->scratch, span_of_text(node->shard));
+    if (status)
+        return status;
+    return node->store->put(node->store, STORE_META, span_of_text(RECORD_META_SHARD),
+                            span_of_buffer(&node->scratch));
+}
+
 static void stage_incarnation(struct node *node)
 {
     if (node->storage.incarnation_due) {
         feeds_touch(node, feeds_own(node));
-        if (journal_put_meta(node, RECORD_META_INCARNATION, node->storage.incarnation))
+        if (journal_put_meta(node, RECORD_META_INCARNATION, node->storage.incarnation) ||
+ (node->shard_url[0] && stage_shard(node)))
             journal_fail(node);
     }
 }
