@@ -70,6 +70,7 @@ void cluster_finish(struct cluster *cluster)
         sim_node_crash(cluster->nodes[i]);
     for (uint32_t i = 0; i < cluster->node_count; i++)
         sim_node_destroy(cluster->nodes[i]);
+    sim_join_finish(&cluster->shards.join);
     sim_network_finish(&cluster->network);
     for (uint32_t d = 0; d < SIM_DOCUMENTS_MAX; d++)
         marker_list_finish(&cluster->shared_texts[d]);

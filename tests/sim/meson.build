@@ -17,6 +17,7 @@ sim_sources = files(
   'sim_entropy.c',
   'sim_hear.c',
   'sim_join.c',
+  'sim_map.c',
   'sim_network.c',
   'sim_node.c',
   'sim_people.c',
@@ -63,7 +64,9 @@ executable('sim_cost', 'cost.c', 'cost_shards.c', sim_sources,
 
 test('sim scenarios', sim, suite: 'sim', timeout: 300, args: ['--scenarios'])
 test('sim', sim, suite: 'sim', timeout: 900, args: ['--kept', files('kept_seeds.txt'), '--seeds', '1..50'])
-# Two shards, so that two cores share them.
+test('sim shards', sim, suite: 'sim', timeout: 900,
+  args: ['--kept', files('kept_seeds_shards.txt'), '--shards', '--seeds', '1..24'])
+# Two halves, so that two cores share them.
 test('sim 1 of 2', sim, suite: ['sim', 'full'], timeout: 900, args: ['--seeds', '51..200', '--shard', '0/2'])
 test('sim 2 of 2', sim, suite: ['sim', 'full'], timeout: 900, args: ['--seeds', '51..200', '--shard', '1/2'])
 
@@ -74,6 +77,9 @@ foreach variant : [
   ['notes', ['--notes', '--undeletes'], 1, 20],
   ['notes_forks', ['--notes', '--forks'], 21, 20],
   ['notes_renews', ['--notes', '--renews'], 41, 10],
+  ['shards_more', ['--shards'], 25, 60],
+  ['shards_renews', ['--shards', '--renews'], 1, 20],
+  ['shards_undeletes', ['--shards', '--undeletes'], 21, 20],
   ['renews', ['--kept', files('kept_seeds_renews.txt'), '--renews'], 300, 100],
 ]
   first = variant[2]

@@ -157,6 +157,7 @@ static void move_some(void *context, uint64_t a, uint64_t b, void *owned)
     uint32_t other = (uint32_t)world_random(world, plan->shard_count);
     uint64_t long_us = world_between(world, LONG_US_MIN, LONG_US_MAX);
     uint64_t kind = world_random(world, 8);
+    sim_join_begin_move(cluster);
     if (kind == 0) { // two moves at once
         move_document(cluster, document, other, NULL);
     } else if (kind == 1) { // cancelled, moved back or moved on, at any stage
@@ -199,18 +200,25 @@ void shards_start(struct cluster *cluster)
 
 // ------------------------------------------------------------------------------------------ checks
 
-struct maps {
+/// What nodes have answered, without ends of lines.
+static struct {
     uint32_t pending;
     char texts[SIM_NODES_MAX][MAP_BYTES_MAX];
-};
+} maps;
 
 static void take_map(void *context, uint64_t tag, const struct sim_request_result *result)
 {
-    struct maps *maps = context;
+    const struct cluster *cluster = context;
     (void)tag;
-    maps->pending--;
-    snprintf(maps->texts[result->slot], MAP_BYTES_MAX, "%.*s", (int)result->body.size,
-             result->body.size > 0 ? (const char *)result->body.data : "");
+    maps.pending--;
+    char *text = maps.texts[result->slot];
+    for (size_t i = 0; i < result->body.size && i < MAP_BYTES_MAX - 1; i++)
+        if (result->body.data[i] != '\n')
+            *text++ = (char)result->body.data[i];
+    *text = '\0';
+    if (cluster->world.verbose)
+        printf("%10.6f  n%u has the map %s\n", (double)cluster->world.now_us / 1e6, result->slot,
+               maps.texts[result->slot]);
 }
 
 static uint32_t count_in(const char *text, const char *part)
@@ -223,7 +231,6 @@ static uint32_t count_in(const char *text, const char *part)
 
 bool shards_are_at_rest(struct cluster *cluster, char *why, size_t why_size)
 {
-    static struct maps maps; // large
     struct world *world = &cluster->world;
     uint32_t shard_count = cluster->plan.shard_count;
     uint64_t until_us = world->now_us + ANSWER_US_MAX;
@@ -231,7 +238,7 @@ bool shards_are_at_rest(struct cluster *cluster, char *why, size_t why_size)
     for (uint32_t i = 0; i < cluster->node_count; i++)
         sim_request_send(cluster->nodes[i],
                          &(struct request_params){.endpoint = &endpoint_list_shards}, take_map,
-                         &maps, 0);
+                         cluster, 0);
     while (maps.pending > 0 && world->now_us < until_us && world_step(world))
         continue;
     if (maps.pending > 0)

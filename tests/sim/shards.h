@@ -5,7 +5,6 @@
 //   harm     the other shards start; slots move, alone or together with a fault that suits a move
 //   rest     all nodes have the same map, and no move is left (shards_are_at_rest())
 //
-// The simulator never reads the map from a node's memory. It asks as any program would.
 // May include: node/, weft/.
 #ifndef WEFT_SIM_SHARDS_H
 #define WEFT_SIM_SHARDS_H
@@ -15,6 +14,7 @@
 #include "node/node.h"
 
 #include "ledger.h"
+#include "sim_join.h"
 
 #define SIM_SHARD_URL "http://weft" // nodes append /shard/NAME/
 #define SIM_SHARDS_MAX 26           // each is named by a letter
@@ -27,6 +27,7 @@ struct sim_node;
 struct sim_shards {
     bool is_original[SIM_DOCUMENTS_MAX]; // all of shard a had it before any fault
     bool deleted[SIM_DOCUMENTS_MAX];     // somebody has asked for that
+    struct sim_join join;                // the promise for the last move that began at rest
     uint32_t moves;                      // that nodes accepted
     uint32_t redirects;                  // that clients followed
 };

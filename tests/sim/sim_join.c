@@ -8,6 +8,7 @@
 #include "node/endpoints.h"
 #include "node/storage/doc_store.h"
 #include "sim_disk.h"
+#include "sim_map.h"
 #include "sim_node.h"
 
 /// Reads a document from a node's disk.
@@ -40,10 +41,10 @@ void sim_join_finish(struct sim_join *join)
     *join = (struct sim_join){0};
 }
 
-void sim_join_begin(struct sim_node *node)
+/// Reads the disks that documents will be copied from.
+/// @param joiner The node that copies from its own shard; NULL: those that serve each document.
+static void begin(struct sim_join *join, struct cluster *cluster, const struct sim_node *joiner)
 {
-    struct cluster *cluster = node->cluster;
-    struct sim_join *join = &node->join;
     sim_join_finish(join);
     join->began_us = cluster->world.now_us;
     join->loss_count = cluster->ledger.loss_count;
@@ -51,22 +52,39 @@ void sim_join_begin(struct sim_node *node)
     for (uint32_t document = 0; document < SIM_DOCUMENTS_MAX; document++)
         join->everywhere[document] = true;
     for (uint32_t i = 0; i < cluster->node_count; i++) {
-        if (cluster->nodes[i] == node || cluster->nodes[i]->shard != node->shard)
+        struct sim_node *node = cluster->nodes[i];
+        if (joiner != NULL && (node == joiner || node->shard != joiner->shard))
             continue;
         struct join_replica *replicas = join->replicas[join->replica_count++];
-        for (uint32_t document = 0; document < SIM_DOCUMENTS_MAX; document++)
-            join->everywhere[document] &=
-                read_replica(&replicas[document], cluster->nodes[i], document);
+        for (uint32_t document = 0; document < SIM_DOCUMENTS_MAX; document++) {
+            bool exists = read_replica(&replicas[document], node, document);
+            replicas[document].is_source =
+                joiner != NULL || sim_map_serves(node->node, cluster_document_name(document));
+            join->everywhere[document] &= exists || !replicas[document].is_source;
+        }
     }
     join->promised = join->replica_count > 0 && !cluster->plan.forks;
 }
 
-static bool is_promised(const struct sim_node *node, uint32_t document)
+void sim_join_begin(struct sim_node *node)
 {
-    const struct sim_join *join = &node->join;
+    begin(&node->join, node->cluster, node);
+}
+
+void sim_join_begin_move(struct cluster *cluster)
+{
+    for (uint32_t i = 0; i < cluster->node_count; i++)
+        if (!sim_map_is_at_rest(cluster->nodes[0]->node, cluster->nodes[i]->node))
+            return;
+    begin(&cluster->shards.join, cluster, NULL);
+}
+
+static bool is_promised(const struct sim_join *join, const struct cluster *cluster,
+                        uint32_t document)
+{
     return join->promised && document < SIM_DOCUMENTS_MAX && join->everywhere[document] &&
-           join->loss_count == node->cluster->ledger.loss_count &&
-           join->node_count == node->cluster->node_count;
+           join->loss_count == cluster->ledger.loss_count &&
+           join->node_count == cluster->node_count;
 }
 
 void sim_join_check_response(struct sim_node *node, const struct request_params *params,
@@ -78,7 +96,9 @@ void sim_join_check_response(struct sim_node *node, const struct request_params 
                   (params->endpoint == &endpoint_create_document && status == 201);
     if (denies)
         shards_check_denial(node, document);
-    if (denies && !cluster->plan.deletes && !cluster->plan.renews && is_promised(node, document))
+    if (denies && !cluster->plan.deletes && !cluster->plan.renews &&
+        (is_promised(&node->join, cluster, document) ||
+         is_promised(&cluster->shards.join, cluster, document)))
         world_fail(&cluster->world,
                    "n%u denies document %u (%s: %u), which all had before it joined", node->slot,
                    document, params->endpoint->name, status);
@@ -96,23 +116,31 @@ static bool covers(const struct weft_epoch *epoch, const struct weft_buffer *ver
            (order == WEFT_ORDER_EQUAL || order == WEFT_ORDER_AFTER);
 }
 
-void sim_join_check_synced(struct sim_node *node, uint32_t document, const struct weft_doc *doc,
-                           uint64_t sent_us)
+static void check_synced(const struct sim_join *join, struct sim_node *node, uint32_t document,
+                         const struct weft_doc *doc, uint64_t sent_us)
 {
     struct weft_epoch epoch = weft_doc_epoch(doc);
     struct weft_buffer version;
     bool enough = false;
-    shards_check_synced(node, document, doc);
-    if (!is_promised(node, document) || sent_us <= node->join.began_us)
+    if (!is_promised(join, node->cluster, document) || sent_us <= join->began_us)
         return;
     weft_buffer_init(&version, NULL);
     if (weft_doc_version(&version, doc))
         world_fail(&node->cluster->world, "no memory for a version");
-    for (uint32_t i = 0; i < node->join.replica_count; i++)
-        enough |= covers(&epoch, &version, &node->join.replicas[i][document]);
+    for (uint32_t i = 0; i < join->replica_count; i++)
+        enough |= join->replicas[i][document].is_source &&
+                  covers(&epoch, &version, &join->replicas[i][document]);
     weft_buffer_finish(&version);
     if (!enough)
         world_fail(&node->cluster->world,
-                   "n%u calls document %u synced with less than any node had before it joined",
-                   node->slot, document);
+                   "n%u calls document %u synced with less than any node had at %.3f s", node->slot,
+                   document, (double)join->began_us / 1e6);
+}
+
+void sim_join_check_synced(struct sim_node *node, uint32_t document, const struct weft_doc *doc,
+                           uint64_t sent_us)
+{
+    check_synced(&node->join, node, document, doc, sent_us);
+    check_synced(&node->cluster->shards.join, node, document, doc, sent_us);
+    shards_check_synced(node, document, doc);
 }

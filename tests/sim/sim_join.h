@@ -6,6 +6,9 @@
 // synced must have at least what one of them had. More cannot be asked: the node may catch up from
 // any member, and that one may be cut off from the rest.
 //
+// A move is a join of a whole shard. If the map is at rest when one is requested, all nodes make
+// the same promise for the disks of the shard that serves each document.
+//
 // The promise is void if another disk is lost or copied meanwhile.
 //
 // May include: node/, weft/.
@@ -18,10 +21,12 @@
 
 #include "ledger.h"
 
+struct cluster;
 struct sim_node;
 
 /// A document as one disk had it.
 struct join_replica {
+    bool is_source; // a node may copy the document from this disk
     struct weft_epoch epoch;
     struct weft_buffer version;
 };
@@ -38,6 +43,8 @@ struct sim_join {
 
 /// Begins the promise for a node that has just lost its directory.
 void sim_join_begin(struct sim_node *node);
+/// Begins the promise for moves, unless a node is down or some slots are moving already.
+void sim_join_begin_move(struct cluster *cluster);
 void sim_join_finish(struct sim_join *join);
 
 /// Fails the world if the node may not give this response.

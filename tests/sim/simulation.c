@@ -56,6 +56,8 @@ static void agree(struct cluster *cluster, struct survey *survey, const char *af
     char why[800] = "";
     while (!world->failed && world->now_us < until_us) {
         world_run_until(world, world->now_us + POLL_US);
+        if (cluster->plan.shard_count > 0 && !shards_are_at_rest(cluster, why, sizeof(why)))
+            continue;
         if (!nodes_stay(cluster, why, sizeof(why)) ||
             !clients_are_settled(cluster, why, sizeof(why)))
             continue;
@@ -63,8 +65,6 @@ static void agree(struct cluster *cluster, struct survey *survey, const char *af
             snprintf(why, sizeof(why), "%u writes are not answered", cluster->writes_under_way);
             continue;
         }
-        if (cluster->plan.shard_count > 0 && !shards_are_at_rest(cluster, why, sizeof(why)))
-            continue;
         survey_take(survey);
         if (survey_agrees(survey, why, sizeof(why)))
             return;

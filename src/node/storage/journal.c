@@ -246,7 +246,7 @@ static void stage_incarnation(struct node *node)
     if (node->storage.incarnation_due) {
         feeds_touch(node, feeds_own(node));
         if (journal_put_meta(node, RECORD_META_INCARNATION, node->storage.incarnation) ||
- (node->shard_url[0] && stage_shard(node)))
+            (node->shard_url[0] && stage_shard(node)))
             journal_fail(node);
     }
 }
