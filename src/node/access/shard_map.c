@@ -173,12 +173,15 @@ enum weft_status shard_map_load(struct node *node)
         map = node->access.map = node_alloc(node, sizeof(*map));
     if (!map)
         return WEFT_NO_MEMORY;
+    struct slot_set before = map->served;
+    uint64_t gained_ms = map->gained_ms;
     shard_map_read(map, lines);
     const struct shard *own = find(map, span_of_text(node->shard));
     if (own) {
         map->served = own->served;
         map->wanted = slot_set_union(own->served, own->incoming);
     }
+    map->gained_ms = slot_set_includes(before, map->served) ? gained_ms : node->now_ms;
     node->pending_flags |= NODE_MAP_CHANGED;
     return WEFT_OK;
 }

@@ -33,7 +33,8 @@ struct shard_map {
     struct slot_set wanted;                               // the same, and those that it copies
     char pages[SHARD_PAGES_MAX][PEER_NAME_BYTES_MAX + 1]; // the different URLs of all nodes
     uint32_t page_count;
-    bool is_moving; // some shard copies or drains slots
+    bool is_moving;     // some shard copies or drains slots
+    uint64_t gained_ms; // when `served` last grew, on the node's own clock
     uint8_t shard_of[SLOT_COUNT];
     uint64_t decided_ms[SLOT_COUNT]; // the time in the `at` line that counts
 };

@@ -22,6 +22,7 @@
 
 #define TARGET_FRESH_MS 2000U // a target that took longer to reach is replaced
 #define TARGET_ROUNDS_MAX 3U  // replacements, so that a busy cluster cannot keep a node unready
+#define LAST_EDITS_MS 5000U   // to wait for after a move; the old shard may be down for long
 #define PROGRESS_LOG_MS 10000U
 #define UNREADABLE_BYTES_MAX 8192U // of names; they are searched one by one
 
@@ -114,6 +115,17 @@ bool catch_up_knows(struct node *node, struct span name)
     if (catch_up->stage == CATCH_UP_SERVING)
         return !is_unreadable(catch_up, name) || has_document(node, name);
     return catch_up->stage == CATCH_UP_RETURNING && has_document(node, name);
+}
+
+bool catch_up_expects(struct node *node, struct span name)
+{
+    const struct shard_map *map = node->access.map;
+    if (!map || !map->is_moving || node->now_ms - map->gained_ms >= LAST_EDITS_MS)
+        return false;
+    for (uint32_t i = 0; i < map->count; i++)
+        if (slot_set_has(&map->shards[i].draining, slot_of(name)))
+            return !has_document(node, name);
+    return false;
 }
 
 const char *catch_up_detail(const struct node *node)

@@ -234,3 +234,21 @@ Test(redirects, operators_read_and_edit_the_map_without_access_control)
     rig_submit(rig, &move);
     cr_assert_eq(rig->response.status, 400);
 }
+
+Test(redirects, a_missing_document_is_not_denied_right_after_its_slot_has_arrived)
+{
+    struct request_params read = {.endpoint = &endpoint_get_text, .document = rig_text(document)};
+    struct list_edit edit;
+    struct rig *rig = rig_start("a", NULL, NULL);
+    assign(rig, "0-1023", "a");
+    cr_assert(list_edit_begin(&edit, rig->node));
+    list_edit_printf(&edit, "slots 512-1023 from b 7\n");
+    cr_assert_eq(list_edit_end(&edit, rig->node, 99), WEFT_OK);
+    edit_stage_new(rig->node, rig->node->access.list, EDIT_MADE_HERE, 0);
+    rig_wait(rig, 100);
+    rig_submit(rig, &read);
+    cr_assert_eq(rig->response.status, 503);
+    rig_wait(rig, 5000); // shard b does not answer
+    rig_submit(rig, &read);
+    cr_assert_eq(rig->response.status, 404);
+}
