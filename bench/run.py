@@ -67,7 +67,7 @@ PARTS = {
     "compare": (130, COMPARE, "-s 0.5 -l 25 automerge-paper friendsforever",
                 "-s 0 -l 5 json-crdt-blog-post", json_lines),
     "web": (130, f"{PAGE}/web.mjs -o ndjson", "--opened 5 --keys 300", "--opened 1 --keys 5", json_lines),
-    "editors": (30, f"{COMPARE} --editors", "", "", json_lines),
+    "editors": (40, f"{COMPARE} --editors", "", "", json_lines),
     "core": (30, "build/weft bench core -o ndjson", "--seconds 0.2", "--seconds 0.01 friendsforever", json_lines),
     "store": serve("store", 40, "-d 100000", "-d 300"),
     "search": (85, f"{PAGE}/search.mjs", "20000", "200 1", json_lines),
@@ -109,17 +109,17 @@ def origin():
 
 
 def execute(command, limit_s):
-    """Returns the output of a command, and why it failed, or None. Ends all processes that it started."""
-    with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:
-        process = subprocess.Popen(command, shell=True, stdout=output, stderr=errors, start_new_session=True)
+    """Returns the output of a command, and why it failed, or None. Removes its processes and data."""
+    with (tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors,
+          tempfile.TemporaryDirectory(dir=os.environ.get("TMPDIR", "/var/tmp"), ignore_cleanup_errors=True) as data):
+        process = subprocess.Popen(command, shell=True, stdout=output, stderr=errors, start_new_session=True,
+                                   env={**os.environ, "TMPDIR": data})
         try:
             failure = f"exit code {process.returncode}" if process.wait(limit_s) else None
         except subprocess.TimeoutExpired:
             failure = f"stopped after {limit_s} s"
         finally:
             with contextlib.suppress(ProcessLookupError):
-                os.killpg(process.pid, signal.SIGINT)  # lets it delete its data
-                time.sleep(1)
                 os.killpg(process.pid, signal.SIGKILL)
         output.seek(0)
         errors.seek(0)

@@ -12,7 +12,7 @@ const { addListNodes, splitListItem } = await load("prosemirror-schema-list");
 const { EditorState, Plugin, TextSelection } = await load("prosemirror-state");
 const { tableNodes } = await load("prosemirror-tables");
 
-const PARAGRAPHS = 1000, COLUMNS = 4, REPEATS = 300;
+const PARAGRAPHS = 1000, COLUMNS = 4, REPEATS = 100;
 const STRIDE = 389; // between the paragraphs that are edited, so that each is edited at most once
 const LINE = "Lorem ipsum dolor sit amet, consectetur adipiscing elit, sed do eiusmod tempor incididunt ut labore.";
 

@@ -125,8 +125,14 @@ static pid_t begin_process(const struct server *server)
     return 0;
 }
 
+/// Runs a program without the variables that would configure a node, or that it would refuse.
 static void run_words(struct words *words)
 {
+    char **kept = environ;
+    for (char **variable = environ; *variable; variable++)
+        if (strncmp(*variable, "WEFT_", 5) != 0)
+            *kept++ = *variable;
+    *kept = NULL;
     execvp(words->argv[0], words->argv);
     fprintf(stderr, "%s: %s\n", words->argv[0], strerror(errno));
     _exit(127);

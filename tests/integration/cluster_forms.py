@@ -4,8 +4,10 @@
 import json
 import os
 import re
+import socket
 import stat
 import subprocess
+import tempfile
 
 from support.client import Editor
 from support.cluster import BINARY, Cluster, environment, Failed, wait_until, weft
@@ -304,8 +306,45 @@ def bench_serve_measures_a_store_and_a_slow_link():
         raise Failed(f"{bare} {node}")
 
 
+def write_trace(folder):
+    with open(f"{folder}/trace.json.gz", "wb") as trace:
+        trace.write(weft("trace", "generate", "--edits", "200", "--authors", "1").stdout)
+    return trace.name
+
+
+def bench_clients_use_a_prefix():
+    """weft bench serve and weft replay open their sockets below the path of the URL, with the name of its host"""
+    with tempfile.TemporaryDirectory() as folder:
+        for command in (["bench", "serve", "-c", "10"], ["replay", write_trace(folder), "--doc", "d", "--to"]):
+            with socket.create_server(("127.0.0.1", 0)) as proxy:
+                proxy.settimeout(60)
+                host = f"localhost:{proxy.getsockname()[1]}"
+                with subprocess.Popen([BINARY, *command, f"http://{host}/weft"], env=environment()) as client:
+                    try:
+                        with proxy.accept()[0] as connection, connection.makefile() as lines:
+                            head = list(iter(lambda: lines.readline().strip(), ""))
+                    finally:
+                        client.kill()
+            if head[:1] != ["GET /weft/ HTTP/1.1"] or f"Host: {host}" not in head:
+                raise Failed(f"{command[0]}: {head}")
+
+
+def bench_clients_follow_documents_to_their_shard():
+    """weft bench serve and weft replay work at a shard that serves none of their documents"""
+    with Cluster(0) as cluster:
+        [a], [b] = cluster.add_shard("a"), cluster.add_shard("b")
+        cluster.start()
+        cluster.move("0-1023", "b")
+        weft("bench", "serve", "-c", "20", "-d", "4", "-s", "1", a.url)
+        weft("replay", write_trace(cluster.folder), "--doc", "replayed", "--to", a.url)
+        names = [row["name"] for row in json.loads(b.get("/shard/b/v1/docs").body)["documents"]]
+        if sum(name.startswith("bench-") for name in names) != 4 or "replayed" not in names:
+            raise Failed(f"documents {names}")
+
+
 run(a_new_node_copies_everything,
     edits_reach_all, a_fourth_node_joins_empty, a_node_says_how_to_add_one,
     people_on_other_machines_are_told_where_to_go, verify_names_the_difference, membership, pages_of_members,
     a_power_cut, a_data_directory_gives_access_to_its_node, bench_serve_reaches_every_client,
-    bench_serve_measures_a_store_and_a_slow_link)
+    bench_serve_measures_a_store_and_a_slow_link, bench_clients_use_a_prefix,
+    bench_clients_follow_documents_to_their_shard)
