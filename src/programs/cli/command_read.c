@@ -463,8 +463,10 @@ static int run_recovery_restore(const struct arguments *arguments)
                                      .subject = subject,
                                      .replicas = replicas};
     code = remote_init(&remote, arguments_word(arguments, 0));
-    code = code == EXIT_FINE ? remote_expect(&remote, &request) : code;
-    code = code == EXIT_FINE ? remark_state(&remote, name, replicas) : code;
+    if (code == EXIT_FINE)
+        code = remote_expect(&remote, &request);
+    if (code == EXIT_FINE)
+        code = remark_state(&remote, name, replicas);
     remote_finish(&remote);
     return code;
 }

@@ -303,20 +303,24 @@ static int verify_file(struct verification *verification, const char *name)
 
 // ------------------------------------------------------------------------------------- all of them
 
-/// The lists of all nodes: keys and fingerprints, each a string, one after another. A document has
-/// its name and digest, and a recovery copy has the key for verify_copy() and its size.
+/// What the nodes have listed. A document has its name and digest, a file its name and size, and a
+/// recovery copy the key for verify_copy() and its size.
 struct listing {
-    struct weft_buffer strings;
-    size_t count;
-    enum weft_status status;
+    json_t *entries; // key -> [the first node's fingerprint, how many nodes have the same]
+    bool failed;     // memory ran out
 };
 
 static void add_entry(struct listing *listing, const char *key, const char *fingerprint)
 {
-    listing->count++;
-    if (weft_buffer_append(&listing->strings, key, strlen(key) + 1) ||
-        weft_buffer_append(&listing->strings, fingerprint, strlen(fingerprint) + 1))
-        listing->status = WEFT_NO_MEMORY;
+    json_t *entry = json_object_get(listing->entries, key);
+    json_t *count = json_array_get(entry, 1);
+    if (!entry) // an empty fingerprint is that of a damaged document, which equals nothing
+        listing->failed |=
+            json_object_set_new(listing->entries, key,
+                                json_pack("[si]", fingerprint, *fingerprint != '\0')) != 0;
+    else if (*fingerprint != '\0' &&
+             strcmp(json_string_value(json_array_get(entry, 0)), fingerprint) == 0)
+        json_integer_set(count, json_integer_value(count) + 1);
 }
 
 static void add_document(void *context, const struct source_document *document)
@@ -341,20 +345,27 @@ static void add_copy(void *context, const struct source_recovery *copy)
         add_entry(context, key, size);
 }
 
-static int compare_names(const void *a, const void *b)
+static int list_documents(struct source *node, struct listing *listing)
 {
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
+    char digest[HEX_DIGEST_BYTES];
+    int code = source_list(node, "", add_document, listing);
+    // A list is also empty for someone who may read nothing. Asking for a document tells them so.
+    if (code == EXIT_FINE && json_object_size(listing->entries) == 0)
+        code = fetch_digest(node, "*", digest);
+    return code;
 }
 
-/// Returns whether all nodes listed a key, with the same fingerprint.
-static bool is_listed_alike(const struct verification *verification, const char *const *keys,
-                            size_t count)
+static int list_copies(struct source *node, struct listing *listing)
 {
-    const char *fingerprint = strchr(keys[0], '\0') + 1;
-    bool equal = count == verification->count && *fingerprint != '\0';
-    for (size_t i = 1; i < count && equal; i++)
-        equal = strcmp(strchr(keys[i], '\0') + 1, fingerprint) == 0;
-    return equal;
+    return source_recoveries(node, NULL, add_copy, listing);
+}
+
+static int list_files(struct source *node, struct listing *listing)
+{
+    int code = remote_call(&node->remote, &(struct remote_request){.path = {"/v1/files?limit=1"}});
+    if (code != EXIT_FINE || node->remote.status == 404) // weft 0.9 has no files
+        return code;
+    return source_files(node, "", add_file, listing);
 }
 
 static int verify_name(struct verification *verification, const char *name)
@@ -362,90 +373,30 @@ static int verify_name(struct verification *verification, const char *name)
     return verify_document(verification, name, false);
 }
 
-/// Calls `verify` for each key that the nodes did not list alike.
+/// Calls `list` for each node, and then `verify` for each key that they did not list alike.
 /// @param count_out How many different keys there are.
-static int verify_listing(struct verification *verification, const struct listing *listing,
-                          int (*verify)(struct verification *verification, const char *key),
-                          size_t *count_out)
+static int verify_listed(struct verification *verification,
+                         int (*list)(struct source *node, struct listing *listing),
+                         int (*verify)(struct verification *verification, const char *key),
+                         size_t *count_out)
 {
-    const char **names = calloc(listing->count + 1, sizeof(*names));
-    if (!names || listing->status != WEFT_OK) {
-        free(names);
-        return print_error(EXIT_REFUSED, "out of memory");
-    }
-    const char *at = (const char *)listing->strings.data;
-    for (size_t i = 0; i < listing->count; i++) {
-        names[i] = at;
-        at = strchr(strchr(at, '\0') + 1, '\0') + 1;
-    }
-    qsort(names, listing->count, sizeof(*names), compare_names);
+    struct listing listing = {.entries = json_object()};
+    const char *key;
+    json_t *entry;
     int code = EXIT_FINE;
-    for (size_t from = 0, to; code == EXIT_FINE && from < listing->count; from = to) {
-        for (to = from + 1; to < listing->count && strcmp(names[to], names[from]) == 0;)
-            to++;
-        ++*count_out;
-        if (!is_listed_alike(verification, names + from, to - from))
-            code = verify(verification, names[from]);
-    }
-    free(names);
-    return code;
-}
-
-static int verify_documents(struct verification *verification, size_t *count_out)
-{
-    struct listing listing = {.status = WEFT_OK};
-    int code = EXIT_FINE;
-    weft_buffer_init(&listing.strings, NULL);
     for (size_t i = 0; code == EXIT_FINE && i < verification->count; i++)
-        code = source_list(&verification->nodes[i], "", add_document, &listing);
-    // A list is also empty for someone who may read nothing. Asking for a document tells them so.
-    for (size_t i = 0; code == EXIT_FINE && listing.count == 0 && i < verification->count; i++) {
-        char digest[HEX_DIGEST_BYTES];
-        code = fetch_digest(&verification->nodes[i], "*", digest);
-    }
-    if (code == EXIT_FINE)
-        code = verify_listing(verification, &listing, verify_name, count_out);
-    weft_buffer_finish(&listing.strings);
-    return code;
-}
-
-static int verify_copies(struct verification *verification, size_t *count_out)
-{
-    struct remote *first = &verification->nodes[0].remote;
-    struct listing listing = {.status = WEFT_OK};
-    int code = remote_call(first, &(struct remote_request){.path = {"/v1/recovery?limit=1"}});
-    if (code == EXIT_FINE && (first->status == 401 || first->status == 403)) {
-        remark("recovery copies and files were not compared: that needs the right to manage all "
-               "documents");
-        return EXIT_FINE;
-    }
-    weft_buffer_init(&listing.strings, NULL);
-    for (size_t i = 0; code == EXIT_FINE && i < verification->count; i++)
-        code = source_recoveries(&verification->nodes[i], NULL, add_copy, &listing);
+        code = list(&verification->nodes[i], &listing);
+    if (code == EXIT_FINE && listing.failed)
+        code = print_status_error(WEFT_NO_MEMORY);
     verification->copies_until_ms = clock_monotonic_ms() + verification->wait_ms;
-    if (code == EXIT_FINE)
-        code = verify_listing(verification, &listing, verify_copy, count_out);
-    weft_buffer_finish(&listing.strings);
-    return code;
-}
-
-static int verify_files(struct verification *verification, size_t *count_out)
-{
-    struct listing listing = {.status = WEFT_OK};
-    int code = EXIT_FINE;
-    weft_buffer_init(&listing.strings, NULL);
-    for (size_t i = 0; code == EXIT_FINE && i < verification->count; i++) {
-        struct remote *remote = &verification->nodes[i].remote;
-        code = remote_call(remote, &(struct remote_request){.path = {"/v1/files?limit=1"}});
-        // weft 0.9 has no files, and verify_copies() has reported a missing right.
-        bool is_skipped = remote->status == 404 || remote->status == 401 || remote->status == 403;
-        if (code == EXIT_FINE && !is_skipped)
-            code = source_files(&verification->nodes[i], "", add_file, &listing);
+    json_object_foreach(listing.entries, key, entry)
+    {
+        size_t equal = (size_t)json_integer_value(json_array_get(entry, 1));
+        if (code == EXIT_FINE && equal != verification->count)
+            code = verify(verification, key);
     }
-    verification->copies_until_ms = clock_monotonic_ms() + verification->wait_ms;
-    if (code == EXIT_FINE)
-        code = verify_listing(verification, &listing, verify_file, count_out);
-    weft_buffer_finish(&listing.strings);
+    *count_out = json_object_size(listing.entries);
+    json_decref(listing.entries);
     return code;
 }
 
@@ -454,11 +405,18 @@ static int verify_all(struct verification *verification)
     size_t documents = 0;
     size_t copies = 0;
     size_t files = 0;
-    int code = verify_documents(verification, &documents);
+    struct remote *first = &verification->nodes[0].remote;
+    int code = verify_listed(verification, list_documents, verify_name, &documents);
     if (code == EXIT_FINE)
-        code = verify_copies(verification, &copies);
-    if (code == EXIT_FINE)
-        code = verify_files(verification, &files);
+        code = remote_call(first, &(struct remote_request){.path = {"/v1/recovery?limit=1"}});
+    if (code == EXIT_FINE && (first->status == 401 || first->status == 403)) {
+        remark("recovery copies and files were not compared: that needs the right to manage all "
+               "documents");
+    } else if (code == EXIT_FINE) {
+        code = verify_listed(verification, list_copies, verify_copy, &copies);
+        if (code == EXIT_FINE)
+            code = verify_listed(verification, list_files, verify_file, &files);
+    }
     if (code != EXIT_FINE || verification->different)
         return code;
     const char *shard = verification->nodes->remote.shard;

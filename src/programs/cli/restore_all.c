@@ -4,7 +4,6 @@
 //   was edited or emptied since   its version of that time is restored
 //   was deleted since             its recovery copy is restored first
 //   did not exist then            it stays unchanged
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -38,14 +37,6 @@ static void note_copy(void *context, const struct source_recovery *recovery)
     if (recovery->wall_ms > all->at_ms &&
         weft_buffer_append(&all->copies, &copy, sizeof(copy)) != WEFT_OK)
         all->code = print_error(EXIT_REFUSED, "out of memory");
-}
-
-static int compare_copies(const void *a, const void *b)
-{
-    const struct source_recovery *one = &((const struct copy *)a)->recovery;
-    const struct source_recovery *other = &((const struct copy *)b)->recovery;
-    int order = strcmp(one->document, other->document);
-    return order != 0 ? order : strcmp(one->epoch, other->epoch);
 }
 
 /// Returns the first copy of a document: the one whose epoch ended first. NULL: there is none.
@@ -199,14 +190,11 @@ int restore_all(const struct arguments *arguments)
     weft_buffer_init(&all.copies, NULL);
     int code = source_open(&all.source, source);
     int other = remote_init(&all.remote, source);
-    code = code != EXIT_FINE ? code : other;
     if (code == EXIT_FINE)
-        code = source_recoveries(&all.source, NULL, note_copy, &all);
-    code = code != EXIT_FINE ? code : all.code;
+        code = other == EXIT_FINE ? source_recoveries(&all.source, NULL, note_copy, &all) : other;
+    if (code == EXIT_FINE)
+        code = all.code;
     if (code == EXIT_FINE) {
-        if (all.copies.size > 0)
-            qsort(all.copies.data, all.copies.size / sizeof(struct copy), sizeof(struct copy),
-                  compare_copies);
         end_second(before);
         output_begin(&all.output, arguments, columns);
         code = source_list(&all.source, "", visit, &all);

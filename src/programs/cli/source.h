@@ -91,7 +91,7 @@ int source_fetch(struct weft_doc **doc_out, const struct arguments *arguments);
 int source_fetch_times(struct weft_doc **doc_out, struct times *times,
                        const struct arguments *arguments);
 
-/// Visits recovery copies.
+/// Visits recovery copies, sorted by document and epoch.
 /// @param document NULL: those of all documents.
 int source_recoveries(struct source *source, const char *document,
                       void (*visit)(void *context, const struct source_recovery *recovery),
