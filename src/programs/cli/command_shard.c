@@ -22,6 +22,22 @@ static int open_map(struct shards *shards, struct remote *remote, const struct a
     return code;
 }
 
+/// Asks a node of a shard about itself. If that fails, `waiting` says so.
+static void fetch_view(struct shards *view_out, struct remote *remote,
+                       const struct shard_info *shard)
+{
+    char before[sizeof(remote->shard)];
+    memcpy(before, remote->shard, sizeof(before));
+    memcpy(remote->shard, shard->name, sizeof(before));
+    if (shards_fetch(view_out, remote, true) != EXIT_FINE) {
+        *view_out = (struct shards){.waiting = "does not answer", .old_copies = -1};
+        if (remote->status == 401 || remote->status == 403)
+            strcpy(view_out->waiting,
+                   "for its details, use --token or one of its data directories");
+    }
+    memcpy(remote->shard, before, sizeof(before));
+}
+
 // ---------------------------------------------------------------------------------------------- ls
 
 static json_t *slots_json(struct slot_set slots)
@@ -30,21 +46,33 @@ static json_t *slots_json(struct slot_set slots)
     return json_string(slot_set_format(text, slots));
 }
 
-static int print_shards(const struct shards *shards, const struct arguments *arguments)
+static int print_shards(const struct shards *shards, struct remote *remote,
+                        const struct arguments *arguments)
 {
-    static const char *const columns[] = {"name", "url", "slots", "incoming", "draining", NULL};
+    static const char *const columns[] = {"name",     "url",        "slots",  "incoming",
+                                          "draining", "old_copies", "status", NULL};
     struct output output;
+    struct shards view;
     output_begin(&output, arguments, columns);
     for (const struct shard_info *shard = shards->list; shard < shards->list + shards->count;
-         shard++)
-        output_row(&output,
-                   json_pack("{s:s, s:s, s:o, s:o, s:o}", "name", shard->name, "url", shard->url,
-                             "slots", slots_json(shard->served), "incoming",
-                             slots_json(shard->incoming), "draining", slots_json(shard->draining)));
-    int code = output_end(&output, EXIT_FINE);
-    if (shards->waiting[0] != '\0' && fflush(stdout) == 0)
-        remark("shard %s: %s", shards->own, shards->waiting);
-    return code;
+         shard++) {
+        fetch_view(&view, remote, shard);
+        output_row(&output, json_pack("{s:s, s:s, s:o, s:o, s:o, s:o?, s:o}", "name", shard->name,
+                                      "url", shard->url, "slots", slots_json(shard->served),
+                                      "incoming", slots_json(shard->incoming), "draining",
+                                      slots_json(shard->draining), "old_copies",
+                                      view.old_copies < 0 ? NULL : json_integer(view.old_copies),
+                                      "status", output_text(span_of_text(view.waiting))));
+    }
+    return output_end(&output, EXIT_FINE);
+}
+
+static void print_haproxy(const struct shards *shards)
+{
+    for (uint32_t slot = 0; slot < SLOT_COUNT; slot++)
+        for (size_t i = 0; i < shards->count; i++)
+            if (slot_set_has(&shards->list[i].served, slot))
+                printf("%u %s\n", slot, shards->list[i].name);
 }
 
 static int run_ls(const struct arguments *arguments)
@@ -52,15 +80,12 @@ static int run_ls(const struct arguments *arguments)
     struct remote remote;
     struct shards shards;
     int code = open_map(&shards, &remote, arguments);
+    if (code == EXIT_FINE && arguments_has(arguments, "haproxy"))
+        print_haproxy(&shards);
+    else if (code == EXIT_FINE)
+        code = print_shards(&shards, &remote, arguments);
     remote_finish(&remote);
-    if (code != EXIT_FINE)
-        return code;
-    if (!arguments_has(arguments, "haproxy"))
-        return print_shards(&shards, arguments);
-    for (uint32_t slot = 0; slot < SLOT_COUNT; slot++)
-        if (shards_serving(&shards, slot))
-            printf("%u %s\n", slot, shards_serving(&shards, slot)->name);
-    return EXIT_FINE;
+    return code;
 }
 
 static const struct command_option ls_options[] = {
@@ -73,7 +98,8 @@ const struct command shard_ls_command = {
     .arguments = "URL|DIR",
     .summary = "List the shards with their slots.",
     .details = "A shard is still copying its incoming slots. It has given away its draining slots, "
-               "but may have edits for them.",
+               "but may have edits for them. Old copies are documents that have moved away but are "
+               "still on the disk of the node that answered; weft compact removes them.",
     .options = ls_options,
     .examples = {"weft shard ls http://127.0.0.1:9338",
                  "weft shard ls ./data --haproxy > slots.map"},
@@ -143,24 +169,6 @@ static int plan(struct slot_set moves_out[SHARDS_MAX], const struct shards *shar
     return EXIT_FINE;
 }
 
-/// Appends to a line what a shard's moves wait for.
-static void add_waiting(char line[LINE_BYTES], struct remote *remote, const char *name)
-{
-    struct shards view;
-    size_t size = strlen(line);
-    const char *waiting = "does not answer";
-    char before[sizeof(remote->shard)];
-    memcpy(before, remote->shard, sizeof(before));
-    snprintf(remote->shard, sizeof(remote->shard), "%.32s", name);
-    if (shards_fetch(&view, remote, true) == EXIT_FINE)
-        waiting = view.waiting;
-    else if (remote->status == 401 || remote->status == 403)
-        waiting = "weft shard ls on one of its nodes shows what it waits for";
-    memcpy(remote->shard, before, sizeof(before));
-    if (waiting[0] != '\0')
-        snprintf(line + size, LINE_BYTES - size, "; shard %.32s: %.200s", name, waiting);
-}
-
 /// Describes how far the moves of some slots have got.
 /// @return false if none of them is moving.
 static bool describe(char line_out[LINE_BYTES], const struct shards *shards, struct remote *remote,
@@ -174,11 +182,18 @@ static bool describe(char line_out[LINE_BYTES], const struct shards *shards, str
     }
     snprintf(line_out, LINE_BYTES, "%u slots to copy, %u to drain", slot_set_count(copying),
              slot_set_count(draining));
-    for (const struct shard_info *shard = shards->list; shard < shards->list + shards->count;
-         shard++)
-        if (!slot_set_is_empty(slot_set_union(slot_set_intersection(shard->incoming, slots),
-                                              slot_set_intersection(shard->served, draining))))
-            add_waiting(line_out, remote, shard->name);
+    for (size_t i = 0; i < shards->count; i++) {
+        const struct shard_info *shard = &shards->list[i];
+        struct shards view;
+        if (slot_set_is_empty(slot_set_intersection(shard->incoming, slots)) &&
+            slot_set_is_empty(slot_set_intersection(shard->served, draining)))
+            continue;
+        fetch_view(&view, remote, shard);
+        size_t size = strlen(line_out);
+        if (view.waiting[0] != '\0')
+            snprintf(line_out + size, LINE_BYTES - size, "; shard %.32s: %.200s", shard->name,
+                     view.waiting);
+    }
     return !slot_set_is_empty(slot_set_union(copying, draining));
 }
 

@@ -51,6 +51,8 @@ int shards_fetch(struct shards *shards_out, struct remote *remote, bool optional
     bool valid = json_is_array(rows) && shards.count <= SHARDS_MAX;
     for (size_t i = 0; i < shards.count && valid; i++)
         valid = read_shard(&shards.list[i], json_array_get(rows, i));
+    const json_t *old_copies = json_object_get(response, "old_copies");
+    shards.old_copies = json_is_integer(old_copies) ? json_integer_value(old_copies) : -1;
     snprintf(shards.own, sizeof(shards.own), "%s", text_of(response, "shard"));
     snprintf(shards.waiting, sizeof(shards.waiting), "%s", text_of(response, "waiting"));
     json_decref(response);
@@ -64,14 +66,6 @@ const struct shard_info *shards_find(const struct shards *shards, const char *na
 {
     for (size_t i = 0; i < shards->count; i++)
         if (strcmp(shards->list[i].name, name) == 0)
-            return &shards->list[i];
-    return NULL;
-}
-
-const struct shard_info *shards_serving(const struct shards *shards, uint32_t slot)
-{
-    for (size_t i = 0; i < shards->count; i++)
-        if (slot_set_has(&shards->list[i].served, slot))
             return &shards->list[i];
     return NULL;
 }

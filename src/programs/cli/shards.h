@@ -22,7 +22,8 @@ struct shard_info {
 struct shards {
     char own[SHARD_NAME_BYTES_MAX + 1]; // the shard of that node
     char waiting[REMOTE_DETAIL_BYTES];  // what its moves wait for; or empty
-    size_t count;                       // 0: the cluster has no shards
+    json_int_t old_copies; // documents that it still stores for other shards; -1: not known
+    size_t count;          // 0: the cluster has no shards
     struct shard_info list[SHARDS_MAX];
 };
 
@@ -32,8 +33,6 @@ struct shards {
 int shards_fetch(struct shards *shards_out, struct remote *remote, bool optional);
 /// Finds a shard; NULL if there is none.
 const struct shard_info *shards_find(const struct shards *shards, const char *name);
-/// Finds the shard that serves a slot; NULL if the cluster has no shards.
-const struct shard_info *shards_serving(const struct shards *shards, uint32_t slot);
 
 enum shards_order {
     SHARDS_BY_CURSOR, // by name, and `after` is a name; only a page of each shard is in memory
