@@ -39,6 +39,7 @@ struct http_api {
     bool draining;
     struct http_params_buffers buffers; // for the current request
     struct http_removal removal;
+    bool approved; // the node has accepted the current request to remove copies
     struct http_backup backup;
     struct http_connection *compaction; // waits for the current compaction; NULL if it has left
     char refused[REFUSED_ORIGINS_MAX][ORIGIN_BYTES_MAX];
@@ -431,10 +432,23 @@ static void handle_compact_store(struct http_api *api, struct http_connection *c
     http_requests_submit_with(&api->requests, connection, params, begin_compaction, api);
 }
 
+static void note_approval(void *context, struct http_connection *connection,
+                          const struct node_response *response)
+{
+    struct http_api *api = context;
+    api->approved = response->status == 200;
+    if (!api->approved)
+        http_requests_forward(&api->requests, connection, response);
+}
+
 static void handle_remove_copies(struct http_api *api, struct http_connection *connection,
                                  const struct request_params *params)
 {
-    http_removal_begin(&api->removal, api->config.loop, connection, params);
+    // The node answers at once. It redirects a request that is meant for another shard.
+    api->approved = false;
+    http_requests_submit_with(&api->requests, connection, params, note_approval, api);
+    if (api->approved)
+        http_removal_begin(&api->removal, api->config.loop, connection, params);
 }
 
 static void handle_get_right(struct http_api *api, struct http_connection *connection,
