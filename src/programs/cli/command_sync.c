@@ -150,7 +150,7 @@ static void pair_documents(struct pass *pass)
         const json_t *row = json_object_iter_value(at);
         bool is_titled = random_part(name) && !json_object_get(pass->files, name);
         if (json_object_get(pass->paths, name) || yjs_is_log(span_of_text(name)) ||
-            json_is_true(json_object_get(row, "trashed")))
+            slot_is_shared(span_of_text(name)) || json_is_true(json_object_get(row, "trashed")))
             continue;
         if (!sync_folder_allows(name))
             sync_report(pass->sync, EXIT_FINE, name, "skipped: this is no name for a visible file");

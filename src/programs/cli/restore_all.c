@@ -152,6 +152,8 @@ static void visit(void *context, const struct source_document *document)
     bool unchanged = document->changed_ms != 0 && document->changed_ms <= all->at_ms;
     if (copy && strcmp(copy->recovery.epoch, document->epoch) >= 0)
         copy = NULL; // contains edits that this document could not take over
+    if (slot_is_shared(span_of_text(document->name)))
+        return; // rights and the map of shards change only through their own commands
     if (!unchanged && all->code != EXIT_UNREACHABLE)
         restore_named(all, document->name, copy, true);
 }
