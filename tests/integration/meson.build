@@ -65,12 +65,13 @@ scenarios = [
   ['http_edits', 'http_edits.py', {}, {}],
   ['programs', 'programs.py', {}, {}],
   ['sync', 'sync.py', {}, {}],
+  ['shard_commands', 'shard_commands.py', {}, {}],
   ['access', 'access.py', {}, {}],
   ['deploy', 'deploy.py', {}, {}],
   ['readme', 'readme.py', {}, {}],
   ['edges', 'edges.py', {}, {}],
 ]
-long_scenarios = ['sync', 'programs', 'files', 'kills']
+long_scenarios = ['shard_commands', 'sync', 'programs', 'files', 'kills']
 foreach scenario : scenarios
   test(scenario[0], python, args: files(scenario[1]), env: scenario_env + scenario[2],
     depends: [weft_binary, libweft, weft_recorder, weft_other_system],
