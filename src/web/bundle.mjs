@@ -47,6 +47,7 @@ const modules = {
   "/rich.js": "client/rich.js",
   "/files.js": "client/files.js",
   "/http.js": "client/http.js",
+  "/list.js": "client/list.js",
   "/core.js": "core/complete.js",
   "/bindings/codemirror.js": "bindings/codemirror.js",
   "/bindings/monaco.js": "bindings/monaco.js",
@@ -214,7 +215,7 @@ const packageFolder = join(dirname(folder), "weft-client");
 rmSync(packageFolder, { recursive: true, force: true });
 mkdirSync(join(packageFolder, "bindings"), { recursive: true });
 for (const [path, bytes] of assets) {
-  if (!/^\/((client|closed|history|rich|files|http)\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path)) continue;
+  if (!/^\/((client|closed|history|rich|files|http|list)\.js|weft_core\w*\.wasm|bindings\/.*)$/.test(path)) continue;
   writeFileSync(join(packageFolder, path),
     path in modules ? await bundle(path, modules[path], { minify: false, plugins: [coreInside] }) : bytes);
   if (!path.endsWith(".wasm")) continue;
@@ -225,7 +226,7 @@ for (const name of ["prosemirror", "react", "tiptap", "yjs"]) { // no node serve
   writeFileSync(join(packageFolder, path), await bundle(path, path.slice(1), { minify: false, plugins: [oneBinding] }));
 }
 for (const [source, name] of [
-  ...["package.json", "index.d.ts", "README.md"].map((name) => [join("client", name), name]),
+  ...["package.json", "index.d.ts", "list.d.ts", "README.md"].map((name) => [join("client", name), name]),
   ...["codemirror", "monaco", "textarea", "prosemirror", "tiptap", "react", "yjs"]
     .map((name) => Array(2).fill(`bindings/${name}.d.ts`)),
 ]) {

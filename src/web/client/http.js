@@ -5,7 +5,7 @@
 // browsers hide the target from a program that wants to follow it itself. So the target is looked up in the map.
 import { fitsHeader } from "./credentials.js";
 
-const SLOT_COUNT = 1024;
+export const SLOT_COUNT = 1024;
 const REDIRECTS_AT_ONCE = 2; // later ones wait, because the shards' maps may disagree for a moment
 const REDIRECTS_MAX = 5;
 const RETRY_MS = 500;
@@ -32,12 +32,15 @@ export function shardUrl({ url }, from) {
   return url;
 }
 
+/** Whether a response to a request with `redirect: "manual"` is a redirect. */
+export const isRedirect = ({ type, status }) => type === "opaqueredirect" || [301, 302, 303, 307, 308].includes(status);
+
 // Like fetch(), for a path below the URL of a node. It goes to the shard of the document that the path names.
 async function fetchAtShard(base, path, options) {
   const [, name] = /^\/v1\/(?:docs|recovery)\/([^/?]+)/.exec(path) ?? [], { headers, signal } = options;
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
     const url = new URL(`.${path}`, base), response = await fetch(url, { ...options, redirect: "manual" });
-    if (response.type !== "opaqueredirect" && ![301, 302, 303, 307, 308].includes(response.status)) return response;
+    if (!isRedirect(response)) return response;
     if (redirects >= REDIRECTS_AT_ONCE) await new Promise((done) => setTimeout(done, RETRY_MS));
     const map = await fetch(new URL("v1/shards", base),
       { headers: headers.Authorization ? { Authorization: headers.Authorization } : {}, signal });

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // The cluster page. While it is visible, it polls all nodes every two seconds, and compares documents now and then.
-import { ownNode } from "../editor/address.js";
+import { ownNode, withoutShard } from "../editor/address.js";
 import { authorization } from "../editor/passes.js";
 import { $, element } from "../editor/dom.js";
 import { moment, plural } from "../editor/words.js";
 import { Documents } from "./documents.js";
 import { bars, drawBars, drawLinks } from "./draw.js";
 import { authorizeWith, lagOf, Nodes } from "./nodes.js";
+import { lookAtShards } from "./shards.js";
 
 authorizeWith(() => authorization(true).catch(() => ({}))); // the cookie can only view
 
@@ -19,7 +20,7 @@ const BUSY = { storage: "Read-only: disk failure", space: "Read-only: disk full"
 
 const REFUSED = "Only operators can see this page. Open the link that “weft link DIR” prints, then come back.";
 
-const nodes = new Nodes(ownNode());
+let nodes = new Nodes(ownNode());
 const documents = new Documents();
 const rows = new Map(); // place of a node -> its elements
 
@@ -58,7 +59,8 @@ function showNode(node, top) {
   const row = rows.get(node.place) ?? rowOf(node.place), { samples, self } = node, up = node.state === "up";
   const commits = samples.map(({ commit }) => commit), known = commits.filter((commit) => commit !== null);
   setText(row.name, node.name);
-  if (node.url !== "" && row.name.href !== `${node.url}/cluster`) row.name.href = `${node.url}/cluster`;
+  const href = `${withoutShard(node.url)}/cluster${nodes.shard === null ? "" : `?shard=${nodes.shard}`}`;
+  if (node.url !== "" && row.name.href !== href) row.name.href = href;
   setText(row.condition, ...conditionOf(node));
   setText(row.clients, up ? self.clients.toLocaleString() : "–");
   setText(row.edits, up ? number(samples.at(-1)?.edits ?? 0) : "–");
@@ -87,7 +89,8 @@ function verdictOn(all, cut) {
   if (down.length > 0)
     return [`${listed(down)} ${down.length === 1 ? "is" : "are"} down. The other nodes are serving clients.`, "bad"];
   if (cut.length > 0) return [`All ${all.length} nodes are up, but some can't reach each other.`, "warn"];
-  if (all.length === 1) return ["The node is up. This cluster has a single node.", "good"];
+  if (all.length === 1)
+    return [`The node is up. This ${nodes.shard === null ? "cluster" : "shard"} has a single node.`, "good"];
   return [`All ${all.length} nodes are up and connected.`, "good"];
 }
 
@@ -98,7 +101,8 @@ function showNodes() {
   const body = $("nodes").querySelector("tbody"), shown = all.map((node) => showNode(node, top));
   if (shown.length !== body.children.length || shown.some((row, i) => body.children[i] !== row))
     body.replaceChildren(...shown);
-  setText($("verdict"), ...verdictOn(all, showLinks(all)));
+  const [verdict, tone] = verdictOn(all, showLinks(all));
+  setText($("verdict"), nodes.shard === null ? verdict : `Shard ${nodes.shard}: ${verdict}`, tone);
   const up = all.filter(({ state }) => state === "up");
   const edits = up.reduce((sum, node) => sum + (node.samples.at(-1)?.edits ?? 0), 0);
   setText($("totals"), `${plural(up.reduce((sum, { self }) => sum + self.clients, 0), "client")}, ${number(edits)} ${
@@ -116,8 +120,8 @@ function stateOf({ state, nodes: names }, count) {
 
 // The base URL for links to the editor, since this page's own node may be down.
 function home() {
-  const { all } = nodes, own = all.find(({ url }) => url === ownNode());
-  return own?.state === "up" ? "." : all.find(({ state }) => state === "up")?.url ?? ".";
+  const up = nodes.all.filter(({ state }) => state === "up").map(({ url }) => url);
+  return up.length === 0 || up.includes(ownNode()) || nodes.shard !== null ? "." : up[0];
 }
 
 function showDocuments() {
@@ -162,6 +166,8 @@ let compared = -Infinity;
 
 async function look() {
   try {
+    const shard = await lookAtShards();
+    if (shard !== null && shard.name !== nodes.shard) nodes = new Nodes(shard.url, shard.name);
     await nodes.look();
     showNodes();
     if (performance.now() - compared >= COMPARE_MS) {

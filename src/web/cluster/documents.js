@@ -1,17 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Fetches one page of the document list from every node, and compares the documents by digest.
+import { compareNames } from "../client/list.js";
 import { request } from "./nodes.js";
 
 const PAGE = 100;
 const AT_ONCE = 4; // parallel requests per node for digests missing from its list; each loads a document
-
-// Whether a name sorts before another in the nodes' lists, which are ordered by code point.
-function before(a, b) {
-  const [left, right] = [[...a], [...b]];
-  let i = 0;
-  while (i < left.length && left[i] === right[i]) i++;
-  return (left[i]?.codePointAt(0) ?? -1) < (right[i]?.codePointAt(0) ?? -1);
-}
 
 // One node's list: { documents: Map of name -> { digest, length, damaged }, next }.
 async function list({ url }, after) {
@@ -79,11 +72,11 @@ export class Documents {
     if (lists.length === 0 || after !== this.after) return;
     // The lists can be compared only up to the earliest end.
     const ends = lists.map(({ next }) => next).filter((next) => next !== null);
-    this.next = ends.length === 0 ? null : ends.reduce((least, end) => (before(end, least) ? end : least));
+    this.next = ends.sort(compareNames)[0] ?? null;
     const names = new Set(lists.flatMap(({ documents }) => [...documents.keys()]));
     const seen = new Map();
-    this.rows = [...names].filter((name) => this.next === null || !before(this.next, name))
-      .sort((a, b) => (before(a, b) ? -1 : 1)).map((name) => {
+    this.rows = [...names].filter((name) => this.next === null || compareNames(name, this.next) <= 0)
+      .sort(compareNames).map((name) => {
         const held = lists.map(({ documents }) => documents.get(name));
         const digests = new Map(held.map((row, i) => [lists[i].name, row ? row.damaged ? null : row.digest : ""]));
         seen.set(name, digests);

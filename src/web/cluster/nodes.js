@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Combines what the nodes report about themselves and each other. Each node is asked directly: none knows everything,
 // and the one that served this page may be down.
+import { withoutShard } from "../editor/address.js";
+
 const RESPONSE_MS = 3000;
 const PATIENCE_MS = 15000; // for a node that others can reach: it may be busy, or behind a load balancer
 const SAMPLES_MAX = 60; // samples of each node
@@ -42,8 +44,15 @@ function sampleOf(before, now) {
 export class Nodes {
   #known = new Map(); // place -> node
 
-  constructor(origin) {
-    this.origin = origin; // of this page: the node that served it
+  // origin: of the node to begin with. shard: its name, or null. All requests name it, because a proxy may have one
+  // address for the nodes of all shards.
+  constructor(origin, shard = null) {
+    this.shard = shard;
+    this.origin = this.#inShard(origin);
+  }
+
+  #inShard(url) {
+    return this.shard === null ? url : `${withoutShard(url)}/shard/${this.shard}`;
   }
 
   /** The cluster's current nodes, sorted by name. */
@@ -71,7 +80,7 @@ export class Nodes {
     const [self] = members;
     for (const member of members) {
       const place = placeOf(member), known = this.#known.get(place);
-      const client = /^https?:\/\//.test(member.client) ? member.client : "";
+      const client = /^https?:\/\//.test(member.client) ? this.#inShard(member.client) : "";
       const node = known ?? { place, url: client, state: "new", samples: [], responded: false, at: -Infinity };
       if (member === self) {
         node.url = url; // the URL that worked

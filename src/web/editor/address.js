@@ -8,8 +8,11 @@ export const homePath = () => new URL(".", location.href).pathname;
 /** The URL of the node that served this page, without a slash at the end. */
 export const ownNode = () => location.origin + homePath().slice(0, -1);
 
+/** Removes /shard/NAME from the end of a URL or a path. */
+export const withoutShard = (url) => url.replace(/\/shard\/[a-z0-9-]+$/, "");
+
 /** The name under which the browser stores things. Two clusters may share a host, each below its own path. */
-export const storageName = () => `weft${homePath().slice(0, -1)}`;
+export const storageName = () => `weft${withoutShard(homePath().slice(0, -1))}`;
 
 export const addressOf = (name) => homePath() + (name === "" ? "" : `?doc=${encodeURIComponent(name)}`);
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Lists documents, most recently changed first. The list comes from a node, or from this device if no node answers.
 import { IndexedDBStore } from "../client/index.js";
+import { Lister } from "../client/list.js";
 import { inTime } from "../client/persistence.js";
+import { ownNode } from "./address.js";
 import { remember, remembered } from "./dom.js";
 import { hasWords } from "./matches.js";
-import { isRefusal, requestAny } from "./nodes.js";
+import { fetchAny, isRefusal, requestAny } from "./nodes.js";
 import { authorization, credentialsFor, database, entered } from "./passes.js";
 import { isRandomName, titleOf } from "./titles.js";
 
@@ -27,23 +29,13 @@ const SYSTEM = ".weft/"; // documents of the nodes themselves, such as the acces
  * @property {boolean} [damaged]
  */
 
-// URLSearchParams would encode a space as a plus sign, which the node reads as a literal plus.
-const query = (parameters) => Object.entries(parameters).map(([key, value]) =>
-  `${key}=${encodeURIComponent(value)}`).join("&");
+const lister = new Lister({ url: ownNode(), get: fetchAny, pagesMax: PAGES_MAX });
 
-// A page of results may be empty even though more follow.
 async function request(search, count, inTrash) {
-  const rows = [];
-  let after = "", gap = null;
-  for (let page = 0; page < PAGES_MAX && after !== null && rows.length <= count; page++) {
-    const wanted = { sort: "changed", limit: count + 1 - rows.length, trashed: Number(inTrash), after,
-      search: [...search].slice(0, SEARCH_CHARACTERS).join("") };
-    const { documents, next, incomplete } = await requestAny(`/v1/docs?${query(wanted)}`);
-    rows.push(...documents.filter(({ name }) => !name.startsWith(SYSTEM)));
-    after = next;
-    gap ??= incomplete;
-  }
-  return { rows, gap };
+  const { documents, incomplete, missing } = await lister.list({ sort: "changed", limit: count + 1,
+    trashed: Number(inTrash), search: [...search].slice(0, SEARCH_CHARACTERS).join(""),
+    keep: ({ name }) => !name.startsWith(SYSTEM) });
+  return { rows: documents, gap: incomplete, missing };
 }
 
 // Remembers rows for the offline list. They replace earlier ones of the same documents.
@@ -82,8 +74,8 @@ async function savedNames() {
 /**
  * Finds the first documents that have all words of `search`. Those with unsent edits were edited here most recently, so
  * they come first.
- * @returns {Promise<{ rows: Row[], more: boolean, offline: boolean, gap?: string }>} `offline`: the rows come from this
- *   device. `gap`: why the node could not search all texts, as `incomplete` in its answer
+ * @returns {Promise<{ rows: Row[], more: boolean, offline: boolean, gap?: string, missing?: string[] }>} `offline`: the
+ *   rows come from this device. `gap` and `missing`: as `incomplete` and `missing` in client/list.d.ts
  */
 export async function findDocuments(search, count, inTrash = false) {
   const unsentBefore = unsentRows(); // these edits may reach the node only after it has answered
@@ -101,7 +93,7 @@ export async function findDocuments(search, count, inTrash = false) {
   });
   if (!offline) rememberRows(listed.filter(isSent));
   const rows = [...first, ...listed.filter(isSent)].filter(({ trashed = false }) => trashed === inTrash);
-  return { rows: rows.slice(0, count), more: rows.length > count, offline, gap: answer?.gap };
+  return { rows: rows.slice(0, count), more: rows.length > count, offline, gap: answer?.gap, missing: answer?.missing };
 }
 
 /** Whether the user manages all documents of a node with access control. */
@@ -114,11 +106,14 @@ export async function isManager() {
 
 /** Whether the user needs a link to open anything here. */
 export async function isStranger() {
-  const { right, refused } = await requestAny("/v1/access/*").catch((error) => ({ refused: isRefusal(error) }));
+  const { right, refused } = await requestAny("v1/access/*").catch((error) => ({ refused: isRefusal(error) }));
   return refused || (right === "none" && remembered("passes", []).length === 0);
 }
 
-/** Calls changed() whenever documents change. Returns a function that stops this. */
+/**
+ * Calls changed() whenever documents change. Returns a function that stops this. A cluster with shards refuses the
+ * stream. Browsers allow too few connections for one stream from each shard, so the list relies on its polling then.
+ */
 export function followDocuments(changed) {
   let source = null, over = false;
   entered.then(async () => {

@@ -24,6 +24,7 @@ const GAPS = {
   indexing: "The server is still reading some documents, so there may be more results.",
   failed: "The server can't search whole texts right now. Only titles and first lines are searched.",
   off: "This server only searches titles and first lines.",
+  moving: "Some documents are moving to other servers, and may be missing here for a moment.",
 };
 
 let limit = SHOWN;
@@ -122,12 +123,18 @@ function renewRows(rows) {
 // A live region would read its text out again if it were set to the same value.
 const say = (id, text) => $(id).textContent !== text && ($(id).textContent = text);
 
-function showNote({ search, offline, gap, rows }) {
+function explainGap({ gap, missing }) {
+  if (gap !== "unreachable") return GAPS[gap] ?? "";
+  const groups = new Intl.ListFormat("en").format(missing.map((name) => `“${name}”`));
+  return `Some documents are missing here, because the servers in group ${groups} aren't responding.`;
+}
+
+function showNote({ search, offline, gap, missing, rows }) {
   const isChosen = remembered("offline", false);
   const here = search !== "" ? " Only titles on this device are searched."
     : rows.length > 0 ? " These documents are saved on this device." : "";
   const state = isChosen && search === "" ? "You're working offline." : "You're offline.";
-  say("list_note", offline ? state + here : GAPS[gap] ?? "");
+  say("list_note", offline ? state + here : explainGap({ gap, missing }));
   $("list_online").hidden = !isChosen;
 }
 
@@ -137,6 +144,7 @@ function explainNone({ search, offline, gap, stranger }) {
     return ["Nothing has been shared with you yet",
       explainAccount() ?? "You need a link to open a document. Ask someone to send you one."];
   }
+  if (gap === "unreachable" || gap === "moving") return ["Nothing found yet", "This page will keep trying."];
   const nothing = gap === "indexing" ? "Nothing found yet" : "Nothing found";
   if (search !== "") return [`${nothing} for “${search}”`, "Check the spelling, or try fewer words."];
   if (inTrash) return ["The trash is empty", "Documents stay in the trash until a manager deletes them forever."];

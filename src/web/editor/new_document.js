@@ -17,7 +17,7 @@ async function findPattern() {
   const last = remembered("writable", "*"), linked = writablePattern();
   if (linked !== null || remembered("offline", false)) return linked ?? last;
   try {
-    const { right, writable = null } = await requestAny("/v1/access/*");
+    const { right, writable = null } = await requestAny("v1/access/*");
     const pattern = right === "write" || right === "manage" ? "*" : writable;
     remember("writable", pattern);
     return pattern;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The cluster's nodes, starting with the one that served this page. They are remembered, so that a cached page knows
 // where to connect when its own node is down.
+import { checked } from "../client/list.js";
 import { ownNode } from "./address.js";
 import { remember, remembered } from "./dom.js";
 import { signIn } from "./login.js";
@@ -30,19 +31,23 @@ const requested = request().catch(() => {}); // on page load; the node may be do
 /** Whether an error of requestAny() means that the user has no access. */
 export const isRefusal = ({ status }) => status === 401 || status === 403;
 
-/** GETs a path from this page's node or, if that fails, from whichever other node answers first. Fails if none does. */
-export async function requestAny(path) {
+/**
+ * GETs a relative path below the URL of a shard. For null, it asks this page's node or, if that fails, whichever other
+ * node answers first. Resolves to the response if it is a success.
+ */
+export async function fetchAny(path, shard = null) {
   const headers = await authorization();
-  const get = async (url) => {
-    const response = await fetch(url + path, { headers, signal: AbortSignal.timeout?.(REQUEST_MS) });
-    if (!response.ok) throw Object.assign(new Error(`${url}: ${response.status}`), { status: response.status });
-    return response.json();
-  };
-  return get(ownNode()).catch(async (error) => {
-    if (isRefusal(error)) throw error; // other nodes would refuse it, too
-    return Promise.any((await nodes()).urls.slice(1).map(get));
+  const get = async (url) =>
+    checked(await fetch(url + path, { headers, redirect: "manual", signal: AbortSignal.timeout?.(REQUEST_MS) }));
+  if (shard !== null) return get(shard);
+  return get(`${ownNode()}/`).catch(async (error) => {
+    if (isRefusal(error) || [307, 409].includes(error.status)) throw error; // other nodes would answer the same
+    return Promise.any((await nodes()).urls.slice(1).map((url) => get(`${url}/`)));
   });
 }
+
+/** Like fetchAny(), but resolves to the JSON. */
+export const requestAny = async (path) => (await fetchAny(path)).json();
 
 /** Returns { urls, count } of the nodes. If some are remembered, it waits only briefly for an answer. */
 export async function nodes() {

@@ -237,12 +237,13 @@ export class Sheet {
 
   // Without a node, a text that is empty here may have content that others wrote.
   updateKnown() {
-    const { doc, looked, editor } = this, { status } = doc;
+    const { doc, editor } = this, { status } = doc;
     $("paper").classList.toggle("known", status !== "connecting" && !doc.loading); // an empty text is really empty
     if (status === "connected") unnotice("unseen");
-    if (status === "connecting" || looked || editor === null || this.shut) return;
+    if (doc.loading) this.looked = true; // being connected is not enough: the node may redirect the document
+    if (status === "connecting" || status === "connected" || this.looked || editor === null || this.shut) return;
     this.looked = true;
-    if (status !== "connected" && readVersion(doc.version()).size === 0)
+    if (readVersion(doc.version()).size === 0)
       notice("unseen", "This document's text isn't on this device yet. You'll see it once you're online.");
   }
 

@@ -7,6 +7,7 @@ import { cp, mkdtemp, open, readFile, rm } from "node:fs/promises";
 import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parseSlots, slotOf } from "../../../src/web/client/http.js";
 
 const binary = process.env.WEFT_BINARY;
 // A node refuses settings that it does not know, as ours are.
@@ -41,12 +42,18 @@ export async function until(what, condition, ms = 60000) {
   }
 }
 
+/** Returns a name that begins with `start`, and whose slot is in a set such as "0-511". */
+export function nameIn(slots, start) {
+  const wanted = new Set(parseSlots(slots));
+  for (let number = 0; ; number++) if (wanted.has(slotOf(`${start}${number}`))) return `${start}${number}`;
+}
+
 let next = 9338;
 const ports = (count) => Array.from({ length: count }, () => next++);
 
 class Node {
-  constructor(cluster, number) {
-    Object.assign(this, { cluster, number, ports: ports(4), name: `node-${number + 1}`, process: null });
+  constructor(cluster, number, shard = cluster.shard) {
+    Object.assign(this, { cluster, number, shard, ports: ports(4), name: `node-${number + 1}`, process: null });
     this.data = join(cluster.folder, this.name);
     this.origin = `http://${HOST}:${this.ports[0]}`;
     this.url = `http://${this.name}.test:${this.ports[0]}`; // in browsers of browser.mjs, when it is named
@@ -54,12 +61,13 @@ class Node {
 
   async start() {
     const [client, gossip, admin, pull] = this.ports;
-    const [first] = this.cluster.nodes;
+    const { nodes } = this.cluster, firsts = new Set([nodes[0], nodes.find(({ shard }) => shard === this.shard)]);
     const log = await open(join(this.cluster.folder, `${this.name}.log`), "a");
     this.process = spawn(binary, ["serve", "--data", this.data, "--node", this.name, "--listen", `${HOST}:${client}`,
       "--gossip", `tcp://${HOST}:${gossip}`, "--admin", `${HOST}:${admin}`, "--pull", `tcp://${HOST}:${pull}`,
       ...this.cluster.options, ...(this.cluster.named ? ["--public-url", this.url, "--insecure"] : []),
-      ...(first === this || first === undefined ? [] : ["--join", `tcp://${HOST}:${first.ports[1]}`])],
+      ...(this.shard ? ["--shard", this.shard] : []),
+      ...[...firsts].flatMap((first) => (first === this ? [] : ["--join", `tcp://${HOST}:${first.ports[1]}`]))],
     { stdio: ["ignore", log.fd, log.fd], env });
     this.exited = new Promise((done) => this.process.once("exit", done));
     await log.close();
@@ -76,8 +84,9 @@ class Node {
   }
 
   // Asks by way of the socket in the data directory, over which one may do everything. Resolves to the JSON.
-  async operate(path) {
-    const asked = request({ socketPath: join(this.data, "control"), path, method: "POST" }).end();
+  async operate(path, fields, method = "POST") {
+    const asked = request({ socketPath: join(this.data, "control"), path, method,
+      headers: fields ? { "Content-Type": "application/json" } : {} }).end(JSON.stringify(fields));
     const [response] = await once(asked, "response");
     let body = "";
     for await (const bytes of response) body += bytes;
@@ -101,10 +110,11 @@ class Node {
 }
 
 export class Cluster {
-  // named: nodes go by names, so that their pages are strangers to each other as on machines of their own.
-  static async start(count, { named = false, options = [] } = {}) {
+  // named: nodes go by names, so that their pages are strangers to each other as on machines of their own. shard:
+  // the name of the first shard, if there will be more.
+  static async start(count, { named = false, options = [], shard = null } = {}) {
     const cluster = new Cluster();
-    Object.assign(cluster, { named, options });
+    Object.assign(cluster, { named, options, shard });
     cluster.folder = await mkdtemp(join(tmpdir(), "weft-browser-"));
     cluster.nodes = [];
     try {
@@ -118,6 +128,30 @@ export class Cluster {
       throw error;
     }
     return cluster;
+  }
+
+  /** Starts a shard of one node, which has no slots yet. Resolves to the node once all others know the shard. */
+  async addShard(name) {
+    const node = new Node(this, this.nodes.length, name);
+    this.nodes.push(node);
+    await node.start();
+    await this.#untilMaps(`all know shard ${name}`, (shards) => shards.some((shard) => shard.name === name));
+    return node;
+  }
+
+  /** Moves slots, such as "0-511", and waits until all running nodes know that this is done. */
+  async move(slots, to) {
+    await this.nodes.find(({ process }) => process).operate("/v1/shards/move", { slots, to });
+    await this.#untilMaps(`${slots} are at ${to}`, (shards) => {
+      const served = parseSlots(shards.find(({ name }) => name === to).slots);
+      return parseSlots(slots).every((slot) => served.includes(slot)) &&
+        shards.every(({ incoming, draining }) => !incoming && !draining);
+    });
+  }
+
+  async #untilMaps(what, holds) {
+    for (const node of this.nodes.filter(({ process }) => process))
+      await until(what, async () => holds((await node.operate("/v1/shards", undefined, "GET")).shards));
   }
 
   joined() {

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: MIT
+// weft-client/list: lists, searches and follows the documents of a cluster, with or without shards. Each shard knows
+// only its own documents, so this asks all of them and merges their answers. list.d.ts has the types.
+import { isRedirect, parseSlots, shardUrl, SLOT_COUNT } from "./http.js";
+import { placesOf, wordsOf } from "./search_words.js";
+
+const PAGE_MAX = 1000; // the most rows that a node returns at once
+const TRIES = 5; // while slots move between shards
+const RETRY_MS = 300;
+const REQUEST_MS = 30000;
+const FOLLOW_MS = 1000; // before a stream that has ended is opened again
+const FIRST_SHARD = "a"; // a cluster without shards becomes this one
+const RANDOM_PART = /d-[0-9a-z]{20}$/; // of a name; nodes don't search it
+
+const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
+
+// URLSearchParams would encode a space as a plus sign, which the node reads as a literal plus.
+const queryOf = (parameters) => Object.entries(parameters).filter(([, value]) => value !== undefined)
+  .map(([key, value]) => `${key}=${encodeURIComponent(value)}`).join("&");
+
+/** Orders names as nodes do, by code point. */
+export function compareNames(a, b) {
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at++;
+  return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
+}
+
+// Returns the comparison by which a node orders the rows of a query.
+function orderOf({ sort, search = "" }) {
+  const words = wordsOf(search);
+  const rankOf = ({ name, title = "" }) => {
+    const found = words.filter((word) => placesOf(`${name.replace(RANDOM_PART, "")} ${title}`, [word]).length > 0);
+    return found.length === words.length ? 2 : Math.min(found.length, 1);
+  };
+  if (sort !== "changed" && search === "") return (a, b) => compareNames(a.name, b.name);
+  return (a, b) => rankOf(b) - rankOf(a) || (b.changed_ms ?? 0) - (a.changed_ms ?? 0) || compareNames(a.name, b.name);
+}
+
+/** Throws unless a response is a success. The error has its `status`, which is 307 for any redirect. */
+export function checked(response) {
+  if (response.ok) return response;
+  const status = isRedirect(response) ? 307 : response.status;
+  throw Object.assign(new Error(`weft: ${response.url} answered ${status}`), { status });
+}
+
+/** Merges the lists of all shards. It remembers the shards, so that the next list needs one round trip. */
+export class Lister {
+  #shards = [{ url: null }];
+
+  // url: of a node. get(path, url) resolves to a checked() response from below a shard's URL, or for null from the
+  // node; it must not follow redirects. pagesMax: the most requests to one shard for one list.
+  constructor({ url, get, pagesMax = Infinity }) {
+    Object.assign(this, { url, get, pagesMax });
+  }
+
+  /** Resolves to the first `limit` documents for which keep(row) is true. See listDocuments() in list.d.ts. */
+  async list({ limit = 100, keep = () => true, ...query }) {
+    for (let tries = 1; ; tries++) {
+      const shards = this.#shards, parts = await Promise.all(shards.map(({ name, url }) =>
+        this.#read(url, query, limit, keep).catch((error) => ({ name, error, rows: [], slots: [] }))));
+      const isWhole = new Set(parts.flatMap(({ slots }) => slots)).size === SLOT_COUNT;
+      const failed = isWhole ? [] : parts.filter(({ error }) => error && ![307, 409].includes(error.status));
+      if (!isWhole && (shards[0].url !== null || failed.length === 0)) await this.#loadShards();
+      const hasChanged = String(shards.map(({ url }) => url)) !== String(this.#shards.map(({ url }) => url));
+      if (isWhole || (failed.length > 0 && !hasChanged) || tries === TRIES) {
+        if (parts.every(({ error }) => error)) throw parts[0].error;
+        const missing = failed.map(({ name }) => name), gap = missing.length > 0 ? "unreachable" : "moving";
+        const incomplete = isWhole ? parts.find((part) => part.incomplete)?.incomplete ?? null : gap;
+        return { ...merge(parts, query, limit), incomplete, missing };
+      }
+      if (!hasChanged) await sleep(RETRY_MS);
+    }
+  }
+
+  // If the node does not answer, the shards that it named before may still do so.
+  async #loadShards() {
+    const { shards } = await this.get("v1/shards", null).then((response) => response.json()).catch(() => ({}));
+    const serving = shards?.filter(({ slots, incoming }) => slots || incoming);
+    if (serving?.length > 0) this.#shards = serving.map((shard) => ({ ...shard, url: shardUrl(shard, this.url) }));
+  }
+
+  // Reads one more row than is needed. `slots` are those that all pages covered. A page may be empty before the end.
+  async #read(url, { after = "", ...query }, limit, keep) {
+    const part = { rows: [], slots: parseSlots(`0-${SLOT_COUNT - 1}`) };
+    for (let page = 0; page < this.pagesMax && after !== null && part.rows.length <= limit; page++) {
+      const wanted = { ...query, after, limit: Math.min(limit + 1 - part.rows.length, PAGE_MAX) };
+      const response = await this.get(`v1/docs?${queryOf(wanted)}`, url), slots = response.headers.get("Weft-Slots");
+      const { documents, next, incomplete } = await response.json(), served = new Set(parseSlots(slots ?? ""));
+      if (slots !== null) part.slots = part.slots.filter((slot) => served.has(slot));
+      part.rows.push(...documents.filter(keep));
+      part.incomplete ??= incomplete;
+      after = next;
+    }
+    return part;
+  }
+}
+
+// A document is listed twice if it moves or changes between two requests.
+function merge(parts, query, limit) {
+  const rows = parts.flatMap((part) => part.rows), names = new Set();
+  if (parts.length > 1) rows.sort(orderOf(query));
+  const documents = rows.filter(({ name }) => !names.has(name) && names.add(name));
+  return { documents: documents.slice(0, limit), more: documents.length > limit };
+}
+
+// Returns the get() of a Lister, which also takes a signal.
+const getterOf = (node, token) => async (path, url, signal = AbortSignal.timeout(REQUEST_MS)) => {
+  const text = typeof token === "function" ? await token() : token;
+  const headers = text ? { Authorization: `Bearer ${text}` } : {};
+  return checked(await fetch((url ?? node).replace(/\/?$/, "/") + path, { headers, signal, redirect: "manual" }));
+};
+
+export function listDocuments(url, { token, trashed, ...query } = {}) {
+  return new Lister({ url, get: getterOf(url, token) })
+    .list({ ...query, trashed: trashed === undefined ? undefined : Number(trashed) });
+}
+
+// Yields the server-sent events of a response, as { id, data }.
+async function* eventsOf(response) {
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  try {
+    for (let rest = "", piece; !(piece = await reader.read()).done;) {
+      const events = (rest + piece.value).split("\n\n");
+      rest = events.pop();
+      for (const event of events) {
+        const field = (name) => new RegExp(`^${name}: ([^\n]*)`, "m").exec(event)?.[1];
+        yield { id: field("id"), data: JSON.parse(field("data") ?? "{}") };
+      }
+    }
+  } finally {
+    reader.cancel().catch(() => {});
+  }
+}
+
+export async function followChanges(url, handle, { token, prefix, since = {}, signal, onError = () => {} } = {}) {
+  const get = getterOf(url, token), ids = { ...since }, streams = new Map();
+  const follow = async ({ name, url: at }) => {
+    const response = await get(`v1/changes?${queryOf({ since: ids[name], prefix })}`, at, signal ?? null);
+    for await (const { id = ids[name], data: { documents = [], reset = false } } of eventsOf(response)) {
+      if (documents.length > 0 || reset) await handle({ documents, reset, since: { ...ids, [name]: id } });
+      ids[name] = id;
+    }
+  };
+  const report = (error, shard = null) => signal?.aborted || onError(error, shard);
+  for (let shards = []; !signal?.aborted; await sleep(FOLLOW_MS)) {
+    try { // a new shard may appear at any time
+      const listed = (await (await get("v1/shards", null)).json()).shards;
+      shards = listed.length === 0 ? [{ name: FIRST_SHARD, url }]
+        : listed.map((shard) => ({ ...shard, url: shardUrl(shard, url) }));
+    } catch (error) {
+      report(error);
+    }
+    for (const shard of shards.filter(({ name }) => !streams.has(name)))
+      streams.set(shard.name, follow(shard).catch((error) => report(error, shard.name))
+        .finally(() => streams.delete(shard.name)));
+  }
+  await Promise.all(streams.values());
+}

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: MIT
+// Finds the words of a search in a title or an excerpt, by the node's rules (src/io/search/words.h): case and accents
+// don't matter, and each word must begin a word of the text, unless its script has no spaces.
+
+const LETTER = /[\p{L}\p{N}\p{M}]/u;
+const UNSPACED = "\\p{sc=Han}\\p{sc=Hira}\\p{sc=Kana}ー\\p{sc=Hang}\\p{sc=Thai}\\p{sc=Lao}\\p{sc=Khmr}\\p{sc=Mymr}";
+const IS_UNSPACED = new RegExp(`^[${UNSPACED}]`, "u");
+const WORDS = new RegExp(`[${UNSPACED}]+|(?:(?![${UNSPACED}])${LETTER.source})+`, "gu");
+const ACCENTS = /[\u0300-\u036f\u0591-\u05c7\u064b-\u0652]/g;
+const PLAIN = { ß: "ss", ø: "o", đ: "d", ð: "d", ħ: "h", ı: "i", ł: "l", ŧ: "t", ς: "σ" };
+
+const fold = (text) =>
+  text.normalize("NFKD").toLowerCase().replace(ACCENTS, "").normalize("NFC").replace(/./gu, (c) => PLAIN[c] ?? c);
+
+/** The folded words of a search. */
+export const wordsOf = (search) => (search.match(WORDS) ?? []).map(fold);
+
+/** The parts of `text` that match, in order: { start, end }. A word is marked to its end. */
+export function placesOf(text, words) {
+  const unspaced = words.filter((word) => IS_UNSPACED.test(word));
+  return [...text.matchAll(WORDS)].flatMap(({ 0: word, index }) => {
+    if (!IS_UNSPACED.test(word))
+      return words.some((each) => fold(word).startsWith(each)) ? [{ start: index, end: index + word.length }] : [];
+    return unspaced.length === 0 ? [] : [...word.matchAll(new RegExp(unspaced.join("|"), "gu"))].map((match) =>
+      ({ start: index + match.index, end: index + match.index + match[0].length }));
+  });
+}
