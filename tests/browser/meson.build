@@ -11,7 +11,7 @@ if web_found and chromium.found()
   browser_first_tier = ['client', 'bindings_codemirror', 'editor_tools']
   foreach name : ['editor', 'editor_rich', 'editor_tools', 'editor_offline', 'editor_documents', 'client', 'cluster',
       'bindings_textarea', 'bindings_monaco', 'bindings_codemirror', 'bindings_tiptap', 'login', 'random',
-      'surroundings', 'editor_list', 'editor_titles', 'editor_review', 'editor_images']
+      'surroundings', 'editor_list', 'editor_titles', 'editor_review', 'editor_images', 'shards']
     suites = ['browser']
     suites += name.startswith('bindings') or name == 'random' ? ['bindings'] : []
     suites += name in browser_first_tier ? [] : ['full']

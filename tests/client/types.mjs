@@ -11,9 +11,10 @@ import { IDBFactory, modules, WebSocket } from "./support.mjs";
 const ts = createRequire(new URL("../../src/web/package.json", import.meta.url))("typescript");
 const path = (name) => fileURLToPath(new URL(name, import.meta.url));
 const types = path("../../src/web/client/index.d.ts"), user = path("types.ts");
+const listTypes = path("../../src/web/client/list.d.ts");
 
 // As `tsc --noEmit --strict`.
-const program = ts.createProgram([user, types], { noEmit: true, strict: true, noUnusedLocals: true, types: [],
+const program = ts.createProgram([user, types, listTypes], { noEmit: true, strict: true, noUnusedLocals: true, types: [],
   target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext, lib: ["lib.es2022.d.ts", "lib.dom.d.ts"],
   skipDefaultLibCheck: true });
 const checker = program.getTypeChecker();
