@@ -114,7 +114,9 @@ struct slot_set handover_released(const struct node *node)
     for (uint32_t i = 0; i < node->cluster.member_count; i++)
         if (node->cluster.members[i]->state == MEMBER_HERE)
             released = slot_set_intersection(released, node->cluster.members[i]->released);
-    return released;
+    // If the shard does not get these after all, each of its nodes writes a new `from` line.
+    const struct shard_map *map = node->access.map;
+    return map ? slot_set_union(released, slot_set_difference(map->wanted, map->served)) : released;
 }
 
 static bool is_running(const struct member *member)

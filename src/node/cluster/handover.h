@@ -38,6 +38,7 @@ void handover_join(struct node *node);
 void handover_heartbeat(struct node *node, struct member *member,
                         const struct peer_message *heartbeat);
 /// Returns the slots that no member holds, as far as this node has everything that they stored.
+/// Slots that are moving to this shard count too, or two shards could wait for each other.
 struct slot_set handover_released(const struct node *node);
 
 #define HANDOVER_STATUS_BYTES 768
