@@ -273,23 +273,6 @@ static struct node_limits fit_to_memory(struct node_limits limits)
     return limits;
 }
 
-/// Finds the URL at which browsers reach this node: the configured one, or the address where it
-/// listens. If it listens on every address of this machine, browsers can use the address that other
-/// nodes dial.
-static void find_url(char url_out[SERVE_URL_BYTES], const struct serve *serve)
-{
-    struct address address = *clients_address(serve->clients);
-    struct address gossip;
-    char text[ADDRESS_TEXT_BYTES];
-    const char *dialed = peers_gossip_address(serve->peers) + strlen("tcp://");
-    if (serve_public_url(url_out, serve->options))
-        return;
-    if (address_is_any(&address) && address_parse(&gossip, span_of_text(dialed), -1))
-        memcpy(address.host, gossip.host, sizeof(address.host));
-    address_format(text, &address);
-    snprintf(url_out, SERVE_URL_BYTES, "http%s://%s", serve->tls ? "s" : "", text);
-}
-
 static int open_node(struct serve *serve)
 {
     const struct serve_options *options = serve->options;
@@ -299,7 +282,7 @@ static int open_node(struct serve *serve)
         return refuse(SERVE_REFUSED, "out of memory", "");
     for (size_t i = 0; i < options->join_count; i++)
         seeds[i] = span_of_text(options->joins[i]);
-    find_url(url, serve);
+    serve_find_url(url, serve, peers_gossip_address(serve->peers));
     struct node_limits limits = fit_to_memory(options->limits);
     limits.clients_max += serve_count_connections(options); // the slots before those of edges
     struct node_config config = {.allocator = weft_allocator_libc(),
@@ -397,7 +380,7 @@ static void announce(struct serve *serve)
     char url[SERVE_URL_BYTES];
     char admin[ADDRESS_TEXT_BYTES];
     struct address reached = *clients_address(serve->clients);
-    find_url(url, serve);
+    serve_find_url(url, serve, peers_gossip_address(serve->peers));
     address_format(admin, admin_address(serve->admin));
     printf("weft %s: %s is ready, its data is in %s\n"
            "  editor and clients  %s/\n",

@@ -43,15 +43,25 @@ bool serve_uses_https(const struct serve_options *options)
            (options->public_url && strncmp(options->public_url, "https://", 8) == 0);
 }
 
-bool serve_public_url(char url_out[SERVE_URL_BYTES], const struct serve_options *options)
+void serve_find_url(char url_out[SERVE_URL_BYTES], const struct serve *serve, const char *gossip)
 {
-    const char *url = options->public_url;
-    if (!url)
-        return false;
-    struct span prefix = http_url_prefix(url);
-    snprintf(url_out, SERVE_URL_BYTES, "%.*s", (int)((const char *)prefix.data + prefix.size - url),
-             url);
-    return true;
+    const char *url = serve->options->public_url;
+    if (url) {
+        struct span prefix = http_url_prefix(url);
+        snprintf(url_out, SERVE_URL_BYTES, "%.*s",
+                 (int)((const char *)prefix.data + prefix.size - url), url);
+        return;
+    }
+    char text[ADDRESS_TEXT_BYTES];
+    struct address address = *clients_address(serve->clients);
+    struct address dialed;
+    if (address_is_any(&address) && !gossip)
+        (void)address_of_machine(&address); // without a network the address stays unchanged
+    else if (address_is_any(&address) &&
+             address_parse(&dialed, span_of_text(gossip + strlen("tcp://")), -1))
+        memcpy(address.host, dialed.host, sizeof(address.host));
+    address_format(text, &address);
+    snprintf(url_out, SERVE_URL_BYTES, "http%s://%s", serve->tls ? "s" : "", text);
 }
 
 static const char *token_endpoint(void *context)
@@ -116,20 +126,6 @@ static bool knows_group(void *context, struct span group)
     return node_knows_group(serve->node, group);
 }
 
-/// Finds the URL at which people reach this node: the configured one, or the address where it
-/// listens.
-static void find_url(char url_out[SERVE_URL_BYTES], const struct serve *serve)
-{
-    char text[ADDRESS_TEXT_BYTES];
-    struct address address = *clients_address(serve->clients);
-    if (serve_public_url(url_out, serve->options))
-        return;
-    if (address_is_any(&address))
-        (void)address_of_machine(&address); // without a network the address stays unchanged
-    address_format(text, &address);
-    snprintf(url_out, SERVE_URL_BYTES, "http%s://%s", serve->tls ? "s" : "", text);
-}
-
 enum weft_status serve_open_access(struct serve *serve, char *error)
 {
     const struct serve_options *options = serve->options;
@@ -157,7 +153,7 @@ enum weft_status serve_open_access(struct serve *serve, char *error)
     enum weft_status status = access_open(&serve->access, &config, error);
     explicit_bzero(&keys, sizeof(keys));
     if (status == WEFT_OK) {
-        find_url(serve->url, serve);
+        serve_find_url(serve->url, serve, NULL);
         http_api_guard(serve->http, &(struct http_access){.access = serve->access,
                                                           .url = serve->url,
                                                           .issuer = options->auth_issuer,

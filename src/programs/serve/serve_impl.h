@@ -111,9 +111,11 @@ bool serve_is_exposed(const struct serve_options *options);
 bool serve_is_guarded(const struct serve_options *options);
 /// Returns which web pages may use this node.
 struct http_origins serve_origins(struct serve *serve);
-/// Writes --public-url without a slash at the end.
-/// @return false if it is not set.
-bool serve_public_url(char url_out[SERVE_URL_BYTES], const struct serve_options *options);
+/// Finds the URL at which people reach this node, without a slash at the end: --public-url, or the
+/// address where it listens.
+/// @param gossip tcp://HOST:PORT. If the node listens on every address of its machine, the URL gets
+/// this host. NULL: it gets the machine's own address.
+void serve_find_url(char url_out[SERVE_URL_BYTES], const struct serve *serve, const char *gossip);
 /// Returns whether people reach this node over TLS, its own or that of a proxy.
 bool serve_uses_https(const struct serve_options *options);
 /// Checks the options for access control.
