@@ -98,8 +98,8 @@ RESPONSES = {
     "delete_pass get_ready": None,
     "get_openapi": values(ANY),
     "list_members get_status": ref("Members"),
-    "list_shards": record({"shard": STRING, "waiting": STRING, "shards": array(record(
-        dict.fromkeys(["name", "url", "slots", "incoming", "draining"], STRING)))}),
+    "list_shards": record({"shard": STRING, "waiting": STRING, "old_copies": {**INTEGER, "type": ["integer", "null"]},
+                           "shards": array(record(dict.fromkeys("name url slots incoming draining".split(), STRING)))}),
     "leave_cluster forget_node start_backup": DONE,
     "get_backup": [("application/gzip", BYTES)],
     "compact_store": record(bytes_before=INTEGER, bytes_after=INTEGER),

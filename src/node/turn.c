@@ -38,6 +38,7 @@
 #include "node/cluster/upgrade.h"
 #include "node/commit.h"
 #include "node/requests/changes.h"
+#include "node/requests/old_copies.h"
 #include "node/requests/request.h"
 #include "node/requests/search.h"
 #include "node/requests/watch.h"
@@ -99,8 +100,6 @@ static void handle_pending_flags(struct node *node)
     }
     if (pending_flags & NODE_COPYING)
         client_close_joined(node, WIRE_BEHIND);
-    if (pending_flags & NODE_MAP_CHANGED)
-        handover_map_changed(node);
     if (pending_flags & NODE_EXPOSED)
         end_exposure(node);
     if (pending_flags & NODE_ACCESS_CHANGED) {
@@ -109,6 +108,8 @@ static void handle_pending_flags(struct node *node)
         request_review(node, true);
     }
     if (pending_flags & NODE_MAP_CHANGED) {
+        handover_map_changed(node);
+        old_copies_recount(node);
         rights_changed(node);
         request_review(node, false);
         yjs_log_search_again(node);
@@ -142,10 +143,17 @@ static void publish_rooms(struct node *node)
     }
 }
 
+/// Makes sure that the next turn comes within `delay_ms`; 0: no turn is needed.
+static void schedule_turn(struct node *node, uint32_t delay_ms)
+{
+    if (delay_ms > 0 && (node->turn_delay_ms == 0 || delay_ms < node->turn_delay_ms))
+        node->turn_delay_ms = delay_ms;
+}
+
 static void end_turn(struct node *node)
 {
     if (node->opened && !node->draining && catch_up_is_done(node))
-        yjs_log_run(node);
+        yjs_log_run(node, shard_map_served(node));
     subscription_pump_all(node);
     publish_rooms(node);
     if (node->guard || shard_map_is_active(node)) {
@@ -165,7 +173,9 @@ static void end_turn(struct node *node)
         handover_run(node);
         handle_pending_flags(node);
     }
+    uint32_t scan_delay_ms = old_copies_run(node);
     commit_begin(node);
+    schedule_turn(node, scan_delay_ms);
     acks_flush(node);
     gossip_flush(node, node->draining);
     gossip_synced(node);
@@ -180,9 +190,7 @@ static void end_turn(struct node *node)
     node->metrics.journal_bytes = node->storage.journal_bytes;
     node->metrics.journal_entries = node->storage.journal_entries;
     node->store->release(node->store);
-    uint32_t delay_ms = changes_turn(node);
-    if (delay_ms > 0 && (node->turn_delay_ms == 0 || delay_ms < node->turn_delay_ms))
-        node->turn_delay_ms = delay_ms;
+    schedule_turn(node, changes_turn(node));
     node->store->release(node->store);
 }
 
@@ -215,6 +223,7 @@ static void committed(struct node *node, const struct node_event *event)
     upgrade_committed(node, event->status);
     catch_up_committed(node, event->status);
     handover_committed(node, event->status);
+    old_copies_committed(node, event->status);
     if (event->status)
         compare_abort_all(node);
     commit_done(node, event->batch, event->status);

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 """Shards find each other, and documents follow their slots, also when nodes are down or restored."""
 import json
+import pathlib
 import shutil
 import urllib.parse
 import zlib
@@ -65,6 +66,35 @@ def there_and_back():
         cluster.move(UPPER, "a")
         for node in a:
             expect_text(node, MOVING[1], "changed at b")
+
+
+def compacting_removes_old_copies():
+    """weft compact removes old copies from the disk, and they all come back when their slots return"""
+    def old_copies(node):
+        return json.loads(node.get("/v1/shards").body)["old_copies"]
+
+    def has_secret(node):
+        return any(b"hunter2" in path.read_bytes() for path in pathlib.Path(node.data).glob("*") if path.is_file())
+
+    with Cluster(0) as cluster:
+        a = cluster.add_shard("a", 2)
+        cluster.add_shard("b")
+        start_filled(cluster, a[0])
+        put(a[0], MOVING[0], "hunter2")
+        a[0].request("DELETE", a[0].document(MOVING[1]))
+        wait_until(lambda: MOVING[0].encode() in a[0].get("/v1/docs?search=hunter2").body, 30, "the search index")
+        for node in a:  # one of them copies the slots back, and the other one gets them from it
+            cluster.move(UPPER, "b")
+            if "old copy" not in weft("erase", a[0].url, MOVING[0]).stderr.decode():
+                raise Failed("weft erase does not mention old copies")
+            wait_until(lambda node=node: old_copies(node) == len(MOVING), 30, "the count of old copies")
+            weft("compact", node.data)
+            wait_until(lambda node=node: old_copies(node) == 0 and not has_secret(node), 30, "no old copies")
+            cluster.move(UPPER, "a")
+            for name in NAMES:
+                if name not in MOVING[:2]:
+                    expect_text(node, name, name)
+            wait_until(lambda node=node: MOVING[1].encode() in node.get("/v1/recovery").body, 30, "the recovery copy")
 
 
 def late_edits():
@@ -141,4 +171,5 @@ def directory_keeps_its_shard():
             raise Failed(f"exit {result.returncode}: {result.stderr!r}")
 
 
-run(there_and_back, late_edits, restored_from_before_the_move, new_node_waits_for_its_shard, directory_keeps_its_shard)
+run(there_and_back, compacting_removes_old_copies, late_edits, restored_from_before_the_move,
+    new_node_waits_for_its_shard, directory_keeps_its_shard)

@@ -69,9 +69,10 @@ scenarios = [
   ['access', 'access.py', {}, {}],
   ['deploy', 'deploy.py', {}, {}],
   ['readme', 'readme.py', {}, {}],
+  ['redirects', 'redirects.py', {}, {}],
   ['edges', 'edges.py', {}, {}],
 ]
-long_scenarios = ['shard_commands', 'sync', 'programs', 'files', 'kills']
+long_scenarios = ['handover', 'shard_commands', 'sync', 'programs', 'files', 'kills']
 foreach scenario : scenarios
   test(scenario[0], python, args: files(scenario[1]), env: scenario_env + scenario[2],
     depends: [weft_binary, libweft, weft_recorder, weft_other_system],

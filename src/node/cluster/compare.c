@@ -60,6 +60,8 @@ static bool may_begin(const struct node *node, const struct member *member)
 {
     uint32_t contacts = 0;
     bool is_early = false;
+    if (node->rooms.has_locked_slots)
+        return false; // the store still shows documents that are being removed
     for (uint32_t i = 0; i < COMPARISONS_MAX; i++) {
         const struct comparison *other = &node->cluster.comparisons[i];
         if (other->incarnation == 0)

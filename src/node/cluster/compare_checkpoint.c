@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "base/spans.h"
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
 
@@ -60,6 +61,29 @@ void compare_checkpoint_save(struct node *node, enum checkpoint_kind kind,
         journal_fail(node);
     if (journal_put_meta(node, format_key(key, kind, position.incarnation), position.number))
         journal_fail(node);
+}
+
+static bool remove_visit(void *context, struct span key, struct span value)
+{
+    struct node *node = context;
+    (void)value;
+    if (!span_begins(key, span_of_text(RECORD_META_CHECKPOINT)))
+        return false;
+    if (node->store->remove(node->store, STORE_META, key))
+        journal_fail(node);
+    return true;
+}
+
+void compare_checkpoint_clear(struct node *node)
+{
+    if (node->store->scan(node->store, STORE_META, span_of_text(RECORD_META_CHECKPOINT),
+                          remove_visit, node))
+        journal_fail(node);
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) { // theirs may be only staged so far
+        char key[KEY_BYTES];
+        format_key(key, CHECKPOINT_COMPARED, node->cluster.members[i]->incarnation);
+        remove_visit(node, span_of_text(key), (struct span){0});
+    }
 }
 
 void compare_checkpoint_follow(struct node *node, struct member *member, uint64_t number)

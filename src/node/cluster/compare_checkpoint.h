@@ -26,6 +26,8 @@ struct journal_position compare_checkpoint_load(struct node *node, enum checkpoi
 /// Stages a checkpoint. Everything that it covers must be on disk or staged.
 void compare_checkpoint_save(struct node *node, enum checkpoint_kind kind,
                              struct journal_position position);
+/// Stages the removal of all checkpoints, so that the next comparisons are complete.
+void compare_checkpoint_clear(struct node *node);
 /// Stages a checkpoint from a heartbeat that named nothing missing, unless the last one is recent.
 void compare_checkpoint_follow(struct node *node, struct member *member, uint64_t number);
 /// Notes that this node has adopted feeds, which ends the CHECKPOINT_FOLLOWED that others have.

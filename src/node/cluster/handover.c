@@ -119,6 +119,19 @@ struct slot_set handover_released(const struct node *node)
     return map ? slot_set_union(released, slot_set_difference(map->wanted, map->served)) : released;
 }
 
+struct slot_set handover_finished(const struct node *node)
+{
+    const struct handover *handover = &node->cluster.handover;
+    const struct shard *own = shard_map_find(node, span_of_text(node->shard));
+    if (!shard_map_is_active(node) || !node->access.readable || !catch_up_was_complete(node))
+        return (struct slot_set){0};
+    // A slot leaves the record in the same batch in which its `from` line is written.
+    struct slot_set needed = slot_set_union(handover->stored.wanted, node->access.map->wanted);
+    needed = slot_set_union(needed, handover->late);
+    return slot_set_difference(slot_set_all(),
+                               own ? slot_set_union(needed, own->draining) : needed);
+}
+
 static bool is_running(const struct member *member)
 {
     return member->state == MEMBER_HERE && member->near && member->pipe_count > 0;

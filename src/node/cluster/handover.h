@@ -40,6 +40,9 @@ void handover_heartbeat(struct node *node, struct member *member,
 /// Returns the slots that no member holds, as far as this node has everything that they stored.
 /// Slots that are moving to this shard count too, or two shards could wait for each other.
 struct slot_set handover_released(const struct node *node);
+/// Returns the slots of which other shards have everything that this node has stored, so that it
+/// may remove their documents. Call it right after handover_run().
+struct slot_set handover_finished(const struct node *node);
 
 #define HANDOVER_STATUS_BYTES 768
 /// Describes what this node's moves are waiting for.

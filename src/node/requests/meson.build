@@ -5,6 +5,7 @@ node_sources += files(
   'changes.c',
   'download.c',
   'endpoints.c',
+  'old_copies.c',
   'request.c',
   'request_access.c',
   'request_edit.c',

@@ -18,6 +18,7 @@
 #include "node/cluster/replicas.h"
 #include "node/requests/changes.h"
 #include "node/requests/download.h"
+#include "node/requests/old_copies.h"
 #include "node/requests/watch.h"
 #include "node/rooms/room.h"
 #include "node/storage/journal.h"
@@ -393,7 +394,8 @@ static bool run_read(struct node *node, struct request_id id, const struct reque
     const struct endpoint *endpoint = params->endpoint;
     if (endpoint->kind == ENDPOINT_HTTP) {
         request_audit(node, params, id, NULL, false);
-        request_respond(node, id, 200, "application/json", span_of_text("{}\n"), NULL, NULL);
+        if (endpoint != &endpoint_compact_store || !old_copies_remove(node, id, params))
+            request_respond(node, id, 200, "application/json", span_of_text("{}\n"), NULL, NULL);
         return true;
     }
     if (endpoint->kind == ENDPOINT_NODE) {

@@ -130,6 +130,11 @@ void handle_list_shards(struct node *node, struct request_id id,
     json_add_string(&json, "shard", span_of_text(node->shard));
     char waiting[HANDOVER_STATUS_BYTES];
     json_add_string(&json, "waiting", span_of_text(handover_status(waiting, node)));
+    json_name(&json, "old_copies");
+    if (node->requests.old_copies.stage == OLD_COPIES_COUNTED)
+        json_u64(&json, node->requests.old_copies.count);
+    else
+        json_raw(&json, "null");
     put_shards(&json, node->access.map, true);
     request_respond_json(node, id, 200, &json, NULL, NULL);
 }

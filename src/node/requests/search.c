@@ -222,6 +222,29 @@ static void update_documents(struct node *node, struct round *round)
     feed->log = rest;
 }
 
+void search_commit(struct node *node)
+{
+    struct search_feed *feed = &node->requests.search;
+    if (feed->state == SEARCH_READY)
+        feed->index->commit(feed->index, feed->log.count > 0 ? feed->log.changes[0].number - 1
+                                                             : feed->log.through);
+}
+
+void search_remove(struct node *node, struct span name)
+{
+    struct search_feed *feed = &node->requests.search;
+    struct search_document nothing = {.name = name, .erased_before = INT64_MAX};
+    if (feed->state == SEARCH_READY && feed->index->put(feed->index, &nothing) == WEFT_NO_MEMORY)
+        journal_fail(node); // so that the next compaction finds the document again
+}
+
+bool search_is_busy(const struct node *node)
+{
+    const struct search_feed *feed = &node->requests.search;
+    return feed->index && feed->state != SEARCH_FAILED &&
+           (feed->state != SEARCH_READY || feed->index->is_busy(feed->index));
+}
+
 /// @return How many documents it has passed to the index.
 static uint32_t run_round(struct node *node, uint64_t refresh_ms)
 {
@@ -254,8 +277,7 @@ static uint32_t run_round(struct node *node, uint64_t refresh_ms)
     feed->late_count = round.late_count;
     feed->lag = feed->log.through < journal_synced(node) ? SEARCH_LACKS_NAMES : round.lag;
     if (round.put_count > 0)
-        feed->index->commit(feed->index, feed->log.count > 0 ? feed->log.changes[0].number - 1
-                                                             : feed->log.through);
+        search_commit(node);
     return round.put_count;
 }
 

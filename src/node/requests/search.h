@@ -29,4 +29,10 @@ const char *search_gap(const struct node *node);
 /// that, and short words would match it by chance.
 struct span search_name(struct span name);
 
+/// Returns whether search_remove() has to wait.
+bool search_is_busy(const struct node *node);
+/// Erases a document from the index, although it has not changed. search_commit() must follow.
+void search_remove(struct node *node, struct span name);
+void search_commit(struct node *node);
+
 #endif

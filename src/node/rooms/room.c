@@ -209,6 +209,9 @@ static struct room *create(struct node *node, struct document *document)
 /// @return NULL if memory runs out.
 static struct room *get(struct node *node, struct span name)
 {
+    if (node->rooms.has_locked_slots && !slot_is_shared(name) &&
+        slot_set_has(&node->rooms.locked_slots, slot_of(name)))
+        return NULL;
     struct document *document = documents_get(node, name);
     if (!document)
         return NULL;
@@ -373,10 +376,22 @@ static void room_destroy(struct node *node, struct room *room)
     documents_settle(node, document);
 }
 
+void room_discard(struct node *node, struct room *room)
+{
+    if (is_idle(room))
+        room_destroy(node, room);
+}
+
 void room_close(struct node *node, struct room *room)
 {
-    if (is_idle(room) && room->doc && !room->catalog_due)
-        room_destroy(node, room);
+    if (room->doc && !room->catalog_due)
+        room_discard(node, room);
+}
+
+void room_lock_slots(struct node *node, struct slot_set slots)
+{
+    node->rooms.locked_slots = slots;
+    node->rooms.has_locked_slots = !slot_set_is_empty(slots);
 }
 
 /// Saves or erases a file before it is evicted.

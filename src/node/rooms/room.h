@@ -40,6 +40,10 @@ void room_settle(struct node *node, struct room *room);
 /// Frees a room at once unless it is in use. Call it for a room that was opened only to be read
 /// once, so that it does not push others out of memory.
 void room_close(struct node *node, struct room *room);
+/// Does the same even if the catalog is not up to date, because the document is being removed.
+void room_discard(struct node *node, struct room *room);
+/// Makes room_open() fail with WEFT_NO_MEMORY for documents in these slots, until the next call.
+void room_lock_slots(struct node *node, struct slot_set slots);
 /// Evicts rooms that nobody uses: files, and documents while they take more memory than allowed.
 void room_evict(struct node *node);
 void room_init_all(struct node *node);

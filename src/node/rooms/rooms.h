@@ -229,6 +229,8 @@ struct rooms {
     struct room *turn;    // have something to publish at the end of the turn
     struct list quiet;
     struct list idle;
+    bool has_locked_slots; // documents are being removed from the store
+    struct slot_set locked_slots;
 
     uint64_t agent;         // for HTTP edits without a name; per process
     struct author *authors; // AUTHORS_MAX names used by HTTP edits, or NULL

@@ -6,7 +6,6 @@
 
 #include <xxhash.h>
 
-#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/idmap.h"
 #include "node/basics/yjs.h"
@@ -232,8 +231,6 @@ static void run_task(struct node *node, const struct yjs_task *task)
 {
     struct span name = {task->name, task->name_size};
     struct room *room;
-    if (!shard_map_serves(node, name))
-        return; // only its own shard may edit it
     if (room_open(node, name, &room))
         return; // the copies stay until the next renewal or start
     if (room->epoch_notice) {
@@ -246,7 +243,7 @@ static void run_task(struct node *node, const struct yjs_task *task)
     room_settle(node, room);
 }
 
-void yjs_log_run(struct node *node)
+void yjs_log_run(struct node *node, const struct slot_set *served)
 {
     struct yjs_logs *logs = &node->rooms.yjs_logs;
     struct yjs_task task;
@@ -262,7 +259,8 @@ void yjs_log_run(struct node *node)
         memcpy(&task, logs->tasks.data + done, sizeof(task)); // running it may move the queue
         if (task.due_ms > node->now_ms || node->clock->now_ms(node->clock) >= end_ms)
             break;
-        run_task(node, &task);
+        if (!served || slot_set_has(served, slot_of((struct span){task.name, task.name_size})))
+            run_task(node, &task);
     }
     logs->tasks.size -= done;
     if (done > 0)

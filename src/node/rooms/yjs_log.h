@@ -16,6 +16,7 @@ void yjs_log_copied(struct node *node, struct span name);
 /// Looks through all recovery copies once more, for example because slots have arrived.
 void yjs_log_search_again(struct node *node);
 /// Handles the logs that are due, if the journal accepts edits now.
-void yjs_log_run(struct node *node);
+/// @param served The slots whose logs this node may edit; NULL: all.
+void yjs_log_run(struct node *node, const struct slot_set *served);
 
 #endif

@@ -622,6 +622,22 @@ out:
     return status;
 }
 
+enum weft_status doc_store_remove(const struct doc_store *doc_store, struct span name,
+                                  const struct doc_store_head *head)
+{
+    static const enum store_table by_name[] = {STORE_DOCUMENTS, STORE_SNAPSHOTS, STORE_TEXTS,
+                                               STORE_EPOCHS};
+    struct store *store = doc_store->store;
+    struct record_key change = record_key_change(head->change, name);
+    struct record_key recent = record_key_recent(head->wall_ms, name);
+    for (size_t i = 0; i < sizeof(by_name) / sizeof(*by_name); i++)
+        if (store->remove(store, by_name[i], name))
+            return WEFT_NO_MEMORY;
+    if (store->remove(store, STORE_CHANGES, record_key_span(&change)))
+        return WEFT_NO_MEMORY;
+    return store->remove(store, STORE_RECENT, record_key_span(&recent));
+}
+
 enum weft_status doc_store_save_epoch(const struct doc_store *doc_store, struct span name,
                                       struct doc_store_head *head, const struct weft_epoch *epoch,
                                       uint64_t wall_ms)

@@ -116,6 +116,11 @@ WEFT_MUST_USE enum weft_status doc_store_save_epoch(const struct doc_store *doc_
                                                     const struct weft_epoch *epoch,
                                                     uint64_t wall_ms);
 
+/// Stages the removal of a document that has no journal entries, as if it had never existed. Its
+/// recovery copies stay.
+WEFT_MUST_USE enum weft_status doc_store_remove(const struct doc_store *doc_store, struct span name,
+                                                const struct doc_store_head *head);
+
 /// Stages the cuts of a document's current epoch.
 WEFT_MUST_USE enum weft_status doc_store_save_cuts(const struct doc_store *doc_store,
                                                    struct span name, const struct weft_epoch *epoch,

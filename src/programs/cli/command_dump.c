@@ -146,6 +146,8 @@ static int run_dump(const struct arguments *arguments)
     struct source source;
     int code = source_open(&source, arguments_word(arguments, 0));
     source.shows_old = true; // with a warning
+    if (source.map)
+        remark("%s belongs to shard %s", source.text, source.shard);
     if (code == EXIT_FINE)
         code = arguments_has(arguments, "files")
                    ? print_files(arguments, &source)

@@ -107,6 +107,8 @@ static int check_documents(const char *path, struct checking *checking)
     struct source source;
     int code = source_open(&source, path);
     source.shows_old = true;
+    if (source.map)
+        printf("%s: belongs to shard %s\n", path, source.shard);
     checking->source = &source;
     if (code == EXIT_FINE)
         code = source_list(&source, "", check_document, checking);
@@ -186,8 +188,10 @@ const struct command compact_command = {
     .name = "compact",
     .arguments = "URL|DIR",
     .summary = "Shrink the data file of a running node, which keeps serving meanwhile.",
-    .details = "The node writes a new file without the free space, so the disk needs room for a "
-               "second copy of the data.",
+    .details =
+        "The node writes a new file without the free space, so the disk needs room for a "
+        "second copy of the data. It first removes its old copies of documents that have moved "
+        "to another shard.",
     .examples = {"weft compact ./data", "weft compact http://127.0.0.1:9338"},
     .positional_min = 1,
     .positional_max = 1,

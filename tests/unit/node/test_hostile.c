@@ -215,7 +215,7 @@ Test(hostile, peer_messages, .timeout = 60)
     }
     cr_assert_gt(node_metrics(c->node)->gossip_malformed, 100);
     rig_put(c, "own", "works");
-    cr_assert(rig_shows(c, "own", "works"));
+    cr_assert(rig_shows(c, "own", "works"), "%s", c->response.body);
 }
 
 /// A node that nobody knows says that an epoch of the document began.

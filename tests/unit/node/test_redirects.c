@@ -6,6 +6,7 @@
 
 #include "base/spans.h"
 #include "node/access/list.h"
+#include "node/access/shard_map.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/room.h"
 #include "rig.h"
@@ -219,7 +220,8 @@ Test(redirects, operators_read_and_edit_the_map_without_access_control)
         .endpoint = &endpoint_move_slots, .prefix = rig_text("0-9"), .target = rig_text("b")};
     struct request_params removal = {.endpoint = &endpoint_remove_shard, .target = rig_text("b")};
     request_at(rig, "", &endpoint_list_shards);
-    cr_assert_str_eq(rig->response.body, "{\"shard\":\"a\",\"waiting\":\"\",\"shards\":[]}\n");
+    cr_assert_str_eq(rig->response.body,
+                     "{\"shard\":\"a\",\"waiting\":\"\",\"old_copies\":0,\"shards\":[]}\n");
     rig_submit(rig, &move);
     cr_assert_eq(rig->response.status, 404);
     assign(rig, "0-1023", "a");
@@ -251,4 +253,104 @@ Test(redirects, a_missing_document_is_not_denied_right_after_its_slot_has_arrive
     rig_wait(rig, 5000); // shard b does not answer
     rig_submit(rig, &read);
     cr_assert_eq(rig->response.status, 404);
+}
+
+// -------------------------------------------------------------------------------------- old copies
+
+/// Does what shard b does once it has all edits of the upper slots.
+static void finish_move(struct rig *rig)
+{
+    struct slot_set upper;
+    cr_assert(slot_set_parse(&upper, rig_text("512-1023")));
+    cr_assert_eq(shard_map_drained(rig->node, rig_text("a"), upper, 99), WEFT_OK);
+    edit_stage_new(rig->node, rig->node->access.list, EDIT_MADE_HERE, 0);
+    rig_settle(rig);
+}
+
+static uint16_t compact(struct rig *rig)
+{
+    rig->response.status = 0;
+    request_at(rig, "", &endpoint_compact_store);
+    for (int i = 0; i < 100 && rig->response.status == 0; i++) {
+        rig_wait(rig, 10);
+        rig_settle(rig);
+    }
+    return rig->response.status;
+}
+
+static unsigned count_old_copies(struct rig *rig)
+{
+    unsigned count;
+    for (int i = 0; i < 10; i++)
+        rig_wait(rig, 10);
+    request_at(rig, "", &endpoint_list_shards);
+    cr_assert_eq(sscanf(strstr(rig->response.body, "old_copies"), "old_copies\":%u", &count), 1);
+    return count;
+}
+
+Test(redirects, old_copies_are_removed_only_after_their_shard_has_them)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    unsigned moving = 1;
+    rig_put(rig, document, "deleted");
+    rig_request(rig, &endpoint_delete_document, document, "");
+    rig_put_many(rig, "d", 600, "text", ""); // more than one slice
+    for (unsigned i = 0; i < 600; i++) {
+        char name[16];
+        snprintf(name, sizeof(name), "d%u", i);
+        moving += slot_of(rig_text(name)) >= 512;
+    }
+    assign(rig, "512-1023", "b");
+    cr_assert_eq(compact(rig), 200);
+    cr_assert_eq(count_old_copies(rig), moving);
+    cr_assert_gt(sim_store_count(rig->store, STORE_RECOVERY), 0);
+    finish_move(rig);
+    cr_assert_eq(compact(rig), 200);
+    cr_assert_eq(count_old_copies(rig), 0);
+    const enum store_table tables[] = {STORE_DOCUMENTS, STORE_SNAPSHOTS, STORE_TEXTS, STORE_CHANGES,
+                                       STORE_RECENT};
+    for (size_t i = 0; i < sizeof(tables) / sizeof(*tables); i++) // 601 documents and the list
+        cr_expect_eq(sim_store_count(rig->store, tables[i]), 602 - moving, "table %u", tables[i]);
+    cr_assert_eq(sim_store_count(rig->store, STORE_RECOVERY), 0);
+    cr_assert_eq(sim_store_count(rig->store, STORE_EPOCHS), 0);
+    rig_restart(rig);
+    cr_assert_eq(count_old_copies(rig), 0);
+    cr_assert_not_null(strstr(rig->response.body, "\"0-511\",\"incoming\":\"\",\"draining\":\"\""));
+}
+
+Test(redirects, an_old_copy_with_a_late_edit_stays)
+{
+    struct rig *rig = start_split();
+    struct room *room;
+    finish_move(rig);
+    cr_assert_eq(room_open(rig->node, rig_text(document), &room), WEFT_OK);
+    cr_assert_eq(weft_doc_set_agent(room->doc, 7), WEFT_OK);
+    cr_assert_eq(weft_doc_insert(room->doc, WEFT_SCALARS, 0, (const uint8_t *)"late", 4), WEFT_OK);
+    edit_stage_new(rig->node, room, EDIT_FETCHED, 0);
+    cr_assert_eq(compact(rig), 200);
+    cr_assert_eq(count_old_copies(rig), 1);
+}
+
+Test(redirects, a_failed_removal_is_reported_and_can_be_repeated)
+{
+    struct rig *rig = start_split();
+    cr_assert_eq(compact(rig), 200); // empties the journal
+    finish_move(rig);
+    rig->response.status = 0;
+    rig_step(rig, &(struct node_event){
+                      .kind = NODE_REQUEST,
+                      .request = {++rig->next_request},
+                      .params = &(struct request_params){.endpoint = &endpoint_compact_store}});
+    for (int i = 0; i < 100 && !rig->node->rooms.has_locked_slots; i++) {
+        rig_commit(rig);
+        rig_turn(rig);
+    }
+    cr_assert_neq(room_open(rig->node, rig_text(document), &(struct room *){0}), WEFT_OK,
+                  "its records are about to go");
+    sim_store_fail_next(rig->store, WEFT_NO_MEMORY);
+    rig_settle(rig);
+    cr_assert_eq(rig->response.status, 500);
+    cr_assert_eq(count_old_copies(rig), 1);
+    cr_assert_eq(compact(rig), 200);
+    cr_assert_eq(count_old_copies(rig), 0);
 }
