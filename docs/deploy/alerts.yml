@@ -83,6 +83,15 @@ groups:
       runbook: >-
         Check whether the machine is overloaded (`weft_loop_turn_seconds`) and whether the pull port of the other
         nodes (9341) can be reached from here.
+  - alert: WeftMoveStuck
+    expr: weft_slots_moving > 0
+    for: 1h
+    labels: {severity: ticket}
+    annotations:
+      summary: "The shard of {{ $labels.instance }} has been moving slots for an hour"
+      runbook: >-
+        `weft shard ls DIR` says what the move is waiting for. If a node is down, start it, or run
+        `weft cluster forget DIR NODE` on another node of its shard. A large move may simply need more time.
   - alert: WeftStrangers
     expr: increase(weft_peer_refused_total[10m]) > 5
     labels: {severity: ticket}

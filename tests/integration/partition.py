@@ -19,12 +19,7 @@ RECONNECTED, EQUAL = 15, 5  # seconds after a cut heals; and after that
 
 def start_in(network, cluster, key):
     for number, node in enumerate(cluster, 1):
-        node.address = network.address(number)
-        node.listen = f"{node.address}:9338"
-        node.url = f"http://{node.listen}"
-        node.gossip = f"tcp://{node.address}:9339"
-        node.admin = f"{node.address}:9340"
-        node.prefix = network.prefix(number)
+        network.place(node, number)
         node.options = ["--cluster-key", key, "--insecure"]
         node.joins = [f"tcp://{network.address(1)}:9339"] if number > 1 else []
     for node in cluster:

@@ -90,6 +90,15 @@ class Network:
                         f"10.77.{rule[1]}.0/24", "blackhole")
                     self.rules.append(rule)
 
+    def place(self, node, number):
+        """Makes a node that is not started yet run in namespace `number`."""
+        node.address = self.address(number)
+        node.listen = f"{node.address}:9338"
+        node.url = f"http://{node.listen}"
+        node.gossip = f"tcp://{node.address}:9339"
+        node.admin = f"{node.address}:9340"
+        node.prefix = self.prefix(number)
+
     def heal(self):
         for a, b in self.rules:
             _ip("rule", "del", "from", f"10.77.{a}.0/24", "to", f"10.77.{b}.0/24", "blackhole")
