@@ -31,6 +31,9 @@ test('release_upgrade', import('python').find_installation('python3'), args: fil
     'WEFT_RELEASE': meson.project_build_root() / 'last/build/weft',
   },
   depends: [weft_binary, libweft], suite: 'release', timeout: 600, protocol: 'tap')
+test('release_helm_shards', import('python').find_installation('python3'), args: files('helm_shards.py'),
+  env: scenario_env + {'PYTHONPATH': meson.project_source_root() / 'tests/integration'},
+  depends: weft_binary, suite: 'release', timeout: 600, protocol: 'tap')
 packaged_tests = [
   ['debian_12', 'debian.py', {'WEFT_DEBIAN': 'bookworm'}],
   ['debian_13', 'debian.py', {'WEFT_DEBIAN': 'trixie'}],

@@ -1,5 +1,9 @@
 image: registry.example.org/weft:latest
+# The number of nodes in each shard.
 replicas: 3
+# The number of shards, which are called a, b, c and so on. 0 is a cluster without shards. To split a running cluster,
+# set 1 first, and wait until its nodes have restarted. Move a shard's slots away before you lower this number.
+shards: 0
 
 # The address at which people reach weft.
 publicUrl: https://docs.example.org
@@ -41,3 +45,5 @@ backup:
 
 # The name of a file on the backup volume. While this is set, no node runs, and a job restores the first node's disk.
 restore: ""
+# To restore only some shards while the others keep running, list them here.
+restoreShards: []

@@ -1,21 +1,25 @@
-{{- if .Values.backup.enabled -}}
+{{- if .Values.backup.enabled }}
+{{- range $shard := include "weft.shards" . | splitList " " }}
+{{- $name := include "weft.name" (list $ $shard) }}
+{{- $url := printf "http://%s%s" $name (int $.Values.shards | empty | ternary "" (printf "/shard/%s/" $shard)) }}
+---
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  name: {{ .Release.Name }}-backups
+  name: {{ $name }}-backups
   annotations:
     helm.sh/resource-policy: keep
 spec:
-  {{- include "weft.claim" .Values.backup | nindent 2 }}
+  {{- include "weft.claim" $.Values.backup | nindent 2 }}
 ---
 # Downloads a backup from any node that is ready.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ .Release.Name }}-backup
+  name: {{ $name }}-backup
 spec:
-  schedule: {{ quote .Values.backup.schedule }}
-  suspend: {{ not (empty .Values.restore) }}
+  schedule: {{ quote $.Values.backup.schedule }}
+  suspend: {{ not (empty (include "weft.restoring" (list $ $shard))) }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
@@ -24,18 +28,19 @@ spec:
       template:
         spec:
           restartPolicy: Never
-          {{- include "weft.pod" . | nindent 10 }}
+          {{- include "weft.pod" $ | nindent 10 }}
           containers:
           - name: backup
-            {{- include "weft.container" . | nindent 12 }}
-            args: ["backup", "http://{{ .Release.Name }}", "/backups/{{ .Values.backup.file }}"]
+            {{- include "weft.container" $ | nindent 12 }}
+            args: ["backup", "{{ $url }}", "/backups/{{ $.Values.backup.file }}"]
             env:
             - name: WEFT_TOKEN
               valueFrom:
-                secretKeyRef: {name: {{ .Values.backup.secret }}, key: token}
+                secretKeyRef: {name: {{ $.Values.backup.secret }}, key: token}
             volumeMounts:
             - {name: backups, mountPath: /backups}
           volumes:
           - name: backups
-            persistentVolumeClaim: {claimName: {{ .Release.Name }}-backups}
+            persistentVolumeClaim: {claimName: {{ $name }}-backups}
+{{- end }}
 {{- end }}

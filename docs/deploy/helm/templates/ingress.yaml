@@ -21,10 +21,21 @@ spec:
   - host: {{ $url.hostname }}
     http:
       paths:
+      {{- $sharded := gt (int .Values.shards) 1 }}
+      {{- if $sharded }}
+      {{- range $shard := include "weft.shards" . | splitList " " }}
+      - path: /shard/{{ $shard }}/
+        pathType: Prefix
+        backend:
+          service:
+            name: {{ include "weft.name" (list $ $shard) }}
+            port: {name: http}
+      {{- end }}
+      {{- end }}
       - path: /
         pathType: Prefix
         backend:
           service:
-            name: {{ .Release.Name }}
+            name: {{ .Release.Name }}{{ if $sharded }}-all{{ end }}
             port: {name: http}
 {{- end }}

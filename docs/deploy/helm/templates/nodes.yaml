@@ -1,8 +1,12 @@
-{{- $name := .Release.Name }}
+{{- range $shard := include "weft.shards" . | splitList " " }}
+{{- $name := include "weft.name" (list $ $shard) }}
 {{- $seeds := list }}
-{{- range until (min 2 .Values.replicas | int) }}
-{{- $seeds = append $seeds (printf "tcp://%s-%d.%s-nodes:9339" $name . $name) }}
-{{- end -}}
+{{- range $set := list $name $.Release.Name | uniq }}
+{{- range until (min 2 $.Values.replicas | int) }}
+{{- $seeds = append $seeds (printf "tcp://%s-%d.%s-nodes:9339" $set . $set) }}
+{{- end }}
+{{- end }}
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -32,20 +36,20 @@ metadata:
   name: {{ $name }}
 spec:
   serviceName: {{ $name }}-nodes
-  replicas: {{ if .Values.restore }}0{{ else }}{{ .Values.replicas }}{{ end }}
+  replicas: {{ if include "weft.restoring" (list $ $shard) }}0{{ else }}{{ $.Values.replicas }}{{ end }}
   # New nodes start a cluster only when all nodes in WEFT_JOIN have answered, so these must start together.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: {{ $name }}}
   template:
     metadata:
-      labels: {app: {{ $name }}}
+      labels: {app: {{ $name }}{{ if int $.Values.shards }}, cluster: {{ $.Release.Name }}{{ end }}}
       annotations:
         prometheus.io/scrape: "true"
         prometheus.io/port: "9340"
     spec:
       terminationGracePeriodSeconds: 15
-      {{- include "weft.pod" . | nindent 6 }}
+      {{- include "weft.pod" $ | nindent 6 }}
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
@@ -54,7 +58,7 @@ spec:
           matchLabels: {app: {{ $name }}}
       containers:
       - name: weft
-        {{- include "weft.container" . | nindent 8 }}
+        {{- include "weft.container" $ | nindent 8 }}
         env:
         - name: WEFT_NODE
           valueFrom:
@@ -63,10 +67,13 @@ spec:
         - {name: WEFT_ANNOUNCE, value: "tcp://$(WEFT_NODE).{{ $name }}-nodes:9339"}
         - {name: WEFT_JOIN, value: {{ join " " $seeds | quote }}}
         - {name: WEFT_CLUSTER_KEY_FILE, value: "/run/secrets/weft/cluster"}
-        - {name: WEFT_PUBLIC_URL, value: {{ quote .Values.publicUrl }}}
+        - {name: WEFT_PUBLIC_URL, value: {{ quote $.Values.publicUrl }}}
+        {{- if int $.Values.shards }}
+        - {name: WEFT_SHARD, value: {{ quote $shard }}}
+        {{- end }}
         # The addresses of your ingress controller.
-        - {name: WEFT_TRUST_PROXY, value: {{ quote .Values.trustProxy }}}
-        {{- range $variable, $value := .Values.env }}
+        - {name: WEFT_TRUST_PROXY, value: {{ quote $.Values.trustProxy }}}
+        {{- range $variable, $value := $.Values.env }}
         - {name: {{ $variable }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}}
         {{- end }}
         ports:
@@ -88,18 +95,18 @@ spec:
           periodSeconds: 10
           failureThreshold: 6
         resources:
-          {{- toYaml .Values.resources | nindent 10 }}
+          {{- toYaml $.Values.resources | nindent 10 }}
         volumeMounts:
         - {name: data, mountPath: /data}
         - {name: keys, mountPath: /run/secrets/weft, readOnly: true}
       volumes:
       - name: keys
-        secret: {secretName: {{ .Values.secret }}, defaultMode: 0440}
+        secret: {secretName: {{ $.Values.secret }}, defaultMode: 0440}
   volumeClaimTemplates:
   - metadata:
       name: data
     spec:
-      {{- include "weft.claim" .Values.storage | nindent 6 }}
+      {{- include "weft.claim" $.Values.storage | nindent 6 }}
 ---
 # Only one node at a time may be down for upgrades and repairs.
 apiVersion: policy/v1
@@ -110,3 +117,17 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels: {app: {{ $name }}}
+{{- end }}
+{{- if gt (int .Values.shards) 1 }}
+---
+# The nodes of all shards. Any of them serves the pages, and knows where each document is.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-all
+spec:
+  ipFamilyPolicy: PreferDualStack
+  selector: {cluster: {{ .Release.Name }}}
+  ports:
+  - {name: http, port: 80, targetPort: http}
+{{- end }}
