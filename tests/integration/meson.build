@@ -68,16 +68,17 @@ scenarios = [
   ['shard_commands', 'shard_commands.py', {}, {}],
   ['access', 'access.py', {}, {}],
   ['deploy', 'deploy.py', {}, {}],
+  ['resharding', 'resharding.py', {}, {'WEFT_ROUNDS': '6'}],
   ['readme', 'readme.py', {}, {}],
   ['redirects', 'redirects.py', {}, {}],
   ['edges', 'edges.py', {}, {}],
 ]
-long_scenarios = ['handover', 'shard_commands', 'sync', 'programs', 'files', 'kills']
+long_scenarios = ['handover', 'shard_commands', 'sync', 'programs', 'files', 'kills', 'resharding']
 foreach scenario : scenarios
   test(scenario[0], python, args: files(scenario[1]), env: scenario_env + scenario[2],
     depends: [weft_binary, libweft, weft_recorder, weft_other_system],
     suite: scenario[0] in long_scenarios ? ['integration', 'full'] : 'integration',
-    timeout: 300, protocol: 'tap', priority: 5)
+    timeout: scenario[0] == 'resharding' ? 900 : 300, protocol: 'tap', priority: 5)
   if scenario[3] != {}
     test('torture_' + scenario[0], python, args: files(scenario[1]), env: scenario_env + scenario[3],
       depends: [weft_binary, libweft, weft_recorder],
