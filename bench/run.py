@@ -17,6 +17,7 @@ import tempfile
 import time
 
 import report
+from report import read
 
 QUICK_FOLDER = "build/bench-quick"
 SERVE = "build/weft bench serve -o ndjson --peers bench/serve/peers"
@@ -49,8 +50,7 @@ def serve(scenario, seconds, full="", quick="-s 1"):
     return seconds, f"{SERVE} {scenario}", full, quick, json_lines
 
 
-# name: (seconds on two cores, command, arguments, arguments with --quick, parser). The last three only count
-# instructions and bytes, so they don't need a quiet machine.
+# name: (seconds on two cores, command, arguments, arguments with --quick, parser).
 PARTS = {
     "hold": serve("hold", 150, "-s 10", "-s 2 -c 2000"),
     "storm": serve("storm", 35),
@@ -63,7 +63,7 @@ PARTS = {
     "durable": serve("durable", 10),
     "opening": serve("opening", 5),
     "slow": serve("slow", 5),
-    "tls": serve("tls", 10),
+    "tls": serve("tls", 15),
     "compare": (130, COMPARE, "-s 0.5 -l 25 automerge-paper friendsforever",
                 "-s 0 -l 5 json-crdt-blog-post", json_lines),
     "web": (130, f"{PAGE}/web.mjs -o ndjson", "--opened 5 --keys 300", "--opened 1 --keys 5", json_lines),
@@ -75,11 +75,7 @@ PARTS = {
     "crowd": (10, "build/bench/bench_crowd", "", "50", crowd_lines),
     "gossip": (10, "build/tests/sim/sim_cost", "", "2 3", markdown_tables),
 }
-
-
-def read(path):
-    with open(path, encoding="utf-8") as file:
-        return file.read()
+COUNTS = {"crowd", "gossip", "scaling"}  # parts that take no times, and so need no quiet machine
 
 
 def busy_percent():
@@ -135,7 +131,7 @@ def run(name, folder, quick):
     command = f"{command} {quick_arguments if quick else full_arguments}".strip()
     print(f"{name}: {command}", flush=True)
     result = {**origin(), "command": command}
-    busy = 0 if quick or name in ("crowd", "gossip", "scaling") else busy_percent()
+    busy = 0 if quick or name in COUNTS else busy_percent()
     began = time.monotonic()
     output, failure = execute(command, 2 * seconds + 60)
     warnings = [f"other programs used {busy} % of the machine"] if busy > QUIET_PERCENT else []
@@ -158,7 +154,7 @@ def main():
     if set(names) - set(PARTS):
         parser.error(f"the parts are {', '.join(PARTS)}")
     os.chdir(report.ROOT)
-    if names and not arguments.quick and optimization() != "3":
+    if set(names) - COUNTS and not arguments.quick and optimization() != "3":
         sys.exit("build/ is not a release build; run meson configure build --buildtype=release -Doptimization=3")
     folder = QUICK_FOLDER if arguments.quick else report.RESULTS
     os.makedirs(folder, exist_ok=True)
