@@ -214,6 +214,10 @@ def gossip():
                  [[float(row[i]) for i in (0, 2, 3, 4)] for counted in rows_of("gossip") for row in counted[1:]], 0)
 
 
+def scaling():
+    return "\n".join(table(counted[0], counted[1:]) for counted in rows_of("scaling")) or table([], [])
+
+
 def compare():
     traces = dict.fromkeys(row["trace"] for row in rows_of("compare"))
     return "\n".join(table([trace, *(column for column, _ in CRDT.values())],
@@ -259,8 +263,8 @@ def search():
     return table(["", "the node"], [list(item) for row in rows_of("search") for item in row.items()])
 
 
-BLOCKS = {block.__name__: block for block in [summary, node, readme, sizing, shards, model, gossip, compare, editors,
-                                              core, worst, crowd, web, search]}
+BLOCKS = {block.__name__: block for block in [summary, node, readme, sizing, shards, model, gossip, scaling, compare,
+                                              editors, core, worst, crowd, web, search]}
 
 # ----------------------------------------------------------------------------------------------------------- files
 

@@ -64,9 +64,9 @@ PARTS = {
     "opening": serve("opening", 5),
     "slow": serve("slow", 5),
     "tls": serve("tls", 15),
-    "compare": (130, COMPARE, "-s 0.5 -l 25 automerge-paper friendsforever",
+    "compare": (140, COMPARE, "-s 0.5 -l 20 automerge-paper friendsforever",
                 "-s 0 -l 5 json-crdt-blog-post", json_lines),
-    "web": (130, f"{PAGE}/web.mjs -o ndjson", "--opened 5 --keys 300", "--opened 1 --keys 5", json_lines),
+    "web": (120, f"{PAGE}/web.mjs -o ndjson", "--opened 4 --keys 200", "--opened 1 --keys 5", json_lines),
     "editors": (40, f"{COMPARE} --editors", "", "", json_lines),
     "core": (30, "build/weft bench core -o ndjson", "--seconds 0.2", "--seconds 0.01 friendsforever", json_lines),
     "store": serve("store", 40, "-d 100000", "-d 300"),
@@ -74,6 +74,7 @@ PARTS = {
     "worst": (60, "build/bench/bench_worst", "", "500", worst_lines),
     "crowd": (10, "build/bench/bench_crowd", "", "50", crowd_lines),
     "gossip": (10, "build/tests/sim/sim_cost", "", "2 3", markdown_tables),
+    "scaling": (120, "tests/sim/cost_shards.py build/tests/sim/sim_cost", "", "100", markdown_tables),
 }
 COUNTS = {"crowd", "gossip", "scaling"}  # parts that take no times, and so need no quiet machine
 
