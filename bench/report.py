@@ -196,12 +196,12 @@ def model():
     edit_us, counted = served("nodes_cpu_unread_us").get("weft"), rows_of("gossip")
     if not edit_us or not counted:
         return table([], [])
-    nodes, _, heartbeat_bytes, _, edit_bytes = map(float, counted[0][-1][:5])  # the largest cluster
+    edit_bytes = float(counted[0][1][4])  # between two nodes
+    nodes, _, heartbeat_bytes = map(float, counted[0][-1][:3])  # in the largest cluster
     rows = []
     for machines, count in [(3, 1), (40, 1), (40, 13), (256, 1), (1000, 64)]:
         members = math.ceil(machines / count)
-        others = (members - 1) / (nodes - 1)
-        sent = 520 * edit_bytes * others + heartbeat_bytes * others * members / nodes
+        sent = (members - 1) * (520 * edit_bytes + heartbeat_bytes * members / nodes / (nodes - 1))
         percent = 520 * (members - 1) * edit_us / 1e4
         rows.append([machines, count, members, 520 * machines, f"{percent:.0f} %" + ", too much" * (percent > 100),
                      sent / 1e6, f"1/{count}" if count > 1 else "all", round(count * 1e6 / edit_us, -3)])

@@ -43,7 +43,7 @@ def crowd_lines(output):
 
 def markdown_tables(output):
     return [[[cell.strip() for cell in line.split("|")[1:-1]] for line in table.splitlines() if "---" not in line]
-            for table in re.findall(r"(?:^\|.*\n)+", output, re.MULTILINE)]
+            for table in re.findall(r"(?:^\|.*\n){3,}", output, re.MULTILINE)]
 
 
 def serve(scenario, seconds, full="", quick="-s 1"):

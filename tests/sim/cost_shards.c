@@ -109,8 +109,9 @@ bool cost_of_shards(uint32_t shard_count, uint32_t node_count)
     run(5 * SECOND_US);
     type_everywhere();
     run(10 * SECOND_US);
-    double idle = cost_measure(false);
-    double busy = cost_measure(true);
+    double (*volatile measure)(bool) = cost_measure; // or -O3 would call renamed copies
+    double idle = measure(false);
+    double busy = measure(true);
     uint32_t edits = node_count * KEYS_PER_SECOND;
     if (cluster.shards.redirects > 0 || cluster.acks < edits * MEASURE_SECONDS)
         world_fail(&cluster.world, "not every node acked the edits of its own client");
