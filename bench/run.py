@@ -72,9 +72,9 @@ PARTS = {
     "store": serve("store", 40, "-d 100000", "-d 300"),
     "search": (85, f"{PAGE}/search.mjs", "20000", "200 1", json_lines),
     "worst": (60, "build/bench/bench_worst", "", "500", worst_lines),
-    "crowd": (10, "build/bench/bench_crowd", "", "50", crowd_lines),
-    "gossip": (10, "build/tests/sim/sim_cost", "", "2 3", markdown_tables),
-    "scaling": (120, "tests/sim/cost_shards.py build/tests/sim/sim_cost", "", "100", markdown_tables),
+    "crowd": (2, "build/bench/bench_crowd", "", "50", crowd_lines),
+    "gossip": (3, "build/tests/sim/sim_cost", "", "2 3", markdown_tables),
+    "scaling": (240, "tests/sim/cost_shards.py build/tests/sim/sim_cost", "", "100", markdown_tables),
 }
 COUNTS = {"crowd", "gossip", "scaling"}  # parts that take no times, and so need no quiet machine
 
@@ -161,7 +161,9 @@ def main():
     os.makedirs(folder, exist_ok=True)
     try:
         failed = [name for name in names if not run(name, folder, arguments.quick)]
-    finally:  # also after Ctrl-C
+    except KeyboardInterrupt:
+        sys.exit("interrupted; the parts that had ended are saved")
+    finally:
         report.write(folder, QUICK_FOLDER if arguments.quick else report.ROOT)
     sys.exit(f"failed: {' '.join(failed)}" if failed else 0)
 
