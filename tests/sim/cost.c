@@ -27,12 +27,14 @@ struct traffic {
     double messages;
     double bytes;
     double heartbeats; // of the messages
+    double edit_bytes; // of the bytes
 };
 
 static struct traffic sent(const struct cluster *cluster)
 {
     struct traffic sum = {.messages = (double)cluster->network.bus_messages,
-                          .bytes = (double)cluster->network.bus_bytes};
+                          .bytes = (double)cluster->network.bus_bytes,
+                          .edit_bytes = (double)cluster->network.edit_bytes};
     for (uint32_t i = 0; i < cluster->node_count; i++)
         sum.heartbeats += (double)node_metrics(cluster->nodes[i]->node)->gossip_heartbeats_sent *
                           (cluster->node_count - 1);
@@ -53,7 +55,8 @@ static struct traffic measure(struct cluster *cluster, struct sim_room *writer)
     struct traffic after = sent(cluster);
     return (struct traffic){.messages = after.messages - before.messages,
                             .bytes = after.bytes - before.bytes,
-                            .heartbeats = after.heartbeats - before.heartbeats};
+                            .heartbeats = after.heartbeats - before.heartbeats,
+                            .edit_bytes = after.edit_bytes - before.edit_bytes};
 }
 
 static struct sim_room *join(struct cluster *cluster, uint32_t client, uint32_t slot)
@@ -69,12 +72,10 @@ static struct sim_room *join(struct cluster *cluster, uint32_t client, uint32_t 
 }
 
 /// Prints what an edit adds to the heartbeats.
-static void print_edits(const struct traffic *with, const struct traffic *idle)
+static void print_edits(const struct traffic *with)
 {
     double keys = (double)MEASURE_US / KEY_US;
-    double heartbeat_bytes = idle->bytes / idle->messages;
-    printf(" %.1f | %.0f |", (with->messages - with->heartbeats) / keys,
-           (with->bytes - with->heartbeats * heartbeat_bytes) / keys);
+    printf(" %.1f | %.0f |", (with->messages - with->heartbeats) / keys, with->edit_bytes / keys);
 }
 
 static bool run(uint32_t nodes)
@@ -86,6 +87,7 @@ static bool run(uint32_t nodes)
         cluster.clients[i]->scripted = true;
         cluster.clients[i]->replicas = 0;
     }
+    cluster.network.counts_edits = true;
     simulation_start_nodes(&cluster);
     world_run_until(&cluster.world, SETTLE_US);
     struct traffic idle = measure(&cluster, NULL);
@@ -95,8 +97,8 @@ static bool run(uint32_t nodes)
     struct traffic read = measure(&cluster, writer);
     double node_seconds = (double)nodes * MEASURE_US / SECOND_US;
     printf("| %u | %.1f | %.0f |", nodes, idle.messages / node_seconds, idle.bytes / node_seconds);
-    print_edits(&alone, &idle);
-    print_edits(&read, &idle);
+    print_edits(&alone);
+    print_edits(&read);
     printf("\n");
     bool failed = cluster.world.failed;
     if (failed)

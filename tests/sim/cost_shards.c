@@ -111,11 +111,12 @@ bool cost_of_shards(uint32_t shard_count, uint32_t node_count)
     run(10 * SECOND_US);
     double (*volatile measure)(bool) = cost_measure; // or -O3 would call renamed copies
     double idle = measure(false);
-    double busy = measure(true);
+    cluster.network.counts_edits = true;
+    measure(true);
     uint32_t edits = node_count * KEYS_PER_SECOND;
     if (cluster.shards.redirects > 0 || cluster.acks < edits * MEASURE_SECONDS)
         world_fail(&cluster.world, "not every node acked the edits of its own client");
-    printf("%u %.0f %.0f\n", edits, (busy - idle) / MEASURE_SECONDS / edits,
+    printf("%u %.0f %.0f\n", edits, (double)cluster.network.edit_bytes / MEASURE_SECONDS / edits,
            idle / MEASURE_SECONDS / node_count);
     return finish();
 }

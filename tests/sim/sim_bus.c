@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "codec/peer.h"
+
 #include "cluster.h"
 #include "sim_node.h"
 
@@ -258,6 +260,10 @@ static void send_on(struct bus_pipe *pipe, uint32_t side, struct span bytes)
     struct pipe_end *other = &pipe->ends[1 - side];
     network->bus_messages++;
     network->bus_bytes += bytes.size;
+    static struct peer_message message; // large
+    if (network->counts_edits && peer_decode(&message, bytes) == WEFT_OK &&
+        message.type == PEER_ENTRIES)
+        network->edit_bytes += bytes.size;
     uint64_t free_us = end->full_at_us > world->now_us ? end->full_at_us : world->now_us;
     if (free_us - world->now_us >= NETWORK_BURST_MAX * NETWORK_DRAIN_US ||
         world_chance(world, network->weather.loss_per_mille) ||

@@ -49,6 +49,8 @@ struct sim_network {
     uint64_t next_answer;
     uint64_t bus_messages;
     uint64_t bus_bytes;
+    bool counts_edits;   // whether to count the next figure, which takes decoding
+    uint64_t edit_bytes; // of the bus messages that carry edits
     uint64_t bus_lost;
     uint64_t pull_bytes;  // of questions and replies
     uint64_t distance_us; // is added to every delay
