@@ -118,11 +118,33 @@ static void change(decoder *decode_bytes, struct span bytes)
     free(changed);
 }
 
-/// What a later version may say: one element more at the end of the outermost array.
+/// Returns whether a message between nodes ends just before its optional shard or slots.
+static bool ends_before_shard(struct span bytes)
+{
+    struct peer_message message;
+    cr_assert_eq(peer_decode(&message, bytes), WEFT_OK);
+    switch (message.type) {
+    case PEER_ENTRIES:
+        return message.shard.size == 0;
+    case PEER_HEARTBEAT:
+        return (message.flags & (PEER_EXTENDED | PEER_SHARDED)) == PEER_EXTENDED;
+    case PEER_PULL_CHANGED:
+        return message.followed_incarnation != 0 && slot_set_is_empty(message.slots);
+    case PEER_PULL_COPIES:
+        return slot_set_is_empty(message.slots);
+    default:
+        return false;
+    }
+}
+
+/// What a later version may say: one element more at the end of the outermost array. Where a
+/// shard or slots come next, anything else must be refused.
 static void extend(decoder *decode_bytes, const char *name, struct span bytes)
 {
     static const uint8_t extras[][3] = {{0xc0}, {0x93, 0x01, 0xa0}, {0x81, 0x01, 0xc3}};
     static const size_t sizes[] = {1, 3, 3};
+    enum weft_status wanted =
+        decode_bytes == peer && ends_before_shard(bytes) ? WEFT_MALFORMED : WEFT_OK;
     uint8_t longer[4096];
     memcpy(longer, bytes.data, bytes.size);
     bool is_array16 = longer[0] == 0xdc; // followed by a big-endian count
@@ -132,7 +154,7 @@ static void extend(decoder *decode_bytes, const char *name, struct span bytes)
         size_t size = bytes.size + (i == 1 ? 4 : sizes[i]);
         memcpy(longer + bytes.size, extras[i], 3);
         longer[bytes.size + 3] = 0x02; // third element of the array
-        cr_assert_eq(decode(decode_bytes, longer, size), WEFT_OK, "%s with more", name);
+        cr_assert_eq(decode(decode_bytes, longer, size), wanted, "%s with more", name);
     }
 }
 
