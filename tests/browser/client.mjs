@@ -148,7 +148,11 @@ async function killingANodeDuringFastTypingLosesNothing() {
 async function killBrowser(folder) {
   for (const pid of (await readdir("/proc")).filter((name) => /^\d+$/.test(name))) {
     const words = await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "");
-    if (words.includes(`--user-data-dir=${folder}`)) process.kill(Number(pid), "SIGKILL");
+    try {
+      if (words.includes(`--user-data-dir=${folder}`)) process.kill(Number(pid), "SIGKILL");
+    } catch (error) {
+      if (error.code !== "ESRCH") throw error; // it may have ended with its parent
+    }
   }
 }
 
@@ -184,7 +188,7 @@ async function killedTabsCopiedOrClearedProfilesAndAnOldBackupAllConverge() {
     await until("some are kept", () => kept > before + 200);
     await killBrowser(join(folder, "one"));
     const said = kept;
-    await contexts[0].close();
+    await contexts[0].close().catch(() => {}); // fails if playwright notices the kill meanwhile
     const unlocked = (path) => !path.includes("Singleton"); // whom it belonged to is gone
     await cp(join(folder, "one"), join(folder, "copy"), { recursive: true, filter: unlocked });
 
