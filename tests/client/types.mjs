@@ -14,8 +14,9 @@ const types = path("../../src/web/client/index.d.ts"), user = path("types.ts");
 const listTypes = path("../../src/web/client/list.d.ts");
 
 // As `tsc --noEmit --strict`.
-const program = ts.createProgram([user, types, listTypes], { noEmit: true, strict: true, noUnusedLocals: true, types: [],
-  target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext, lib: ["lib.es2022.d.ts", "lib.dom.d.ts"],
+const program = ts.createProgram([user, types, listTypes], { noEmit: true, strict: true, noUnusedLocals: true,
+  types: [], target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext,
+  lib: ["lib.es2022.d.ts", "lib.dom.d.ts"],
   skipDefaultLibCheck: true });
 const checker = program.getTypeChecker();
 const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(types)));
