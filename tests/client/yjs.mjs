@@ -287,17 +287,23 @@ async function nodesRenewALogThatHasGrownUnlessItHasLabelsAndAppsDoNotNotice() {
 }
 
 async function linesThatANodeAckedAfterARenewalElsewhereAreAppendedEvenAfterARestart() {
+  const dataAt = async (at) => (await at.get("/v1/docs/late.yjs/data")).json();
+  const patch = (at, data) =>
+    fetch(`${at.origin}/v1/docs/late.yjs/data`, { method: "PATCH", body: JSON.stringify(data) });
   await visit(new Device(node), "late.yjs", "early");
-  await until("both nodes have it", async () => await readLog("late.yjs", second).catch(() => "") === "early");
+  await patch(node, { title: "Early", trashed: true });
+  await until("both nodes have it", async () => (await dataAt(second)).trashed);
   await second.kill();
   assert.equal(await post("late.yjs", "renew"), 200);
   await node.kill(); // before it drops its copy
   await second.start();
   await visit(new Device(second), "late.yjs", " and late");
+  await patch(second, { title: "Late", trashed: null });
   await node.start();
   for (const at of cluster.nodes) {
     await until("the line replaces the copy", async () => /[^0]/.test((await stateOf("late.yjs", at)).epoch)
       && (await copiesOf("late.yjs", at)).length === 0 && await readLog("late.yjs", at) === "early and late");
+    await until("the title and the trash follow", async () => JSON.stringify(await dataAt(at)) === '{"title":"Late"}');
   }
 }
 

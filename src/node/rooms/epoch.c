@@ -178,6 +178,8 @@ enum weft_status epoch_begin_at(struct node *node, struct room *room,
     struct span name = document_name(room->document);
     bool renewed = from.size > 0 && epoch->counter == before.counter + 1;
     bool erased = room->is_file ? room->head.recorded : before.counter < erasure_before(epoch);
+    if (renewed && !erased)
+        yjs_log_renewing(node, room, from);
     stage_room(node, room);
     enum weft_status status =
         erased ? WEFT_OK : save_whole(node, room, renewed ? epoch : NULL, wall_ms);

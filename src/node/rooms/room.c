@@ -441,6 +441,7 @@ void room_init_all(struct node *node)
     node->rooms.next_number = 1;
     weft_buffer_init(&node->rooms.catalog_after, &node->allocator);
     weft_buffer_init(&node->rooms.yjs_logs.tasks, &node->allocator);
+    weft_buffer_init(&node->rooms.yjs_logs.late_values, &node->allocator);
 }
 
 void room_finish_all(struct node *node)
@@ -449,6 +450,7 @@ void room_finish_all(struct node *node)
         room_destroy(node, LIST_ITEM(node->rooms.idle.first, struct room, idle));
     weft_buffer_finish(&node->rooms.catalog_after);
     weft_buffer_finish(&node->rooms.yjs_logs.tasks);
+    weft_buffer_finish(&node->rooms.yjs_logs.late_values);
 }
 
 // ------------------------------------------------------------------------------------------- quiet

@@ -3,9 +3,11 @@
 #include "node/rooms/yjs_log.h"
 
 #include <weft/labels.h>
+#include <weft/rich.h>
 
 #include <xxhash.h>
 
+#include "codec/version.h"
 #include "node/basics/basics.h"
 #include "node/basics/idmap.h"
 #include "node/basics/yjs.h"
@@ -210,6 +212,94 @@ static void drop_copies(struct node *node, struct room *room)
         enqueue(node, name, false);
 }
 
+// ------------------------------------------------------------------------------------- late values
+
+struct late_search {
+    struct weft_buffer *list;
+    const struct room *room;
+    struct span from;
+};
+
+static bool includes(struct span version, struct weft_id id)
+{
+    struct version_reader reader;
+    struct version_entry entry;
+    if (version_reader_init(&reader, version))
+        return true;
+    while (version_reader_next(&reader, &entry) == WEFT_OK)
+        if (entry.agent == id.agent)
+            return id.seq < entry.next;
+    return id.agent & WEFT_AGENT_RESERVED_BIT; // the initial content of a rival renewal
+}
+
+static bool collect_late_values(void *context, const struct weft_rich_note *note)
+{
+    struct late_search *search = context;
+    struct weft_buffer *list = search->list;
+    const struct weft_epoch *epoch = &search->room->head.epoch;
+    bool sets_root = note->in_force && note->kind == WEFT_RUN_NOTES && note->form == WEFT_NOTE_SET &&
+                     note->from.id.agent == WEFT_ID_ROOT.agent;
+    if (!sets_root || includes(search->from, note->id))
+        return true;
+    for (size_t i = 0; i < note->values.count; i++) {
+        const struct weft_rich_value *value = &note->values.all[i];
+        struct span key = {value->key, value->key_size};
+        size_t size = list->size;
+        if ((span_is(key, "title") || span_is(key, "trashed")) &&
+            (span_push(list, document_name(search->room->document)) ||
+             span_push(list, (struct span){(const uint8_t *)epoch, sizeof(*epoch)}) ||
+             span_push(list, key) || span_push(list, (struct span){value->json, value->json_size})))
+            list->size = size;
+    }
+    return true;
+}
+
+void yjs_log_renewing(struct node *node, const struct room *room, struct span from)
+{
+    struct late_search search = {&node->rooms.yjs_logs.late_values, room, from};
+    if (yjs_is_log(document_name(room->document)))
+        (void)!weft_rich_notes(room->doc, collect_late_values, &search);
+}
+
+/// @param json Empty: removes the key.
+static void write_value(struct node *node, struct room *room, struct span key, struct span json)
+{
+    static const struct span none;
+    struct weft_rich_writer *writer;
+    struct weft_rich_value value = {.key = key.data,
+                                    .key_size = key.size,
+                                    .type = json.size > 0 ? WEFT_RICH_JSON : WEFT_RICH_NONE,
+                                    .json = json.data,
+                                    .json_size = json.size};
+    if (weft_doc_set_agent(room->doc, authors_agent(node, room, none, none)) ||
+        weft_rich_writer_create(&writer, room->doc, WEFT_RUN_NOTES))
+        return;
+    if (weft_rich_set(writer, WEFT_ID_ROOT, (struct weft_rich_values){&value, 1}) == WEFT_OK &&
+        weft_rich_commit(writer) == WEFT_OK)
+        edit_stage_new(node, room, EDIT_MADE_HERE, 0);
+    weft_rich_writer_destroy(writer);
+}
+
+/// Writes a log's late values, unless it was deleted meanwhile, and removes them from the list.
+static void write_late_values(struct node *node, struct room *room)
+{
+    struct weft_buffer *list = &node->rooms.yjs_logs.late_values;
+    for (size_t start = 0, at = 0; at < list->size; start = at) {
+        struct weft_epoch epoch;
+        struct span name = span_next(list, &at);
+        memcpy(&epoch, span_next(list, &at).data, sizeof(epoch));
+        struct span key = span_next(list, &at);
+        struct span json = span_next(list, &at);
+        if (!span_equal(name, document_name(room->document)))
+            continue;
+        if (yjs_same_lineage(&epoch, &room->head.epoch))
+            write_value(node, room, key, json);
+        memmove(list->data + start, list->data + at, list->size - at);
+        list->size -= at - start;
+        at = start;
+    }
+}
+
 // ---------------------------------------------------------------------------------------- renewing
 
 static bool note_label(void *context, const struct weft_label *label)
@@ -236,6 +326,7 @@ static void run_task(struct node *node, const struct yjs_task *task)
     if (room->epoch_notice) {
         enqueue(node, name, task->renews);
     } else if (room->health == ROOM_WHOLE) {
+        write_late_values(node, room);
         drop_copies(node, room);
         if (task->renews)
             renew(node, room);
