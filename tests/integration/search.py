@@ -253,5 +253,20 @@ def editing_goes_on_without_the_index():
         wait_for(node, "xylophone", ["plan"])
 
 
+def a_large_text_that_waits_for_the_index_is_reported():
+    """a search that misses an edit of a large document says that it is incomplete"""
+    with Cluster(1) as cluster:
+        cluster.start()
+        node = cluster[0]
+        filler = "We talked about the budget.\n" * 40000
+        put(node, "large", filler + "oboe")
+        wait_for(node, "oboe", ["large"])
+        put(node, "large", filler + "oboe tuba")
+        page = json.loads(request(node, "tuba").body)
+        if not names(page):
+            expect(page.get("incomplete"), "indexing", "a search without the latest edit")
+
+
 run(words_match_in_any_form, titles_come_first_and_changes_are_followed, people_find_only_what_they_may_view,
-    viewers_get_no_suggested_or_trashed_text, the_index_is_derived, editing_goes_on_without_the_index)
+    viewers_get_no_suggested_or_trashed_text, the_index_is_derived, editing_goes_on_without_the_index,
+    a_large_text_that_waits_for_the_index_is_reported)

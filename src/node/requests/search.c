@@ -65,6 +65,8 @@ struct round {
     uint32_t put_count;
     uint32_t late_count; // documents that are due, but were not indexed
     enum search_lag lag;
+    const struct principal *who; // NULL, or the person whose query follows this round
+    bool is_stale;               // a large document that they may view has to wait
 };
 
 // ------------------------------------------------------------------------------------------ stamps
@@ -101,16 +103,20 @@ static void forget_older_stamps(struct node *node)
 
 /// Returns whether a loaded document should be indexed again. Indexing costs far more than an edit,
 /// so a document in which people type has to wait, unless its heading or epoch has changed.
-static bool is_due(const struct node *node, const struct round *round, const struct weft_doc *doc,
-                   uint32_t stamp)
+static bool is_due(const struct node *node, struct round *round, struct span name,
+                   const struct weft_doc *doc, uint32_t stamp)
 {
     struct summary_heading heading;
     uint64_t large_ms = weft_doc_length(doc, WEFT_SCALARS) / SEARCH_CHARACTERS_PER_MS;
     summary_read_heading(&heading, doc);
     uint32_t now = make_stamp(node, doc, &heading);
     uint64_t age_ms = (uint64_t)(uint16_t)(now - stamp) * STAMP_UNIT_MS;
-    return now >> 16 != stamp >> 16 || age_ms >= SEARCH_REFRESH_MS_MAX ||
-           (age_ms >= round->refresh_ms && age_ms >= large_ms);
+    if (now >> 16 != stamp >> 16 || age_ms >= SEARCH_REFRESH_MS_MAX ||
+        (age_ms >= round->refresh_ms && age_ms >= large_ms))
+        return true;
+    if (round->who && large_ms > SEARCH_REFRESH_MS)
+        round->is_stale |= principal_right(node, round->who, name) >= RIGHT_VIEW;
+    return false;
 }
 
 // ---------------------------------------------------------------------------------------- indexing
@@ -184,7 +190,7 @@ static bool update_document(struct node *node, struct round *round, struct span 
     const struct room *room =
         document && document->room && document->room->doc ? document->room : NULL;
     uint32_t stamp = find_stamp(node, name);
-    if (room && stamp && !is_due(node, round, room->doc, stamp))
+    if (room && stamp && !is_due(node, round, name, room->doc, stamp))
         return false;
     bool is_clean = !room || room_clean(room); // nobody may find what is not on a disk yet
     if (is_clean && round->lag != SEARCH_LACKS_NAMES && has_capacity(node, round)) {
@@ -245,16 +251,15 @@ bool search_is_busy(const struct node *node)
            (feed->state != SEARCH_READY || feed->index->is_busy(feed->index));
 }
 
-/// @return How many documents it has passed to the index.
-static uint32_t run_round(struct node *node, uint64_t refresh_ms)
+static struct round run_round(struct node *node, uint64_t refresh_ms, const struct principal *who)
 {
     struct search_feed *feed = &node->requests.search;
     struct search_status status = feed->index->status(feed->index);
     struct round round = {.end_ms = node->clock->now_ms(node->clock) + SEARCH_ROUND_MS,
-                          .refresh_ms = refresh_ms};
+                          .refresh_ms = refresh_ms, .who = who};
     feed->state = status.state;
     if (status.state != SEARCH_READY)
-        return 0;
+        return round;
     if (status.generation != feed->generation) {
         feed->generation = status.generation;
         feed->late_count = 0;
@@ -278,7 +283,7 @@ static uint32_t run_round(struct node *node, uint64_t refresh_ms)
     feed->lag = feed->log.through < journal_synced(node) ? SEARCH_LACKS_NAMES : round.lag;
     if (round.put_count > 0)
         search_commit(node);
-    return round.put_count;
+    return round;
 }
 
 void search_update(struct node *node)
@@ -289,7 +294,7 @@ void search_update(struct node *node)
         return;
     feed->round_ms = node->now_ms;
     run_round(node,
-              node->now_ms < feed->eager_until_ms ? SEARCH_REFRESH_MS : SEARCH_REFRESH_IDLE_MS);
+              node->now_ms < feed->eager_until_ms ? SEARCH_REFRESH_MS : SEARCH_REFRESH_IDLE_MS, NULL);
 }
 
 // ----------------------------------------------------------------------------------------- queries
@@ -335,8 +340,8 @@ bool search_submit(struct node *node, struct request_id id, const struct request
         return false;
     // The index handles these documents before the query. If so many are being edited that this
     // would delay queries, the next rounds keep them up to date.
-    uint32_t put_count = run_round(node, SEARCH_REFRESH_MS);
-    if (put_count + feed->log.count > SEARCH_EAGER_DOCUMENTS)
+    struct round round = run_round(node, SEARCH_REFRESH_MS, params->who);
+    if (round.put_count + feed->log.count > SEARCH_EAGER_DOCUMENTS)
         feed->eager_until_ms = node->now_ms + SEARCH_EAGER_MS;
     if (feed->state != SEARCH_READY || (feed->lag == SEARCH_LACKS_NAMES && after == 0))
         return false;
@@ -357,7 +362,7 @@ bool search_submit(struct node *node, struct request_id id, const struct request
     struct request *request = submitted ? request_create(node, id, params) : NULL;
     if (request) {
         request->state = REQUEST_SEARCHING;
-        request->behind = feed->lag != SEARCH_CURRENT;
+        request->behind = feed->lag != SEARCH_CURRENT || round.is_stale;
     }
     return submitted;
 }
