@@ -160,6 +160,34 @@ export class Notes {
     this.#pending.notes.push({ ends, values: { [key]: value } });
   }
 
+  /** Calls `call`, and returns the operations that it made, as JSON for revert(). */
+  track(call) {
+    const nextSeq = () => Number(this.core.doc.nextSeq(this.#agent)), before = this.#agent, first = nextSeq();
+    call();
+    return { agent: this.#agent.toString(16), first: this.#agent === before ? first : 0, end: nextSeq() };
+  }
+
+  /**
+   * Undoes the operations from track(), on any replica. Returns whether that changed the text.
+   * witness: the id of a later note by the same agent. No id survives a renewal, and nobody can forge another's.
+   */
+  revert(step, witness) {
+    const [agent, seq] = witness.split("."), { first, end } = step ?? {};
+    if (step?.agent !== agent || ![first, end].every(Number.isInteger) || !(first >= 0 && first < end && end <= seq))
+      return false;
+    const all = new Uint8Array(BigUint64Array.of(`0x${agent}`, BigInt(first), BigInt(end)).buffer), { length } = this;
+    this.#document.undo.ignore(() => this.#host.edit(() => {
+      const steps = this.core.doc.undo(this.#agent, { steps: { all, done: 1 } }), undone = steps.undo();
+      steps.destroy();
+      return undone === null ? [] : undone.patches;
+    }));
+    return this.length !== length;
+  }
+
+  get #agent() {
+    return BigInt(`0x${this.#document.agent}`);
+  }
+
   #isNew(id) {
     return id.startsWith("new ");
   }

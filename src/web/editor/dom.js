@@ -22,6 +22,14 @@ export function icon(svg) {
   return made;
 }
 
+/** Creates a button that submits no form. */
+export const button = (label, onclick, properties = {}) =>
+  element("button", { type: "button", onclick, ...properties }, ...[label].flat());
+
+/** Creates a button that shows only an icon. */
+export const iconButton = (label, onclick, svg) =>
+  button(icon(svg), onclick, { className: "icon", "aria-label": label, title: label });
+
 /** Describes both editors to screen readers. */
 export const LEAVING = "To leave the text, press Escape, then Tab.";
 

@@ -3,7 +3,7 @@
 import check from "lucide-static/icons/check.svg";
 import ellipsis from "lucide-static/icons/ellipsis.svg";
 import x from "lucide-static/icons/x.svg";
-import { element, icon } from "../dom.js";
+import { button, element, icon, iconButton } from "../dom.js";
 import { disc } from "../people.js";
 import { ago } from "../words.js";
 import { openMenu } from "./popup.js";
@@ -12,12 +12,6 @@ const BODY_MAX = 3000; // characters; a comment must fit into one note
 const SHOWN_MAX = 200; // characters of a suggestion
 
 export const shorten = (text) => (text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text);
-
-export const button = (label, onclick, svg = null, className = "") =>
-  element("button", { type: "button", className, onclick }, ...(svg ? [icon(svg)] : []), label);
-
-export const iconButton = (label, onclick, svg) =>
-  element("button", { type: "button", className: "icon", "aria-label": label, title: label, onclick }, icon(svg));
 
 // A field with its buttons. send(text) returns whether it worked.
 function createForm({ label, action, value = "", send, cancel }) {
@@ -93,7 +87,7 @@ export class Card {
     if (!this.listed) return [];
     if (item.isOrphan) return [element("p", { className: "quote" }, quote, element("em", {}, "The text was deleted."))];
     return [item.resolved ? element("p", { className: "quote" }, quote)
-      : button(item.suggestion ? "Show in the text" : quote, () => review.reveal(item.id), null, "quote")];
+      : button(item.suggestion ? "Show in the text" : quote, () => review.reveal(item.id), { className: "quote" })];
   }
 
   #header({ author, time }, ...controls) {
@@ -113,7 +107,7 @@ export class Card {
 
   #opening() {
     const { item, review } = this;
-    const choice = (label, accept, svg) => button(label, () => review.decide(accept, item), svg);
+    const choice = (label, accept, svg) => button([icon(svg), label], () => review.decide(accept, item));
     if (item.isDraft) return [this.#header(item)];
     if (!item.suggestion) return [];
     const choices = element("div", { className: "choices" }, choice("Accept", true, check), choice("Reject", false, x));
@@ -126,8 +120,8 @@ export class Card {
     const own = [{ label: "Edit", run: () => this.#edit(message) },
       { label: "Delete", run: () => review.remove(item, message) }];
     const rows = [...(review.mayComment && review.isMine(message) ? own : []), ...(isFirst ? [this.#linkRow()] : [])];
-    const resolve = button(item.resolved ? "Reopen" : "Resolve", () => review.resolve(this.item, !item.resolved),
-      item.resolved ? null : check, "resolve");
+    const resolve = button(item.resolved ? "Reopen" : [icon(check), "Resolve"],
+      () => review.resolve(this.item, !item.resolved), { className: "resolve" });
     return [this.#header(message, ...(isFirst && review.mayComment ? [resolve] : []), ...this.#menu(rows)), body];
   }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The editor for rich documents: Tiptap, bound to the document by weft's own binding. It is loaded only for those.
 // ../plain.js has the same two classes for plain documents, and describes their methods.
-import { Editor as Tiptap, Extension } from "@tiptap/core";
+import { Editor as Tiptap } from "@tiptap/core";
 import { Placeholder } from "@tiptap/extensions";
-import { Plugin, PluginKey, Selection } from "@tiptap/pm/state";
+import { PluginKey, Selection } from "@tiptap/pm/state";
 import { Decoration, DecorationSet } from "@tiptap/pm/view";
 import { Names } from "../../bindings/caret_names.js";
 import { positions } from "../../bindings/prosemirror.js";
@@ -20,7 +20,7 @@ import { Outline } from "./outline.js";
 import { Paste } from "./paste.js";
 import { withoutSuggestedBreaks } from "./print.js";
 import { Review, Reviewing } from "./review.js";
-import { extensions } from "./schema.js";
+import { decorating, extensions } from "./schema.js";
 import { Slash } from "./slash.js";
 import { Suggesting } from "./suggesting.js";
 import { TableHandles } from "./tables.js";
@@ -40,14 +40,6 @@ const behaviourOf = ({ doc, sheet }) => [
 
 // Marked ranges that move with the text.
 const marks = new PluginKey("marks");
-const Marks = Extension.create({
-  name: "marks",
-  addProseMirrorPlugins: () => [new Plugin({
-    key: marks,
-    state: { init: () => DecorationSet.empty, apply: (tr, old) => tr.getMeta(marks) ?? old.map(tr.mapping, tr.doc) },
-    props: { decorations: (state) => marks.getState(state) },
-  })],
-});
 
 class Text {
   kind = "rich";
@@ -59,7 +51,7 @@ class Text {
         : { role: "document" }) };
     this.dom = $("paper").appendChild(element("div", { className: "page" }, parent));
     this.editor = new Tiptap({
-      element: parent, extensions: [...extensions, Marks, Search, ...more], injectCSS: false,
+      element: parent, extensions: [...extensions, decorating(marks), Search, ...more], injectCSS: false,
       enablePasteRules: ["link"],
       editorProps: { scrollMargin: AROUND_PX, scrollThreshold: AROUND_PX / 2, attributes,
         clipboardTextSerializer: plainTextOf },

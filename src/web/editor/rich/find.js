@@ -6,15 +6,12 @@ import chevronDown from "lucide-static/icons/chevron-down.svg";
 import chevronUp from "lucide-static/icons/chevron-up.svg";
 import x from "lucide-static/icons/x.svg";
 import { findNext, findPrev, getMatchHighlights, search, SearchQuery, setSearchState } from "prosemirror-search";
-import { $, element, icon } from "../dom.js";
+import { $, button, element, iconButton } from "../dom.js";
 
 export const Search = Extension.create({ name: "search", addProseMirrorPlugins: () => [search()] });
 
 const field = (label, properties) => element("input", { placeholder: label, "aria-label": label, autocomplete: "off",
   dir: "auto", ...properties });
-const button = (label, onclick) => element("button", { type: "button", onclick }, label);
-const iconButton = (label, svg, onclick) =>
-  element("button", { type: "button", className: "icon", "aria-label": label, title: label, onclick }, icon(svg));
 const onEnter = (run) => (event) => {
   if (event.key === "Enter" && !event.isComposing) run(event);
 };
@@ -31,9 +28,9 @@ export class Find {
     this.second = element("div", {}, this.replacement, button("Replace this", () => this.#replaceCurrent()),
       button("Replace all", () => this.#replace(this.#matches)));
     this.element = element("div", { className: "finder", role: "search", onkeydown: (event) => this.#onKey(event) },
-      element("div", {}, this.wanted, this.count, iconButton("Previous", chevronUp, () => this.#run(findPrev)),
-        iconButton("Next", chevronDown, () => this.#run(findNext)), this.more,
-        iconButton("Close", x, () => this.#leave())), this.second);
+      element("div", {}, this.wanted, this.count, iconButton("Previous", () => this.#run(findPrev), chevronUp),
+        iconButton("Next", () => this.#run(findNext), chevronDown), this.more,
+        iconButton("Close", () => this.#leave(), x)), this.second);
     editor.on("transaction", () => this.element.isConnected && this.#update());
   }
 

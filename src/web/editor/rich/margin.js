@@ -4,8 +4,8 @@
 import chevronDown from "lucide-static/icons/chevron-down.svg";
 import chevronUp from "lucide-static/icons/chevron-up.svg";
 import x from "lucide-static/icons/x.svg";
-import { $, element } from "../dom.js";
-import { Card, iconButton } from "./card.js";
+import { $, element, iconButton } from "../dom.js";
+import { Card } from "./card.js";
 
 const WIDE = "(min-width: 68.75rem)"; // review.css has the same
 const GAP_PX = 12; // between two cards

@@ -7,8 +7,7 @@
 //     threads, messages   the ids of its threads (two people may reply to a suggestion at once), and their
 //                         [{ id, body, author, time }]
 //     resolved, isDraft, isOrphan (its text was deleted), data (of a comment)
-import { Extension } from "@tiptap/core";
-import { Plugin, PluginKey, TextSelection } from "@tiptap/pm/state";
+import { PluginKey, TextSelection } from "@tiptap/pm/state";
 import { Decoration, DecorationSet } from "@tiptap/pm/view";
 import { mayComment, mayWrite } from "../../bindings/access.js";
 import { addComment, comments } from "../../bindings/prosemirror.js";
@@ -22,6 +21,7 @@ import { personOf } from "../people.js";
 import { shorten } from "./card.js";
 import { Margin } from "./margin.js";
 import { ReviewList } from "./review_list.js";
+import { decorating } from "./schema.js";
 import { ALLOWED } from "./suggesting.js";
 import { decide, listSuggestions } from "./suggestions.js";
 
@@ -39,14 +39,7 @@ const PART_OF_WORD = "[\\p{L}\\p{N}\\p{M}'’]*";
 const key = new PluginKey("review");
 
 /** Shows the decorations of a Review. */
-export const Reviewing = Extension.create({
-  name: "review",
-  addProseMirrorPlugins: () => [new Plugin({
-    key,
-    state: { init: () => DecorationSet.empty, apply: (tr, old) => tr.getMeta(key) ?? old.map(tr.mapping, tr.doc) },
-    props: { decorations: (state) => key.getState(state) },
-  })],
-});
+export const Reviewing = decorating(key);
 
 // Other programs can write anything into a comment's data and a suggestion's attributes.
 const timeOf = (time) => (Number.isFinite(time) && time > 0 && time < 2 ** 45 ? time : null);
@@ -70,18 +63,19 @@ function textNear(doc, pos) {
   return word.from < word.to ? word : { from: $from.start(), to: $from.end() };
 }
 
-// If one person accepts a replacement while another rejects it, each deletes one of its texts. So that both can be
-// warned, a decision is recorded as a resolved comment. Decisions with the same `round` did not know of each other.
-function recordDecisions(all, state, accepted, only = null) {
-  const decisions = () => all.list().filter(({ data }) => data?.round >= 0), earlier = decisions();
-  for (const { id, insertion, deletion, ...range } of listSuggestions(state.doc)) {
-    if (!insertion || !deletion || (only !== null && id !== only)) continue;
-    const quote = `replace “${shorten(deletion)}” with “${shorten(insertion)}”`;
-    const round = earlier.filter(({ data }) => data.suggestion === id).length;
-    addComment(`${accepted ? "Accepted" : "Rejected"} the suggestion to ${quote}.`,
-      { time: Date.now(), quote, suggestion: id, accepted, round })(selecting(state, range), () => {});
-  }
-  for (const { id } of decisions()) if (!earlier.some((each) => each.id === id)) all.resolve(id);
+// Of two people who accept and reject a replacement at the same time, each deletes one of its texts. So a decision is
+// recorded as a resolved comment on the text that it keeps. Decisions with the same `round` did not know of each other.
+function decideReplacement({ doc, editor: { view } }, accepted, id) {
+  const { state } = view, suggestion = listSuggestions(state.doc).find((each) => each.id === id);
+  if (!suggestion) return;
+  const tr = decide(state.tr, accepted, id).setMeta(ALLOWED, true);
+  const step = doc.rich.notes.track(() => view.dispatch(tr));
+  const quote = `replace “${shorten(suggestion.deletion)}” with “${shorten(suggestion.insertion)}”`;
+  const round = doc.comments.list().filter(({ data }) => data?.suggestion === id && data.round >= 0).length;
+  const record = addComment(`${accepted ? "Accepted" : "Rejected"} the suggestion to ${quote}.`,
+    { time: Date.now(), quote, suggestion: id, accepted, round, step });
+  const kept = { from: tr.mapping.map(suggestion.from, -1), to: tr.mapping.map(suggestion.to) };
+  if (record(selecting(view.state, kept), () => {})) doc.comments.resolve(doc.comments.list().at(-1).id);
 }
 
 function decorationsOf({ id, from, to, suggestion }, isOpen) {
@@ -209,7 +203,7 @@ export class Review {
     this.margin.show(shown, this.openId);
     this.list.update();
     this.#announceNews();
-    this.#warnOfConflict();
+    this.#settleConflicts();
     this.#followLink();
   }
 
@@ -221,24 +215,33 @@ export class Review {
     if (news) speak(`${this.personOf(news.author).name} commented`);
   }
 
-  // See recordDecisions(). The warning returns until the user dismisses it, and then the next one appears.
-  #warnOfConflict() {
-    const lost = this.items.filter(({ isOrphan, data }) => isOrphan && data?.round >= 0);
-    const opposing = ({ data: { suggestion, round, accepted } }) => lost.find(({ data }) =>
-      data.suggestion === suggestion && data.round === round && data.accepted !== accepted);
-    const own = lost.find((item) => this.isMine(item) && opposing(item) && !remembered("warned", []).includes(item.id));
+  // If a rejection has deleted the new text, and an acceptance the old one, the acceptance is undone. That revives the
+  // same characters, so any number of pages may do it. Both people are notified until they dismiss the notice.
+  #settleConflicts() {
+    const decisions = this.items.filter(({ data }) => data?.round >= 0);
+    const conflicts = decisions.filter(({ isOrphan, data }) => isOrphan && data.accepted).flatMap((acceptance) => {
+      const { suggestion, round } = acceptance.data;
+      return decisions.filter(({ data }) => data.suggestion === suggestion && data.round === round && !data.accepted)
+        .map((rejection) => ({ acceptance, rejection }));
+    });
+    for (const { acceptance: { id, data }, rejection } of conflicts)
+      if (rejection.isOrphan && this.mayDecide && this.doc.rich.notes.revert(data.step, id)) return this.refresh();
+    const isNew = (item) => this.isMine(item) && !remembered("warned", []).includes(item.id);
+    const { acceptance, rejection } = conflicts.find((pair) => Object.values(pair).some(isNew)) ?? {};
+    const [own, other] = acceptance && isNew(acceptance) ? [acceptance, rejection] : [rejection, acceptance];
     if (own?.id === this.#warning) return;
     this.#warning = own?.id;
     if (!own) return unnotice("conflict");
     const [mine, theirs] = own.data.accepted ? ["accepted", "rejected"] : ["rejected", "accepted"];
     const Show = () => this.editor.chain().focus()
-      .setTextSelection(this.items.find(({ id }) => id === own.id)?.from ?? own.from).scrollIntoView().run();
+      .setTextSelection(this.items.find(({ id }) => id === rejection.id)?.from ?? 0).scrollIntoView().run();
     const done = () => {
       remember("warned", [...remembered("warned", []), own.id].slice(-WARNED_MAX));
       this.refresh();
     };
-    notice("conflict", `You ${mine} the suggestion to ${own.quote}, and ${this.personOf(opposing(own).author).name} ` +
-      `${theirs} it at the same time. Both texts were deleted.`, { tone: "bad", actions: { Show }, done });
+    const outcome = rejection.isOrphan ? "Both texts were deleted." : "The old text was kept.";
+    notice("conflict", `You ${mine} the suggestion to ${textOf(own.data.quote)}, and ` +
+      `${this.personOf(other.author).name} ${theirs} it at the same time. ${outcome}`, { actions: { Show }, done });
   }
 
   // Opens the comment that the address names, as soon as it is here, or known to be gone.
@@ -421,9 +424,12 @@ export class Review {
   /** Accepts or rejects a suggestion, or all of them, and resolves the replies. */
   decide(accept, only = null) {
     const { doc, editor: { view } } = this, items = only ? [only] : this.items.filter(({ suggestion }) => suggestion);
-    this.attempt((all) => recordDecisions(all, view.state, accept, only?.id));
+    const replacements = items.filter(({ suggestion }) => suggestion.insertion && suggestion.deletion);
     doc.undo.stop();
-    view.dispatch(decide(view.state.tr, accept, only?.id).setMeta(ALLOWED, true));
+    this.attempt(() => doc.transact(() => {
+      for (const { id } of replacements) decideReplacement(this, accept, id);
+      view.dispatch(decide(view.state.tr, accept, only?.id).setMeta(ALLOWED, true));
+    }));
     doc.undo.stop();
     this.attempt((all) => items.flatMap(({ threads }) => threads).forEach((id) => all.resolve(id)));
     this.leave();

@@ -2,18 +2,22 @@
 // The bar's button for comments and suggestions, and the list that it opens.
 import messageSquare from "lucide-static/icons/message-square.svg";
 import { show } from "../dialogs.js";
-import { $, element, icon, remember, remembered } from "../dom.js";
-import { button, Card } from "./card.js";
+import { $, button, element, icon, remember, remembered } from "../dom.js";
+import { Card } from "./card.js";
 
 const SEEN_MAX = 2000; // ids that this browser remembers, of all documents
+const SHOWN = 100; // cards at first, and with each "Show more"
 
 export class ReviewList {
   #cards = new Map();
   #showsResolved = false;
+  #limit = SHOWN;
+  #wanted = null; // the id of an item that is shown even beyond the limit
   #seen = new Set(remembered("seen", []));
   #count = element("span");
   #list = element("div", { className: "listed" });
   #empty = element("p", { className: "quiet" });
+  #more = button("Show more", () => this.#choose(this.#showsResolved, this.#limit + SHOWN));
 
   // review: see review.js.
   constructor(review) {
@@ -24,7 +28,7 @@ export class ReviewList {
     this.all = element("div", { className: "choices" }, button("Accept all", () => review.decide(true)),
       button("Reject all", () => review.decide(false)));
     this.dialog = element("dialog", { id: "review", "aria-label": "Comments and suggestions" },
-      element("header", {}, ...this.tabs), this.all, this.#list, this.#empty);
+      element("header", {}, ...this.tabs), this.all, this.#list, this.#more, this.#empty);
     $("history").before(this.button);
     document.body.append(this.dialog);
   }
@@ -32,11 +36,13 @@ export class ReviewList {
   /** id: of an item to show. */
   open(id = null) {
     show(this.dialog, $("menu")); // at the edge, where it covers the cards and not the text
+    this.#wanted = id;
     this.#choose(this.review.items.some((item) => item.id === id && item.resolved));
     this.#cards.get(id)?.element.focus();
   }
 
-  #choose(resolved) {
+  #choose(resolved, limit = SHOWN) {
+    this.#limit = limit;
     this.#showsResolved = resolved;
     this.update();
   }
@@ -64,15 +70,18 @@ export class ReviewList {
     if (this.dialog.open) this.#draw(this.#showsResolved ? items.filter(({ resolved }) => resolved) : open);
   }
 
-  #draw(items) {
+  #draw(all) {
     const { review } = this, hadFocus = this.dialog.contains(document.activeElement);
+    const items = all.filter(({ id }, index) =>
+      index < this.#limit || id === this.#wanted || this.#cards.get(id)?.hasDraft);
+    this.#more.hidden = items.length === all.length;
     this.#cards = new Map(items.map((item) => [item.id, this.#cards.get(item.id) ?? new Card(review, item, true)]));
     for (const item of items) this.#cards.get(item.id).update(item);
     const elements = [...this.#cards.values()].map((card) => card.element), { children } = this.#list;
     if (elements.length !== children.length || elements.some((each, index) => each !== children[index]))
       this.#list.replaceChildren(...elements);
     this.tabs.forEach((tab, index) => tab.setAttribute("aria-pressed", index === Number(this.#showsResolved)));
-    this.all.hidden = !review.mayDecide || !items.some(({ suggestion }) => suggestion);
+    this.all.hidden = !review.mayDecide || !all.some(({ suggestion }) => suggestion);
     this.#empty.hidden = items.length > 0;
     this.#empty.textContent = this.#showsResolved ? "No resolved comments."
       : `No open comments.${review.mayComment ? " Select some text to add one." : ""}`;

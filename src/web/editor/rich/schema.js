@@ -33,6 +33,16 @@ export function perBlock(find) {
   };
 }
 
+/** An extension that shows the DecorationSet in a transaction's meta under a key, and moves it with the text. */
+export const decorating = (key) => Extension.create({
+  name: key.key,
+  addProseMirrorPlugins: () => [new Plugin({
+    key,
+    state: { init: () => DecorationSet.empty, apply: (tr, old) => tr.getMeta(key) ?? old.map(tr.mapping, tr.doc) },
+    props: { decorations: (state) => key.getState(state) },
+  })],
+});
+
 // A block follows the direction of its first letter, or, without letters, that of the block around it. The items of
 // a list all follow the list. Returns [{ node, offset, dir }] for the blocks that differ from the one around them.
 function turnsIn(node, offset, around, mayTurn) {
