@@ -71,7 +71,7 @@ async function someoneInManyGroupsSignsInAndStaysSignedIn() {
   expect(issuer.prompts === 1, "a guest was sent to the login");
   await guest.close();
   await page.click("#share_stop");
-  await page.click("#unsharing_do");
+  await page.getByRole("button", { name: "Stop sharing", exact: true }).click();
   await page.waitForSelector("text=Sharing is off");
   expect(!await comesIn(), "her link still works");
 

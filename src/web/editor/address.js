@@ -43,6 +43,9 @@ export function urlOf(address) {
   }
 }
 
+/** Whether an image was copied from Google Docs, where its address stops working after a while. */
+export const isAtGoogle = (src) => /^https:\/\/[\w.-]+\.googleusercontent\.com\//.test(src);
+
 /** Opens a document, or the list, in this page. */
 export function go(name, address = addressOf(name)) {
   history.pushState(null, "", address);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // All of the page's dialogs work alike. They open below their button, in the middle if they ask a question (class
-// "asks"), and from the bottom on phones. A click outside closes a dialog, and the caret returns to where it was.
-import { element } from "./dom.js";
+// "centered"), and from the bottom on phones. A click outside closes a dialog, and the caret returns to where it was.
+import { button, element } from "./dom.js";
 
 const GAP = 4; // pixels between a button and its dialog
 const EDGE = 8; // and between a dialog and the edge of the page
@@ -36,8 +36,8 @@ const isBeside = (dialog, { clientX: x, clientY: y }) => {
 };
 
 /** Positions an open dialog below a button, and aligns their outer edges. */
-function place(dialog, button) {
-  const { left, right, bottom } = button.getBoundingClientRect(), isLeft = left + right < innerWidth;
+function place(dialog, anchor) {
+  const { left, right, bottom } = anchor.getBoundingClientRect(), isLeft = left + right < innerWidth;
   const beside = isLeft ? innerWidth - left - dialog.offsetWidth : innerWidth - right;
   dialog.style.setProperty("--top", `${Math.round(bottom + GAP)}px`);
   dialog.style.setProperty("--right", `${Math.max(Math.round(beside), EDGE)}px`);
@@ -52,19 +52,19 @@ function listenTo(dialog) {
   dialog.addEventListener("click", ({ target }) => isOutside && target === dialog && dialog.close());
 }
 
-/** Opens a dialog, which is below `button` if there is one. */
-export function show(dialog, button = null) {
+/** Opens a dialog, which is below `anchor` if there is one. */
+export function show(dialog, anchor = null) {
   listenTo(dialog);
   if (dialog.open) dialog.close(); // it was open beside the text
   leaveText();
   dialog.returnValue = "";
   dialog.showModal();
-  if (button !== null) place(dialog, button);
+  if (anchor !== null) place(dialog, anchor);
 }
 
 /** Creates a dialog in the middle of the page, and opens it. It is removed when it closes. */
 export function showOnce(title, properties, ...children) {
-  const dialog = element("dialog", { className: "asks", "aria-label": title, ...properties },
+  const dialog = element("dialog", { className: "centered", "aria-label": title, ...properties },
     element("h2", {}, title), ...children);
   dialog.addEventListener("close", () => dialog.remove());
   document.body.append(dialog);
@@ -74,20 +74,19 @@ export function showOnce(title, properties, ...children) {
 
 /** Shows a form with Cancel and one more button. Resolves to whether the user chose that button. */
 export function showQuestion(title, children, label, { isDangerous = false } = {}) {
-  const buttons = element("div", { className: "row" },
-    element("button", { type: "button", onclick: () => dialog.close() }, "Cancel"),
+  const buttons = element("div", { className: "row" }, button("Cancel", () => dialog.close()),
     element("button", { className: isDangerous ? "bad" : "main", value: "yes" }, label));
   const dialog = showOnce(title, {}, element("form", { method: "dialog" }, ...children, buttons));
   return new Promise((done) => dialog.addEventListener("close", () => done(dialog.returnValue === "yes")));
 }
 
 /** Opens a dialog that does not take the focus, so people can keep typing. Closing it returns to the text. */
-export function showBeside(dialog, button) {
+export function showBeside(dialog, anchor) {
   listenTo(dialog);
   writing = focused();
   dialog.returnValue = "";
   dialog.open = true;
-  place(dialog, button);
+  place(dialog, anchor);
 }
 
 /** Closes a dialog. elsewhere: the focus goes to something other than the text. */

@@ -2,11 +2,15 @@
 // Turns images into files of a document. It is loaded on first use.
 import { mayWrite } from "../bindings/access.js";
 import { FILE_BYTES_MAX, imageType } from "../client/files.js";
+import { isAtGoogle } from "./address.js";
+import { element } from "./dom.js";
 import { extensionOf, saveFile } from "./download.js";
 import { notice } from "./notices.js";
+import { plural } from "./words.js";
 
 const SIDE_MAX_PX = 2560;
 const QUALITY = 0.9;
+const DOWNLOAD_MS = 10000;
 const METADATA = /exif|xmp|Raw profile type|Photoshop 3\.0/i; // where a place can be recorded
 const NODE_FILE = /^(?:.*(\/v1\/docs\/[^/]+)\/|[^/]+\/)?files\/([0-9a-f]{64})$/;
 
@@ -18,7 +22,7 @@ const tooLarge = () => new Refusal("This image is too large. The limit is 10 MB.
 
 // Drawing an image again leaves out everything but its pixels, already turned the right way up.
 function redraw(bitmap, width, height, type) {
-  const canvas = Object.assign(document.createElement("canvas"), { width, height });
+  const canvas = element("canvas", { width, height });
   Object.assign(canvas.getContext("2d"), { imageSmoothingQuality: "high" }).drawImage(bitmap, 0, 0, width, height);
   return new Promise((done) => canvas.toBlob(done, type, QUALITY));
 }
@@ -53,29 +57,43 @@ function remove(json, unwanted) {
   for (const child of json.content ?? []) remove(child, unwanted);
 }
 
-// Resolves to new attributes for an image, which are empty if it stays on its server.
-async function adopt(doc, { src, width, height }, find) {
+// Resolves to a copy of an image on another server, or to null. The page may not fetch() from there, but it may draw.
+function download(src) {
+  const image = element("img", { crossOrigin: "anonymous", referrerPolicy: "no-referrer", src });
+  const drawn = image.decode().then(() => redraw(image, image.naturalWidth, image.naturalHeight, "image/webp"));
+  return Promise.race([drawn.catch(() => null), new Promise((done) => setTimeout(done, DOWNLOAD_MS, null))]);
+}
+
+// Resolves to new attributes for an image, which are empty if it stays on its server. copy: from download().
+async function adopt(doc, { src, width, height }, find, copy) {
   const [, path, hash] = NODE_FILE.exec(src) ?? [], isHere = path && src.startsWith(location.origin);
   if (isHere && path.endsWith(`/${encodeURIComponent(doc.name)}`)) return { src: `files/${hash}` };
-  if (!isHere && /^https?:\/\//i.test(src)) return {};
+  if (!isHere && !copy && /^https?:\/\//i.test(src)) return {};
   const blob = isHere ? await (await doc.http(`${path}/files/${hash}`)).blob()
     : src.startsWith("data:") ? new Blob([Uint8Array.from(atob(src.split(",")[1]), (byte) => byte.charCodeAt(0))])
-      : find(src);
+      : copy ?? find(src);
   const added = await addImage(doc, blob);
   return width ? { ...added, width, height: height ?? Math.round(width * added.height / added.width) } : added;
 }
 
 /**
- * Changes ProseMirror's JSON so that its images are files of a document, unless they are on other servers. It removes
- * those that cannot be read, and resolves to their number. find(src) returns the blob for a relative address.
+ * Changes ProseMirror's JSON so that its images are files of a document, unless they are on other servers than
+ * Google's. It removes those that cannot be read, and resolves to their number. find(src) returns the blob for a
+ * relative address.
  */
 export async function adoptImages(doc, json, find = () => null) {
-  const lost = new Set();
-  for (const image of imagesIn(json)) {
-    const attrs = await adopt(doc, image.attrs, find).catch(() => void lost.add(image));
+  const lost = new Set(), images = imagesIn(json);
+  const copies = await Promise.all(images.map(({ attrs: { src } }) => (isAtGoogle(src) ? download(src) : null)));
+  for (const [index, image] of images.entries()) {
+    const attrs = await adopt(doc, image.attrs, find, copies[index]).catch(() => void lost.add(image));
     image.attrs = { ...image.attrs, alt: image.attrs.alt || null, ...attrs };
   }
   remove(json, lost);
+  const { length } = imagesIn(json).filter(({ attrs }) => isAtGoogle(attrs.src));
+  if (length > 0) {
+    notice("google", `${plural(length, "image")} couldn't be copied from Google, and may disappear. ` +
+      "Save images to your device, then add them here.");
+  }
   return lost.size;
 }
 

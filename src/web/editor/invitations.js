@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The People dialog, in which a manager invites colleagues by name and removes them. It is loaded on first use.
 import { showOnce, showQuestion } from "./dialogs.js";
-import { element, speak } from "./dom.js";
+import { button, element, speak } from "./dom.js";
 import { authorization, myName } from "./passes.js";
 import { copyLink } from "./share.js";
 
@@ -30,7 +30,7 @@ class People {
   #link = element("input", { id: "invited_link", readOnly: true, onfocus: () => this.#link.select() });
   #linkLabel = element("label", { htmlFor: this.#link.id });
   #result = element("div", { className: "fields", hidden: true }, this.#linkLabel, this.#link,
-    element("button", { type: "button", onclick: ({ target }) => copyLink(this.#link, target) }, "Copy link"));
+    button("Copy link", ({ target }) => copyLink(this.#link, target)));
   #wrong = element("p", { className: "bad small", role: "alert" });
   #list = element("ul", { "aria-label": "Invited people" });
   #names = [];
@@ -64,8 +64,7 @@ class People {
 
   #rowOf(name, people) {
     const rights = new Set(people.filter((each) => each.name === name).map(describe));
-    const remove = element("button", { type: "button", "aria-description": name,
-      onclick: () => this.#attempt(() => this.#remove(name)) }, "Remove…");
+    const remove = button("Remove…", () => this.#attempt(() => this.#remove(name)), { "aria-description": name });
     return element("li", {}, element("bdi", {}, name), element("small", {}, [...rights].join("; ")),
       name === myName() ? element("small", {}, "You") : remove);
   }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Help on keyboard shortcuts: the names of keys on this platform, and the table that lists them.
-import { show } from "./dialogs.js";
+import { showOnce } from "./dialogs.js";
 import { $, element } from "./dom.js";
 
 const isMac = /Mac|iP(hone|ad|od)/.test(navigator.platform);
@@ -44,14 +44,10 @@ const rowOf = ([what, typed, keys]) => element("tr", { className: typed ? "" : "
 
 /** Shows the table in a dialog. */
 export function showKeys() {
-  const dialog = element("dialog", { id: "keys", className: "asks" },
-    element("h2", { id: "keys_title", tabIndex: -1, autofocus: true }, "Shortcuts"),
+  const { firstChild: title } = showOnce("Shortcuts", { id: "keys" },
     element("table", {}, element("tbody", {}, ...ROWS.map(rowOf))),
     element("form", { method: "dialog", className: "row" }, element("button", {}, "Close")));
-  dialog.setAttribute("aria-labelledby", "keys_title");
-  dialog.addEventListener("close", () => dialog.remove());
-  document.body.append(dialog);
-  show(dialog);
+  Object.assign(title, { tabIndex: -1 }).focus(); // so that the table is read from its start
 }
 
 /** Ctrl+/ shows the table. */

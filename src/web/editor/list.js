@@ -3,6 +3,7 @@
 import ellipsis from "lucide-static/icons/ellipsis.svg";
 import fileText from "lucide-static/icons/file-text.svg";
 import messageSquare from "lucide-static/icons/message-square.svg";
+import { wordsOf } from "../client/search_words.js";
 import { explainAccount, showAccount } from "./account.js";
 import { addressOf } from "./address.js";
 import { findDocuments, followDocuments, isManager, isStranger } from "./documents.js";
@@ -146,7 +147,9 @@ function explainNone({ search, offline, gap, stranger }) {
   }
   if (gap === "unreachable" || gap === "moving") return ["Nothing found yet", "This page will keep trying."];
   const nothing = gap === "indexing" ? "Nothing found yet" : "Nothing found";
-  if (search !== "") return [`${nothing} for “${search}”`, "Check the spelling, or try fewer words."];
+  const advice = wordsOf(search).length > 0 ? "Check the spelling, or try fewer words."
+    : "Search finds words and numbers, but no symbols or emoji.";
+  if (search !== "") return [`${nothing} for “${search}”`, advice];
   if (inTrash) return ["The trash is empty", "Documents stay in the trash until a manager deletes them forever."];
   return offline ? ["No documents on this device", "You can start one now. It will be sent when you're back online."]
     : ["No documents yet", "Write notes and plans with other people. Your documents will appear here."];

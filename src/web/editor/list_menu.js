@@ -79,8 +79,9 @@ async function copy(from, isOffline) {
       unnotice("row");
       go(name);
     };
-    notice("row", `“${title}” was created.${lost > 0 ? ` ${plural(lost, "image")} couldn't be copied.` : ""}`,
-      { actions: { Open } });
+    const gaps = (from.comments.list().length > 0 ? " Comments stay with the original." : "") +
+      (lost > 0 ? ` ${plural(lost, "image")} couldn't be copied.` : "");
+    notice("row", `“${title}” was created.${gaps}`, { actions: { Open } });
   });
 }
 

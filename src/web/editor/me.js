@@ -82,7 +82,7 @@ export function awaitName() {
 }
 
 /** Asks for the name once, beside the text, while people keep typing. */
-export function askName() {
+export function promptForName() {
   if (!needsName() || $("me_card").open) return;
   fill(true);
   $("me_card").classList.add("beside");

@@ -4,7 +4,7 @@ import { changesOf } from "./changes.js";
 import { colorsOf } from "./colors.js";
 import { $, element } from "./dom.js";
 import { loadKind } from "./kinds.js";
-import { askName } from "./naming.js";
+import { openNamingDialog } from "./naming.js";
 import { PastList } from "./past_list.js";
 import { clock, day, moment } from "./words.js";
 
@@ -34,7 +34,7 @@ export class Past {
     const listen = (id, call) => $(id).addEventListener("click", call, { signal });
     listen("past_close", () => this.close());
     listen("past_restore", () => this.restore());
-    listen("past_label", () => askName(doc, this.list.chosen, (name) => this.load(name)));
+    listen("past_label", () => openNamingDialog(doc, this.list.chosen, (name) => this.load(name)));
     this.list = new PastList((version) => this.show(version), signal);
   }
 

@@ -91,7 +91,10 @@ class Text {
     view.scrollDOM.scrollTop += now - below;
   }
 
-  search() {
+  /** Opens Find, and goes to the first match of `text` if there is one. */
+  search(text = null) {
+    const anchor = text === null ? -1 : this.view.state.doc.toString().indexOf(text);
+    if (anchor >= 0) this.view.dispatch({ selection: { anchor, head: anchor + text.length }, scrollIntoView: true });
     openSearchPanel(this.view);
   }
 

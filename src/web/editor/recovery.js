@@ -3,7 +3,7 @@
 // text, which the user can restore or download.
 import { readVersion } from "../client/versions.js";
 import { hide } from "./dialogs.js";
-import { $, element } from "./dom.js";
+import { $, button, element } from "./dom.js";
 import { download } from "./download.js";
 import { hideGone, showGone, showRestorable, showDeleter } from "./gone.js";
 import { notice, unnotice } from "./notices.js";
@@ -141,7 +141,6 @@ export class Recovery {
   /** Lists the copies in the menu. */
   async showCopies() {
     const { doc } = this, copies = await doc.copies().catch(() => []);
-    const button = (name, act) => element("button", { type: "button", onclick: act }, name);
     $("copies").hidden = copies.length === 0;
     if (copies.length === 0) $("copies_card").close();
     $("copies_card").querySelector("ul").replaceChildren(...copies.reverse().map((copy) =>

@@ -5,7 +5,7 @@
 const KEYBOARD_PX = 120; // the browser's own bars, which come and go, are smaller
 
 /** Keeps all of an element visible. Does nothing while the user has zoomed in. */
-export function keepInSight({ style }) {
+export function fitAboveKeyboard({ style }) {
   const { visualViewport: seen } = globalThis;
   const fit = () => {
     const covered = seen.scale < 1.01 && document.documentElement.clientHeight - seen.height > KEYBOARD_PX;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The Share dialog: links for editing, commenting and viewing, and a way to revoke all links.
 import { addressOf } from "./address.js";
-import { hide, show } from "./dialogs.js";
-import { $, element, speak } from "./dom.js";
+import { hide, show, showQuestion } from "./dialogs.js";
+import { $, button, element, speak } from "./dom.js";
 import { notice } from "./notices.js";
 
 const COPIED_MS = 2000;
@@ -29,26 +29,25 @@ async function linkTo(doc, right, seconds) {
 }
 
 /** Copies the link in a field, and says so on the button. */
-export async function copyLink(field, button) {
+export async function copyLink(field, pressed) {
   field.select();
   // Only https pages have navigator.clipboard.
   const isCopied = await navigator.clipboard?.writeText(field.value).then(() => true, () => false) ||
     document.execCommand("copy");
   if (!isCopied) return; // the link stays selected
-  speak(button.textContent = "Copied");
-  setTimeout(() => (button.textContent = "Copy link"), COPIED_MS);
+  speak(pressed.textContent = "Copied");
+  setTimeout(() => (pressed.textContent = "Copy link"), COPIED_MS);
 }
 
 function createRow(right, [name, meaning]) {
   const canSend = matchMedia("(pointer: coarse)").matches && navigator.share !== undefined;
   const field = element("input", { id: `link_${right}`, readOnly: true, onfocus: () => field.select() });
   const send = () => navigator.share({ title: $("name").textContent, url: field.value }).catch(() => {}); // cancelled
-  const button = (text, properties) =>
-    element("button", { type: "button", "aria-describedby": `label_${right}`, ...properties }, text);
+  const described = { "aria-describedby": `label_${right}` };
   return element("li", {},
     element("label", { id: `label_${right}`, htmlFor: field.id }, name, " ", element("small", {}, meaning)), field,
-    button("Send", { hidden: !canSend, onclick: send }),
-    button("Copy link", { id: `share_${right}`, onclick: ({ target }) => copyLink(field, target) }));
+    button("Send", send, { ...described, hidden: !canSend }),
+    button("Copy link", ({ target }) => copyLink(field, target), { ...described, id: `share_${right}` }));
 }
 
 // links: one for each right, in order; the rows of the others are hidden. null: there are no links yet.
@@ -83,19 +82,14 @@ async function makeLinks(doc) {
   }
 }
 
-function offerEnd(current) {
-  $("share_stop").addEventListener("click", () => {
-    hide($("sharing"));
-    $("unsharing_wrong").textContent = "";
-    show($("unsharing"));
-  });
-  $("unsharing_do").addEventListener("click", async () => {
-    const { ok } = await post(current(), "/v1/access/revoke", { pattern: current().name }).catch(() => ({}));
-    if (ok) {
-      hide($("unsharing"));
-      notice("unshared", "Sharing is off. The old links no longer work.");
-    } else $("unsharing_wrong").textContent = "That didn't work. Try again when you're online.";
-  });
+async function stopSharing(doc) {
+  const text = "All links to this document stop working, even for people who have it open now. " +
+    "They keep what is already on their devices.";
+  hide($("sharing"));
+  if (!await showQuestion("Stop sharing?", [element("p", {}, text)], "Stop sharing", { isDangerous: true })) return;
+  const { ok } = await post(doc, "/v1/access/revoke", { pattern: doc.name }).catch(() => ({}));
+  if (ok) notice("unshared", "Sharing is off. The old links no longer work.");
+  else notice("unshared", "The links still work. Try again when you're online.", { tone: "bad" });
 }
 
 /** current() returns the open document. */
@@ -113,5 +107,5 @@ export function offerShare(current) {
     makeLinks(doc);
   });
   $("share_for").addEventListener("change", () => makeLinks(current()));
-  offerEnd(current);
+  $("share_stop").addEventListener("click", () => stopSharing(current()));
 }

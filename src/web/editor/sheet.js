@@ -11,7 +11,7 @@ import { download } from "./download.js";
 import { caughtUp, endEarly } from "./early_text.js";
 import { Heading } from "./heading.js";
 import { kindOf, loaded, loadKind } from "./kinds.js";
-import { askName, me, postponeQuestion, takeFreeColor } from "./me.js";
+import { promptForName, me, postponeQuestion, takeFreeColor } from "./me.js";
 import { showMerged } from "./merged.js";
 import { clearNotices, notice, unnotice } from "./notices.js";
 import { Past } from "./past.js";
@@ -41,7 +41,7 @@ export class Sheet {
       { replicas: count, author: me.author, connect: !offline, ...credentialsFor(name) });
     Object.assign(this, { name, doc, editor: null, begun: null, turn: 0, past: null, who: "", arrived: Infinity,
       looked: false, stranger: false, shut: false, viewer: null, views: null, expectsView: onlyViews(),
-      caret: Infinity, blocked: false });
+      caret: Infinity, blocked: false, match: takeMatch() });
     if ($("early") === null) $("sheet").dataset.kind = isRandomName(name) ? "rich" : ""; // a guess, for now
     this.saving = new Saving(doc, count);
     this.heading = new Heading(doc, { changed: () => this.updateAccess(), done: () => this.focus() });
@@ -61,7 +61,7 @@ export class Sheet {
         if (doc.text.length === 0 && this.editor !== null) this.caret = this.editor.caret;
       }),
       doc.on("rich", () => queueMicrotask(() => this.followKind())), // after the editor's own listener
-      doc.on("change", ({ origin }) => origin === "local" && this.askName()),
+      doc.on("change", ({ origin }) => origin === "local" && this.promptForName()),
       doc.on("access", () => this.updateAccess()),
       doc.on("loading", () => this.updateKnown()),
       doc.on("status", () => {
@@ -103,15 +103,17 @@ export class Sheet {
     this.recovery.showCopies();
     this.updateKnown();
     this.showPast(history.state === PAST); // after a reload
-    const word = takeMatch();
-    if (word !== null && !doc.synced) await new Promise((done) => doc.on("synced", done)); // the copy here may be older
-    if (this.listening !== null) this.showMatch(word);
+    if (this.match && !doc.synced) await new Promise((done) => doc.on("synced", done)); // the copy here may be older
+    if (this.listening !== null) this.showMatch();
   }
 
-  // Goes to a word that the list's search has found, and marks it until the user does something.
-  showMatch(word) {
-    const index = word ? this.doc.text.toString().indexOf(word) : -1, { editor } = this;
+  // Goes to a word that the list's search has found, once, and marks it until the user does something.
+  showMatch() {
+    const { match: word, viewer } = this, editor = viewer?.reader ?? this.editor;
+    this.match = null;
+    const index = word ? this.text.indexOf(word) : -1;
     if (index < 0 || editor === null) return;
+    if (viewer !== null) return editor.search(word);
     editor.highlight([{ index, length: word.length }]);
     editor.goToHighlight(0);
     for (const event of ["click", "keydown"])
@@ -137,7 +139,7 @@ export class Sheet {
     this.showPast(false);
     this.editor?.destroy();
     const editor = this.editor = new Editor(this);
-    editor.dom.addEventListener("click", () => this.askName());
+    editor.dom.addEventListener("click", () => this.promptForName());
     $("sheet").dataset.kind = kind;
     this.updateAccess();
     if (writes) editor.focus();
@@ -190,8 +192,8 @@ export class Sheet {
   }
 
   // Readers are never asked. While the history or a comment is shown, there is no room for the question.
-  askName() {
-    if (!this.locked && this.past === null && !this.editor?.review?.openId) askName();
+  promptForName() {
+    if (!this.locked && this.past === null && !this.editor?.review?.openId) promptForName();
   }
 
   // Cursors move many times a second, so redraw only when the people change.
@@ -232,6 +234,7 @@ export class Sheet {
     this.viewer = way ? new Viewer(this.doc, (views) => {
       this.views = views;
       this.updateAccess();
+      if (views) this.showMatch();
     }) : null;
   }
 
@@ -318,7 +321,7 @@ export class Sheet {
     const name = shown ? `${title}, ${shown.when}` : title, { visible } = this;
     // If the formats cannot be loaded, the words can still be saved.
     const formats = visible?.kind === "rich" && await import("./rich/export.js").catch(() => null);
-    if (formats) formats.askDownload(this.doc, name, visible.editor);
+    if (formats) formats.openDownloadDialog(this.doc, name, visible.editor);
     else download(name, this.text);
   }
 

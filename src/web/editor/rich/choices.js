@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A list to choose from while the focus stays where people type: in the text after `/`, or in the field for a link.
 import { element } from "../dom.js";
-import { rowOf } from "./popup.js";
-
-const STEPS = { ArrowDown: 1, ArrowUp: -1 };
+import { rowOf, STEPS } from "./popup.js";
 
 export class Choices {
   #items = [];

@@ -2,7 +2,7 @@
 // Downloads a rich document as PDF, as Markdown or as a web page. It is loaded on first use, and needs no node.
 import { getHTMLFromFragment } from "@tiptap/core";
 import { Transform } from "@tiptap/pm/transform";
-import { hide, show } from "../dialogs.js";
+import { hide, showOnce } from "../dialogs.js";
 import { isRightToLeft } from "../direction.js";
 import { element } from "../dom.js";
 import { extensionOf, fileNameOf, saveFile } from "../download.js";
@@ -72,7 +72,7 @@ async function saveWebPage({ doc, title, json, schema }) {
 }
 
 /** Asks for a format, and downloads what a Tiptap editor shows. doc: the client's document. */
-export function askDownload(doc, title, editor) {
+export function openDownloadDialog(doc, title, editor) {
   const choice = (label, hint, save) => element("button", { type: "button", "aria-description": hint, async onclick() {
     hide(dialog);
     try {
@@ -83,14 +83,11 @@ export function askDownload(doc, title, editor) {
     }
   } }, label, element("small", { "aria-hidden": "true" }, hint));
   const hasFiles = imagesIn(editor.getJSON()).some(({ attrs }) => hashOf(attrs.src));
-  const dialog = element("dialog", { className: "asks", "aria-label": "Download", onclose: () => dialog.remove() },
-    element("h2", {}, "Download"),
+  const dialog = showOnce("Download", {},
     element("p", { className: "quiet" }, "Open suggestions count as rejected, and comments are left out."),
     element("div", { className: "menu formats" },
       choice("PDF", "Choose Save as PDF in the print dialog", () => print()),
       choice("Markdown", hasFiles ? "A ZIP file with the images" : "A text file", saveMarkdown),
       choice("Web page", "One HTML file", saveWebPage)),
     element("form", { method: "dialog", className: "row" }, element("button", {}, "Cancel")));
-  document.body.append(dialog);
-  show(dialog);
 }

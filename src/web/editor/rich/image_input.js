@@ -4,6 +4,7 @@
 import { Extension } from "@tiptap/core";
 import { Fragment, Slice } from "@tiptap/pm/model";
 import { Plugin, TextSelection } from "@tiptap/pm/state";
+import { isAtGoogle } from "../address.js";
 import { $, element } from "../dom.js";
 import { notice, unnotice } from "../notices.js";
 import { plural } from "../words.js";
@@ -11,8 +12,8 @@ import { documentsUrl, hashOf } from "./image.js";
 
 const TYPES = "image/png,image/jpeg,image/gif,image/webp"; // a phone offers its camera, too
 
-// An image on another server stays there.
-const isElsewhere = (src) => /^https?:\/\//i.test(src) && !src.startsWith(documentsUrl());
+// Whether an image stays on another server.
+const isElsewhere = (src) => /^https?:\/\//i.test(src) && !src.startsWith(documentsUrl()) && !isAtGoogle(src);
 
 // Puts the result of make(images) in place of a range, wherever that is by then. `images` is the module ../images.js.
 async function insertLater(editor, { from, to }, make) {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // The tools of a selected image: two handles for its width, and a card. Enter offers the same in a menu.
-import { hide, show } from "../dialogs.js";
-import { element } from "../dom.js";
+import { hide } from "../dialogs.js";
+import { button, element } from "../dom.js";
 import { extensionOf, saveFile } from "../download.js";
 import { notice } from "../notices.js";
 import { hashOf } from "./image.js";
-import { openMenu, placeBeside } from "./popup.js";
+import { openMenu, openPopup, showCard } from "./popup.js";
 
 const WIDTH_MIN_PX = 32;
 const SIZES = { Small: 0.25, Medium: 0.5, Large: 0.75, "Full width": 1 }; // of the column
@@ -35,13 +35,8 @@ function describe(editor) {
     hide(dialog);
     update(editor, { alt: field.value.trim() || null });
   } }, field, element("button", { className: "main" }, "Apply"));
-  const dialog = element("dialog", { className: "popup linking", "aria-label": "Description", onclose() {
-    stop();
-    dialog.remove();
-  } }, form, element("p", { className: "small quiet" }, "Screen readers say this instead of showing the image."));
-  document.body.append(dialog);
-  show(dialog);
-  const stop = placeBeside(dialog, domOf(editor));
+  const dialog = openPopup(domOf(editor), "linking", "Description", form,
+    element("p", { className: "small quiet" }, "Screen readers say this instead of showing the image."));
 }
 
 async function download(editor) {
@@ -88,15 +83,12 @@ export function showTools(view) {
   if (editor === null || !selected(editor)) return () => {};
   const size = { label: "Size", disabled: !mayChange(editor), run: ({ target }) => openMenu(target, sizesOf(editor)) };
   const buttons = [size, ...actionsOf(editor)].filter(({ disabled }) => !disabled).map(({ label, run }) =>
-    element("button", { type: "button", "aria-label": label, onclick: run }, label));
-  const card = element("div", { className: "popup link-card image-card", role: "group", "aria-label": "Image",
-    hidden: buttons.length === 0, onmousedown: (event) => event.preventDefault() }, ...buttons);
+    button(label, run, { "aria-label": label }));
   const grips = mayChange(editor) ? [gripOf(view, -1), gripOf(view, 1)] : [];
   dom.append(...grips);
-  editor.rich.dom.append(card);
-  const stop = placeBeside(card, dom);
+  const removeCard = showCard(editor.rich.dom, dom, "link-card image-card", "Image", buttons);
   return () => {
-    stop();
-    for (const part of [card, ...grips]) part.remove();
+    removeCard();
+    for (const grip of grips) grip.remove();
   };
 }

@@ -3,12 +3,12 @@
 import { Extension, getMarkRange, posToDOMRect } from "@tiptap/core";
 import { Plugin } from "@tiptap/pm/state";
 import { addressOf, urlOf } from "../address.js";
-import { hide, show } from "../dialogs.js";
+import { hide } from "../dialogs.js";
 import { findDocuments } from "../documents.js";
-import { $, element } from "../dom.js";
+import { $, button, element } from "../dom.js";
 import { titleOf } from "../titles.js";
 import { Choices } from "./choices.js";
-import { placeBeside } from "./popup.js";
+import { openPopup, showCard } from "./popup.js";
 import { refuse } from "./suggesting.js";
 
 const OFFERED = 5; // documents
@@ -31,7 +31,7 @@ function setLink(editor, href, label) {
 }
 
 /** Asks where the selection, or the link at the caret, should lead. */
-export function askLink(editor) {
+export function openLinkDialog(editor) {
   if (editor.rich.mode === "suggesting") return refuse();
   const finish = ({ href, label }) => {
     hide(dialog);
@@ -58,25 +58,16 @@ export function askLink(editor) {
     if (href !== null) finish({ href, label });
     else wrong.textContent = "Enter a web or email address, or choose a document.";
   } }, field, element("button", { className: "main" }, "Apply"));
-  const dialog = element("dialog", { className: "popup linking", "aria-label": "Link", onclose() {
-    stop();
-    dialog.remove();
-  } }, form, wrong, choices.element);
-  document.body.append(dialog);
-  show(dialog);
+  const dialog = openPopup(selectionOf(editor), "linking", "Link", form, wrong, choices.element);
   field.select();
-  const stop = placeBeside(dialog, selectionOf(editor));
   return true;
 }
 
-function cardOf(editor, url) {
-  const button = (label, onclick) => element("button", { type: "button", onclick }, label);
-  return element("div", { className: "popup link-card", role: "group", "aria-label": "Link",
-    onmousedown: (event) => event.preventDefault() },
+const cardOf = (editor, url) => [
   element("span", { className: "quiet" }, url.href.replace(/^(https:\/\/|mailto:)|\/$/g, "")),
   element("a", { className: "button", href: url.href, target: "_blank", rel: "noopener noreferrer" }, "Open"),
-  button("Edit", () => askLink(editor)), button("Remove", () => editor.chain().focus().unsetLink().run()));
-}
+  button("Edit", () => openLinkDialog(editor)), button("Remove", () => editor.chain().focus().unsetLink().run()),
+];
 
 // The address of the link that the caret is in, or null. Its ends don't count, so that typing on shows no card.
 function addressAtCaret({ selection: { empty, $from }, schema }) {
@@ -92,12 +83,7 @@ function showCards(editor) {
     if (url?.href === shown?.href) return;
     remove?.();
     shown = url;
-    if (url === null) return;
-    const card = $("paper").appendChild(cardOf(editor, url)), stop = placeBeside(card, selectionOf(editor));
-    remove = () => {
-      stop();
-      card.remove();
-    };
+    remove = url && showCard($("paper"), selectionOf(editor), "link-card", "Link", cardOf(editor, url));
   };
   return { update, destroy: () => remove?.() };
 }
@@ -110,7 +96,7 @@ function open(url) {
 export const Links = Extension.create({
   name: "links",
   addKeyboardShortcuts: () => ({
-    "Mod-k": ({ editor }) => askLink(editor),
+    "Mod-k": ({ editor }) => openLinkDialog(editor),
     "Alt-Enter": ({ editor }) => editor.isActive("link") && open(urlOf(editor.getAttributes("link").href)),
   }),
   addProseMirrorPlugins() {

@@ -6,7 +6,9 @@ import { element, icon } from "../dom.js";
 import { named } from "../keys_help.js";
 
 const GAP_PX = 6;
-const STEPS = { ArrowDown: 1, ArrowUp: -1 };
+
+/** How the arrow keys move in a menu. */
+export const STEPS = { ArrowDown: 1, ArrowUp: -1 };
 
 /** Keeps an element with `position: fixed` beside an anchor. Returns a function that stops this. */
 export const placeBeside = (popup, anchor, placement = "bottom-start") => autoUpdate(anchor, popup, async () => {
@@ -14,6 +16,35 @@ export const placeBeside = (popup, anchor, placement = "bottom-start") => autoUp
     middleware: [offset(GAP_PX), flip(), shift({ padding: GAP_PX, crossAxis: true })] });
   popup.style.setProperty("--x", `${x}px`);
   popup.style.setProperty("--y", `${y}px`);
+});
+
+/** Opens a dialog beside an anchor, and returns it. It is removed when it closes. */
+export function openPopup(anchor, className, label, ...children) {
+  const dialog = element("dialog", { className: `popup ${className}`, "aria-label": label }, ...children);
+  show(document.body.appendChild(dialog));
+  const stop = placeBeside(dialog, anchor);
+  dialog.onclose = () => {
+    stop();
+    dialog.remove();
+  };
+  return dialog;
+}
+
+/** Shows buttons beside an anchor, while the text keeps the focus. Returns a function that removes them. */
+export function showCard(parent, anchor, className, label, children) {
+  const card = parent.appendChild(element("div", { className: `popup ${className}`, role: "group", "aria-label": label,
+    hidden: children.length === 0, onmousedown: (event) => event.preventDefault() }, ...children));
+  const stop = placeBeside(card, anchor);
+  return () => {
+    stop();
+    card.remove();
+  };
+}
+
+/** Describes a tool that is one of Tiptap's commands. See tools.js. */
+export const command = (name, ...args) => ({
+  run: (editor) => editor.chain().focus()[name](...args).run(),
+  enabled: (editor) => editor.isEditable && editor.can()[name](...args),
 });
 
 /** What a row of a menu shows for a tool. */
@@ -40,20 +71,11 @@ export function openMenu(anchor, items) {
       item.run();
     },
   }, ...rowOf(item)));
-  const menu = element("dialog", {
-    className: "menu popup", "aria-label": anchor.getAttribute("aria-label"),
-    onkeydown(event) {
-      if (!(event.key in STEPS)) return;
-      const enabled = buttons.filter(({ disabled }) => !disabled);
-      event.preventDefault();
-      enabled.at((enabled.indexOf(event.target) + STEPS[event.key]) % enabled.length)?.focus();
-    },
-    onclose() {
-      stop();
-      menu.remove();
-    },
-  }, ...buttons);
-  document.body.append(menu);
-  show(menu);
-  const stop = placeBeside(menu, anchor);
+  const menu = openPopup(anchor, "menu", anchor.getAttribute("aria-label"), ...buttons);
+  menu.onkeydown = (event) => {
+    if (!(event.key in STEPS)) return;
+    const enabled = buttons.filter(({ disabled }) => !disabled);
+    event.preventDefault();
+    enabled.at((enabled.indexOf(event.target) + STEPS[event.key]) % enabled.length)?.focus();
+  };
 }

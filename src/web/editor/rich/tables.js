@@ -15,20 +15,16 @@ import tableCellsSplit from "lucide-static/icons/table-cells-split.svg";
 import textAlignEnd from "lucide-static/icons/text-align-end.svg";
 import trash2 from "lucide-static/icons/trash-2.svg";
 import { element, icon } from "../dom.js";
-import { openTools } from "./popup.js";
+import { command, openTools } from "./popup.js";
 
-// name: one of Tiptap's commands, or a function that chooses one.
-function tool(label, icon, name) {
-  const nameIn = (editor) => (typeof name === "string" ? name : name(editor));
-  return { label, icon, run: (editor) => editor.chain().focus()[nameIn(editor)]().run(),
-    enabled: (editor) => editor.can()[nameIn(editor)]() };
-}
+const tool = (label, icon, name) => ({ label, icon, ...command(name) });
 
 const cellElement = ({ view, state }) => view.nodeDOM(selectionCell(state).pos);
 
 // In a table that is written from right to left, the column before is on the right.
-const addColumn = (isLeft) => (editor) =>
-  (isLeft === (getComputedStyle(cellElement(editor)).direction === "ltr") ? "addColumnBefore" : "addColumnAfter");
+const addColumn = (isLeft) => (editor) => command(
+  isLeft === (getComputedStyle(cellElement(editor)).direction === "ltr") ? "addColumnBefore" : "addColumnAfter")
+  .run(editor);
 
 const isAlignedRight = ({ state }) => selectionCell(state).nodeAfter.attrs.align === "right";
 
@@ -46,8 +42,8 @@ const ROW_TOOLS = [
   tool("Delete row", trash2, "deleteRow"),
 ];
 const COLUMN_TOOLS = [
-  tool("Insert column left", arrowLeftToLine, addColumn(true)),
-  tool("Insert column right", arrowRightToLine, addColumn(false)),
+  { label: "Insert column left", icon: arrowLeftToLine, run: addColumn(true) },
+  { label: "Insert column right", icon: arrowRightToLine, run: addColumn(false) },
   { label: "Align right", icon: textAlignEnd, run: alignRight, active: isAlignedRight },
   tool("Delete column", trash2, "deleteColumn"),
 ];

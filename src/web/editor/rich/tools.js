@@ -36,14 +36,9 @@ import type from "lucide-static/icons/type.svg";
 import underline from "lucide-static/icons/underline.svg";
 import undo2 from "lucide-static/icons/undo-2.svg";
 import { chooseImages } from "./image_input.js";
-import { askLink } from "./links.js";
+import { openLinkDialog } from "./links.js";
+import { command } from "./popup.js";
 import { TABLE_TOOLS } from "./tables.js";
-
-/** Describes a tool that is one of Tiptap's commands. */
-const command = (name, ...args) => ({
-  run: (editor) => editor.chain().focus()[name](...args).run(),
-  enabled: (editor) => editor.isEditable && editor.can()[name](...args),
-});
 
 // The command toggles a mark or a block of the same name.
 const toggle = (name, ...args) => ({
@@ -80,7 +75,7 @@ export const TOOLS = {
   italic: { label: "Italic", icon: italic, key: "Mod-i", ...toggle("italic") },
   underline: { label: "Underline", icon: underline, key: "Mod-u", ...toggle("underline") },
   highlight: { label: "Highlight", icon: highlighter, key: "Mod-Shift-h", ...toggle("highlight") },
-  link: { label: "Link", icon: link, key: "Mod-k", run: askLink },
+  link: { label: "Link", icon: link, key: "Mod-k", run: openLinkDialog },
   bullets: { label: "Bulleted list", icon: list, key: "Mod-Shift-8", ...toggle("bulletList") },
   numbers: { label: "Numbered list", icon: listOrdered, key: "Mod-Shift-7", ...toggle("orderedList") },
   tasks: { label: "Task list", icon: listTodo, key: "Mod-Shift-9", ...toggle("taskList") },
