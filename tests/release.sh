@@ -23,7 +23,8 @@ build_last_release() {
   ninja_in $folder/build weft
 }
 
-# Runs the first tier's browser tests in the full Chromium too, and the bindings' tests in Firefox and in WebKitGTK.
+# Runs the first tier's browser tests in the full Chromium too, the bindings' tests in Firefox and in WebKitGTK, and the
+# page's tests in Firefox and on a phone's screen.
 other_browsers() {
   local browser
   need chromium firefox-esr webkit2gtk-driver xvfb
@@ -33,6 +34,10 @@ other_browsers() {
     phase "editor bindings in $browser"
     WEFT_BROWSER=$browser run_suites build --suite bindings
   done
+  phase "the page in Firefox"
+  WEFT_BROWSER=firefox run_suites build --suite page
+  phase "the page at 390 px"
+  WEFT_PHONE=1 run_suites build --suite page
 }
 
 torture_suites() {

@@ -215,6 +215,19 @@ async function imagesInPastedHtmlBecomeFiles() {
   await leave(page, target);
 }
 
+async function imagesFromGoogleDocsAreCopiedOrReported() {
+  const page = await write("google", "Text", { serviceWorkers: "block" }), body = await picture(page);
+  const GOOGLE = "https://lh7-rt.googleusercontent.com/docsz";
+  await page.route(`${GOOGLE}/*`, (route) => (route.request().url().endsWith("/private") ? route.abort()
+    : route.fulfill({ body, contentType: "image/png", headers: { "Access-Control-Allow-Origin": "*" } })));
+  await bring(page, "paste", { html: `<p>One<img src="${GOOGLE}/public" width="150"><img src="${GOOGLE}/private">` });
+  await page.waitForSelector("text=1 image couldn't be copied from Google");
+  await becomes(async () => (await storedImages("google")).map(({ src, height }) => [src.slice(0, 6), height ?? 0]),
+    [["files/", 100], ["https:", 0]]);
+  await becomes(() => shownWidths(page), [300]);
+  await leave(page);
+}
+
 // ------------------------------------------------------------------------------------------------ download and import
 
 const SAMPLE = `## Plan
@@ -329,6 +342,7 @@ await runWithTeam([
   photosAreScaledAndLoseTheirLocation,
   aSelectedImageHasTools,
   imagesInPastedHtmlBecomeFiles,
+  imagesFromGoogleDocsAreCopiedOrReported,
   whatIsDownloadedOfflineCanBeImportedAgain,
   severalFilesCanBeDroppedOnTheList,
 ]);

@@ -35,6 +35,8 @@ async function twoWordsOfTheLastParagraphFindADocumentAmong300() {
   await inspect(page, "search");
   await search.fill("会议");
   await becomes(() => marks(page), ["会议"]);
+  await search.fill("🎉 €");
+  await page.waitForSelector("#none >> text=no symbols or emoji");
   await search.fill("sohne short");
   await becomes(() => marks(page), ["shortlist", "Söhne"]);
   await page.keyboard.press("Enter");
@@ -48,11 +50,15 @@ async function twoWordsOfTheLastParagraphFindADocumentAmong300() {
   expect(await guest.textContent("#list_count") === "1 document", "a guest found more than what was shared");
   expect(!await guest.isVisible("#invite"), "a guest is offered People");
   await inspect(guest, "search-phone");
+  await guest.tap("#documents a");
+  await becomes(() => guest.$eval(".ProseMirror-active-search-match", (found) =>
+    [found.textContent, found.getBoundingClientRect().bottom <= innerHeight + 1]), ["caterer", true]);
   await leave(page, guest);
 }
 
 async function aRowIsRenamedCopiedAndMovedToTheTrashEvenOffline() {
   await write("rent", "Rent", "It is **900**");
+  await send("rent", "/comments", "POST", { from: 1, to: 3, body: "Sure?" });
   const page = await colleague("Berta", "write"), search = page.getByRole("searchbox");
   await search.fill("900");
   await becomes(() => titles(page), ["Rent"]);
@@ -61,6 +67,7 @@ async function aRowIsRenamedCopiedAndMovedToTheTrashEvenOffline() {
   await inspect(page, "rename");
   await page.keyboard.press("Enter");
   await choose(page, "Büro", "Make a copy");
+  await page.waitForSelector(".notice >> text=Comments stay with the original.");
   await becomes(async () => (await titles(page)).sort(), ["Büro", "Copy of Büro"]);
   const copy = await page.getAttribute("#documents li:has-text('Copy of')", "data-name");
   const headers = { Accept: "text/markdown" };

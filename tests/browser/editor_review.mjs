@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Comments and suggestions in the editor page, on a node with access control.
+import { withInputMethod } from "./support/browser.mjs";
 import { until } from "./support/cluster.mjs";
 import { diagnostic, expect } from "./support/tap.mjs";
-import { becomes, colleague, inspect, leave, PHONE, request, runWithTeam, TEXT, visit, weft } from "./support/team.mjs";
+import { becomes, colleague, inspect, leave, openFromBar, PHONE, request, runWithTeam, setOffline, TEXT, visit, weft }
+  from "./support/team.mjs";
 
 const BOOKING = `From March, members book rooms **online** instead of on the paper list. The form will be made \
 available to everyone on the first Monday of the month.
@@ -20,7 +22,7 @@ available to everyone on the first Monday of the month.
 | Garden | 6 | €120 |
 | Hall | 60 | €400 |
 `;
-const CONFLICT = ".notice:has-text('Both texts were deleted.')";
+const CONFLICT = ".notice:has-text('The old text was kept.')";
 const OPEN = "#cards .card.open";
 
 const markdownOf = async (name) => (await request(name, "", { headers: { Accept: "text/markdown" } })).text();
@@ -75,13 +77,6 @@ async function chooseMode(page, mode) {
   await page.click("#mode");
   await press(page, mode, "dialog[open]");
   await page.waitForSelector(`#mode[value=${mode.toLowerCase()}]`);
-}
-
-async function setOffline(page, offline) {
-  await page.click("#menu");
-  await page.setChecked("#offline", offline);
-  await page.keyboard.press("Escape");
-  await page.waitForSelector("#menu_card", { state: "hidden" });
 }
 
 const paste = (page, html) => page.$eval(TEXT, (text, data) => {
@@ -144,7 +139,7 @@ async function aReviewGoesFromCommentToResolutionAndSurvivesARestore() {
   await phone.tap(".notice:has-text('Comment resolved.') >> text=Undo");
   await anna.waitForSelector("#comments:has-text('2')");
 
-  await anna.click("#history");
+  await openFromBar(anna, "history");
   await anna.click("#past_list >> text=yesterday");
   await anna.waitForSelector("#past_when:has-text('yesterday')");
   await anna.click("#past_restore");
@@ -285,10 +280,9 @@ async function breaksInputMethodsAndDropsAreSuggested() {
   await select(page, "one", 3);
   for (const key of ["Enter", "a", "Backspace", "Backspace"]) await page.keyboard.press(key);
   await becomes(async () => [await linesOf(page), await suggested(page)], ["one two|three four", ["", ""]]);
-  const input = await page.context().newCDPSession(page);
-  for (const text of ["k", "か", "かい"])
-    await input.send("Input.imeSetComposition", { text, selectionStart: text.length, selectionEnd: text.length });
-  await input.send("Input.insertText", { text: "会" });
+  const { compose, commit } = await withInputMethod(page);
+  for (const text of ["k", "か", "かい"]) await compose(text);
+  await commit("会");
   await becomes(() => suggested(page), ["会", ""]);
   await select(page, "three", 0);
   for (const key of ["Backspace", "Backspace", "Backspace"]) await page.keyboard.press(key);
@@ -365,15 +359,28 @@ async function twoPeopleSuggestAndDecideAtOnce() {
   await chen.waitForSelector("#cards .card:has-text('with blue') >> text=Why?");
   await apart((page) => press(page, "Accept", "#cards .card:has-text('pink')"),
     ["pink and greenblue", "blue", "green"]);
-  // If one accepts and the other rejects, both texts go. Both are warned, and either can undo their part.
   expect(await anna.locator(CONFLICT).count() === 0, "a warning, although they agreed");
-  await apart((page, index) => press(page, ["Accept", "Reject"][index], "#cards"), ["pink and ", "", ""]);
+  // If one accepts and the other rejects, both pages bring the old text back, and it is there once.
+  await apart((page, index) => press(page, ["Accept", "Reject"][index], "#cards"), ["pink and green", "", ""]);
   await anna.waitForSelector(`${CONFLICT}:has-text('You accepted the suggestion to replace “green” with “blue”')`);
   await chen.waitForSelector(`${CONFLICT}:has-text('Anna accepted it')`);
-  await select(chen, "pink", 1);
-  await chen.keyboard.press("Control+z");
-  await becomes(() => markdownOf("both"), "pink and blue\n");
-  await anna.waitForSelector(CONFLICT, { state: "detached" });
+  await becomes(() => markdownOf("both"), "pink and green\n");
+  // It can be deleted for good. Of all that Anna accepts at once, only what Chen rejects is undone.
+  await chooseMode(chen, "Editing");
+  await select(chen, "green");
+  await chen.keyboard.type("grey");
+  await showing(anna, "grey");
+  for (const [old, fresh] of [["pink", "rose"], ["grey", "ash"]]) {
+    await select(anna, old);
+    await anna.keyboard.type(fresh);
+  }
+  await showing(chen, "greyash");
+  await apart(async (page) => {
+    await page.click("#comments");
+    if (page === anna) await press(page, "Accept all");
+    else await press(page, "Reject", "#review .card:has-text('rose')");
+    await page.keyboard.press("Escape");
+  }, ["pink and ash", "", ""]);
   expect((await commentsOf("both")).every(({ resolved }) => resolved), "a thread is still open");
   await leave(...pages);
 }
@@ -388,6 +395,10 @@ async function ofHundredsOfCommentsOnlyTheNearOnesHaveCards() {
   await becomes(() => anna.locator("#cards .card").count(), 300);
   await select(anna, "x", 310);
   await anna.waitForSelector(`${OPEN} >> text=Number 310.`);
+  await anna.click("#comments");
+  await becomes(() => anna.locator("#review .card").count(), 100);
+  await press(anna, "Show more", "#review");
+  await becomes(() => anna.locator("#review .card").count(), 200);
   await leave(anna);
 }
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Rich documents in the editor page: writing, pasting, tables, printing, history, and the first frame.
 import { randomName } from "../../src/web/editor/titles.js";
+import { BROWSER, withInputMethod } from "./support/browser.mjs";
 import { until } from "./support/cluster.mjs";
 import { diagnostic, expect } from "./support/tap.mjs";
-import { becomes, colleague, inspect, leave, node, PHONE, request, runWithTeam, visit, weft } from "./support/team.mjs";
+import { becomes, colleague, inspect, leave, node, openFromBar, PHONE, request, runWithTeam, setOffline, visit, weft }
+  from "./support/team.mjs";
 
 const TEXT = "#paper .text[contenteditable=true]";
 const PAGE_BYTES_MAX = 330 * 1024; // with Brotli, until a rich document can be edited
@@ -81,13 +83,6 @@ const paste = (page, formats) => page.$eval(TEXT, (text, all) => {
   for (const [type, value] of Object.entries(all)) clipboardData.setData(type, value);
   text.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
 }, formats);
-
-async function setOffline(page, offline) {
-  await page.click("#menu");
-  await page.setChecked("#offline", offline);
-  await page.keyboard.press("Escape");
-  await page.waitForSelector("#menu_card", { state: "hidden" });
-}
 
 const NOTES = `## Notes
 
@@ -416,16 +411,14 @@ async function hebrewListsAndTablesRunFromRightToLeft() {
 
 async function japaneseIsComposedInABoldWordWhileAnotherPersonTypes() {
   const name = await create("A **bold** word"), anna = await write(name), ben = await write(name, "Ben");
-  const ime = await anna.context().newCDPSession(anna);
-  const compose = (text) =>
-    ime.send("Input.imeSetComposition", { text, selectionStart: text.length, selectionEnd: text.length });
+  const { compose, commit } = await withInputMethod(anna);
   await select(anna, "bo", { after: true });
   await compose("に");
   await select(ben, "word", { after: true });
   await ben.keyboard.type(" by Ben");
   await until("the node has it", async () => (await markdownOf(name)).endsWith("by Ben"));
   await compose("にほ");
-  await ime.send("Input.insertText", { text: "日本" });
+  await commit("日本");
   await saved(name, "A **bo日本ld** word by Ben");
   await becomes(() => anna.$eval(TEXT, ({ editor }) => editor.getText()), "A bo日本ld word by Ben");
   await leave(anna, ben);
@@ -441,7 +434,7 @@ async function theHistoryMarksTextAndFormatting() {
   await select(page, "two");
   await page.keyboard.press("Control+b");
   await saved(name, "## Plan\n\nWe meet on Friday.\n\n- one\n- **two**");
-  await page.click("#history");
+  await openFromBar(page, "history");
   await page.waitForSelector("#past_list [aria-current] >> text=Formatting");
   await becomes(() => marked("reformatted"), ["two"]);
   await page.click("#past_list >> text=second");
@@ -509,9 +502,11 @@ async function everyViewIsAccessible() {
 async function allHeadingsAreInTheOutlineAndTheAccessibilityTree() {
   const sections = Array.from({ length: 60 }, (_, number) =>
     `## Part ${number + 1}\n\n${"Some words. ".repeat(40)}\n\n`);
-  const page = await write(await create(sections.join(""))), session = await page.context().newCDPSession(page);
-  const { nodes } = await session.send("Accessibility.getFullAXTree");
-  const headings = nodes.filter(({ role, name }) => role?.value === "heading" && /^Part/.test(name.value));
+  const page = await write(await create(sections.join("")));
+  // Firefox searches its accessibility tree, but does not hand it out.
+  const headings = BROWSER === "firefox" ? await page.findAccessible({ role: "heading" }, TEXT)
+    : (await (await page.context().newCDPSession(page)).send("Accessibility.getFullAXTree")).nodes
+      .filter(({ role, name }) => role?.value === "heading" && /^Part/.test(name.value));
   expect(headings.length === 60, `${headings.length} headings`);
   await page.click("#outline >> text=Part 20");
   await page.waitForSelector("#outline [aria-current=true] >> text=Part 20");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Titles, random names, the trash and the Share dialog, on a node with access control.
 import { expect } from "./support/tap.mjs";
-import { becomes, colleague, inspect, leave, node, PHONE, request, runWithTeam, TEXT, visit, weft }
+import { becomes, colleague, inspect, leave, node, openFromBar, PHONE, request, runWithTeam, TEXT, visit, weft }
   from "./support/team.mjs";
 
 const EDITABLE = "#paper [contenteditable=true]";
@@ -41,7 +41,7 @@ async function aLinkSurvivesRenamingAndTheTrashButNotDeletion() {
   await request("budget", "", { method: "PUT", body: "*Rent* is 900" });
   const anna = await colleague("Anna", "manage", "budget"), phone = await colleague("Chen", "write", "budget", PHONE);
   await anna.waitForSelector(`${TEXT} >> text=is 900`);
-  await anna.click("#share");
+  await openFromBar(anna, "share");
   await anna.waitForSelector("#link_view:enabled");
   await inspect(anna, "share");
   await anna.selectOption("#share_for", "Until I stop sharing");

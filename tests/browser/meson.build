@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Tests the browser side in Chromium, driven by playwright-core; skipped if either is missing. ./dev test runs three
 # programs in the headless shell, and ./dev test full the others in the whole browser. ./dev test release also runs the
-# suite `bindings` in other browsers.
+# suites `bindings` and `page` in other browsers.
 chromium = find_program('chromium-headless-shell', 'chromium', required: false)
 if web_found and chromium.found()
   browser_env = {
@@ -9,11 +9,13 @@ if web_found and chromium.found()
     'WEFT_CORE': core_modules['weft_core'].full_path(),
   }
   browser_first_tier = ['client', 'bindings_codemirror', 'editor_tools']
+  browser_page = ['editor_rich', 'editor_images', 'editor_review', 'editor_list', 'editor_titles']
   foreach name : ['editor', 'editor_rich', 'editor_tools', 'editor_offline', 'editor_documents', 'client', 'cluster',
       'bindings_textarea', 'bindings_monaco', 'bindings_codemirror', 'bindings_tiptap', 'login', 'random',
       'surroundings', 'editor_list', 'editor_titles', 'editor_review', 'editor_images', 'shards']
     suites = ['browser']
     suites += name.startswith('bindings') or name == 'random' ? ['bindings'] : []
+    suites += name in browser_page ? ['page'] : []
     suites += name in browser_first_tier ? [] : ['full']
     test('browser_' + name, web_node, args: files(name + '.mjs'), env: browser_env,
       depends: [weft_binary, core_modules['weft_core']], timeout: 1500, protocol: 'tap', priority: 20,

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Chromium, driven by playwright-core: one process, with a separate context for each user.
+// Chromium, or Firefox with WEFT_BROWSER=firefox, driven by playwright-core: one process, and a context for each user.
 import { createRequire } from "node:module";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { HOST } from "./cluster.mjs";
+import { launchFirefox } from "./firefox.mjs";
+
+export const BROWSER = process.env.WEFT_BROWSER ?? "chromium";
 
 // playwright-core is among the packages of src/web.
 const require = createRequire(new URL("../../../src/web/package.json", import.meta.url));
@@ -32,8 +35,24 @@ function patient(context) {
   return context;
 }
 
-export const launch = async (...more) =>
-  (await chromium.launch({ ...options, args: [...args, ...more] })).on("context", patient);
+export async function launch(...more) {
+  const browser = BROWSER === "firefox"
+    ? launchFirefox({ ...options, executablePath: pathsOf(process.env.WEFT_FIREFOX ?? "firefox-esr").find(existsSync) })
+    : chromium.launch({ ...options, args: [...args, ...more] });
+  return (await browser).on("context", patient);
+}
+
+/** Gives a page an input method: compose(text) shows what is composed so far, and commit(text) ends that. */
+export async function withInputMethod(page) {
+  if (BROWSER === "firefox") return page;
+  const devtools = await page.context().newCDPSession(page);
+  return Object.assign(page, {
+    compose: (text) =>
+      devtools.send("Input.imeSetComposition", { text, selectionStart: text.length, selectionEnd: text.length }),
+    commit: (text) => devtools.send("Input.insertText", { text }),
+  });
+}
+
 // With a profile in a folder, which outlives the browser.
 export const launchProfile = async (folder, more = {}) =>
   patient(await chromium.launchPersistentContext(folder, { ...options, ...more }));

@@ -1,51 +1,13 @@
 // SPDX-License-Identifier: MIT
-// Debian's Firefox, driven over its built-in WebDriver BiDi: https://w3c.github.io/webdriver-bidi/
-import { spawn } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
+// Debian's Firefox, driven by playwright-core over WebDriver BiDi. That protocol has no input methods, media or touch
+// screens yet, so this adds them with scripts that run in the browser's own window.
 import { createRequire } from "node:module";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { createInterface } from "node:readline";
-import { RemotePage } from "./remote_page.mjs";
 
-const { WebSocket } = createRequire(new URL("../../../src/web/package.json", import.meta.url))("ws");
+const { firefox } = createRequire(new URL("../../../src/web/package.json", import.meta.url))("playwright-core");
 
-// Starts it with a new profile; gives the process and the address where it listens.
-async function start(profile) {
-  const child = spawn(process.env.WEFT_FIREFOX ?? "firefox-esr",
-    ["--headless", "--no-remote", "--profile", profile, "--remote-debugging-port", "0", "--remote-allow-system-access"],
-    { stdio: ["ignore", "ignore", "pipe"], env: { ...process.env, HOME: profile } });
-  process.once("exit", () => child.kill());
-  const address = await new Promise((done, fail) => {
-    child.once("error", fail).once("exit", (code) => fail(new Error(`firefox ended with ${code}`)));
-    createInterface(child.stderr).on("line", (line) => {
-      const [, url] = line.match(/BiDi listening on (ws:\S+)/) ?? [];
-      if (url) done(url);
-    });
-  });
-  return { child, address };
-}
-
-// Commands over a socket, each answered by a message with its id.
-async function connect(address) {
-  const socket = new WebSocket(`${address}/session`), waiting = new Map();
-  await new Promise((done, fail) => socket.once("open", done).once("error", fail));
-  socket.on("message", (data) => {
-    const { id, type, result, error, message } = JSON.parse(data);
-    if (type === "success") waiting.get(id)?.done(result);
-    else if (type === "error") waiting.get(id)?.fail(new Error(`${error}: ${message}`));
-    waiting.delete(id);
-  });
-  let last = 0;
-  return (method, params) => new Promise((done, fail) => {
-    waiting.set(++last, { done, fail });
-    socket.send(JSON.stringify({ id: last, method, params }));
-  });
-}
-
-// Runs in the browser's own window, which may use its interface for input methods.
-function input(text, done) {
-  const window = Services.focus.activeWindow;
+// Runs in the browser's own window. tab: the browsing context of a page.
+function input(tab, text, done) {
+  const window = tab.topChromeWindow;
   const method = window.weftMethod ??=
     Cc["@mozilla.org/text-input-processor;1"].createInstance(Ci.nsITextInputProcessor);
   method.beginInputTransactionForTests(window);
@@ -56,31 +18,57 @@ function input(text, done) {
   return method.flushPendingComposition();
 }
 
-export async function open(url) {
-  const profile = await mkdtemp(join(tmpdir(), "weft-firefox-"));
-  const { child, address } = await start(profile), send = await connect(address);
-  await send("session.new", { capabilities: {} });
-  const { context } = await send("browsingContext.create", { type: "window" }); // the first has no focus
-  await send("browsingContext.navigate", { context, url, wait: "complete" });
-  const { contexts: [own] } = await send("browsingContext.getTree", { "moz:scope": "chrome" });
-  const call = async (functionDeclaration, target = context) => {
-    const { result, exceptionDetails } = await send("script.callFunction",
-      { functionDeclaration, awaitPromise: true, target: { context: target } });
+// Runs in the page. Firefox gives an event that a script has made an empty clipboard.
+function allowClipboardData() {
+  globalThis.ClipboardEvent = class extends ClipboardEvent {
+    constructor(type, options) {
+      Object.defineProperty(super(type, options), "clipboardData", { value: options?.clipboardData ?? null });
+    }
+  };
+}
+
+async function completePage(page, { hasTouch }) {
+  const { _session: session, rawTouchscreen } = page._connection.toImpl(page).delegate, context = session.sessionId;
+  const { contexts: [own] } = await session.send("browsingContext.getTree", { "moz:scope": "chrome" });
+  const call = async (work, ...values) => {
+    const { exceptionDetails } = await session.send("script.evaluate", { awaitPromise: true,
+      target: { context: own.context }, expression: `(${work})(ChromeUtils.importESModule(
+        "chrome://remote/content/shared/NavigableManager.sys.mjs").NavigableManager
+        .getBrowsingContextById("${context}"), ...${JSON.stringify(values)})` });
     if (exceptionDetails) throw new Error(exceptionDetails.text);
-    return result.value;
   };
-  const page = new RemotePage({
-    call,
-    act: (actions) => send("input.performActions", { context, actions }),
+  const override = (values) => call((tab, all) => void Object.assign(tab, all), values);
+  if (hasTouch) await override({ inRDMPane: true, touchEventsOverride: "enabled" });
+  rawTouchscreen.tap = (progress, x, y) => session.send("input.performActions", { context, actions: [{
+    type: "pointer", id: "finger", parameters: { pointerType: "touch" },
+    actions: [{ type: "pointerMove", x, y }, { type: "pointerDown", button: 0 }, { type: "pointerUp", button: 0 }] }] });
+  return Object.assign(page, {
+    compose: (text) => call(input, text, false),
+    commit: (text) => call(input, text, true),
+    async emulateMedia({ colorScheme, media }) {
+      await override({ prefersColorSchemeOverride: colorScheme ?? "none", mediumOverride: media ?? "" });
+      await page.waitForFunction((query) => matchMedia(query).matches,
+        `${media ?? "screen"} and (prefers-color-scheme: ${colorScheme ?? "light"})`);
+    },
+    async findAccessible(value, within) {
+      const locate = async (locator, startNodes) =>
+        (await session.send("browsingContext.locateNodes", { context, locator, startNodes })).nodes;
+      const [{ sharedId }] = await locate({ type: "css", value: within });
+      return locate({ type: "accessibility", value }, [{ sharedId }]);
+    },
   });
-  page.compose = (text) => call(`() => (${input})(${JSON.stringify(text)}, false)`, own.context);
-  page.commit = (text) => call(`() => (${input})(${JSON.stringify(text)}, true)`, own.context);
-  page.close = async () => {
-    child.removeAllListeners("exit");
-    const ended = new Promise((done) => child.once("exit", done));
-    child.kill();
-    await ended;
-    await rm(profile, { recursive: true, force: true, maxRetries: 5 });
+}
+
+/** Starts it. options: those of playwright's launch(). Pages also have compose(text) and commit(text). */
+export async function launchFirefox(options) {
+  const browser = await firefox.launch({ ...options, channel: "moz-firefox", args: ["--remote-allow-system-access"],
+    firefoxUserPrefs: { "ui.prefersReducedMotion": 1, "dom.events.testing.asyncClipboard": true,
+      "ui.primaryPointerCapabilities": 6, "ui.allPointerCapabilities": 6 } }); // a mouse: it is fine, and hovers
+  const newContext = browser.newContext.bind(browser);
+  browser.newContext = async ({ permissions, ...device } = {}) => {
+    const context = await newContext(device), newPage = context.newPage.bind(context);
+    await context.addInitScript(allowClipboardData);
+    return Object.assign(context, { newPage: async () => completePage(await newPage(), device) });
   };
-  return page;
+  return browser;
 }

@@ -6,29 +6,23 @@ import { createServer } from "node:http";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { BROWSER, launch, withInputMethod } from "./browser.mjs";
 import { HOST } from "./cluster.mjs";
+
+export { BROWSER };
 
 const require = createRequire(new URL("../../../src/web/package.json", import.meta.url));
 export const esbuild = require("esbuild");
 const here = fileURLToPath(new URL("..", import.meta.url));
 const web = fileURLToPath(new URL("../../../src/web", import.meta.url));
 
-const BROWSERS = { // each gives a page of playwright, or a RemotePage
-  chromium: async (url) => {
-    const browser = await (await import("./browser.mjs")).launch(), page = await browser.newPage();
-    await page.goto(url);
-    const devtools = await page.context().newCDPSession(page);
-    return Object.assign(page, {
-      compose: (text) => devtools.send("Input.imeSetComposition",
-        { text, selectionStart: text.length, selectionEnd: text.length }),
-      commit: (text) => devtools.send("Input.insertText", { text }),
-      close: () => browser.close(),
-    });
-  },
-  firefox: async (url) => (await import("./firefox.mjs")).open(url),
-  webkit: async (url) => (await import("./webkit.mjs")).open(url),
-};
-export const BROWSER = process.env.WEFT_BROWSER ?? "chromium";
+// Gives a page of playwright, or a RemotePage.
+async function open(url) {
+  if (BROWSER === "webkit") return (await import("./webkit.mjs")).open(url);
+  const browser = await launch(), page = await (await browser.newContext()).newPage();
+  await page.goto(url);
+  return Object.assign(await withInputMethod(page), { close: () => browser.close() });
+}
 
 // Errors that nobody catches are in the page's `errors`.
 const HTML = `<!doctype html><meta charset="utf-8"><link rel="icon" href="data:,">
@@ -70,7 +64,7 @@ export async function openPage(source) {
   }).listen(0, HOST);
   await once(server, "listening");
   server.unref();
-  const page = await BROWSERS[BROWSER](`http://${HOST}:${server.address().port}/`);
+  const page = await open(`http://${HOST}:${server.address().port}/`);
   await page.waitForFunction(() => globalThis.ready);
   return page;
 }

@@ -7,13 +7,14 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { launch, there } from "./browser.mjs";
-import { Cluster, env, until } from "./cluster.mjs";
+import { Cluster, env, slow, until } from "./cluster.mjs";
 import { expect, run } from "./tap.mjs";
 
 const { source: AXE } = createRequire(new URL("../../../src/web/package.json", import.meta.url))("axe-core");
 
 export const TEXT = "#paper [contenteditable]";
 export const PHONE = { viewport: { width: 390, height: 800 }, isMobile: true, hasTouch: true };
+export const IS_PHONE = Boolean(process.env.WEFT_PHONE); // everybody has one
 export let node;
 let browser;
 
@@ -30,10 +31,11 @@ export function request(name, path = "", { headers, ...options } = {}) {
 
 /** Opens a link in a new browser. */
 export async function visit(link, options = {}) {
-  const context = await browser.newContext({ locale: "en-GB", viewport: { width: 1280, height: 820 }, ...options });
+  const device = IS_PHONE ? PHONE : { viewport: { width: 1280, height: 820 } };
+  const context = await browser.newContext({ locale: "en-GB", ...device, ...options });
   const page = Object.assign(await context.newPage(), { errors: [] });
   page.on("pageerror", (error) => page.errors.push(error.stack));
-  page.setDefaultTimeout(60000);
+  page.setDefaultTimeout(60000 * slow);
   await page.goto(link);
   return page;
 }
@@ -42,6 +44,19 @@ export async function visit(link, options = {}) {
 export function colleague(name, right, document = "", options = {}) {
   const [, key] = weft("link", "*", right, "--name", name).split("#k=");
   return visit(`${node.origin}/${document && `?doc=${encodeURIComponent(document)}`}#k=${key}`, options);
+}
+
+/** Opens "history" or "share", whose button is in the menu on a phone. */
+export async function openFromBar(page, name) {
+  for (const button of page.viewportSize().width === PHONE.viewport.width ? ["#menu", `#menu_${name}`] : [`#${name}`])
+    await page.click(button);
+}
+
+export async function setOffline(page, offline) {
+  await page.click("#menu");
+  await page.setChecked("#offline", offline);
+  await page.keyboard.press("Escape");
+  await page.waitForSelector("#menu_card", { state: "hidden" });
 }
 
 export async function leave(...pages) {
