@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Rich documents in the editor page: writing, pasting, tables, printing, history, and the first frame.
+import { inflateSync } from "node:zlib";
 import { randomName } from "../../src/web/editor/titles.js";
 import { BROWSER, withInputMethod } from "./support/browser.mjs";
 import { until } from "./support/cluster.mjs";
@@ -363,14 +364,20 @@ async function aColumnCanBeResizedAndAligned() {
   await leave(page);
 }
 
+// Firefox lists the pages of a PDF file in a compressed stream.
+function countPages(pdf) {
+  const text = pdf.toString("latin1"), inflate = ({ 0: head, index }) => inflateSync(pdf.subarray(index + head.length));
+  const streams = [...text.matchAll(/\/ObjStm[^]*?stream\r?\n/g)].map(inflate);
+  return [text, ...streams].join().match(/\/Type\s*\/Page\b/g).length;
+}
+
 async function printingCutsNothingOff() {
   const row = (cell) => `|${Array.from({ length: 12 }, (_, column) => cell(column)).join("|")}|\n`;
   const table = row((column) => `Column${column}`) + row(() => "---") + row(() => "Unbreakableword").repeat(40);
   const page = await write(await create(`${table}\n\`\`\`\n${"x".repeat(300)}\n\`\`\``, "Wide"));
   const isWide = () => page.$eval("#paper", (paper) => paper.scrollWidth > paper.clientWidth);
   expect(!await isWide(), "the page scrolls sideways");
-  const pages = (await page.pdf({ format: "A4" })).toString("latin1").match(/\/Type\s*\/Page\b/g).length;
-  expect(pages > 1, "only what is on screen is printed");
+  expect(countPages(await page.pdf({ format: "A4" })) > 1, "only what is on screen is printed");
   await page.setViewportSize({ width: 640, height: 900 });
   await page.emulateMedia({ media: "print", colorScheme: "dark" });
   const printed = await page.evaluate(() => ({
@@ -410,12 +417,13 @@ async function hebrewListsAndTablesRunFromRightToLeft() {
 }
 
 async function japaneseIsComposedInABoldWordWhileAnotherPersonTypes() {
-  const name = await create("A **bold** word"), anna = await write(name), ben = await write(name, "Ben");
+  const name = await create("A **bold** word"), ben = await write(name, "Ben"), anna = await write(name);
   const { compose, commit } = await withInputMethod(anna);
   await select(anna, "bo", { after: true });
   await compose("に");
-  await select(ben, "word", { after: true });
-  await ben.keyboard.type(" by Ben");
+  await ben.$eval(TEXT, ({ editor: { view } }) => { // not with keys: in Firefox, they would take Anna's focus
+    for (const key of " by Ben") view.dispatch(view.state.tr.insertText(key, view.state.doc.content.size - 1));
+  });
   await until("the node has it", async () => (await markdownOf(name)).endsWith("by Ben"));
   await compose("にほ");
   await commit("日本");

@@ -65,7 +65,7 @@ struct round {
     uint32_t put_count;
     uint32_t late_count; // documents that are due, but were not indexed
     enum search_lag lag;
-    const struct principal *who; // NULL, or the person whose query follows this round
+    const struct principal *who; // whose query follows this round; NULL may view everything
     bool is_stale;               // a large document that they may view has to wait
 };
 
@@ -114,7 +114,7 @@ static bool is_due(const struct node *node, struct round *round, struct span nam
     if (now >> 16 != stamp >> 16 || age_ms >= SEARCH_REFRESH_MS_MAX ||
         (age_ms >= round->refresh_ms && age_ms >= large_ms))
         return true;
-    if (round->who && large_ms > SEARCH_REFRESH_MS)
+    if (large_ms > SEARCH_REFRESH_MS)
         round->is_stale |= principal_right(node, round->who, name) >= RIGHT_VIEW;
     return false;
 }

@@ -238,7 +238,7 @@ static bool collect_late_values(void *context, const struct weft_rich_note *note
     struct weft_buffer *list = search->list;
     const struct weft_epoch *epoch = &search->room->head.epoch;
     bool sets_root = note->in_force && note->kind == WEFT_RUN_NOTES && note->form == WEFT_NOTE_SET &&
-                     note->from.id.agent == WEFT_ID_ROOT.agent;
+                     note->from.id.seq == WEFT_ID_ROOT.seq;
     if (!sets_root || includes(search->from, note->id))
         return true;
     for (size_t i = 0; i < note->values.count; i++) {

@@ -5,6 +5,8 @@ import { createRequire } from "node:module";
 
 const { firefox } = createRequire(new URL("../../../src/web/package.json", import.meta.url))("playwright-core");
 
+let active = null; // the page whose window has the focus
+
 // Runs in the browser's own window. tab: the browsing context of a page.
 function input(tab, text, done) {
   const window = tab.topChromeWindow;
@@ -37,13 +39,24 @@ async function completePage(page, { hasTouch }) {
         .getBrowsingContextById("${context}"), ...${JSON.stringify(values)})` });
     if (exceptionDetails) throw new Error(exceptionDetails.text);
   };
+  // Only one window has the focus, so a page takes it when it gets input.
+  const send = session.send.bind(session);
+  const activate = async () => {
+    if (active !== page) await send("browsingContext.activate", { context });
+    active = page;
+  };
+  session.send = async (method, parameters) => {
+    if (method === "input.performActions") await activate();
+    return send(method, parameters);
+  };
+  active = page;
   const override = (values) => call((tab, all) => void Object.assign(tab, all), values);
   if (hasTouch) await override({ inRDMPane: true, touchEventsOverride: "enabled" });
   rawTouchscreen.tap = (progress, x, y) => session.send("input.performActions", { context, actions: [{
     type: "pointer", id: "finger", parameters: { pointerType: "touch" },
     actions: [{ type: "pointerMove", x, y }, { type: "pointerDown", button: 0 }, { type: "pointerUp", button: 0 }] }] });
   return Object.assign(page, {
-    compose: (text) => call(input, text, false),
+    compose: (text) => activate().then(() => call(input, text, false)),
     commit: (text) => call(input, text, true),
     async emulateMedia({ colorScheme, media }) {
       await override({ prefersColorSchemeOverride: colorScheme ?? "none", mediumOverride: media ?? "" });
