@@ -71,7 +71,8 @@ async function aScreenshotPastedOfflineReachesColleaguesAndViewLinksOnly() {
   await switchOffline(page);
   const other = await colleague("Chen", "write", "offline");
   await other.waitForSelector(".image .missing:text('arrived')");
-  assert.deepEqual(await other.$eval(".missing", (box) => [box.offsetWidth, box.offsetHeight]), [300, 200]);
+  assert.deepEqual(await other.$eval(".image", ({ firstChild: box }) => // each retry replaces the box
+    [box.offsetWidth, box.offsetHeight]), [300, 200]);
   assert.notEqual(await page.textContent("#state"), "Saved");
   release();
   await page.waitForSelector("#state:text-is('Saved')");

@@ -256,7 +256,8 @@ static struct round run_round(struct node *node, uint64_t refresh_ms, const stru
     struct search_feed *feed = &node->requests.search;
     struct search_status status = feed->index->status(feed->index);
     struct round round = {.end_ms = node->clock->now_ms(node->clock) + SEARCH_ROUND_MS,
-                          .refresh_ms = refresh_ms, .who = who};
+                          .refresh_ms = refresh_ms,
+                          .who = who};
     feed->state = status.state;
     if (status.state != SEARCH_READY)
         return round;
@@ -294,7 +295,8 @@ void search_update(struct node *node)
         return;
     feed->round_ms = node->now_ms;
     run_round(node,
-              node->now_ms < feed->eager_until_ms ? SEARCH_REFRESH_MS : SEARCH_REFRESH_IDLE_MS, NULL);
+              node->now_ms < feed->eager_until_ms ? SEARCH_REFRESH_MS : SEARCH_REFRESH_IDLE_MS,
+              NULL);
 }
 
 // ----------------------------------------------------------------------------------------- queries

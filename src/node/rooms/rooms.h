@@ -212,9 +212,9 @@ struct yjs_task {
 
 /// See yjs_log.h.
 struct yjs_logs {
-    struct weft_buffer tasks; // struct yjs_task, earliest first
+    struct weft_buffer tasks;       // struct yjs_task, earliest first
     struct weft_buffer late_values; // for span_next(): name, epoch, key and JSON of each
-    bool searched;            // all logs with recovery copies have been queued
+    bool searched;                  // all logs with recovery copies have been queued
     size_t search_size;
     uint8_t search[RECORD_NAME_BYTES_MAX + 1]; // the key at which that search continues
 };

@@ -8,6 +8,7 @@
 #include <xxhash.h>
 
 #include "codec/version.h"
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/basics/idmap.h"
 #include "node/basics/yjs.h"
@@ -237,8 +238,8 @@ static bool collect_late_values(void *context, const struct weft_rich_note *note
     struct late_search *search = context;
     struct weft_buffer *list = search->list;
     const struct weft_epoch *epoch = &search->room->head.epoch;
-    bool sets_root = note->in_force && note->kind == WEFT_RUN_NOTES && note->form == WEFT_NOTE_SET &&
-                     note->from.id.seq == WEFT_ID_ROOT.seq;
+    bool sets_root = note->in_force && note->kind == WEFT_RUN_NOTES &&
+                     note->form == WEFT_NOTE_SET && note->from.id.seq == WEFT_ID_ROOT.seq;
     if (!sets_root || includes(search->from, note->id))
         return true;
     for (size_t i = 0; i < note->values.count; i++) {

@@ -50,6 +50,9 @@ async function completePage(page, { hasTouch }) {
     return send(method, parameters);
   };
   active = page;
+  // Playwright ignores a download that is no navigation.
+  for (const step of ["WillBegin", "End"])
+    session.prependListener(`browsingContext.download${step}`, (event) => (event.navigation ??= event.url));
   const override = (values) => call((tab, all) => void Object.assign(tab, all), values);
   if (hasTouch) await override({ inRDMPane: true, touchEventsOverride: "enabled" });
   rawTouchscreen.tap = (progress, x, y) => session.send("input.performActions", { context, actions: [{
@@ -81,7 +84,8 @@ export async function launchFirefox(options) {
   browser.newContext = async ({ permissions, ...device } = {}) => {
     const context = await newContext(device), newPage = context.newPage.bind(context);
     await context.addInitScript(allowClipboardData);
-    return Object.assign(context, { newPage: async () => completePage(await newPage(), device) });
+    return Object.assign(context, { newPage: async () => completePage(await newPage(), device),
+      grantPermissions() {} }); // a preference opens the clipboard
   };
   return browser;
 }
