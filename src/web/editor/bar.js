@@ -52,6 +52,9 @@ export function beginBar(sheet) {
   document.querySelector(".bar").addEventListener("mousedown", (event) => {
     if (event.target !== $("title_field")) event.preventDefault();
   });
+  // These two stand above a phone's toolbar. If the text lost the focus, they would move away in the middle of a tap.
+  for (const id of ["notices", "me_card"])
+    $(id).addEventListener("mousedown", (event) => event.target.closest("button") && event.preventDefault());
   $("paper").addEventListener("scroll", ({ target }) => $("sheet").classList.toggle("scrolled", target.scrollTop > 0),
     { capture: true, passive: true });
   for (const [id, card] of [["state", "saved_card"], ["crowd", "people_card"], ["menu", "menu_card"]])
