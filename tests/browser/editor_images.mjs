@@ -2,7 +2,8 @@
 // Images, downloads and imports in the editor, on a node with access control.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
-import { becomes, colleague, inspect, leave, node, PHONE, request, runWithTeam, visit, weft } from "./support/team.mjs";
+import { becomes, colleague, inspect, IS_PHONE, leave, node, PHONE, request, runWithTeam, visit, weft }
+  from "./support/team.mjs";
 
 const TEXT = "#paper .text[contenteditable=true]";
 const RICH = { Accept: "application/vnd.weft.rich+json" };
@@ -181,7 +182,7 @@ async function aSelectedImageHasTools() {
   await page.waitForSelector(`${TEXT}:focus img[alt='A box']`);
   await page.keyboard.press("Enter");
   await page.getByRole("button", { name: "Medium" }).click();
-  await becomes(stored, [["A box", 340, 227]]);
+  await becomes(stored, [IS_PHONE ? ["A box", 175, 117] : ["A box", 340, 227]]);
   const [file] = await Promise.all([page.waitForEvent("download"), page.click(".image-card >> text=Download")]);
   assert.deepEqual([file.suggestedFilename(), await readFile(await file.path())], ["A box.png", bytes]);
   await page.click(".image-card >> text=Delete");

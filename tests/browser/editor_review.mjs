@@ -3,8 +3,9 @@
 import { withInputMethod } from "./support/browser.mjs";
 import { until } from "./support/cluster.mjs";
 import { diagnostic, expect } from "./support/tap.mjs";
-import { becomes, colleague, inspect, leave, openFromBar, PHONE, request, runWithTeam, setOffline, TEXT, visit, weft }
-  from "./support/team.mjs";
+import {
+  becomes, colleague, inspect, IS_PHONE, leave, openFromBar, PHONE, request, runWithTeam, setOffline, TEXT, visit, weft,
+} from "./support/team.mjs";
 
 const BOOKING = `From March, members book rooms **online** instead of on the paper list. The form will be made \
 available to everyone on the first Monday of the month.
@@ -23,6 +24,7 @@ available to everyone on the first Monday of the month.
 | Hall | 60 | €400 |
 `;
 const CONFLICT = ".notice:has-text('The old text was kept.')";
+const NO_MARGIN = "it uses the cards beside the text";
 const OPEN = "#cards .card.open";
 
 const markdownOf = async (name) => (await request(name, "", { headers: { Accept: "text/markdown" } })).text();
@@ -74,6 +76,7 @@ async function comment(page, words, body) {
 }
 
 async function chooseMode(page, mode) {
+  await page.$eval(TEXT, ({ editor }) => editor.view.focus()); // only then does a phone show the toolbar
   await page.click("#mode");
   await press(page, mode, "dialog[open]");
   await page.waitForSelector(`#mode[value=${mode.toLowerCase()}]`);
@@ -97,7 +100,8 @@ async function aReviewGoesFromCommentToResolutionAndSurvivesARestore() {
   await chooseMode(chen, "Suggesting");
   await select(chen, "will be made available to everyone");
   await chen.keyboard.type("opens");
-  await anna.waitForSelector("#cards >> text=Replace will be made available to everyone with opens");
+  await anna.waitForSelector("#cards >> text=Replace will be made available to everyone with opens",
+    { state: IS_PHONE ? "attached" : "visible" });
   await anna.waitForSelector("#comments.new:has-text('3')");
   expect(await anna.locator(".reviewed").count() === 0, "the text moved under her hands");
   await becomes(() => markdownOf("booking"), BOOKING);
@@ -122,8 +126,10 @@ async function aReviewGoesFromCommentToResolutionAndSurvivesARestore() {
   await inspect(chen, "review");
   const boxes = await chen.$$eval("#cards .card, .commented.open", (all) =>
     all.map((each) => each.getBoundingClientRect().toJSON()));
-  expect(Math.abs(boxes[0].top - boxes[2].top) < 24 && boxes[1].bottom < boxes[2].top && boxes[2].bottom < boxes[3].top,
-    `the cards are at ${JSON.stringify(boxes)}`);
+  const [text, before, open, after] = boxes;
+  expect(IS_PHONE ? text.bottom <= open.top
+    : Math.abs(text.top - open.top) < 24 && before.bottom < open.top && open.bottom < after.top,
+  `the cards are at ${JSON.stringify(boxes)}`);
   await anna.click("#comments");
   await anna.waitForSelector("#review >> text=three days");
   await inspect(anna, "review-list");
@@ -151,6 +157,7 @@ async function aReviewGoesFromCommentToResolutionAndSurvivesARestore() {
 }
 
 async function aGuestCommentsWithTheKeyboardAndTheThreadOutlivesItsText() {
+  if (IS_PHONE) return NO_MARGIN;
   const [anna] = await create("thread", "The naïve plan is final.\n\nMore follows.\n", ["Anna", "write"]);
   const guest = await visit(weft("link", "thread", "comment"), { permissions: ["clipboard-read"] });
   await guest.waitForSelector("#reading >> text=Can comment");
@@ -341,6 +348,7 @@ async function aCommenterOnAPhoneAddsAComment() {
 }
 
 async function twoPeopleSuggestAndDecideAtOnce() {
+  if (IS_PHONE) return NO_MARGIN;
   const pages = await create("both", "red and green\n", ["Anna", "write"], ["Chen", "write"]), [anna, chen] = pages;
   const apart = async (act, wanted) => {
     await setOffline(chen, true);
@@ -386,6 +394,7 @@ async function twoPeopleSuggestAndDecideAtOnce() {
 }
 
 async function ofHundredsOfCommentsOnlyTheNearOnesHaveCards() {
+  if (IS_PHONE) return NO_MARGIN;
   const post = (from) => request("many", "/comments",
     { method: "POST", body: JSON.stringify({ from, to: from + 1, body: `Number ${from}.` }) });
   await create("many", `${"x".repeat(310)}\n`);
@@ -403,6 +412,7 @@ async function ofHundredsOfCommentsOnlyTheNearOnesHaveCards() {
 }
 
 async function aHalfWrittenReplyOutlivesItsSuggestion() {
+  if (IS_PHONE) return NO_MARGIN;
   const [anna, chen] = await create("draft", "one two\n", ["Anna", "write"], ["Chen", "write"]);
   await chooseMode(chen, "Suggesting");
   await select(chen, "two", 3);

@@ -5,8 +5,9 @@ import { randomName } from "../../src/web/editor/titles.js";
 import { BROWSER, withInputMethod } from "./support/browser.mjs";
 import { until } from "./support/cluster.mjs";
 import { diagnostic, expect } from "./support/tap.mjs";
-import { becomes, colleague, inspect, leave, node, openFromBar, PHONE, request, runWithTeam, setOffline, visit, weft }
-  from "./support/team.mjs";
+import {
+  becomes, colleague, inspect, IS_PHONE, leave, node, openFromBar, PHONE, request, runWithTeam, setOffline, visit, weft,
+} from "./support/team.mjs";
 
 const TEXT = "#paper .text[contenteditable=true]";
 const PAGE_BYTES_MAX = 330 * 1024; // with Brotli, until a rich document can be edited
@@ -59,6 +60,7 @@ async function write(name, who = "Anna", options = {}) {
   const page = await colleague(who, "write", name, options);
   await page.waitForSelector(TEXT);
   await page.waitForSelector("#state[data-tone=good]", { state: "attached" });
+  if (IS_PHONE) await page.$eval(TEXT, ({ editor }) => editor.view.focus()); // a phone waits for a tap
   return page;
 }
 
@@ -402,7 +404,7 @@ async function hebrewListsAndTablesRunFromRightToLeft() {
   const boxOf = (selector) => page.locator(`${TEXT} ${selector}`).first().boundingBox();
   await page.waitForSelector(`${TEXT} th >> text=מחיר`);
   const [outer, inner, first, second] = await Promise.all(["input", "ul ul input", "th", "th + th"].map(boxOf));
-  expect(outer.x > inner.x + 12 && inner.x > 640, `the boxes are at ${outer.x} and ${inner.x}`);
+  expect(outer.x > inner.x + 12 && inner.x > page.viewportSize().width / 2, `the boxes are at ${outer.x} and ${inner.x}`);
   expect(first.x > second.x, "the first column is on the left");
   expect(await page.$eval(`${TEXT} > p`, (english) => getComputedStyle(english).direction) === "ltr",
     "English turned, too");
@@ -490,7 +492,8 @@ async function everyViewIsAccessible() {
   await select(page, "on a phone", { after: true });
   await page.waitForSelector(".weft-names >> text=Berta");
   await berta.waitForSelector(".weft-names >> text=A");
-  await page.waitForSelector("#outline [aria-current=true] >> text=Room booking");
+  await page.waitForSelector(IS_PHONE ? "#outline button" : "#outline [aria-current=true] >> text=Room booking",
+    { state: "attached" });
   await inspect(page, "editor");
   await inspect(berta, "editor-phone");
   await select(page, "Workshops", { after: true });
@@ -516,9 +519,11 @@ async function allHeadingsAreInTheOutlineAndTheAccessibilityTree() {
     : (await (await page.context().newCDPSession(page)).send("Accessibility.getFullAXTree")).nodes
       .filter(({ role, name }) => role?.value === "heading" && /^Part/.test(name.value));
   expect(headings.length === 60, `${headings.length} headings`);
-  await page.click("#outline >> text=Part 20");
-  await page.waitForSelector("#outline [aria-current=true] >> text=Part 20");
-  await page.setViewportSize({ width: 800, height: 600 });
+  if (!IS_PHONE) {
+    await page.click("#outline >> text=Part 20");
+    await page.waitForSelector("#outline [aria-current=true] >> text=Part 20");
+    await page.setViewportSize({ width: 800, height: 600 });
+  }
   await page.click("#menu");
   await page.click("#menu_outline");
   await choose(page, "Part 40");
