@@ -11,8 +11,8 @@
 /// Notes an edit that was made at this node. Only such edits lead to a renewal, so that nodes
 /// rarely renew a log at the same time.
 void yjs_log_edited(struct node *node, struct room *room);
-/// Remembers the changes of a log's title and trash flag that a renewal leaves out, so that they are
-/// made again. Call it while the room still has the old document, which need not be a log.
+/// Remembers the changes of a log's title and trash flag that a renewal leaves out, so that they
+/// are made again. Call it while the room still has the old document, which need not be a log.
 /// @param from The version with which the next epoch begins.
 void yjs_log_renewing(struct node *node, const struct room *room, struct span from);
 /// Notes that a recovery copy of a document was staged. The document need not be a log.
