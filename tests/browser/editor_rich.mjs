@@ -404,7 +404,8 @@ async function hebrewListsAndTablesRunFromRightToLeft() {
   const boxOf = (selector) => page.locator(`${TEXT} ${selector}`).first().boundingBox();
   await page.waitForSelector(`${TEXT} th >> text=מחיר`);
   const [outer, inner, first, second] = await Promise.all(["input", "ul ul input", "th", "th + th"].map(boxOf));
-  expect(outer.x > inner.x + 12 && inner.x > page.viewportSize().width / 2, `the boxes are at ${outer.x} and ${inner.x}`);
+  expect(outer.x > inner.x + 12 && inner.x > page.viewportSize().width / 2,
+    `the boxes are at ${outer.x} and ${inner.x}`);
   expect(first.x > second.x, "the first column is on the left");
   expect(await page.$eval(`${TEXT} > p`, (english) => getComputedStyle(english).direction) === "ltr",
     "English turned, too");

@@ -57,7 +57,8 @@ async function completePage(page, { hasTouch }) {
   if (hasTouch) await override({ inRDMPane: true, touchEventsOverride: "enabled" });
   rawTouchscreen.tap = (progress, x, y) => session.send("input.performActions", { context, actions: [{
     type: "pointer", id: "finger", parameters: { pointerType: "touch" },
-    actions: [{ type: "pointerMove", x, y }, { type: "pointerDown", button: 0 }, { type: "pointerUp", button: 0 }] }] });
+    actions: [{ type: "pointerMove", x, y }, { type: "pointerDown", button: 0 }, { type: "pointerUp", button: 0 }],
+  }] });
   return Object.assign(page, {
     compose: (text) => activate().then(() => call(input, text, false)),
     commit: (text) => call(input, text, true),
