@@ -37,8 +37,8 @@ struct store_lmdb_file {
 
 /// The root record of a tree, from a meta page or the main tree.
 struct store_lmdb_tree {
-    uint16_t flags;
-    uint16_t depth;
+    uint32_t flags; // wider than in the file, so that no padding disturbs memcmp()
+    uint32_t depth;
     uint64_t branch_pages;
     uint64_t leaf_pages;
     uint64_t overflow_pages;
