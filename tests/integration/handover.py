@@ -68,6 +68,23 @@ def there_and_back():
             expect_text(node, MOVING[1], "changed at b")
 
 
+def redirects_avoid_dead_nodes():
+    """without a proxy, a node stops sending people to a node of another shard that has died"""
+    with Cluster(0) as cluster:
+        (a,), b = cluster.add_shard("a"), cluster.add_shard("b", 2)
+        start_filled(cluster, a)
+        cluster.move(UPPER, "b")
+
+        def target():
+            location = a.get(a.document(MOVING[0])).headers["Location"]
+            return next(node for node in b if location.startswith(node.url + "/"))
+
+        dead = target()
+        dead.kill()
+        wait_until(lambda: target() is not dead, 60, "a redirect to the other node")
+        expect_text(target(), MOVING[0], MOVING[0])
+
+
 def compacting_removes_old_copies():
     """weft compact removes old copies from the disk, and they all come back when their slots return"""
     def old_copies(node):
@@ -171,5 +188,6 @@ def directory_keeps_its_shard():
             raise Failed(f"exit {result.returncode}: {result.stderr!r}")
 
 
-run(there_and_back, compacting_removes_old_copies, late_edits, restored_from_before_the_move,
+run(there_and_back, redirects_avoid_dead_nodes,
+    compacting_removes_old_copies, late_edits, restored_from_before_the_move,
     new_node_waits_for_its_shard, directory_keeps_its_shard)

@@ -19,7 +19,7 @@
 
 struct shard {
     char name[SHARD_NAME_BYTES_MAX + 1];
-    char url[PEER_NAME_BYTES_MAX + 1]; // of its node that started last; empty: none has registered
+    char url[PEER_NAME_BYTES_MAX + 1]; // of one of its nodes; empty: none has registered
     struct slot_set served;
     struct slot_set incoming; // that it copies from the shard that serves them
     struct slot_set draining; // of which it may have edits that their shard lacks

@@ -124,6 +124,26 @@ static void replace(struct node *node, struct contact *contact)
     }
 }
 
+void contacts_choose_urls(struct node *node)
+{
+    struct shard_map *map = node->access.map;
+    struct shard_line line;
+    for (struct rule_range lines = shard_map_lines(node); shard_map_next_line(&line, &lines);) {
+        const struct shard *shard = shard_map_find(node, line.shard);
+        if (!shard || line.kind != SHARD_LINE_NODE)
+            continue;
+        const struct contact *contact = contacts_find(node, line.shard);
+        bool answers = contact ? contact->member.met &&
+                                     span_is(line.address, contact->member.pull_address)
+                               : span_is(line.address, node->pull_address);
+        if (answers) {
+            char *url = map->shards[shard - map->shards].url;
+            memcpy(url, line.url.data, line.url.size);
+            url[line.url.size] = '\0';
+        }
+    }
+}
+
 void contacts_request_status(struct node *node, struct contact *contact)
 {
     struct peer_message request = {.type = PEER_PULL_SHARD};
@@ -153,6 +173,7 @@ void contacts_status(struct node *node, struct contact *contact, const struct pe
     contact->process = message->self.incarnation;
     contact->held = message->slots;
     contact->released = message->released;
+    contacts_choose_urls(node);
 }
 
 void contacts_run(struct node *node)

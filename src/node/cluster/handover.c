@@ -157,6 +157,7 @@ static bool next_stranger(struct shard_line *line_out, const struct node *node,
 void handover_map_changed(struct node *node)
 {
     struct shard_line line;
+    contacts_choose_urls(node);
     if (node->cluster.identity.renewing && !node->cluster.handover.is_registered)
         return; // the lines are still those of the cluster that this one was copied from
     for (struct rule_range lines = shard_map_lines(node); next_stranger(&line, node, &lines);)
