@@ -66,7 +66,7 @@ groups:
       summary: "{{ $labels.instance }} cannot apply some edits of another node"
       runbook: "Search the log for `document_incomplete`. Usually this node is older than the others: upgrade it."
   - alert: WeftNotLinked
-    expr: weft_peers < weft_members or weft_members + 1 < scalar(count(up{job="weft"} == 1))
+    expr: weft_peers < weft_members or weft_members + 1 < on (job, shard) group_left count by (job, shard) (up == 1)
     for: 1m
     labels: {severity: ticket}
     annotations:
@@ -128,14 +128,14 @@ groups:
         Free some space, or enlarge the disk. Erasing, compacting and downloading a backup each need room for a copy
         of the data. When the disk is full, the node stops accepting edits.
   - alert: WeftNoBackup
-    expr: time() - max by (job) (weft_backup_timestamp_seconds) > 36 * 3600
+    expr: time() - max by (job, shard) (weft_backup_timestamp_seconds) > 36 * 3600
     for: 1h
     labels: {severity: ticket}
     annotations:
-      summary: "No node has been backed up for 36 hours"
+      summary: "No node{{ with $labels.shard }} of shard {{ . }}{{ end }} has been backed up for 36 hours"
       runbook: >-
-        Look at the job that runs `weft backup`, or set one up. A backup of one node is enough. Snapshots of the disk
-        do not count here; if you rely on them, remove this alert.
+        Look at the job that runs `weft backup`, or set one up. A backup of one node of each shard is enough.
+        Snapshots of the disk do not count here; if you rely on them, remove this alert.
   - alert: WeftCertificateExpires
     expr: (weft_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400
     for: 10m

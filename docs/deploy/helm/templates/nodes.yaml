@@ -43,7 +43,11 @@ spec:
     matchLabels: {app: {{ $name }}}
   template:
     metadata:
-      labels: {app: {{ $name }}{{ if int $.Values.shards }}, cluster: {{ $.Release.Name }}{{ end }}}
+      {{- if int $.Values.shards }}
+      labels: {app: {{ $name }}, cluster: {{ $.Release.Name }}, shard: {{ quote $shard }}}
+      {{- else }}
+      labels: {app: {{ $name }}}
+      {{- end }}
       annotations:
         prometheus.io/scrape: "true"
         prometheus.io/port: "9340"
