@@ -133,9 +133,9 @@ void contacts_choose_urls(struct node *node)
         if (!shard || line.kind != SHARD_LINE_NODE)
             continue;
         const struct contact *contact = contacts_find(node, line.shard);
-        bool answers = contact ? contact->member.met &&
-                                     span_is(line.address, contact->member.pull_address)
-                               : span_is(line.address, node->pull_address);
+        bool answers =
+            contact ? contact->member.met && span_is(line.address, contact->member.pull_address)
+                    : span_is(line.address, node->pull_address);
         if (answers) {
             char *url = map->shards[shard - map->shards].url;
             memcpy(url, line.url.data, line.url.size);
