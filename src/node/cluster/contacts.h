@@ -23,7 +23,7 @@ void contacts_heartbeat(struct node *node, const struct peer_message *heartbeat)
 /// Adds and removes contacts as the map says, and replaces those that have failed.
 void contacts_run(struct node *node);
 /// Gives each shard in the map the URL of a node that answers: its contact, or this node. Without a
-/// proxy, the nodes of a shard have different URLs, and people must not be sent to one that is down.
+/// proxy, the nodes of a shard have different URLs, and redirects must avoid those that are down.
 void contacts_choose_urls(struct node *node);
 /// Asks a contact about its slots. `contact->asking` is true until it has answered.
 void contacts_request_status(struct node *node, struct contact *contact);

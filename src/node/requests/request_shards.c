@@ -4,7 +4,7 @@
 //   a request about        is answered by
 //   one document           the shard that serves it, whatever the path says
 //   the access list        any shard
-//   all documents          the shard in /shard/NAME/; without that, the one that serves all slots
+//   all documents          the shard in /shard/NAME/; without that, this one if it serves all slots
 //   anything else          the shard in /shard/NAME/; without that, any shard
 #include "base/spans.h"
 #include "node/access/shard_map.h"
@@ -103,13 +103,11 @@ bool request_redirect(struct node *node, struct request_id id, const struct requ
     if (params->endpoint->flags & ENDPOINT_ACCESS_LIST)
         return false;
     struct span name = params->shard;
-    if (map && expects_everything(params)) {
-        const struct shard *first = &map->shards[map->shard_of[0]];
-        if (slot_set_count(first->served) < SLOT_COUNT) {
-            refuse_sharded(node, id);
-            return true;
-        }
-        name = span_of_text(first->name);
+    // This is no redirect even if one other shard serves everything. The node there may have
+    // another map, and below its prefix it would answer with a part, which looks like the whole.
+    if (map && expects_everything(params) && slot_set_count(map->served) < SLOT_COUNT) {
+        refuse_sharded(node, id);
+        return true;
     }
     if (name.size == 0 || span_is(name, node->shard))
         return false;

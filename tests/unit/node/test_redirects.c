@@ -158,7 +158,7 @@ Test(redirects, a_list_covers_one_shard_and_never_passes_for_the_whole)
     cr_assert_eq(request_at(rig, "b", &endpoint_compact_store), 307);
     cr_assert_eq(request_at(rig, "", &endpoint_list_members), 200);
     assign(rig, "0-1023", "b");
-    cr_assert_eq(request_at(rig, "", &endpoint_list_documents), 307);
+    cr_assert_eq(request_at(rig, "", &endpoint_list_documents), 409);
 }
 
 Test(redirects, streams_end_when_their_documents_move)
