@@ -74,7 +74,7 @@ PARTS = {
     "worst": (60, "build/bench/bench_worst", "", "500", worst_lines),
     "crowd": (2, "build/bench/bench_crowd", "", "50", crowd_lines),
     "gossip": (3, "build/tests/sim/sim_cost", "", "2 3", markdown_tables),
-    "scaling": (240, "tests/sim/cost_shards.py build/tests/sim/sim_cost", "", "100", markdown_tables),
+    "scaling": (300, "tests/sim/cost_shards.py build/tests/sim/sim_cost", "", "100", markdown_tables),
 }
 COUNTS = {"crowd", "gossip", "scaling"}  # parts that take no times, and so need no quiet machine
 
@@ -148,10 +148,11 @@ def run(name, folder, quick):
 def main():
     parser = argparse.ArgumentParser(prog="./dev bench all", description=__doc__.partition("\n")[0], epilog=(
         "Parts, and seconds on two cores: " + ", ".join(f"{name} {part[0]}" for name, part in PARTS.items())))
-    parser.add_argument("parts", nargs="*", metavar="PART", help="default: all; `none` only builds, and updates docs")
+    parser.add_argument("parts", nargs="*", metavar="PART", help="default: all but scaling; `none` only builds")
     parser.add_argument("--quick", action="store_true", help=f"try each part briefly, and write to {QUICK_FOLDER}")
     arguments = parser.parse_args()
-    names = [name for name in arguments.parts or PARTS if name != "none"]
+    usual = [name for name in PARTS if name != "scaling"]  # valgrind takes long
+    names = [name for name in arguments.parts or usual if name != "none"]
     if set(names) - set(PARTS):
         parser.error(f"the parts are {', '.join(PARTS)}")
     os.chdir(report.ROOT)
