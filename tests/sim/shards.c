@@ -117,6 +117,24 @@ static void restore_shard(void *context, uint64_t shard, uint64_t b, void *owned
     }
 }
 
+static void compacted(void *context, uint64_t tag, const struct sim_request_result *result)
+{
+    (void)tag;
+    world_note(context, "n%u answers the compaction: %u", result->slot, result->status);
+}
+
+/// Asks a node to remove its old copies of documents that have moved away.
+static void compact(void *context, uint64_t a, uint64_t b, void *owned)
+{
+    struct sim_node *node = context;
+    (void)a;
+    (void)b;
+    (void)owned;
+    if (!node->cluster->quiet)
+        sim_request_send(node, &(struct request_params){.endpoint = &endpoint_compact_store},
+                         compacted, &node->cluster->world, 0);
+}
+
 static void back_up_shard(struct cluster *cluster, uint32_t shard)
 {
     for (uint32_t i = 0; i < cluster->node_count; i++)
@@ -173,6 +191,9 @@ static void move_some(void *context, uint64_t a, uint64_t b, void *owned)
     } else if (kind == 5 && cluster->node_count < SIM_NODES_MAX) {
         add_node(cluster, target);
     }
+    // Only if no disk will be lost, because old copies are what a shard then recovers from.
+    for (uint32_t i = 0; !plan->restores && !plan->empties && !plan->rot && i < plan->node_count; i++)
+        world_after(world, world_random(world, MOVE_US_MAX), compact, cluster->nodes[i], 0, 0, NULL);
     move_document(cluster, document, target, NULL);
     world_after(world, world_random(world, MOVE_US_MAX), move_some, cluster, 0, 0, NULL);
 }

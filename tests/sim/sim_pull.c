@@ -49,6 +49,7 @@ static void step_reply(struct pull *pull, enum weft_status status, struct span b
                (double)world->now_us / 1e6, pull->asker->slot, (unsigned long long)pull->ticket,
                weft_status_text(status), bytes.size, bytes.size > 1 ? bytes.data[1] : 0);
     pull->done = true;
+    pull->asker->pull_count--;
     sim_node_step(pull->asker, &(struct node_event){.kind = NODE_PULL_RESPONSE,
                                                     .ticket = pull->ticket,
                                                     .status = status,
@@ -119,9 +120,7 @@ void sim_pull_ask(struct sim_node *node, uint64_t ticket, struct span address, s
                (double)world->now_us / 1e6, node->slot, (int)address.size,
                (const char *)address.data, question.size, (unsigned long long)ticket,
                question.size > 1 ? question.data[1] : 0);
-    uint32_t under_way = 1;
-    for (const struct pull *p = network->pulls; p != NULL; p = p->next)
-        under_way += !p->done && p->asker == node && p->asker_boot == node->boot ? 1 : 0;
+    uint32_t under_way = ++node->pull_count;
     if (question.size > QUESTION_BYTES_MAX || under_way > PULLS_MAX)
         world_fail(world, "n%u asks %zu bytes, pull %u under way", node->slot, question.size,
                    under_way);
@@ -184,6 +183,7 @@ void sim_pull_check(const struct sim_node *node)
 
 void sim_pull_forget(struct sim_node *node)
 {
+    node->pull_count = 0;
     while (node->owed != NULL) {
         struct owed *next = node->owed->next;
         free(node->owed);
