@@ -380,6 +380,7 @@ void fault_plan_shard(struct fault_plan *plan, uint64_t seed)
     plan->shard_count = 2 + (uint32_t)(random_next(&stream) % 2);
     plan->node_count =
         plan->shard_count + (uint32_t)(random_next(&stream) % (2 * plan->shard_count + 1));
+    plan->forgetful = seed % 2 == 1;
     plan->duration_us += SHARDS_ORIGIN_US;
 }
 

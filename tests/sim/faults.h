@@ -50,6 +50,7 @@ struct fault_plan {
     bool notes;     // clients write marks and comments
     bool undeletes; // recovery copies are put back
     bool renews;    // documents begin anew with their text, also at two nodes at once
+    bool forgetful; // clients drop a document that moves, so only nodes can carry its edits over
     bool rot;       // records on the first node's disk are damaged; all other disks stay whole
     uint32_t node_count;
     uint32_t shard_count; // 0: nodes know nothing of shards

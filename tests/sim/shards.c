@@ -192,8 +192,10 @@ static void move_some(void *context, uint64_t a, uint64_t b, void *owned)
         add_node(cluster, target);
     }
     // Only if no disk will be lost, because old copies are what a shard then recovers from.
-    for (uint32_t i = 0; !plan->restores && !plan->empties && !plan->rot && i < plan->node_count; i++)
-        world_after(world, world_random(world, MOVE_US_MAX), compact, cluster->nodes[i], 0, 0, NULL);
+    for (uint32_t i = 0; !plan->restores && !plan->empties && !plan->rot && i < plan->node_count;
+         i++)
+        world_after(world, world_random(world, MOVE_US_MAX), compact, cluster->nodes[i], 0, 0,
+                    NULL);
     move_document(cluster, document, target, NULL);
     world_after(world, world_random(world, MOVE_US_MAX), move_some, cluster, 0, 0, NULL);
 }

@@ -345,6 +345,10 @@ static void on_moved(struct sim_room *room, const struct wire_message *message)
     if (message->number != WIRE_NONE) // the room is still open
         sim_client_send(room->client,
                         &(struct wire_message){.type = WIRE_LEAVE, .room = room->number_of_room});
+    if (cluster->plan.forgetful) {
+        sim_former_finish(&room->former);
+        sim_room_create_document(room, &(struct weft_epoch){0});
+    }
     sim_client_redirect(room, shard);
 }
 

@@ -65,7 +65,7 @@ struct sim_node {
     struct connection *connections[SIM_SLOTS_MAX];
     uint32_t generations[SIM_SLOTS_MAX];
     struct request *requests; // that wait for an answer
-    uint32_t pull_count; // its own questions that are under way
+    uint32_t pull_count;      // its own questions that are under way
     struct owed *owed;        // pull answers that it may give
 };
 
