@@ -51,7 +51,7 @@ bool old_copies_remove(struct node *node, struct request_id id, const struct req
     if (!old->request)
         return true;
     if (old->stage != OLD_COPIES_COUNTED || old->count > 0)
-        journal_erase(node);
+        journal_prune_all(node);
     begin_stage(old, OLD_COPIES_DOCUMENTS);
     return true;
 }
@@ -62,6 +62,7 @@ static void end_removal(struct node *node, uint32_t code)
 {
     struct request *request = node->requests.old_copies.request;
     node->requests.old_copies.request = NULL;
+    node->requests.old_copies.has_removed &= code != 0;
     old_copies_recount(node);
     if (code || request->gone) {
         request_fail(node, request, code, NULL);
@@ -145,16 +146,23 @@ static enum weft_status scan(struct slice *slice)
 static bool may_remove(const struct node *node)
 {
     const struct storage *storage = &node->storage;
-    bool is_pruned = storage->pending->journal_low >= storage->journal_erase;
+    uint64_t low = storage->pending->journal_low; // on disk
+    bool is_pruned = low >= storage->journal_prune || low == storage->journal_next;
     return !storage->inflight && !storage->pending->failed && is_pruned && !compare_any(node) &&
            !search_is_busy(node);
 }
 
 static void remove_slice(struct node *node)
 {
+    struct old_copies *old = &node->requests.old_copies;
     struct slice slice = {.node = node, .finished = handover_finished(node)};
     enum weft_status status = scan(&slice);
-    if (slice.removed > 0) {
+    old->has_removed |= slice.removed > 0;
+    // A compaction that is already running may keep removed text in its free pages.
+    bool wipes = old->stage == OLD_COPIES_REMOVED && old->has_removed;
+    if (wipes && journal_put_meta(node, STORE_META_ERASED, 1))
+        journal_fail(node);
+    if (slice.removed > 0 || wipes) {
         // Until this is on disk, nobody may build on the records that the store still shows.
         room_lock_slots(node, slice.finished);
         compare_checkpoint_clear(node);

@@ -117,6 +117,7 @@ struct old_copies {
     struct record_key next;  // where the stage's scan continues
     uint64_t count;          // of documents and files; complete in OLD_COPIES_COUNTED
     uint64_t counted_ms;     // when the last slice was counted
+    bool has_removed;        // since the last removal that was complete
     struct request *request; // that waits for the removal; NULL: there is none
 };
 

@@ -167,8 +167,8 @@ void checkpoint_prune_journal(struct node *node, uint32_t checkpoints_max)
 {
     bool crowded = feeds_crowded(node); // feeds in the journal cannot be retired
     bool erases = node->storage.journal_low < node->storage.journal_erase;
-    if ((!journal_exceeds(node, JOURNAL_PRUNE_SHARE) && !crowded && !erases) ||
-        !journal_writable(node, NULL))
+    bool is_due = crowded || erases || node->storage.journal_low < node->storage.journal_prune;
+    if ((!journal_exceeds(node, JOURNAL_PRUNE_SHARE) && !is_due) || !journal_writable(node, NULL))
         return;
     struct prune prune = {.node = node,
                           .checkpoints_max = checkpoints_max,

@@ -194,6 +194,11 @@ void journal_fail(struct node *node)
     node->storage.pending->failed = true;
 }
 
+void journal_prune_all(struct node *node)
+{
+    node->storage.journal_prune = node->storage.journal_next;
+}
+
 void journal_erase(struct node *node)
 {
     node->storage.journal_erase = node->storage.journal_next;

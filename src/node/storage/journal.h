@@ -80,6 +80,8 @@ void journal_pruned(struct node *node, uint64_t low, uint64_t bytes, uint32_t en
 /// Notes that the journal and the store contain erased text. The entries are removed as soon as
 /// they are in snapshots, and the store wipes what was removed.
 void journal_erase(struct node *node);
+/// Has all entries so far removed soon, without rewriting the store's files.
+void journal_prune_all(struct node *node);
 /// Notes that an entry of a document is removed with the pending batch. Its number is kept until
 /// the batch is on disk: if the batch fails, the entry is still needed.
 WEFT_MUST_USE enum weft_status journal_list_pruned(struct node *node, struct document *document);

@@ -157,6 +157,7 @@ struct storage {
 
     uint64_t journal_next;  // number of the next entry
     uint64_t journal_low;   // nothing below it is in the journal
+    uint64_t journal_prune; // entries below it are removed soon, even if the journal is not full
     uint64_t journal_erase; // entries below it have erased text and are removed soon
     uint64_t journal_bytes;
     uint64_t journal_entries;
