@@ -156,6 +156,7 @@ def main():
     if set(names) - set(PARTS):
         parser.error(f"the parts are {', '.join(PARTS)}")
     os.chdir(report.ROOT)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     if set(names) - COUNTS and not arguments.quick and optimization() != "3":
         sys.exit("build/ is not a release build; run meson configure build --buildtype=release -Doptimization=3")
     folder = QUICK_FOLDER if arguments.quick else report.RESULTS
