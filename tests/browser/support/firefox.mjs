@@ -64,8 +64,8 @@ async function completePage(page, { hasTouch }) {
     commit: (text) => call(input, text, true),
     async emulateMedia({ colorScheme, media }) {
       await override({ prefersColorSchemeOverride: colorScheme ?? "none", mediumOverride: media ?? "" });
-      await page.waitForFunction((query) => matchMedia(query).matches,
-        `${media ?? "screen"} and (prefers-color-scheme: ${colorScheme ?? "light"})`);
+      await page.waitForFunction((query) => matchMedia(query).matches, // Firefox prints in the light scheme
+        media ?? `screen and (prefers-color-scheme: ${colorScheme ?? "light"})`);
     },
     async findAccessible(value, within) {
       const locate = async (locator, startNodes) =>
