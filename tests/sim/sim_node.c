@@ -358,6 +358,9 @@ void sim_node_empty(struct sim_node *node)
     node->disk = sim_disk_create(node);
     if (node->seed_count == 0 && node->cluster->node_count > 1)
         node->seeds[node->seed_count++] = node->slot == 0 ? 1 : 0; // it has forgotten the others
+    // Shard a must join another shard now, or it starts a new cluster when it loses all its disks.
+    if (node->cluster->plan.shard_count > 0 && node->shard == 0 && node->seed_count < SIM_SEEDS_MAX)
+        node->seeds[node->seed_count++] = 1;
     ledger_note_loss(&node->cluster->ledger, node->slot, 0);
     sim_join_begin(node);
     world_note(&node->cluster->world, "n%u loses its directory", node->slot);
