@@ -389,7 +389,7 @@ static const struct layout {
      6,
      {MESSAGE(response, response), MESSAGE(self.incarnation, pack_kind_u64),
       MESSAGE(cluster, cluster_ids_kind), MESSAGE(shard, shard), MESSAGE(slots, record_kind_slots),
-      MESSAGE(released, record_kind_slots)}},
+      MESSAGE(released, record_kind_slots), MESSAGE(flags, pack_kind_u32)}},
 };
 
 /// Returns NULL for an unknown type.
@@ -438,6 +438,8 @@ static uint32_t count_optional(const struct peer_message *message)
         if (!slot_set_is_empty(message->slots))
             return 3;
         return message->followed_incarnation != 0 ? 2U : 0U;
+    case PEER_SHARD:
+        return message->flags != 0;
     case PEER_DOCUMENT:
         return message->wall_ms > 0 ? 3U : message->times.size > 0 ? 1U : 0U;
     default:

@@ -4,6 +4,7 @@
 import json
 import pathlib
 import shutil
+import subprocess
 import urllib.parse
 import zlib
 
@@ -188,6 +189,43 @@ def directory_keeps_its_shard():
             raise Failed(f"exit {result.returncode}: {result.stderr!r}")
 
 
-run(there_and_back, redirects_avoid_dead_nodes,
+def access_control():
+    """guests and managers see no internal addresses, and an --insecure shard stops when another one has access control"""
+    with Cluster(0) as cluster:
+        key = pathlib.Path(cluster.folder, "key")
+        key.write_text("0123456789abcdef" * 4)
+        key.chmod(0o600)
+        cluster.options = ["--cluster-key", str(key), "--auth-secret", str(key)]
+        (a,), (b,) = cluster.add_shard("a"), cluster.add_shard("b")
+        for node in cluster:
+            node.start()
+        token = weft("token", "make", "--secret", key, "--sub", "eve", "*=manage").stdout.decode().strip()
+        link = weft("link", a.data, "note", "view").stdout.decode().split("#k=")[1].strip()
+
+        def get(node, path, credential):
+            response = node.get(path, headers={"Authorization": f"Bearer {credential}"})
+            return response.body if response.status == 200 else None
+
+        wait_until(lambda: b"/shard/b/" in (get(a, "/v1/shards", token) or b""), 30, "shard b")
+        weft("shard", "move", a.data, UPPER, "--to", "b")
+        b.stop()
+        try:
+            weft("shard", "move", a.data, UPPER, "--to", "a", timeout=1)
+        except subprocess.TimeoutExpired:
+            pass
+        wait_until(lambda: b"tcp://" in get(a, "/v1/shards", token), 30, "the reason")
+        if b"tcp://" in get(a, "/v1/shards", link) + get(a, "/v1/access", token):
+            raise Failed("internal addresses are shown")
+        a.stop()
+        b.joins = []
+        b.start()
+        a.options = ["--cluster-key", str(key), "--insecure"]
+        a.start(wait=False)
+        wait_until(lambda: a.process.poll() is not None, 30, "the end of the insecure node")
+        if "insecure_in_a_cluster_with_access_control" not in a.tail():
+            raise Failed(a.tail())
+
+
+run(access_control, there_and_back, redirects_avoid_dead_nodes,
     compacting_removes_old_copies, late_edits, restored_from_before_the_move,
     new_node_waits_for_its_shard, directory_keeps_its_shard)

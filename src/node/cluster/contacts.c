@@ -165,6 +165,8 @@ void contacts_status(struct node *node, struct contact *contact, const struct pe
         contact->failed = true;
         return;
     }
+    if (node->insecure && (message->flags & PEER_GUARDED))
+        node->pending_flags |= NODE_EXPOSED;
     cluster_id_merge(node, &message->cluster);
     if (contact->logged)
         node_log(node, NODE_LOG_NOTICE, "shard_reachable", "shard=%s", contact->shard);
@@ -195,7 +197,11 @@ void contacts_run(struct node *node)
         contact->was_listed = is_listed;
         if (contact->failed)
             replace(node, contact);
-        if (!member->met && !contact->asking && node->now_ms >= member->pull_after_ms)
+        // The other shard may get access control at any time, so an insecure node asks again.
+        bool is_due = !member->met || (node->insecure && contact->job.stage == JOB_IDLE);
+        if (is_due && !contact->asking && node->now_ms >= member->pull_after_ms) {
+            member->pull_after_ms = node->now_ms + SHARD_EXCHANGE_MS;
             contacts_request_status(node, contact);
+        }
     }
 }

@@ -7,6 +7,7 @@
 //   all documents          the shard in /shard/NAME/; without that, this one if it serves all slots
 //   anything else          the shard in /shard/NAME/; without that, any shard
 #include "base/spans.h"
+#include "node/access/principal.h"
 #include "node/access/shard_map.h"
 #include "node/basics/json.h"
 #include "node/cluster/handover.h"
@@ -120,14 +121,16 @@ bool request_redirect(struct node *node, struct request_id id, const struct requ
 void handle_list_shards(struct node *node, struct request_id id,
                         const struct request_params *params)
 {
-    (void)params;
     struct weft_buffer body;
     struct json json = {&body, false};
     weft_buffer_init(&body, &node->allocator);
     json_raw(&json, "{");
     json_add_string(&json, "shard", span_of_text(node->shard));
-    char waiting[HANDOVER_STATUS_BYTES];
-    json_add_string(&json, "waiting", span_of_text(handover_status(waiting, node)));
+    char waiting[HANDOVER_STATUS_BYTES] = "";
+    // It names internal addresses, which guests do not see in the list of members either.
+    if (!node->guard || principal_signed_in(params->who) || principal_operates(node, params->who))
+        handover_status(waiting, node);
+    json_add_string(&json, "waiting", span_of_text(waiting));
     json_name(&json, "old_copies");
     if (node->requests.old_copies.stage == OLD_COPIES_COUNTED)
         json_u64(&json, node->requests.old_copies.count);
