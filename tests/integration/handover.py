@@ -226,6 +226,35 @@ def access_control():
             raise Failed(a.tail())
 
 
-run(access_control, there_and_back, redirects_avoid_dead_nodes,
+def staging_copy():
+    """backups of all shards become one new cluster, and the option does nothing to an empty node that joins it"""
+    with Cluster(0) as cluster:
+        a, b, c = (cluster.add_shard(name)[0] for name in "abc")
+        start_filled(cluster, a)
+        cluster.move(UPPER, "b")
+        cluster.move("0-99", "c")
+        copies = [cluster.add(f"copy of {node.name}", join=False) for node in (a, b, c)]
+        empty = cluster.add("empty", join=False)
+        for node, copy in zip((a, b, c), copies):
+            weft("backup", node.data, copy.data)
+        for copy, shard in zip((*copies, empty), "abcc"):
+            copy.shard, copy.options = shard, ["--new-cluster"]
+            copy.joins = [] if shard == "a" else [copies[0].gossip]
+            copy.start()
+
+        def urls(node):
+            return [row["url"].split("/shard/")[0] for row in node.shards().values()]
+
+        wait_until(lambda: empty.url.encode() in copies[0].get("/v1/docs/.weft%2Faccess").body, 30, "its line")
+        for copy in copies:
+            wait_until(lambda copy=copy: urls(copy)[:2] == [copies[0].url, copies[1].url] and urls(copy)[2], 30,
+                       lambda copy=copy: f"the map of {copy.name}: {urls(copy)}")
+        if "slots_missing" in empty.tail(50):
+            raise Failed("the empty node has taken old copies instead of waiting for its shard")
+        if urls(a) != [a.url, b.url, c.url]:
+            raise Failed(f"the original map has changed: {urls(a)}")
+
+
+run(staging_copy, access_control, there_and_back, redirects_avoid_dead_nodes,
     compacting_removes_old_copies, late_edits, restored_from_before_the_move,
     new_node_waits_for_its_shard, directory_keeps_its_shard)

@@ -100,7 +100,7 @@ WEFT_MUST_USE enum weft_status shard_map_move(struct node *node, struct slot_set
 /// @return WEFT_OK; WEFT_NOT_FOUND; WEFT_CONFLICT: it serves, copies or drains slots.
 WEFT_MUST_USE enum weft_status shard_map_remove(struct node *node, struct span name,
                                                 uint64_t agent);
-/// Writes this node's own line.
+/// Writes this node's own line, if it was given a shard and has an address.
 /// @param alone Whether to delete the lines of all other nodes, which belong to another cluster.
 /// @return WEFT_OK; WEFT_LIMIT: there are SHARDS_MAX other shards.
 WEFT_MUST_USE enum weft_status shard_map_register(struct node *node, bool alone, uint64_t agent);

@@ -6,6 +6,7 @@
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/cluster/cluster_id.h"
+#include "node/cluster/handover.h"
 #include "node/cluster/members_dial.h"
 #include "node/cluster/pull.h"
 
@@ -181,6 +182,8 @@ void contacts_status(struct node *node, struct contact *contact, const struct pe
 void contacts_run(struct node *node)
 {
     const struct shard_map *map = node->access.map;
+    if (handover_has_foreign_map(node))
+        return;
     for (uint32_t i = 0; map && i < map->count; i++) {
         struct span name = span_of_text(map->shards[i].name);
         if (map->shards[i].url[0] && !span_is(name, node->shard) && !contacts_find(node, name))

@@ -36,6 +36,7 @@ void handover_load(struct node *node)
     enum weft_status status =
         node->store->get(node->store, &value, STORE_META, span_of_text(RECORD_META_SLOTS));
     handover->is_recorded = status != WEFT_NOT_FOUND;
+    handover->is_copy = handover->is_recorded && node->cluster.identity.renewing;
     handover->stored = (struct record_slots){0};
     if (status == WEFT_NOT_FOUND && shard_map_is_first(node))
         handover->stored = (struct record_slots){slot_set_all(), slot_set_all()};
@@ -158,8 +159,8 @@ void handover_map_changed(struct node *node)
 {
     struct shard_line line;
     contacts_choose_urls(node);
-    if (node->cluster.identity.renewing && !node->cluster.handover.is_registered)
-        return; // the lines are still those of the cluster that this one was copied from
+    if (handover_has_foreign_map(node))
+        return;
     for (struct rule_range lines = shard_map_lines(node); next_stranger(&line, node, &lines);)
         if (members_add_seed(node, line.gossip) == WEFT_OK)
             node->cluster.seeds_ms = node->now_ms - 60000; // dialed in the next tick
@@ -231,12 +232,13 @@ static bool publish(struct node *node, enum weft_status status)
 static void register_node(struct node *node)
 {
     struct handover *handover = &node->cluster.handover;
-    if (handover->is_registered || !node->shard_url[0] || !node->pull_address[0] ||
-        !node->cluster.identity.ready || !upgrade_is_complete(node) ||
-        (!shard_map_is_active(node) && !shard_map_is_first(node)))
+    bool is_ready = node->shard_url[0] && node->pull_address[0] && node->cluster.identity.ready &&
+                    upgrade_is_complete(node) &&
+                    (shard_map_is_active(node) || shard_map_is_first(node));
+    // A copy deletes the other cluster's lines at once, before it receives any from its own.
+    if (handover->is_registered || (!is_ready && !handover->is_copy))
         return;
-    enum weft_status status =
-        shard_map_register(node, node->cluster.identity.renewing, list_agent(node));
+    enum weft_status status = shard_map_register(node, handover->is_copy, list_agent(node));
     if (status == WEFT_LIMIT)
         node_log(node, NODE_LOG_ERROR, "too_many_shards", "limit=%u", SHARDS_MAX);
     handover->is_registered = handover->is_registering =
@@ -262,6 +264,13 @@ static void release_slots(struct node *node)
     handover->recovering = slot_set_intersection(handover->recovering, node->access.map->served);
 }
 
+/// Returns whether this process has started without any data of its shard.
+static bool has_new_store(const struct node *node)
+{
+    const struct cluster_identity *identity = &node->cluster.identity;
+    return identity->is_new || (identity->renewing && !node->cluster.handover.is_copy);
+}
+
 /// Handles slots that this shard serves although no member holds them, as after it was restored
 /// from a backup. It takes whatever the other shards still have of them.
 static void recover_slots(struct node *node)
@@ -272,7 +281,7 @@ static void recover_slots(struct node *node)
     lost = slot_set_intersection(lost, handover_released(node));
     struct rule_range lines = shard_map_lines(node);
     if (slot_set_is_empty(lost) ||
-        (node->cluster.identity.is_new && next_stranger(&(struct shard_line){0}, node, &lines)))
+        (has_new_store(node) && next_stranger(&(struct shard_line){0}, node, &lines)))
         return; // a new node may not have met the member that has them
     struct slot_set fresh = slot_set_difference(lost, handover->recovering);
     if (!slot_set_is_empty(fresh)) {
@@ -535,7 +544,7 @@ const char *handover_status(char out[HANDOVER_STATUS_BYTES], const struct node *
     }
     struct rule_range lines = shard_map_lines(node);
     struct shard_line line;
-    if (!slot_set_is_empty(missing) && node->cluster.identity.is_new &&
+    if (!slot_set_is_empty(missing) && has_new_store(node) &&
         next_stranger(&line, node, &lines)) {
         snprintf(out, HANDOVER_STATUS_BYTES,
                  "the node at %.*s may have this shard's documents; start it, or if it is gone for "

@@ -25,6 +25,11 @@
 
 /// Reads which slots this node holds.
 void handover_load(struct node *node);
+/// Returns whether the map still names the nodes of the cluster that this one was copied from.
+static inline bool handover_has_foreign_map(const struct node *node)
+{
+    return node->cluster.handover.is_copy && !node->cluster.handover.is_registered;
+}
 /// Does the next steps of all moves, and stages their results. Called before each commit.
 void handover_run(struct node *node);
 /// Handles the result of the batch in flight, before the journal does.
