@@ -305,6 +305,11 @@ uint32_t node_turn_delay_ms(const struct node *node)
     return node->turn_delay_ms;
 }
 
+const char *node_shard(const struct node *node)
+{
+    return node->shard_url[0] ? node->shard : NULL;
+}
+
 const char *node_name(const struct node *node)
 {
     return node->name;

@@ -255,6 +255,18 @@ def staging_copy():
             raise Failed(f"the original map has changed: {urls(a)}")
 
 
-run(staging_copy, access_control, there_and_back, redirects_avoid_dead_nodes,
+def shard_not_given():
+    """a node tells how to join its shard, and a new node that leaves out --shard is told so"""
+    with Cluster(0) as cluster:
+        _, b = cluster.add_shard("a")[0], cluster.add_shard("b")[0]
+        cluster.start()
+        wait_until(lambda: f"--join {b.gossip} --shard b" in b.tail(50), 30, b.tail)
+        new = cluster.add()
+        new.joins = [b.gossip]
+        new.start(wait=False)
+        wait_until(lambda: "start with --shard b" in new.tail(50), 30, new.tail)
+
+
+run(there_and_back, redirects_avoid_dead_nodes,
     compacting_removes_old_copies, late_edits, restored_from_before_the_move,
-    new_node_waits_for_its_shard, directory_keeps_its_shard)
+    new_node_waits_for_its_shard, directory_keeps_its_shard, access_control, staging_copy, shard_not_given)

@@ -80,6 +80,12 @@ void contacts_heartbeat(struct node *node, const struct peer_message *heartbeat)
     bool is_seed = members_remove_seed(node, heartbeat->gossip_address);
     if (!is_seed && node->cluster.identity.ids.count > 0)
         return; // it has dialed this node, and will hang up
+    if (is_seed && node->cluster.identity.is_new && !node->shard_url[0])
+        node_log(node, NODE_LOG_ERROR, "shard_not_given",
+                 "help=\"--join leads to shard %.*s; to join it, start with --shard %.*s and an "
+                 "empty directory\"",
+                 (int)shard.size, (const char *)shard.data, (int)shard.size,
+                 (const char *)shard.data);
     cluster_id_merge(node, &heartbeat->cluster);
     struct contact *contact = contacts_find(node, shard);
     if (!contact && heartbeat->cluster.count > 0)

@@ -544,8 +544,7 @@ const char *handover_status(char out[HANDOVER_STATUS_BYTES], const struct node *
     }
     struct rule_range lines = shard_map_lines(node);
     struct shard_line line;
-    if (!slot_set_is_empty(missing) && has_new_store(node) &&
-        next_stranger(&line, node, &lines)) {
+    if (!slot_set_is_empty(missing) && has_new_store(node) && next_stranger(&line, node, &lines)) {
         snprintf(out, HANDOVER_STATUS_BYTES,
                  "the node at %.*s may have this shard's documents; start it, or if it is gone for "
                  "good, restart node %s",

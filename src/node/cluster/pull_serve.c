@@ -398,7 +398,7 @@ static void serve_shard(struct node *node, struct pull_id id)
                                  .shard = span_of_text(node->shard),
                                  .slots = node->cluster.handover.stored.held,
                                  .released = handover_released(node),
-.flags = node->guard ? PEER_GUARDED : 0U};
+                                 .flags = node->guard ? PEER_GUARDED : 0U};
     struct pack_writer writer = node_begin_message(node, &reply);
     respond(node, id, &writer);
 }

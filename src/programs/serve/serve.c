@@ -351,6 +351,8 @@ static void print_next_steps(const struct serve *serve)
     const char *dialed = peers_gossip_address(serve->peers);
     struct address next;
     char texts[3][ADDRESS_TEXT_BYTES];
+    const char *shard = node_shard(serve->node);
+    const char *option = shard ? " --shard " : "";
     if (serve->access && !serve->options->cluster_key_path) {
         printf("  to add a node       first restart this one with --cluster-key %s/" ACCESS_KEY_FILE
                "\n",
@@ -359,9 +361,9 @@ static void print_next_steps(const struct serve *serve)
     }
     if (!address_parse(&next, span_of_text(dialed + strlen("tcp://")), -1) ||
         !address_is_loopback(&next)) {
-        printf("  to add a node       weft serve --join %s --cluster-key FILE \\\n"
+        printf("  to add a node       weft serve --join %s%s%s --cluster-key FILE \\\n"
                "                        --gossip tcp://ITS-ADDRESS:9339\n",
-               dialed);
+               dialed, option, shard ? shard : "");
         return;
     }
     const uint16_t ports[] = {clients_address(serve->clients)->port, next.port,
@@ -370,9 +372,10 @@ static void print_next_steps(const struct serve *serve)
         next.port = ports[i] + PORTS_APART;
         address_format(texts[i], &next);
     }
-    printf("  to add a node       weft serve --join %s --data %s-2 \\\n"
+    printf("  to add a node       weft serve --join %s%s%s --data %s-2 \\\n"
            "                        --listen %s --gossip tcp://%s --admin %s\n",
-           dialed, serve->options->data_path, texts[0], texts[1], texts[2]);
+           dialed, option, shard ? shard : "", serve->options->data_path, texts[0], texts[1],
+           texts[2]);
 }
 
 static void announce(struct serve *serve)
