@@ -223,7 +223,7 @@ bool node_drained(const struct node *node);
 
 /// Returns the node's name, configured or chosen. Valid as long as the node.
 const char *node_name(const struct node *node);
-/// Returns the name of the node's shard, or NULL if it was never given one. Valid as long as the node.
+/// Returns the name of the node's shard, or NULL if it was given none. Valid as long as the node.
 const char *node_shard(const struct node *node);
 
 /// Returns the address at which browsers reach a node of the cluster: index 0 is this node, the

@@ -190,7 +190,7 @@ def directory_keeps_its_shard():
 
 
 def access_control():
-    """guests and managers see no internal addresses, and an --insecure shard stops when another one has access control"""
+    """guests and managers see no internal addresses, and an --insecure shard stops if another has access control"""
     with Cluster(0) as cluster:
         key = pathlib.Path(cluster.folder, "key")
         key.write_text("0123456789abcdef" * 4)
