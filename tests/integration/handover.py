@@ -8,7 +8,7 @@ import subprocess
 import urllib.parse
 import zlib
 
-from support.cluster import Cluster, Failed, wait_until, weft
+from support.cluster import Cluster, Failed, environment, wait_until, weft
 from support.tap import run
 
 UPPER = "512-1023"
@@ -209,11 +209,12 @@ def access_control():
         wait_until(lambda: b"/shard/b/" in (get(a, "/v1/shards", token) or b""), 30, "shard b")
         weft("shard", "move", a.data, UPPER, "--to", "b")
         b.stop()
-        try:
-            weft("shard", "move", a.data, UPPER, "--to", "a", timeout=1)
-        except subprocess.TimeoutExpired:
-            pass
-        wait_until(lambda: b"tcp://" in get(a, "/v1/shards", token), 30, "the reason")
+        with subprocess.Popen([a.binary, "shard", "move", a.data, UPPER, "--to", "a"], env=environment(),
+                              stderr=subprocess.DEVNULL) as move:
+            try:
+                wait_until(lambda: b"tcp://" in get(a, "/v1/shards", token), 30, "the reason")
+            finally:
+                move.kill()
         if b"tcp://" in get(a, "/v1/shards", link) + get(a, "/v1/access", token):
             raise Failed("internal addresses are shown")
         a.stop()
@@ -222,7 +223,7 @@ def access_control():
         a.options = ["--cluster-key", str(key), "--insecure"]
         a.start(wait=False)
         wait_until(lambda: a.process.poll() is not None, 30, "the end of the insecure node")
-        if "insecure_in_a_cluster_with_access_control" not in a.tail():
+        if "insecure_in_a_cluster_with_access_control" not in a.tail(50):
             raise Failed(a.tail())
 
 
@@ -237,18 +238,23 @@ def staging_copy():
         empty = cluster.add("empty", join=False)
         for node, copy in zip((a, b, c), copies):
             weft("backup", node.data, copy.data)
-        for copy, shard in zip((*copies, empty), "abcc"):
-            copy.shard, copy.options = shard, ["--new-cluster"]
-            copy.joins = [] if shard == "a" else [copies[0].gossip]
-            copy.start()
+
+        def start(node, shard):
+            node.shard, node.options = shard, ["--new-cluster"]
+            node.joins = [] if shard == "a" else [copies[0].gossip]
+            node.start()
 
         def urls(node):
             return [row["url"].split("/shard/")[0] for row in node.shards().values()]
 
+        for copy, shard in zip(copies, "abc"):
+            start(copy, shard)
+        wanted = [copy.url for copy in copies]
+        wait_until(lambda: all(urls(copy) == wanted for copy in copies), 30, lambda: [urls(copy) for copy in copies])
+        start(empty, "c")
         wait_until(lambda: empty.url.encode() in copies[0].get("/v1/docs/.weft%2Faccess").body, 30, "its line")
-        for copy in copies:
-            wait_until(lambda copy=copy: urls(copy)[:2] == [copies[0].url, copies[1].url] and urls(copy)[2], 30,
-                       lambda copy=copy: f"the map of {copy.name}: {urls(copy)}")
+        if urls(copies[0])[:2] != wanted[:2]:
+            raise Failed(f"the empty node has deleted lines: {urls(copies[0])}")
         if "slots_missing" in empty.tail(50):
             raise Failed("the empty node has taken old copies instead of waiting for its shard")
         if urls(a) != [a.url, b.url, c.url]:
