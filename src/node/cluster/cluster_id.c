@@ -7,7 +7,9 @@
 
 #include "base/endian.h"
 #include "base/hex.h"
+#include "node/access/shard_map.h"
 #include "node/basics/basics.h"
+#include "node/cluster/catch_up.h"
 #include "node/storage/journal.h"
 
 #define TIME_BYTES 6 // in an id; the rest is random
@@ -142,6 +144,8 @@ static void pick(struct node *node)
     struct record_cluster stored;
     if (!cluster->renewing && read_record(node, &stored) == WEFT_OK) {
         cluster->ids = stored.ids;
+    } else if (!cluster->renewing && !shard_map_is_first(node) && catch_up_is_copying(node)) {
+        return; // the first shard chooses the id
     } else {
         uint8_t time[8];
         uint8_t id[CLUSTER_ID_SIZE];
