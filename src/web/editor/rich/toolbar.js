@@ -95,8 +95,12 @@ export class Toolbar {
     for (const each of this.element.querySelectorAll("button")) each.tabIndex = each === button ? 0 : -1;
   }
 
+  // A phone hides the toolbar as soon as the text loses the focus, which is before the button gets it.
   focus() {
+    const { style } = this.element;
+    style.display = getComputedStyle(this.element).display;
     this.element.querySelector("[tabindex='0']").focus();
+    style.display = "";
   }
 
   #onKey(event) {
