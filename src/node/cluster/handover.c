@@ -93,6 +93,16 @@ void handover_join(struct node *node)
         handover->stored = handover->next = (struct record_slots){0};
 }
 
+/// Records that a new node holds no slots, in the batch that stores the map. After a restart, a
+/// node of the first shard with a document and without a record would hold them all.
+static void record_join(struct node *node)
+{
+    if (!shard_map_is_active(node) || node->cluster.handover.is_recorded)
+        return;
+    handover_join(node);
+    stage_record(node);
+}
+
 void handover_heartbeat(struct node *node, struct member *member,
                         const struct peer_message *heartbeat)
 {
@@ -468,8 +478,13 @@ static bool is_settled(const struct node *node)
 void handover_run(struct node *node)
 {
     // Between two batches, so that lines and the record are written together with their cause.
-    if (!node->access.readable || !node->opened || !catch_up_was_complete(node) ||
-        node->storage.inflight || node->storage.pending->failed || !journal_writable(node, NULL))
+    if (node->storage.inflight || node->storage.pending->failed || !journal_writable(node, NULL))
+        return;
+    if (!catch_up_was_complete(node)) {
+        record_join(node);
+        return;
+    }
+    if (!node->access.readable || !node->opened)
         return;
     register_node(node);
     const struct shard_map *map = node->access.map;
