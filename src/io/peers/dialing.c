@@ -35,8 +35,11 @@ void dialings_pipe_down(struct dialings *dialings, int dialer)
 
 static struct dialing *find_address(struct dialings *dialings, struct span text)
 {
+    struct peers_address address; // in its usual spelling
+    if (!peers_address_parse(&address, text))
+        return NULL;
     for (uint32_t i = 0; i < dialings->count; i++)
-        if (span_is(text, dialings->items[i].address.text))
+        if (strcmp(address.text, dialings->items[i].address.text) == 0)
             return &dialings->items[i];
     return NULL;
 }
