@@ -1,7 +1,9 @@
 {{- range $shard := include "weft.shards" . | splitList " " }}
 {{- $name := include "weft.name" (list $ $shard) }}
 {{- $seeds := list }}
-{{- range $set := list $name $.Release.Name | uniq }}
+{{- /* Shard a joins another shard too. Otherwise it would start a new cluster after losing all its disks. */}}
+{{- $other := and (eq $shard "a") (gt (int $.Values.shards) 1) | ternary "b" "a" }}
+{{- range $set := list $name (include "weft.name" (list $ $other)) | uniq }}
 {{- range until (min 2 $.Values.replicas | int) }}
 {{- $seeds = append $seeds (printf "tcp://%s-%d.%s-nodes:9339" $set . $set) }}
 {{- end }}
