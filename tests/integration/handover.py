@@ -4,6 +4,7 @@
 import json
 import pathlib
 import shutil
+import socket
 import subprocess
 import urllib.parse
 import zlib
@@ -273,6 +274,25 @@ def shard_not_given():
         wait_until(lambda: "start with --shard b" in new.tail(50), 30, new.tail)
 
 
-run(there_and_back, redirects_avoid_dead_nodes,
+def gossip_connections(node):
+    """Counts the established connections to a node's gossip port."""
+    local = socket.inet_aton(node.address)[::-1].hex().upper() + f":{9339:04X}"
+    with open("/proc/net/tcp", encoding="ascii") as table:
+        return sum(row[1] == local and row[3] == "01" for row in map(str.split, table))
+
+
+def join_through_an_alias():
+    """a node that has joined another shard under another name hangs up, and the map is in no list"""
+    with Cluster(0) as cluster:
+        (a,), (b,) = cluster.add_shard("a"), cluster.add_shard("b")
+        b.joins = [a.gossip.replace(":9339", ":09339")]
+        cluster.start().wait_map(lambda shards: "b" in shards)
+        wait_until(lambda: gossip_connections(a) == 0, 30, "the end of the connection")
+        listed = a.get("/shard/a/v1/docs")
+        if listed.status != 200 or b".weft" in listed.body:
+            raise Failed(f"the list: {listed.status} {listed.body!r}")
+
+
+run(join_through_an_alias, there_and_back, redirects_avoid_dead_nodes,
     compacting_removes_old_copies, late_edits, restored_from_before_the_move,
     new_node_waits_for_its_shard, directory_keeps_its_shard, access_control, staging_copy, shard_not_given)

@@ -224,3 +224,9 @@ bool shard_map_wants(const struct node *node, struct span document)
     const struct shard_map *map = node->access.map;
     return !map || slot_is_shared(document) || slot_set_has(&map->wanted, slot_of(document));
 }
+
+bool shard_map_lists(const struct node *node, struct span document)
+{
+    bool is_only_map = node->access.map && !node->guard && slot_is_shared(document);
+    return !is_only_map && shard_map_serves(node, document);
+}

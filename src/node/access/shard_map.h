@@ -71,6 +71,8 @@ static inline const struct slot_set *shard_map_served(const struct node *node)
 
 /// Returns whether this node's shard serves a document, or the cluster has no shards.
 bool shard_map_serves(const struct node *node, struct span document);
+/// The same, but without access control it leaves out the access list, which then is only the map.
+bool shard_map_lists(const struct node *node, struct span document);
 /// Returns the other shard that serves a document.
 /// @return NULL if this node's shard serves it, or if the other shard's URL is not known yet.
 const struct shard *shard_map_redirect(const struct node *node, struct span document);

@@ -5,6 +5,7 @@
 #include "base/spans.h"
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
+#include "node/cluster/catch_up.h"
 #include "node/cluster/cluster_id.h"
 #include "node/cluster/handover.h"
 #include "node/cluster/members_dial.h"
@@ -72,14 +73,39 @@ bool contacts_is_foreign(const struct node *node, const struct peer_message *mes
     return !span_is(shard_of(message), node->shard);
 }
 
+static bool is_own_address(const struct node *node, struct span gossip)
+{
+    struct shard_line line;
+    for (uint32_t i = 0; i < node->cluster.member_count; i++)
+        if (span_is(gossip, node->cluster.members[i]->gossip_address))
+            return true;
+    for (struct rule_range lines = shard_map_lines(node); shard_map_next_line(&line, &lines);)
+        if (span_is(line.shard, node->shard) && span_equal(line.gossip, gossip))
+            return true;
+    return false;
+}
+
+/// Stops dialing all seeds outside this shard, because one of them may be another name for a node
+/// of another shard. Once this node is in the map, the nodes of its own shard find it there.
+static void remove_aliases(struct node *node)
+{
+    for (uint32_t i = node->cluster.seed_count; i-- > 0;) {
+        struct span address = span_of_text(node->cluster.seeds[i].address);
+        if (!is_own_address(node, address))
+            members_remove_seed(node, address);
+    }
+}
+
 void contacts_heartbeat(struct node *node, const struct peer_message *heartbeat)
 {
     struct span shard = shard_of(heartbeat);
     if (heartbeat->cluster.count == 0 && !shard_map_is_first(node))
         return; // it is new too, and the first shard chooses the id
     bool is_seed = members_remove_seed(node, heartbeat->gossip_address);
+    if (!is_seed && node->cluster.handover.is_registered && catch_up_is_done(node))
+        remove_aliases(node);
     if (!is_seed && node->cluster.identity.ids.count > 0)
-        return; // it has dialed this node, and will hang up
+        return; // whichever node has dialed will hang up
     if (is_seed && node->cluster.identity.is_new && !node->shard_url[0])
         node_log(node, NODE_LOG_ERROR, "shard_not_given",
                  "help=\"--join leads to shard %.*s; to join it, start with --shard %.*s and an "

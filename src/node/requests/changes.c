@@ -212,8 +212,10 @@ static void event_begin(struct event *event, struct node *node, struct request *
 
 static bool is_covered(const struct node *node, struct span name)
 {
-    return !shard_map_is_active(node) || slot_is_shared(name) ||
-           slot_set_has(&node->requests.changes->slots, slot_of(name));
+    if (!shard_map_is_active(node))
+        return true;
+    return slot_is_shared(name) ? shard_map_lists(node, name)
+                                : slot_set_has(&node->requests.changes->slots, slot_of(name));
 }
 
 /// Adds a name if the follower asked for it and may see it.

@@ -186,7 +186,7 @@ static bool is_wanted(const struct listing *listing, const struct row *row)
     static const struct doc_store_head damaged;
     struct doc_store_head shown = row->head ? *row->head : damaged;
     struct summary_heading heading;
-    if (!shard_map_serves(listing->node, row->name))
+    if (!shard_map_lists(listing->node, row->name))
         return false;
     if (is_ahead_of_catalog(row)) {
         summary_read_heading(&heading, row->room->doc);
