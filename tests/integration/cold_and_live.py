@@ -4,7 +4,7 @@
 import json
 
 from support.client import Editor
-from support.cluster import Cluster, Failed, weft
+from support.cluster import Cluster, Failed, wait_until, weft
 from support.tap import run, sanitized
 
 DOCUMENTS = {"plain": "Hello\n", "unicode": "Grüße, 世界 \U0001f30d e\u0301\n", "empty": "",
@@ -101,11 +101,12 @@ def peers_see_the_same():
         fill(cluster[1])
         for name in DOCUMENTS:
             cluster.wait_equal(name)
-        digests = set()
-        for node in cluster:
-            digests.add(json.loads(weft("dump", node.data, "plain", "-o", "json").stdout)["digest"])
-        if len(digests) != 1:
-            raise Failed(f"digests on disk: {digests}")
+
+        def on_disk():
+            return {json.loads(weft("dump", node.data, "plain", "-o", "json").stdout)["digest"] for node in cluster}
+
+        # A node shows another node's edit at once, and writes it to its own disk a moment later.
+        wait_until(lambda: len(on_disk()) == 1, 20, lambda: f"equal digests on disk: {on_disk()}")
 
 
 # The golden delta of "a", an operation of kind 9 with three bytes, one that does nothing, and "b".
