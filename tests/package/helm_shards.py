@@ -151,7 +151,8 @@ def names_stay():
             assert sharded[kind][name].replace("/shard/a/", "") == text, name
             assert name.replace("wiki", "wiki-c") in sharded[kind], name
     added = set(sharded["StatefulSet"]["wiki"].splitlines()) ^ set(plain["StatefulSet"]["wiki"].splitlines())
-    assert all("WEFT_SHARD" in line or line.startswith("      labels:") for line in added), added
+    assert all("WEFT_SHARD" in line or "WEFT_JOIN" in line or line.startswith("      labels:") for line in added), added
+    assert "tcp://wiki-b-0.wiki-b-nodes:9339" in sharded["StatefulSet"]["wiki"]  # or it could found a second cluster
     assert len(render("shards=64")["StatefulSet"]) == 64
 
 

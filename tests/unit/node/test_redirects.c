@@ -202,7 +202,7 @@ Test(redirects, a_position_in_all_changes_remembers_its_slots)
 {
     char id[1000] = "";
     struct rig *rig = start_split();
-    cr_assert_not_null(strstr(follow(rig, id), "[\"" ACCESS_LIST "\",\"" STAYS "\"]"));
+    cr_assert_not_null(strstr(follow(rig, id), "[\"" STAYS "\"]"));
     cr_assert_str_eq(strchr(id, '~'), "~0-511");
     cr_assert_null(strstr(follow(rig, id), STAYS));
     strcpy(strchr(id, '~'), "~0-244,512-1023"); // as if slot 245 had arrived since
