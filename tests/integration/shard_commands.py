@@ -130,7 +130,8 @@ def growing_and_shrinking():
         same({name: len(slots) for name, slots in owned().items()}, {"a": 512, "b": 512})
         same(listed("ls", a.url), NAMES)
         says("shard", "move", a.url, "1", "--to", "c", code=1, words="no shard")
-        for wrong in (("1024", "--to", "b"), ("1",), ("--even", "--to", "b"), ("1", "--to", "b", "--without", "a")):
+        for wrong in (("1024", "--to", "b"), ("1",), ("--even", "--to", "b"), ("1", "--to", "b", "--without", "a"),
+                      ("--even", "--without", "a", "--without", "b")):
             says("shard", "move", a.url, *wrong, code=2)
 
 

@@ -17,7 +17,7 @@ static int open_map(struct shards *shards, struct remote *remote, const struct a
     if (code == EXIT_FINE)
         code = shards_fetch(shards, remote, false);
     if (code == EXIT_FINE && shards->count == 0)
-        return print_error(EXIT_DIFFERENT, "%s: this cluster has no shards; see weft serve --shard",
+        return print_error(EXIT_DIFFERENT, "%s: this node has no map of shards; the first shard's nodes need --shard a",
                            remote->where);
     return code;
 }
@@ -249,6 +249,8 @@ static int run_move(const struct arguments *arguments)
     if (even == (text != NULL) || even == arguments_has(arguments, "to") ||
         (!even && arguments_has(arguments, "without")))
         return print_error(EXIT_USAGE, "give either SLOTS --to NAME, or --even [--without NAME]");
+    if (arguments->given_count > 1U + even)
+        return print_error(EXIT_USAGE, "name only one shard with --to or --without");
     if (text && (!slot_set_parse(&slots, span_of_text(text)) || slot_set_is_empty(slots)))
         return print_error(EXIT_USAGE, "\"%.60s\" is not a list of slots like 0-99,512,1023", text);
     int code = open_map(&shards, &remote, arguments);
@@ -260,8 +262,11 @@ static int run_move(const struct arguments *arguments)
             continue;
         code = remote_post(arguments_word(arguments, 0), "/v1/shards/move", "move",
                            json_pack("{s:o, s:s}", "slots", slots_json(moves[i]), "to", to), NULL);
-        if (code == EXIT_FINE)
-            remark("moving %u slots to shard %s", slot_set_count(moves[i]), to);
+        uint32_t count = slot_set_count(slot_set_difference(moves[i], shards.list[i].served));
+        if (code == EXIT_FINE && count > 0)
+            remark("moving %u slots to shard %s", count, to);
+        else if (code == EXIT_FINE)
+            remark("these slots stay at shard %s", to);
     }
     if (code == EXIT_FINE)
         code = watch(&remote, &shards, moves, slots);
