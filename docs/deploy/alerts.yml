@@ -83,6 +83,15 @@ groups:
       runbook: >-
         Check whether the machine is overloaded (`weft_loop_turn_seconds`) and whether the pull port of the other
         nodes (9341) can be reached from here.
+  - alert: WeftSlotsLost
+    expr: weft_slots_lost > 0
+    labels: {severity: page}
+    annotations:
+      summary: "The shard of {{ $labels.instance }} has lost its disks, or was restored from before a move"
+      runbook: >-
+        Documents may be missing. Stop one of its nodes, empty its directory, and restore the shard's latest backup
+        there. Then restart this node to clear the alert.
+
   - alert: WeftMoveStuck
     expr: weft_slots_moving > 0
     for: 1h

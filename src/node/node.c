@@ -128,10 +128,10 @@ static enum weft_status set_shard(struct node *node, struct span given)
         return WEFT_MALFORMED;
     if (!span_equal(name, stored) &&
         (is_stored || node->store->last(node->store, &value, STORE_DOCUMENTS) != WEFT_NOT_FOUND)) {
-        node_log(node, NODE_LOG_ERROR, "wrong_shard",
-                 "reason=\"the directory belongs to shard %.*s; a node of another shard needs an "
-                 "empty one\"",
-                 (int)stored.size, (const char *)stored.data);
+        node_log(
+            node, NODE_LOG_ERROR, "wrong_shard",
+            "reason=\"the directory belongs to shard %.*s; give that name, or an empty directory\"",
+            (int)stored.size, (const char *)stored.data);
         return WEFT_CONFLICT;
     }
     memcpy(node->shard, name.data, name.size);

@@ -159,6 +159,7 @@ def restored_from_before_the_move():
         for name in MOVING:
             expect_text(b, name, name)
         wait_finished(cluster)
+        wait_until(lambda: b"may be missing" in b.get("/v1/shards").body, 30, "a warning")
 
 
 def new_node_waits_for_its_shard():

@@ -282,6 +282,7 @@ struct handover {
     struct record_slots next;   // to be staged
     bool is_recorded;           // the store has a record; otherwise `stored` is the default
     bool is_staged;
+    bool logged;                 // that there is no map
     bool is_copy;                // --new-cluster has found the map of another cluster in the store
     bool is_registered;          // this process has written its line
     bool is_registering;         // that line is not on disk yet

@@ -23,6 +23,7 @@
 #include "node/storage/feeds.h"
 #include "node/storage/journal.h"
 
+#define MAP_PATIENCE_MS 10000U
 #define JOB_PAUSE_MS 500U
 #define JOB_FRESH_MS 2000U // a copy that took longer is brought up to date before the switch
 #define JOB_ROUNDS_MAX 3U  // of that, so that busy documents cannot hold up the switch
@@ -255,6 +256,18 @@ static void register_node(struct node *node)
         publish(node, status) || status == WEFT_LIMIT;
 }
 
+/// Logs once why a node of a later shard does not get ready.
+static void log_missing_map(struct node *node)
+{
+    struct handover *handover = &node->cluster.handover;
+    if (handover->logged || node->now_ms - node->started_ms < MAP_PATIENCE_MS ||
+        shard_map_is_first(node))
+        return;
+    handover->logged = true;
+    node_log(node, NODE_LOG_WARNING, "shard_map_missing",
+             "help=\"--join must lead to another shard, and the first one needs --shard a\"");
+}
+
 /// Stops holding the slots that the shard has lost, and asks their shards to fetch what is here.
 static void release_slots(struct node *node)
 {
@@ -295,7 +308,7 @@ static void recover_slots(struct node *node)
         return; // a new node may not have met the member that has them
     struct slot_set fresh = slot_set_difference(lost, handover->recovering);
     if (!slot_set_is_empty(fresh)) {
-        node_log(node, NODE_LOG_WARNING, "slots_missing",
+        node_log(node, NODE_LOG_ERROR, "slots_missing",
                  "slots=%u reason=\"no member has them; fetching what other shards still have\"",
                  slot_set_count(fresh));
         for (uint32_t i = 0; i < node->cluster.contact_count; i++) {
@@ -304,6 +317,7 @@ static void recover_slots(struct node *node)
                 return;
         }
         handover->recovering = slot_set_union(handover->recovering, fresh);
+        node->metrics.slots_lost = slot_set_count(handover->recovering);
     }
     for (uint32_t i = 0; i < map->count; i++)
         lost = slot_set_difference(lost, map->shards[i].draining);
@@ -488,8 +502,10 @@ void handover_run(struct node *node)
         return;
     register_node(node);
     const struct shard_map *map = node->access.map;
-    if (!map)
+    if (!map) {
+        log_missing_map(node);
         return;
+    }
     if (node->access.changed)
         access_list_refresh(node);
     node->metrics.slots_moving = 0;
@@ -571,6 +587,11 @@ const char *handover_status(char out[HANDOVER_STATUS_BYTES], const struct node *
         if (source && !slot_set_is_empty(
                           slot_set_union(incoming_from(map, source), draining_from(map, source))))
             describe_job(out, node, contact);
+    }
+    if (!out[0] && node->metrics.slots_lost > 0) {
+        snprintf(out, HANDOVER_STATUS_BYTES,
+                 "no node had %u of its slots, so documents may be missing; restore a newer backup",
+                 (unsigned)node->metrics.slots_lost);
     }
     return out;
 }

@@ -17,8 +17,10 @@ static int open_map(struct shards *shards, struct remote *remote, const struct a
     if (code == EXIT_FINE)
         code = shards_fetch(shards, remote, false);
     if (code == EXIT_FINE && shards->count == 0)
-        return print_error(EXIT_DIFFERENT, "%s: this node has no map of shards; the first shard's nodes need --shard a",
-                           remote->where);
+        return print_error(
+            EXIT_DIFFERENT,
+            "%s: this node has no map of shards; the first shard's nodes need --shard a",
+            remote->where);
     return code;
 }
 
