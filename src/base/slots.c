@@ -7,16 +7,21 @@
 
 #include "base/spans.h"
 
-#define CRC32_POLYNOMIAL 0xedb88320U
 #define FILE_SEPARATOR 1 // between the name of a document and the hash of its file
+
+/// The CRC-32 remainders of all values of four bits, for the polynomial 0xedb88320.
+static const uint32_t remainders[16] = {
+    0x00000000, 0x1db71064, 0x3b6e20c8, 0x26d930ac, 0x76dc4190, 0x6b6b51f4, 0x4db26158, 0x5005713c,
+    0xedb88320, 0xf00f9344, 0xd6d6a3e8, 0xcb61b38c, 0x9b64c2b0, 0x86d3d2d4, 0xa00ae278, 0xbdbdf21c,
+};
 
 uint32_t slot_of(struct span name)
 {
     uint32_t crc = UINT32_MAX;
     for (size_t i = 0; i < name.size && name.data[i] != FILE_SEPARATOR; i++) {
         crc ^= name.data[i];
-        for (int bit = 0; bit < 8; bit++)
-            crc = (crc >> 1) ^ (crc & 1 ? CRC32_POLYNOMIAL : 0);
+        crc = (crc >> 4) ^ remainders[crc % 16];
+        crc = (crc >> 4) ^ remainders[crc % 16];
     }
     return ~crc % SLOT_COUNT;
 }
@@ -61,7 +66,9 @@ struct slot_set slot_set_difference(struct slot_set a, struct slot_set b)
 
 struct slot_set slot_set_intersection(struct slot_set a, struct slot_set b)
 {
-    return slot_set_difference(a, slot_set_difference(a, b));
+    for (uint32_t i = 0; i < SLOT_SET_WORDS; i++)
+        a.words[i] &= b.words[i];
+    return a;
 }
 
 uint32_t slot_set_count(struct slot_set set)
@@ -74,12 +81,15 @@ uint32_t slot_set_count(struct slot_set set)
 
 bool slot_set_is_empty(struct slot_set set)
 {
-    return slot_set_count(set) == 0;
+    return memcmp(&set, &(struct slot_set){0}, sizeof(set)) == 0;
 }
 
 bool slot_set_includes(struct slot_set set, struct slot_set part)
 {
-    return slot_set_is_empty(slot_set_difference(part, set));
+    uint64_t missing = 0;
+    for (uint32_t i = 0; i < SLOT_SET_WORDS; i++)
+        missing |= part.words[i] & ~set.words[i];
+    return missing == 0;
 }
 
 // -------------------------------------------------------------------------------------------- text

@@ -38,6 +38,8 @@ struct allowance {
 struct access {
     struct room *list; // pinned; NULL: not opened yet, or not needed
     bool readable;     // if false, only the control socket may do anything
+    bool is_absent;    // there was no list when storage.documents_created was `absent_at`
+    uint64_t absent_at;
     struct rules rules;
     struct shard_map *map;  // owned; NULL: the cluster has no shards
     uint32_t loads;         // list->loads when the rules were read

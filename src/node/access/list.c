@@ -97,9 +97,18 @@ static bool is_needed(struct node *node)
 {
     struct span name = span_of_text(ACCESS_LIST);
     struct doc_store_head head;
-    return node->guard || node->access.list || node->shard_url[0] || !shard_map_is_first(node) ||
-           documents_find(node, name) ||
-           (doc_store_head(&head, &node->storage.doc_store, name) == WEFT_OK && head.recorded);
+    if (node->guard || node->access.list || node->shard_url[0] || !shard_map_is_first(node))
+        return true;
+    if (node->access.is_absent && node->access.absent_at == node->storage.documents_created)
+        return false; // the list cannot be stored without a document in memory
+    node->access.is_absent = false;
+    if (documents_find(node, name))
+        return true;
+    if (doc_store_head(&head, &node->storage.doc_store, name))
+        return false;
+    node->access.is_absent = !head.recorded;
+    node->access.absent_at = node->storage.documents_created;
+    return head.recorded;
 }
 
 static enum weft_status read_map(struct node *node, struct rules *rules)

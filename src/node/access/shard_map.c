@@ -194,11 +194,6 @@ void shard_map_finish(struct node *node)
 
 // --------------------------------------------------------------------------------------- questions
 
-bool shard_map_is_first(const struct node *node)
-{
-    return strcmp(node->shard, SHARD_FIRST) == 0;
-}
-
 const struct shard *shard_map_find(const struct node *node, struct span name)
 {
     return find(node->access.map, name);

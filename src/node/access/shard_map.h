@@ -13,6 +13,8 @@
 #ifndef WEFT_NODE_SHARD_MAP_H
 #define WEFT_NODE_SHARD_MAP_H
 
+#include <assert.h>
+
 #include "node/state.h"
 
 #define SHARD_PAGES_MAX (4 * SHARDS_MAX) // for larger clusters without a proxy, use --allow-origin
@@ -59,7 +61,12 @@ static inline bool shard_map_is_active(const struct node *node)
 }
 
 /// Returns whether a node belongs to the shard that has all slots while there is no map.
-bool shard_map_is_first(const struct node *node);
+static inline bool shard_map_is_first(const struct node *node)
+{
+    static_assert(sizeof(SHARD_FIRST) == 2, "the name is one letter");
+    return node->shard[0] == SHARD_FIRST[0] && node->shard[1] == '\0';
+}
+
 /// Finds a shard.
 /// @return NULL if the map has none of that name.
 const struct shard *shard_map_find(const struct node *node, struct span name);

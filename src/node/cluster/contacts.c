@@ -70,7 +70,8 @@ static struct span shard_of(const struct peer_message *message)
 
 bool contacts_is_foreign(const struct node *node, const struct peer_message *message)
 {
-    return !span_is(shard_of(message), node->shard);
+    return message->shard.size > 0 ? !span_is(message->shard, node->shard)
+                                   : !shard_map_is_first(node);
 }
 
 static bool is_own_address(const struct node *node, struct span gossip)

@@ -484,9 +484,11 @@ static bool is_settled(const struct node *node)
 {
     const struct handover *handover = &node->cluster.handover;
     const struct shard_map *map = node->access.map;
-    struct record_slots settled = {map->wanted, map->wanted};
     return !map->is_moving && handover->is_recorded && slot_set_is_empty(handover->late) &&
-           memcmp(&handover->stored, &settled, sizeof(settled)) == 0;
+           slot_set_includes(map->wanted, node->storage.touched) &&
+           memcmp(&handover->stored.held, &map->wanted, sizeof(map->wanted)) == 0 &&
+           memcmp(&handover->stored.wanted, &map->wanted, sizeof(map->wanted)) == 0 &&
+           memcmp(&handover->next, &handover->stored, sizeof(handover->next)) == 0;
 }
 
 void handover_run(struct node *node)
@@ -509,9 +511,9 @@ void handover_run(struct node *node)
     if (node->access.changed)
         access_list_refresh(node);
     node->metrics.slots_moving = 0;
-    release_slots(node);
     if (is_settled(node))
         return;
+    release_slots(node);
     bool leads = catch_up_is_serving(node) && !node->draining && !find_leader(node);
     for (uint32_t i = 0; i < node->cluster.contact_count; i++)
         advance_job(node, node->cluster.contacts[i], leads);

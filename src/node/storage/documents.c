@@ -33,6 +33,7 @@ struct document *documents_get(struct node *node, struct span name)
     struct document *document = documents_find(node, name);
     if (document)
         return document;
+    node->storage.documents_created++;
     document = node_alloc(node, sizeof(*document) + name.size);
     if (!document)
         return NULL;

@@ -151,7 +151,8 @@ struct storage {
     bool hangs;          // a batch took longer than COMMIT_LATE_MS, and none has been faster since
     uint64_t late_batch; // the batch that was late at the last tick
 
-    struct idmap documents; // by hash of the name, chained
+    struct idmap documents;     // by hash of the name, chained
+    uint64_t documents_created; // in memory, since the start
     struct recent recent[DIGEST_RECENT_MAX];
     uint32_t recent_at;
 
