@@ -57,7 +57,9 @@ async function someoneInManyGroupsSignsInAndStaysSignedIn() {
   expect(issuer.prompts === 1, `the login was opened ${issuer.prompts} times`);
 
   expect(await page.getAttribute("#people .you", "aria-label") === "You: Ada", "she has another name in the text");
-  const linked = page.waitForResponse(/links$/);
+  // The dialog asks for a link with each right at once.
+  const linked = page.waitForResponse((response) =>
+    response.url().endsWith("/links") && response.request().postDataJSON().right === "write");
   await page.click("#share");
   const [, key] = (await (await linked).json()).url.split("#k=");
   const { pass } = await (await fetch(`${node.origin}/v1/pass`, { method: "POST", body: key })).json();
