@@ -94,11 +94,13 @@ void handover_join(struct node *node)
         handover->stored = handover->next = (struct record_slots){0};
 }
 
-/// Records that a new node holds no slots, in the batch that stores the map. After a restart, a
-/// node of the first shard with a document and without a record would hold them all.
+/// Records that a new node holds no slots, in the batch that stores the cluster's id or the
+/// map. After a restart, a node of the first shard without a record would hold them all.
 static void record_join(struct node *node)
 {
-    if (!shard_map_is_active(node) || node->cluster.handover.is_recorded)
+    const struct handover *handover = &node->cluster.handover;
+    bool has_joined = shard_map_is_first(node) && slot_set_is_empty(handover->stored.held);
+    if (handover->is_recorded || !(has_joined || shard_map_is_active(node)))
         return;
     handover_join(node);
     stage_record(node);
