@@ -80,6 +80,7 @@ def bad_streams():
         for stream, words in ((b"", "empty"), (b"<Error>NoSuchKey</Error>", "not a backup"),
                               (good[:half], "incomplete"), (good[:-1], "incomplete"), (good + good, "several"),
                               (good[:half] + bytes([good[half] ^ 1]) + good[half + 1:], "the backup is"),
+                              (gzip.compress(b"x" * (1 << 20))[:-1], "incomplete"),  # ends with a full buffer
                               (gzip.compress(b""), "intact"), (gzip.compress(b"x" * 20000), "intact"),
                               (gzip.compress(gzip.decompress(good)[:-4096], 1), "intact")):
             refused(DAMAGED, words, "backup", "restore", "-", volume, stdin=stream)

@@ -365,6 +365,13 @@ static enum weft_status inflate_into(struct store_lmdb_target *target, gzFile st
     for (int size; compressed && code == 0 && (size = gzread(stream, piece, sizeof(piece))) > 0;)
         code = write_fully(target->fd, piece, (size_t)size);
     gzerror(stream, &zlib_code);
+    if (compressed && code == 0 && zlib_code == Z_OK) {
+        // If the input ends just as a piece is full, zlib reports a missing end only when retried.
+        gzclearerr(stream);
+        int size = gzread(stream, piece, 1);
+        gzerror(stream, &zlib_code);
+        zlib_code = size > 0 ? Z_BUF_ERROR : zlib_code; // the file is still being written
+    }
     if (code != 0 || zlib_code == Z_ERRNO) {
         snprintf(error, STORE_LMDB_ERROR_BYTES, "cannot copy the backup to %.300s: %s",
                  target->path, strerror(code != 0 ? code : errno));
