@@ -321,6 +321,8 @@ void fetch_run(struct node *node)
         if (!is_due(node, fetch))
             continue;
         struct member *member = choose(node, fetch);
+        if (member && is_for_copies(fetch) && !(member->flags & PEER_EXTENDED))
+            member = NULL; // it was removed, and is now known only from others: no batch reaches it
         if (member && !goes_in_batch(fetch, member))
             send_single(node, fetch, member);
         else if (!member && (fetch->incarnation || fetch->reason == FETCH_BEHIND))
