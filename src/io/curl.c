@@ -28,7 +28,7 @@ static struct {
     void (*free)(void *);
     struct curl_slist *(*slist_append)(struct curl_slist *, const char *);
     void (*slist_free_all)(struct curl_slist *);
-} curl;
+} libcurl;
 
 static void load(void)
 {
@@ -37,93 +37,93 @@ static void load(void)
         "curl_easy_setopt", "curl_easy_getinfo", "curl_easy_perform", "curl_easy_strerror",
         "curl_easy_escape", "curl_free",         "curl_slist_append", "curl_slist_free_all",
     };
-    _Static_assert(sizeof(names) / sizeof(names[0]) == sizeof(curl) / sizeof(void *), "all");
+    _Static_assert(sizeof(names) / sizeof(names[0]) == sizeof(libcurl) / sizeof(void *), "all");
     void *library = dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
     for (size_t i = 0; library && i < sizeof(names) / sizeof(names[0]); i++)
-        ((void **)&curl)[i] = dlsym(library, names[i]); // POSIX allows this cast
+        ((void **)&libcurl)[i] = dlsym(library, names[i]); // POSIX allows this cast
 }
 
 static bool is_loaded(void)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, load);
-    return curl.easy_init != NULL;
+    return libcurl.easy_init != NULL;
 }
 
 CURLcode curl_global_init(long flags)
 {
-    return is_loaded() ? curl.global_init(flags) : CURLE_FAILED_INIT;
+    return is_loaded() ? libcurl.global_init(flags) : CURLE_FAILED_INIT;
 }
 
 CURL *curl_easy_init(void)
 {
-    return is_loaded() ? curl.easy_init() : NULL;
+    return is_loaded() ? libcurl.easy_init() : NULL;
 }
 
-void curl_easy_reset(CURL *handle)
+void curl_easy_reset(CURL *curl)
 {
-    curl.easy_reset(handle);
+    libcurl.easy_reset(curl);
 }
 
-void curl_easy_cleanup(CURL *handle)
+void curl_easy_cleanup(CURL *curl)
 {
-    curl.easy_cleanup(handle);
+    libcurl.easy_cleanup(curl);
 }
 
 /// Passes the value on with its type, which follows from the number of the option.
-CURLcode(curl_easy_setopt)(CURL *handle, CURLoption option, ...)
+CURLcode(curl_easy_setopt)(CURL *curl, CURLoption option, ...)
 {
     CURLcode code;
     va_list values;
     va_start(values, option);
     if ((int)option < CURLOPTTYPE_OBJECTPOINT)
-        code = curl.easy_setopt(handle, option, va_arg(values, long));
+        code = libcurl.easy_setopt(curl, option, va_arg(values, long));
     else if ((int)option >= CURLOPTTYPE_OFF_T && (int)option < CURLOPTTYPE_BLOB)
-        code = curl.easy_setopt(handle, option, va_arg(values, curl_off_t));
+        code = libcurl.easy_setopt(curl, option, va_arg(values, curl_off_t));
     else
-        code = curl.easy_setopt(handle, option, va_arg(values, void *));
+        code = libcurl.easy_setopt(curl, option, va_arg(values, void *));
     va_end(values);
     return code;
 }
 
-CURLcode(curl_easy_getinfo)(CURL *handle, CURLINFO info, ...)
+CURLcode(curl_easy_getinfo)(CURL *curl, CURLINFO info, ...)
 {
     va_list values;
     va_start(values, info);
-    CURLcode code = curl.easy_getinfo(handle, info, va_arg(values, void *));
+    CURLcode code = libcurl.easy_getinfo(curl, info, va_arg(values, void *));
     va_end(values);
     return code;
 }
 
-CURLcode curl_easy_perform(CURL *handle)
+CURLcode curl_easy_perform(CURL *curl)
 {
-    return curl.easy_perform(handle);
+    return libcurl.easy_perform(curl);
 }
 
 const char *curl_easy_strerror(CURLcode code)
 {
-    return curl.easy_strerror(code);
+    return libcurl.easy_strerror(code);
 }
 
-char *curl_easy_escape(CURL *handle, const char *text, int size)
+char *curl_easy_escape(CURL *handle, const char *string, int length)
 {
-    return is_loaded() ? curl.easy_escape(handle, text, size) : NULL;
+    return is_loaded() ? libcurl.easy_escape(handle, string, length) : NULL;
 }
 
-void curl_free(void *text)
+void curl_free(void *p)
 {
-    if (text)
-        curl.free(text);
+    if (p)
+        libcurl.free(p);
 }
 
-struct curl_slist *curl_slist_append(struct curl_slist *list, const char *text)
+struct curl_slist *curl_slist_append(struct curl_slist *list, const char *data)
 {
-    return curl.slist_append(list, text);
+    return libcurl.slist_append(list, data);
 }
 
 void curl_slist_free_all(struct curl_slist *list)
 {
-    curl.slist_free_all(list);
+    libcurl.slist_free_all(list);
 }
 
 void curl_trust_environment(CURL *handle)
@@ -131,7 +131,7 @@ void curl_trust_environment(CURL *handle)
     const char *file = getenv("SSL_CERT_FILE");
     const char *folder = getenv("SSL_CERT_DIR");
     if (file && *file)
-        curl.easy_setopt(handle, CURLOPT_CAINFO, file);
+        libcurl.easy_setopt(handle, CURLOPT_CAINFO, file);
     if (folder && *folder)
-        curl.easy_setopt(handle, CURLOPT_CAPATH, folder);
+        libcurl.easy_setopt(handle, CURLOPT_CAPATH, folder);
 }

@@ -34,8 +34,9 @@ struct edge;
 /// @return as clients_open().
 WEFT_MUST_USE enum weft_status edge_open(struct edge **edge_out, const struct edge_config *config,
                                          char *error, size_t error_size);
-/// Handles an event of the loop; a loop_receiver. NULL is allowed.
-void edge_step(void *edge, const struct node_event *event);
+/// Handles an event of the loop; a loop_receiver.
+/// @param context The edge. NULL is allowed.
+void edge_step(void *context, const struct node_event *event);
 /// Closes the port and, little by little, all clients.
 void edge_drain(struct edge *edge);
 /// Returns whether no client is left.

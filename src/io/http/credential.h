@@ -25,7 +25,7 @@ void http_credential_refuse(struct http_connection *connection, enum verdict ver
 /// Answers POST /v1/pass: exchanges the credential in the body for a pass, and sets a cookie
 /// with a copy that can only view.
 /// @param prefix As in http_config. Browsers send the cookie to no other site on the same host.
-void http_credential_exchange(struct http_connection *connection, const struct http_access *access,
+void http_credential_exchange(struct http_connection *connection, const struct http_access *guarded,
                               struct span prefix, struct span body);
 /// Answers DELETE /v1/pass: removes the cookie.
 void http_credential_forget(struct http_connection *connection, struct span prefix);

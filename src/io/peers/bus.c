@@ -365,9 +365,9 @@ uint32_t peers_bus_end(struct peers_bus *bus, nng_dialer dialer)
     return cut_pipes(bus, true, is_dialed_by, (uint64_t)nng_dialer_id(dialer));
 }
 
-void peers_bus_drop(struct peers_bus *bus, struct pipe_id id)
+void peers_bus_drop(struct peers_bus *bus, struct pipe_id pipe)
 {
-    cut_pipes(bus, false, is_numbered, id.value);
+    cut_pipes(bus, false, is_numbered, pipe.value);
 }
 
 /// Closes pipes whose peers do not answer. Counts ticks instead of time, so that a node that was

@@ -77,27 +77,27 @@ static uint32_t count_eager(const struct dialings *dialings, uint64_t now)
     return count;
 }
 
-void dialings_add(struct dialings *dialings, struct span text)
+void dialings_add(struct dialings *dialings, struct span address)
 {
-    struct peers_address address;
-    if (!peers_base_admit(dialings->bus->base, &address, text) || find_address(dialings, text))
+    struct peers_address parsed;
+    if (!peers_base_admit(dialings->bus->base, &parsed, address) || find_address(dialings, address))
         return;
     if (dialings->count == PEERS_ADDRESSES_MAX) {
         peers_base_log(dialings->bus->base, NODE_LOG_WARNING, "address-refused",
-                       "address=%s reason=\"%d addresses are dialed already\"", address.text,
+                       "address=%s reason=\"%d addresses are dialed already\"", parsed.text,
                        PEERS_ADDRESSES_MAX);
         return;
     }
     uint64_t now = uv_now(dialings->bus->base->config.loop);
     bool doubtful = count_eager(dialings, now) >= PEERS_EAGER_MAX;
     struct dialing *dialing = &dialings->items[dialings->count++];
-    *dialing = (struct dialing){.address = address, .doubtful = doubtful, .lost_ms = now};
+    *dialing = (struct dialing){.address = parsed, .doubtful = doubtful, .lost_ms = now};
     start_dialing(dialings, dialing);
 }
 
-void dialings_remove(struct dialings *dialings, struct span text)
+void dialings_remove(struct dialings *dialings, struct span address)
 {
-    struct dialing *dialing = find_address(dialings, text);
+    struct dialing *dialing = find_address(dialings, address);
     if (!dialing)
         return;
     end_dialing(dialings, dialing);

@@ -41,6 +41,6 @@ void pull_client_finish(struct pull_client *client);
 void pull_client_tick(struct pull_client *client);
 /// See transport.pull in node/ports.h.
 void pull_client_send(struct pull_client *client, uint64_t ticket, struct span address,
-                      struct span request);
+                      struct span body);
 
 #endif

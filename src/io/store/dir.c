@@ -178,7 +178,7 @@ static enum weft_status check_short_file(const struct store_lmdb_file *file,
         snprintf(error, STORE_LMDB_ERROR_BYTES,
                  "%.300s/data.mdb is truncated: it has %llu bytes of %llu", path,
                  (unsigned long long)file->size,
-                 (unsigned long long)((root->last_page + 1) * file->page_bytes));
+                 (unsigned long long)(root->last_page + 1) * file->page_bytes);
     else if (status != WEFT_OK)
         snprintf(error, STORE_LMDB_ERROR_BYTES, "%.200s/data.mdb is damaged: %.200s", path,
                  walk.first);

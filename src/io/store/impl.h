@@ -169,8 +169,8 @@ void store_lmdb_env_close(MDB_env *env);
 /// Returns the process id of a reader in LMDB's table, as its own container sees it.
 int64_t store_lmdb_env_pid(int64_t number);
 
-// writer.c: the store thread.
-void *store_lmdb_writer_run(void *store);
+// writer.c: the store thread. `context` is the store.
+void *store_lmdb_writer_run(void *context);
 /// Writes one edit to a table.
 /// @return 0, or an error of LMDB or the system.
 int store_lmdb_edit_write(MDB_txn *txn, MDB_dbi dbi, struct store_lmdb_edit *edit);

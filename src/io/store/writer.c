@@ -215,7 +215,8 @@ static struct store_lmdb_batch *queue_take(struct store_lmdb *store, uint64_t un
     if (store->queue_count > 0) {
         batch = store->queue[0];
         store->queue_count--;
-        memmove(store->queue, store->queue + 1, store->queue_count * sizeof(store->queue[0]));
+        memmove(store->queue, store->queue + 1,
+                store->queue_count * sizeof(struct store_lmdb_batch *));
         if (store->failing != WEFT_OK)
             *doomed_out = store->failing;
         else if (batch->number <= store->fail_through)

@@ -319,7 +319,8 @@ static void index_add(struct rules *rules, struct rule *rule, bool sorted)
         size_t at = index->count;
         if (sorted)
             at = (size_t)(search(all_of(index), orders[order], rule, true) - index->items);
-        memmove(index->items + at + 1, index->items + at, (index->count - at) * sizeof(rule));
+        memmove(index->items + at + 1, index->items + at,
+                (index->count - at) * sizeof(struct rule *));
         index->items[at] = rule;
         index->count++;
     }
@@ -339,7 +340,8 @@ static void index_remove(struct rules *rules, struct rule *rule)
             at++;
         assert(at < index->count);
         index->count--;
-        memmove(index->items + at, index->items + at + 1, (index->count - at) * sizeof(rule));
+        memmove(index->items + at, index->items + at + 1,
+                (index->count - at) * sizeof(struct rule *));
     }
     rules->map_changed |= rule->key.kind == RULE_SHARD;
     rules->public_reads -= is_public_read(rule);

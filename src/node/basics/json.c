@@ -121,7 +121,7 @@ static size_t end_of_string(struct span text, size_t at)
     return at;
 }
 
-static size_t pass(struct span text, size_t at, char c)
+static size_t pass(struct span text, size_t at, uint8_t c)
 {
     while (at < text.size && (text.data[at] == ' ' || text.data[at] == c))
         at++;

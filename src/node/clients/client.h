@@ -16,12 +16,12 @@ struct client_error {
 
 /// Adds a client.
 /// @param trusted It came through the control socket.
-void client_opened(struct node *node, struct client_id client, bool trusted);
-void client_closed(struct node *node, struct client_id client);
-void client_writable(struct node *node, struct client_id client);
-void client_frame(struct node *node, struct client_id client, struct span bytes);
+void client_opened(struct node *node, struct client_id id, bool trusted);
+void client_closed(struct node *node, struct client_id id);
+void client_writable(struct node *node, struct client_id id);
+void client_frame(struct node *node, struct client_id id, struct span bytes);
 /// Handles a message that waited for a commit. Its client may be gone.
-void client_deferred(struct node *node, struct client_id client, struct span bytes);
+void client_deferred(struct node *node, struct client_id id, struct span bytes);
 
 // The table of clients, in client.c. Their messages are handled in client_frame.c.
 
@@ -35,16 +35,16 @@ void client_resume(struct node *node, uint32_t slot);
 void client_free(struct node *node, uint32_t slot);
 /// Finds a client.
 /// @return NULL if the connection is closed, or if another one uses the slot now.
-struct client *client_find(struct node *node, struct client_id client);
+struct client *client_find(struct node *node, struct client_id id);
 /// Sends a message, or keeps it until the client is writable.
-void client_send(struct node *node, struct client_id client, const struct wire_message *message);
+void client_send(struct node *node, struct client_id id, const struct wire_message *message);
 /// Sends a frame to a client that is not blocked, and notes whether it is blocked afterwards.
 void client_push(struct node *node, uint32_t slot, struct frame *frame);
-void client_error(struct node *node, struct client_id client, const struct client_error *error);
+void client_error(struct node *node, struct client_id id, const struct client_error *error);
 /// Sends an error that is not about a JOIN. `room` and `number` may be WIRE_NONE, `detail` NULL.
-void client_refuse(struct node *node, struct client_id client, uint32_t room, uint32_t number,
+void client_refuse(struct node *node, struct client_id id, uint32_t room, uint32_t number,
                    uint32_t code, const char *detail);
-void client_close(struct node *node, struct client_id client, uint32_t code);
+void client_close(struct node *node, struct client_id id, uint32_t code);
 /// Returns how often a new client has to send something, in milliseconds.
 uint32_t client_heartbeat(struct node *node);
 

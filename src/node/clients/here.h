@@ -11,7 +11,7 @@ struct json;
 
 /// Writes `,"here":[{"name":"Ada","color":"teal"},...]` with up to HERE_PEOPLE_MAX people. Writes
 /// nothing when nobody is there.
-void here_put(struct node *node, struct json *json, struct span document);
+void here_put(struct node *node, struct json *json, struct span name);
 /// Handles a peer's PRESENCE message about a document that nobody has open at this node.
 void here_received(struct node *node, const struct peer_message *message);
 /// Forgets people who were not mentioned again. Call it every tick.

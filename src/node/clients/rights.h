@@ -9,12 +9,12 @@
 
 /// Returns whether a client has a right to a document. If not, writes that to the audit log. The
 /// node must have a guard.
-bool rights_allow(struct node *node, struct client_id client, struct span document,
-                  enum right least, enum right *right_out);
+bool rights_allow(struct node *node, struct client_id id, struct span document, enum right least,
+                  enum right *right_out);
 /// Handles AUTH: new credentials for the same person.
-void rights_renew(struct node *node, struct client_id client, const struct wire_message *message);
+void rights_renew(struct node *node, struct client_id id, const struct wire_message *message);
 /// Sends ERROR `unauthorized` with the detail `expired`.
-void rights_notify_expired(struct node *node, struct client_id client);
+void rights_notify_expired(struct node *node, struct client_id id);
 
 /// Schedules a check of everybody's rights, because the access list or the map changed.
 void rights_changed(struct node *node);

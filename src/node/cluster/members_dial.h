@@ -18,10 +18,10 @@ void members_hang_up(struct node *node, struct member *member);
 /// Notes that a member's address may be dialed already, as a seed.
 void members_note_dialing(struct node *node, struct member *member);
 
-void members_pipe_up(struct node *node, struct pipe_id pipe);
-void members_pipe_down(struct node *node, struct pipe_id pipe);
+void members_pipe_up(struct node *node, struct pipe_id id);
+void members_pipe_down(struct node *node, struct pipe_id id);
 /// Notes that a message from `incarnation` came through a pipe.
-void members_pipe_seen(struct node *node, struct pipe_id pipe, uint64_t incarnation);
+void members_pipe_seen(struct node *node, struct pipe_id id, uint64_t incarnation);
 /// Assigns pipes to a member that was heard through them before it was known.
 void members_assign_pipes(struct node *node, const struct member *member);
 

@@ -23,13 +23,13 @@ void pull_reply(struct node *node, uint64_t ticket, enum weft_status status, str
 void pull_fence(struct node *node);
 
 /// Handles NODE_PULL_REQUEST; in pull_serve.c.
-void pull_serve(struct node *node, struct pull_id response, struct span bytes);
+void pull_serve(struct node *node, struct pull_id id, struct span bytes);
 /// Finds where the journal starts to have entries that a list of feeds lacks. Call
 /// feeds_read_list() first.
 /// @param number_out UINT64_MAX: the list lacks nothing.
 /// @return false if some of them have left the journal.
 bool pull_range_start(struct node *node, struct peer_list request, uint64_t *number_out);
 /// Handles a request that waited for a commit.
-void pull_deferred(struct node *node, struct pull_id response, struct span bytes);
+void pull_deferred(struct node *node, struct pull_id id, struct span bytes);
 
 #endif

@@ -254,8 +254,8 @@ uint64_t base_agent(struct node *node, const struct room *room, struct span vers
     assert(owner.size <= PERSON_BYTES);
     if (owner.size > 0)
         memcpy(lane, owner.data, owner.size);
-    for (uint8_t i = 0; i < LANES_MAX; i++) {
-        lane[PERSON_BYTES] = i;
+    for (unsigned i = 0; i < LANES_MAX; i++) {
+        lane[PERSON_BYTES] = (uint8_t)i;
         uint64_t agent =
             authors_agent(node, room, name, i == 0 ? owner : (struct span){lane, sizeof(lane)});
         if (weft_doc_next_seq(room->doc, agent) == base_next_seq(version, agent) &&

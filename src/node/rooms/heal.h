@@ -14,11 +14,11 @@ WEFT_MUST_USE enum weft_status heal_rebuild(struct weft_doc **doc_out,
                                             struct weft_rebuilt *rebuilt_out, struct node *node,
                                             struct weft_buffer *cuts, struct weft_doc *doc);
 
-/// Merges cuts into the room's. If the document has operations beyond them, it is rebuilt and its
+/// Merges `more` cuts into the room's. If the document has operations beyond them, it is rebuilt and its
 /// clients join again. The room must have its document.
 /// @return WEFT_OK; WEFT_BEHIND: not now, because some of it is not on disk; WEFT_LIMIT or
 /// WEFT_NO_MEMORY: the room is unchanged, or its batch fails.
-WEFT_MUST_USE enum weft_status heal_learn(struct node *node, struct room *room, struct span cuts);
+WEFT_MUST_USE enum weft_status heal_learn(struct node *node, struct room *room, struct span more);
 
 /// Checks whether a peer's delta belongs to the same branches as this document. If not, cuts both
 /// and rebuilds this document.
@@ -52,7 +52,8 @@ struct doc_store_copy heal_copy_of(const struct room *room, struct span delta);
 /// branch.
 void heal_save_branch(struct node *node, struct room *room, struct weft_id at, struct span delta);
 /// Stores more edits of such a branch.
-void heal_save_more(struct node *node, struct room *room, const struct weft_epoch *copy,
+/// @param name The name of the branch's copy.
+void heal_save_more(struct node *node, struct room *room, const struct weft_epoch *name,
                     struct span delta);
 
 /// Returns whether a cut has closed an agent, so that it may make no more edits.

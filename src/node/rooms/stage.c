@@ -18,10 +18,10 @@ enum weft_status stage_reserve(struct node *node, uint32_t count)
     struct staged_rooms *pending = &node->rooms.pending;
     struct staged_rooms *inflight = &node->rooms.inflight;
     enum weft_status status =
-        node_grow(node, &pending->items, &pending->capacity, count, sizeof(*pending->items));
+        node_grow(node, &pending->items, &pending->capacity, count, sizeof(struct room *));
     return status ? status
                   : node_grow(node, &inflight->items, &inflight->capacity, count,
-                              sizeof(*inflight->items));
+                              sizeof(struct room *));
 }
 
 void stage_room(struct node *node, struct room *room)

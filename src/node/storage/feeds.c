@@ -47,7 +47,7 @@ static struct feed *feed_add(struct node *node, uint64_t incarnation)
         return NULL;
     }
     if (node_grow(node, &node->storage.feeds, &node->storage.feed_capacity,
-                  node->storage.feed_count, sizeof(*node->storage.feeds)))
+                  node->storage.feed_count, sizeof(struct feed *)))
         return NULL;
     struct feed *feed = node_alloc(node, sizeof(*feed));
     if (!feed)
@@ -136,10 +136,9 @@ void feeds_finish(struct node *node)
 {
     for (uint32_t i = 0; i < node->storage.feed_count; i++)
         feeds_free(node, node->storage.feeds[i]);
-    node_free(node, node->storage.feeds,
-              node->storage.feed_capacity * sizeof(*node->storage.feeds));
+    node_free(node, node->storage.feeds, node->storage.feed_capacity * sizeof(struct feed *));
     node_free(node, node->storage.dirty_feeds,
-              node->storage.dirty_feed_capacity * sizeof(*node->storage.dirty_feeds));
+              node->storage.dirty_feed_capacity * sizeof(struct feed *));
     idmap_finish(&node->storage.feed_index);
 }
 
@@ -183,7 +182,7 @@ static void add_dirty(struct node *node, struct feed *feed)
     if (feed->dirty)
         return;
     if (node_grow(node, &node->storage.dirty_feeds, &node->storage.dirty_feed_capacity,
-                  node->storage.dirty_feed_count, sizeof(*node->storage.dirty_feeds))) {
+                  node->storage.dirty_feed_count, sizeof(struct feed *))) {
         node->storage.pending->failed = true;
         return;
     }

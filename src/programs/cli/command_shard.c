@@ -234,7 +234,8 @@ static int watch(struct remote *remote, const struct shards *planned,
             continue;
         }
         if (strcmp(line, shown) != 0)
-            remark("%s", strcpy(shown, line));
+            remark("%s", line);
+        memcpy(shown, line, sizeof(shown));
     }
     return print_error(EXIT_DIFFERENT,
                        "somebody has moved these slots elsewhere; see weft shard ls");

@@ -267,7 +267,7 @@ static int start_reader(struct supervisor *supervisor, const char *shard)
         unused = at->shard[0] == '\0' ? at : unused;
     }
     *unused = (struct reader){.all = supervisor->base.all, .is_late = supervisor->base.reached};
-    strcpy(unused->shard, shard);
+    snprintf(unused->shard, sizeof(unused->shard), "%s", shard);
     if (pthread_create(&unused->thread, NULL, run_reader, unused) == 0)
         return EXIT_FINE;
     unused->shard[0] = '\0';

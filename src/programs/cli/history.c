@@ -211,12 +211,12 @@ static void walk_to(struct walk *walk, size_t run)
 static bool walk_init(struct walk *walk, const struct history *history)
 {
     walk->history = history;
-    walk->runs = malloc((history->count + 1) * sizeof(*walk->runs));
+    walk->runs = malloc((history->count + 1) * sizeof(const struct history_run *));
     if (!walk->runs)
         return false;
     for (size_t i = 0; i < history->count; i++)
         walk->runs[i] = &history->runs[i];
-    qsort(walk->runs, history->count, sizeof(*walk->runs), compare_run_ids);
+    qsort(walk->runs, history->count, sizeof(const struct history_run *), compare_run_ids);
     walk_to(walk, 0);
     return true;
 }

@@ -55,7 +55,7 @@ int remote_init(struct remote *remote, const char *source)
     char *name = strrchr(host, '/');
     if (name && name - host > 6 && strncmp(name - 6, "/shard", 6) == 0 &&
         shard_name_valid(span_of_text(name + 1))) {
-        strcpy(remote->shard, name + 1);
+        snprintf(remote->shard, sizeof(remote->shard), "%s", name + 1);
         name[-6] = '\0';
     }
     remote->curl = curl_easy_init();
@@ -142,7 +142,7 @@ static size_t take_head(char *data, size_t size, size_t count, void *context)
 
 /// Appends the URL and a NUL.
 static enum weft_status put_url(struct weft_buffer *url, const struct remote *remote,
-                                const struct remote_request *params)
+                                const struct remote_request *request)
 {
     const char *base = remote->socket[0] != '\0' ? "http://localhost" : remote->base;
     if (remote->other_url)
@@ -152,9 +152,9 @@ static enum weft_status put_url(struct weft_buffer *url, const struct remote *re
         (status || weft_buffer_append(url, "/shard/", strlen("/shard/")) ||
          weft_buffer_append(url, remote->shard, strlen(remote->shard))))
         return WEFT_NO_MEMORY;
-    for (size_t i = 0; params->path[i] && status == WEFT_OK; i++) {
-        char *escaped = i % 2 != 0 ? curl_easy_escape(NULL, params->path[i], 0) : NULL;
-        const char *part = i % 2 != 0 ? escaped : params->path[i];
+    for (size_t i = 0; request->path[i] && status == WEFT_OK; i++) {
+        char *escaped = i % 2 != 0 ? curl_easy_escape(NULL, request->path[i], 0) : NULL;
+        const char *part = i % 2 != 0 ? escaped : request->path[i];
         status = part ? weft_buffer_append(url, part, strlen(part)) : WEFT_NO_MEMORY;
         curl_free(escaped);
     }
@@ -162,37 +162,38 @@ static enum weft_status put_url(struct weft_buffer *url, const struct remote *re
 }
 
 static struct curl_slist *make_fields(const struct remote *remote,
-                                      const struct remote_request *params)
+                                      const struct remote_request *request)
 {
     char line[CREDENTIAL_BYTES_MAX + 64];
     struct span token = credential();
     snprintf(line, sizeof(line), "Accept: %s",
-             params->accept ? params->accept : "application/json");
+             request->accept ? request->accept : "application/json");
     struct curl_slist *fields = curl_slist_append(NULL, line);
     if (token.size > 0 && !remote->other_url) {
         snprintf(line, sizeof(line), "Authorization: Bearer %s", (const char *)token.data);
         fields = curl_slist_append(fields, line);
     }
-    if (params->author) {
-        char *escaped = curl_easy_escape(NULL, params->author, 0);
+    if (request->author) {
+        char *escaped = curl_easy_escape(NULL, request->author, 0);
         snprintf(line, sizeof(line), "X-Weft-Author: %s", escaped ? escaped : "");
         fields = curl_slist_append(fields, line);
         curl_free(escaped);
     }
-    if (params->replicas > 1) {
-        snprintf(line, sizeof(line), "Prefer: wait=replicated:%" PRIu64, params->replicas);
+    if (request->replicas > 1) {
+        snprintf(line, sizeof(line), "Prefer: wait=replicated:%" PRIu64, request->replicas);
         fields = curl_slist_append(fields, line);
     }
-    for (size_t i = 0; params->fields[i]; i++)
-        fields = curl_slist_append(fields, params->fields[i]);
+    for (size_t i = 0; request->fields[i]; i++)
+        fields = curl_slist_append(fields, request->fields[i]);
     // Do not wait for "100 Continue".
     return curl_slist_append(fields, "Expect:");
 }
 
-static void set_options(struct remote *remote, const struct remote_request *params, const char *url)
+static void set_options(struct remote *remote, const struct remote_request *request,
+                        const char *url)
 {
     CURL *curl = remote->curl;
-    const char *method = params->method ? params->method : "GET";
+    const char *method = request->method ? request->method : "GET";
     curl_easy_reset(curl);
     curl_easy_setopt(curl, CURLOPT_URL, url);
     curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L); // documents may be named . or ..
@@ -202,8 +203,8 @@ static void set_options(struct remote *remote, const struct remote_request *para
     curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_head);
     curl_easy_setopt(curl, CURLOPT_HEADERDATA, remote);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, CONNECT_S);
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT, params->optional ? CONNECT_S : 0L);
-    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, params->slow ? 0L : 1L);
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT, request->optional ? CONNECT_S : 0L);
+    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, request->slow ? 0L : 1L);
     curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
     curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, REMOTE_STALL_S);
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
@@ -215,8 +216,8 @@ static void set_options(struct remote *remote, const struct remote_request *para
         curl_easy_setopt(curl, CURLOPT_UNIX_SOCKET_PATH, remote->socket);
     if (method[0] == 'P') { // POST and PUT always have a body, even if it is empty
         curl_easy_setopt(curl, CURLOPT_POSTFIELDS,
-                         params->body.size > 0 ? (const char *)params->body.data : "");
-        curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)params->body.size);
+                         request->body.size > 0 ? (const char *)request->body.data : "");
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)request->body.size);
     }
 }
 
@@ -399,7 +400,7 @@ bool remote_is(const struct remote *remote, long status, const char *reason)
     return strcmp(given, reason) == 0;
 }
 
-int remote_refusal(const struct remote *remote, const struct remote_request *params)
+int remote_refusal(const struct remote *remote, const struct remote_request *request)
 {
     char subject[300];
     char reason[REMOTE_DETAIL_BYTES];
@@ -408,10 +409,10 @@ int remote_refusal(const struct remote *remote, const struct remote_request *par
     long status = remote->status;
     remote_problem(reason, remote, "reason");
     remote_problem(detail, remote, "detail");
-    if (params->subject)
-        snprintf(subject, sizeof(subject), "%s", params->subject);
+    if (request->subject)
+        snprintf(subject, sizeof(subject), "%s", request->subject);
     else
-        snprintf(subject, sizeof(subject), "document \"%.200s\"", params->path[1]);
+        snprintf(subject, sizeof(subject), "document \"%.200s\"", request->path[1]);
     if (status == 404 && strcmp(reason, "no_document") != 0)
         return print_error(EXIT_REFUSED,
                            "%s does not know this request; is this a node's client port?", where);
@@ -434,23 +435,23 @@ int remote_refusal(const struct remote *remote, const struct remote_request *par
                        detail[0] != '\0' ? ": " : "", detail);
 }
 
-int remote_expect(struct remote *remote, const struct remote_request *params)
+int remote_expect(struct remote *remote, const struct remote_request *request)
 {
-    int code = remote_call(remote, params);
+    int code = remote_call(remote, request);
     if (code != EXIT_FINE)
         return code;
     if (remote->status < 200 || remote->status >= 300)
-        return remote_refusal(remote, params);
-    if (params->file && !is_download(remote))
+        return remote_refusal(remote, request);
+    if (request->file && !is_download(remote))
         return print_error(EXIT_REFUSED,
                            "%s%s: the answer is not a gzip file; is this a weft node?",
-                           remote->where, params->path[0]);
+                           remote->where, request->path[0]);
     return EXIT_FINE;
 }
 
-int remote_json(struct remote *remote, json_t **json_out, const struct remote_request *params)
+int remote_json(struct remote *remote, json_t **json_out, const struct remote_request *request)
 {
-    int code = remote_expect(remote, params);
+    int code = remote_expect(remote, request);
     if (code != EXIT_FINE)
         return code;
     // Texts may contain U+0000, and so may the titles and first lines in a list.
@@ -458,18 +459,18 @@ int remote_json(struct remote *remote, json_t **json_out, const struct remote_re
         json_loadb((const char *)remote->body.data, remote->body.size, JSON_ALLOW_NUL, NULL);
     if (!json)
         return print_error(EXIT_REFUSED, "%s%s: the answer is not JSON; is this a weft node?",
-                           remote->where, params->path[0]);
+                           remote->where, request->path[0]);
     *json_out = json;
     return EXIT_FINE;
 }
 
-int remote_once(const char *source, const struct remote_request *params, json_t **response_out)
+int remote_once(const char *source, const struct remote_request *request, json_t **response_out)
 {
     struct remote remote;
     int code = remote_init(&remote, source);
     if (code == EXIT_FINE)
-        code = response_out ? remote_json(&remote, response_out, params)
-                            : remote_expect(&remote, params);
+        code = response_out ? remote_json(&remote, response_out, request)
+                            : remote_expect(&remote, request);
     remote_finish(&remote);
     return code;
 }

@@ -30,14 +30,14 @@ static enum weft_status read_map(struct source *source, struct span text)
             !span_begins(line, span_of_text("slots ")))
             continue;
         struct rule *rule = calloc(1, sizeof(*rule));
-        status = rule ? weft_buffer_append(&lines, &rule, sizeof(rule)) : WEFT_NO_MEMORY;
+        status = rule ? weft_buffer_append(&lines, &rule, sizeof(struct rule *)) : WEFT_NO_MEMORY;
         if (status)
             free(rule);
         else
             rule->pattern = line;
     }
     struct rule **rules = (void *)lines.data;
-    size_t count = lines.size / sizeof(*rules);
+    size_t count = lines.size / sizeof(struct rule *);
     if (count > 0 && status == WEFT_OK) {
         source->map = malloc(sizeof(*source->map));
         status = source->map ? WEFT_OK : WEFT_NO_MEMORY;
