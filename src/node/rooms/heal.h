@@ -14,8 +14,8 @@ WEFT_MUST_USE enum weft_status heal_rebuild(struct weft_doc **doc_out,
                                             struct weft_rebuilt *rebuilt_out, struct node *node,
                                             struct weft_buffer *cuts, struct weft_doc *doc);
 
-/// Merges `more` cuts into the room's. If the document has operations beyond them, it is rebuilt and its
-/// clients join again. The room must have its document.
+/// Merges `more` cuts into the room's. If the document has operations beyond them, it is rebuilt
+/// and its clients join again. The room must have its document.
 /// @return WEFT_OK; WEFT_BEHIND: not now, because some of it is not on disk; WEFT_LIMIT or
 /// WEFT_NO_MEMORY: the room is unchanged, or its batch fails.
 WEFT_MUST_USE enum weft_status heal_learn(struct node *node, struct room *room, struct span more);
