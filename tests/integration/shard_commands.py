@@ -180,6 +180,22 @@ def documents_and_lists():
         same("slots 0-99 may still have edits only at shard a" in output, True)
 
 
+def backups_with_old_copies():
+    """a backup warns of old copies until weft compact has removed them"""
+    with shards(1, 1) as cluster:
+        a, b = cluster
+
+        def warns(source):
+            return b"backup includes old copies" in weft("backup", source, f"{cluster.folder}/backup.gz").stderr
+
+        same(warns(a.data), False)
+        cluster.move("512-1023", "b")
+        wait_until(lambda: json.loads(a.get("/v1/shards").body)["old_copies"], 30, "the count of old copies")
+        same([warns(source) for source in (a.data, f"{a.url}/shard/a/", b.data)], [True, True, False])
+        says("compact", a.data)
+        same([warns(source) for source in (a.data, f"{a.url}/shard/a/")], [False, False])
+
+
 def long_lists_and_folders():
     """a list with many pages has each document once while slots move, and no file is deleted by mistake"""
     with shards(1, 1) as cluster:
@@ -304,6 +320,9 @@ def credentials():
                 says("cat", url, HIGH[0], "--token", token, code=code, words=words, env={"SSL_CERT_FILE": pem})
         b.kill()
         says("access", "revoke", a.data, "eve", code=1, words="shard b has not confirmed")
+        cluster.add_shard("c")[0].start()
+        wait_until(lambda: b"/shard/c/" in weft("shard", "ls", a.data, check=False).stdout, 30, "shard c")
+        same(b"shard c may still be running" in weft("shard", "rm", a.data, "c", check=False).stderr, True)
 
 
-run(growing_and_shrinking, documents_and_lists, long_lists_and_folders, following, credentials)
+run(growing_and_shrinking, documents_and_lists, backups_with_old_copies, long_lists_and_folders, following, credentials)
