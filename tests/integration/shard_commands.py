@@ -123,8 +123,10 @@ def growing_and_shrinking():
         same(says("shard", "ls", a.url, "--haproxy").splitlines(),
              [f"{number} {name}" for number in range(1024) for name in "abc" if number in after[name]])
 
-        says("shard", "rm", a.url, "c", code=4)
+        says("shard", "rm", a.url, "c", code=4, words="still has slots")
         says("shard", "move", a.url, "--even", "--without", "c")
+        for source in (a.url, a.data):
+            says("shard", "rm", source, "c", code=4, words=f"shard c still answers at {c.url}")
         c.kill()
         says("shard", "rm", a.url, "c")
         same({name: len(slots) for name, slots in owned().items()}, {"a": 512, "b": 512})

@@ -300,12 +300,42 @@ const struct command shard_move_command = {
 
 // ---------------------------------------------------------------------------------------------- rm
 
+/// Refuses a shard that still has a running node. The node refuses one that still has slots.
+static int check_stopped(struct remote *remote, const char *name)
+{
+    struct shards shards = {.count = 0};
+    struct shards view;
+    (void)shards_fetch(&shards, remote, true); // the removal will report the same failure
+    const struct shard_info *shard = shards_find(&shards, name);
+    if (!shard || !slot_set_is_empty(slot_set_union(
+                      shard->served, slot_set_union(shard->incoming, shard->draining))))
+        return EXIT_FINE;
+    fetch_view(&view, remote, shard);
+    if (strcmp(view.own, name) == 0)
+        return print_error(EXIT_REFUSED,
+                           "shard %s still answers at %s; stop all its nodes, and then run this "
+                           "with a node of another shard",
+                           name, shard->url);
+    // A proxy may pass the request on to another shard, whose refusal looks the same.
+    if (remote->status == 401 || remote->status == 403)
+        remark("warning: a node answers at %s, so shard %s may still be running; stop all its nodes",
+               shard->url, name);
+    return EXIT_FINE;
+}
+
 static int run_rm(const struct arguments *arguments)
 {
     const char *name = arguments_word(arguments, 1);
     char subject[64];
+    struct remote remote;
     snprintf(subject, sizeof(subject), "shard \"%.40s\"", name);
-    int code = remote_post(arguments_word(arguments, 0), "/v1/shards/remove", subject,
+    int code = remote_init(&remote, arguments_word(arguments, 0));
+    if (code == EXIT_FINE)
+        code = check_stopped(&remote, name);
+    remote_finish(&remote);
+    if (code != EXIT_FINE)
+        return code;
+    code = remote_post(arguments_word(arguments, 0), "/v1/shards/remove", subject,
                            json_pack("{s:s}", "shard", name), NULL);
     if (code == EXIT_FINE)
         remark("%s is removed; it comes back if one of its nodes starts", subject);
@@ -316,7 +346,7 @@ const struct command shard_rm_command = {
     .name = "shard rm",
     .arguments = "URL|DIR NAME",
     .summary = "Remove a shard that has no slots.",
-    .details = "First run weft shard move --even --without NAME, and then stop the shard's nodes.",
+    .details = "First run weft shard move --even --without NAME, and then stop the shard's nodes. This refuses a shard that still answers. With access control, it needs --token to be sure of that, and otherwise only warns.",
     .examples = {"weft shard rm http://127.0.0.1:9338 c", "weft shard rm ./data c"},
     .positional_min = 2,
     .positional_max = 2,
