@@ -138,8 +138,12 @@ static enum weft_status set_shard(struct node *node, struct span given)
     if (!is_stored && given.size == 0)
         return WEFT_OK;
     if (snprintf(node->shard_url, sizeof(node->shard_url), "%s/shard/%s/", node->client_address,
-                 node->shard) >= (int)sizeof(node->shard_url))
+                 node->shard) >= (int)sizeof(node->shard_url)) {
+        node_log(node, NODE_LOG_ERROR, "url_too_long",
+                 "reason=\"--public-url with /shard/%s/ may have at most %d bytes\"", node->shard,
+                 PEER_NAME_BYTES_MAX);
         return WEFT_LIMIT;
+    }
     return WEFT_OK; // the journal stores the name together with the incarnation
 }
 

@@ -312,6 +312,12 @@ def open_to_this_machine_only():
             answer = expect(node.get(node.document("d"), headers={field: "for=10.0.0.7"}), 403)
             if b"--public-url" not in answer.body:
                 raise Failed(f"{field}: {answer.body}")
+        node.stop()
+        node.options = ["--public-url", "http://localhost:8080"]
+        node.start()
+        answer = expect(node.get(node.document("d"), headers={"Via": "1.1 proxy"}), 403)
+        if b"--trust-proxy" not in answer.body or b"not localhost" not in answer.body:
+            raise Failed(f"with a public URL on loopback: {answer.body}")
 
 
 # -------------------------------------------------------------------------------------- a company

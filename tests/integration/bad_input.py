@@ -173,6 +173,8 @@ def serving():
         checked(USAGE, "--allow-origin", allow_origin="example.org")
         checked(USAGE, "--public-url", public_url="docs.example.org:9338")
         checked(USAGE, "--public-url", public_url="https://docs.example.org/weft?x;y")
+        checked(USAGE, "may have 255 bytes", public_url="https://docs.example.org/".ljust(256, "x"))
+        checked(USAGE, "may have 246 bytes", public_url="https://docs.example.org/".ljust(247, "x"), shard="a")
         checked(USAGE, "--node", node="n" * 256)
         checked(USAGE, "heartbeat", heartbeat="2 weeks")
         checked(REFUSED, "nowhere", cluster_key=f"{cluster.folder}/nowhere")

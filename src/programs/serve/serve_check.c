@@ -121,9 +121,14 @@ int serve_read_proxies(struct ip_range *ranges_out, const struct serve_options *
     return SERVE_DONE;
 }
 
-static int check_url(char *error, const char *url)
+static int check_url(char *error, const char *url, const char *shard)
 {
-    if (url && (strlen(url) > PEER_NAME_BYTES_MAX || !http_url_is_valid(url))) {
+    size_t size_max = PEER_NAME_BYTES_MAX - (shard ? strlen("/shard//") + strlen(shard) : 0);
+    if (url && strlen(url) > size_max) {
+        return object(error, SERVE_USAGE, "--public-url is too long: it may have %zu bytes%s",
+                      size_max, shard ? ", because /shard/NAME/ is added to it" : "");
+    }
+    if (url && !http_url_is_valid(url)) {
         return object(error, SERVE_USAGE,
                       "--public-url must look like http[s]://HOST[:PORT][/PATH], not %s", url);
     }
@@ -195,9 +200,9 @@ int serve_check(const struct serve_options *options, char *error)
         return code; // an edge uses nothing else
     code = check_port(error, "--admin", options->admin);
     code = code ? code : check_lists(error, options);
-    code = code ? code : check_url(error, options->public_url);
+    code = code ? code : check_names(error, options);
+    code = code ? code : check_url(error, options->public_url, options->shard);
     code = code ? code : check_access(error, options);
     code = code ? code : check_apart(error, options);
-    code = code ? code : check_names(error, options);
     return code ? code : check_peers(error, options);
 }
