@@ -387,6 +387,8 @@ static void say_shard(struct golden *golden, const struct peer_message *message)
         golden_say(golden, "slots %s", slot_set_format(text, message->slots));
     if (!slot_set_is_empty(message->released))
         golden_say(golden, "released %s", slot_set_format(text, message->released));
+    if (message->type == PEER_SHARD && message->flags != 0)
+        golden_say(golden, "flags %u", message->flags);
 }
 
 static void say_peer_field(struct golden *golden, char field, const struct peer_message *message)

@@ -257,7 +257,8 @@ static void api_began(void *context, struct http_connection *connection,
     } else if (http_is_proxied(&api->config.origins, head)) {
         http_problem(connection, 403, WIRE_FORBIDDEN,
                      "on this node everybody may do everything, so it answers only this machine "
-                     "and no proxy; to let people sign in, start it with --trust-proxy, or with a --public-url that is not localhost or another loopback address",
+                     "and no proxy; to let people sign in, start it with --trust-proxy, or with a "
+                     "--public-url that is not localhost or another loopback address",
                      NULL);
     } else if (!known) {
         http_problem(

@@ -205,7 +205,8 @@ const struct command backup_command = {
         "Back up all data to standard output, a file or a directory. The node may be running.",
     .details = "The name of a file may contain the time, as for date(1): %F is today in UTC. A "
                "directory must be new or empty; with a URL, it is on the node's machine. With "
-               "shards, a backup covers only one, and includes the node's old copies of documents that have moved away; weft compact removes them.",
+               "shards, a backup covers only one, and includes the node's old copies of documents "
+               "that have moved away; weft compact removes them.",
     .examples = {"weft backup http://127.0.0.1:9338 - | aws s3 cp - s3://backups/weft.gz",
                  "weft backup ./data /backup/weft-%F.gz"},
     .positional_min = 2,

@@ -318,8 +318,9 @@ static int check_stopped(struct remote *remote, const char *name)
                            name, shard->url);
     // A proxy may pass the request on to another shard, whose refusal looks the same.
     if (remote->status == 401 || remote->status == 403)
-        remark("warning: a node answers at %s, so shard %s may still be running; stop all its nodes",
-               shard->url, name);
+        remark(
+            "warning: a node answers at %s, so shard %s may still be running; stop all its nodes",
+            shard->url, name);
     return EXIT_FINE;
 }
 
@@ -336,7 +337,7 @@ static int run_rm(const struct arguments *arguments)
     if (code != EXIT_FINE)
         return code;
     code = remote_post(arguments_word(arguments, 0), "/v1/shards/remove", subject,
-                           json_pack("{s:s}", "shard", name), NULL);
+                       json_pack("{s:s}", "shard", name), NULL);
     if (code == EXIT_FINE)
         remark("%s is removed; it comes back if one of its nodes starts", subject);
     return code;
@@ -346,7 +347,9 @@ const struct command shard_rm_command = {
     .name = "shard rm",
     .arguments = "URL|DIR NAME",
     .summary = "Remove a shard that has no slots.",
-    .details = "First run weft shard move --even --without NAME, and then stop the shard's nodes. This refuses a shard that still answers. With access control, it needs --token to be sure of that, and otherwise only warns.",
+    .details = "First run weft shard move --even --without NAME, and then stop the shard's nodes. "
+               "This refuses a shard that still answers. With access control, it needs --token to "
+               "be sure of that, and otherwise only warns.",
     .examples = {"weft shard rm http://127.0.0.1:9338 c", "weft shard rm ./data c"},
     .positional_min = 2,
     .positional_max = 2,

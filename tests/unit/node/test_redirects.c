@@ -9,6 +9,7 @@
 #include "node/access/shard_map.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/room.h"
+#include "node/storage/doc_store.h"
 #include "rig.h"
 
 TestSuite(redirects, .fini = rig_finish_all);
@@ -159,6 +160,30 @@ Test(redirects, a_list_covers_one_shard_and_never_passes_for_the_whole)
     cr_assert_eq(request_at(rig, "", &endpoint_list_members), 200);
     assign(rig, "0-1023", "b");
     cr_assert_eq(request_at(rig, "", &endpoint_list_documents), 409);
+}
+
+Test(redirects, a_prefix_selects_among_the_recovery_copies_of_this_shard)
+{
+    static const char *const names[] = {"notes", "three", "two"};
+    struct rig *rig = rig_start("a", NULL, NULL);
+    for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+        rig_put(rig, names[i], "deleted");
+        rig_request(rig, &endpoint_delete_document, names[i], "");
+    }
+    assign(rig, "246-1023", "b"); // all of them but "three"
+    rig_settle(rig);
+    struct request_params list = {
+        .endpoint = &endpoint_list_copies, .shard = rig_text("a"), .prefix = rig_text("t")};
+    rig_submit(rig, &list);
+    cr_assert_not_null(strstr(rig->response.body, "\"three\""));
+    cr_assert_null(strstr(rig->response.body, "\"two\""));
+    list.prefix = rig_text("notes"); // a prefix is not a name, so there is no redirect
+    rig_submit(rig, &list);
+    cr_assert_eq(rig->response.status, 200);
+    cr_assert_null(strstr(rig->response.body, "\"document\""), "%s", rig->response.body);
+    list.shard = rig_text("");
+    rig_submit(rig, &list);
+    cr_assert_eq(rig->response.status, 409);
 }
 
 Test(redirects, streams_end_when_their_documents_move)
@@ -353,4 +378,118 @@ Test(redirects, a_failed_removal_is_reported_and_can_be_repeated)
     cr_assert_eq(count_old_copies(rig), 1);
     cr_assert_eq(compact(rig), 200);
     cr_assert_eq(count_old_copies(rig), 0);
+}
+
+Test(redirects, files_move_and_are_removed_with_their_documents)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct request_params file = {
+        .endpoint = &endpoint_put_file,
+        .file = rig_text("bddd813c634239723171ef3fee98579b94964e3bb1cb3e427262c8c068d52319"),
+        .body = rig_text("abc")};
+    const char *const names[] = {document, STAYS};
+    for (size_t i = 0; i < 2; i++) {
+        rig_put(rig, names[i], "text");
+        file.document = rig_text(names[i]);
+        rig_submit(rig, &file);
+        cr_assert_eq(rig->response.status, 201);
+    }
+    assign(rig, "512-1023", "b");
+    cr_assert_eq(count_old_copies(rig), 2);
+    cr_assert_eq(request_at(rig, "a", &endpoint_list_files), 200);
+    cr_assert_not_null(strstr(rig->response.body, "\"" STAYS "\""));
+    cr_assert_null(strstr(rig->response.body, "\"notes\""));
+    finish_move(rig);
+    cr_assert_eq(compact(rig), 200);
+    cr_assert_eq(count_old_copies(rig), 0);
+    cr_assert_eq(sim_store_count(rig->store, STORE_TEXTS), 3, "a document, its file and the list");
+    file.endpoint = &endpoint_get_file;
+    file.body = (struct span){0};
+    rig_submit(rig, &file);
+    cr_assert_str_eq(rig->response.body, "abc");
+}
+
+static void pass_time(struct rig *rig, uint64_t ms)
+{
+    for (uint64_t passed = 0; passed < ms; passed += 100) {
+        rig_wait(rig, 100);
+        rig_settle(rig);
+    }
+}
+
+Test(redirects, a_yjs_log_is_left_alone_while_it_is_an_old_copy)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    const char *const names[] = {"notes.yjs", "log.yjs"}; // in slots 56 and 836
+    for (size_t i = 0; i < 2; i++) {
+        rig_put(rig, names[i], "(AAA=)");
+        cr_assert_eq(rig_request(rig, &endpoint_renew_document, names[i], ""), 200);
+    }
+    size_t parts = sim_store_count(rig->store, STORE_RECOVERY);
+    cr_assert_gt(parts, 0);
+    assign(rig, "512-1023", "b");
+    pass_time(rig, 3 * YJS_DELAY_MS);
+    cr_assert_eq(sim_store_count(rig->store, STORE_RECOVERY), parts / 2);
+    cr_assert_eq(request_at(rig, "a", &endpoint_list_copies), 200);
+    cr_assert_null(strstr(rig->response.body, names[0]), "this log's copy was dropped");
+}
+
+static uint64_t epoch_counter(struct rig *rig, const char *name)
+{
+    struct weft_epoch epoch;
+    cr_assert_eq(doc_store_epoch(&epoch, &rig->node->storage.doc_store, rig_text(name)), WEFT_OK);
+    return epoch.counter;
+}
+
+Test(redirects, a_destroyed_epoch_is_not_replaced_in_an_old_copy)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a"); // of the same shard
+    const char *const names[] = {document, STAYS};
+    rig_mesh(2000);
+    for (size_t i = 0; i < 2; i++)
+        rig_put(a, names[i], "text");
+    rig_mesh(2000);
+    rig_cut(a, b);
+    for (size_t i = 0; i < 2; i++)
+        cr_assert_eq(rig_request(b, &endpoint_renew_document, names[i], ""), 200);
+    assign(b, "512-1023", "b");
+    pass_time(b, 100);
+    cr_assert_eq(compact(b), 200); // empties the journal
+    rig_restart(b);
+    for (size_t i = 0; i < 2; i++) {
+        cr_assert(sim_store_damage(b->store, STORE_SNAPSHOTS, rig_text(names[i])));
+        cr_assert_neq(room_open(b->node, rig_text(names[i]), &(struct room *){0}), WEFT_OK);
+    }
+    rig_mesh(60000);
+    cr_assert_eq(epoch_counter(b, STAYS), 2);
+    cr_assert_eq(epoch_counter(b, document), 1, "it would replace the document at shard b");
+}
+
+Test(redirects, a_damaged_old_copy_is_removed_like_any_other)
+{
+    struct rig *rig = start_split();
+    cr_assert_eq(compact(rig), 200); // empties the journal
+    rig_restart(rig);
+    cr_assert(sim_store_damage(rig->store, STORE_SNAPSHOTS, rig_text(document)));
+    cr_assert_neq(room_open(rig->node, rig_text(document), &(struct room *){0}), WEFT_OK);
+    cr_assert_eq(node_metrics(rig->node)->documents_quarantined, 1);
+    pass_time(rig, 1000);
+    finish_move(rig);
+    cr_assert_eq(compact(rig), 200);
+    cr_assert_eq(count_old_copies(rig), 0);
+    cr_assert_eq(node_metrics(rig->node)->documents_quarantined, 0);
+}
+
+Test(redirects, an_old_copy_with_an_unreadable_record_stays_and_is_counted)
+{
+    struct rig *rig = start_split();
+    cr_assert_eq(compact(rig), 200); // empties the journal
+    rig_restart(rig);
+    cr_assert(sim_store_damage(rig->store, STORE_DOCUMENTS, rig_text(document)));
+    pass_time(rig, 1000);
+    finish_move(rig);
+    cr_assert_eq(compact(rig), 200);
+    cr_assert_eq(count_old_copies(rig), 1);
+    cr_assert(rig_shows(rig, STAYS, "stays"));
 }
