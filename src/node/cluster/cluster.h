@@ -81,6 +81,7 @@ struct cluster_upgrade {
 struct cluster_identity {
     struct cluster_ids ids; // none: not known yet
     bool ready;             // clients may be told
+    bool is_stored;         // the store has ids, so this node would not be new after a restart
     bool joining;           // two clusters are joining; some members may not know both ids yet
     bool seeking;           // `ids` are unknown, and some members have not been heard yet
     bool is_new;            // the directory was empty, and --new-cluster was not given

@@ -55,6 +55,7 @@ void cluster_id_load(struct node *node, const struct node_config *config)
     }
     cluster->changed_ms = node->now_ms;
     cluster->renewed = stored.renewed;
+    cluster->is_stored = status == WEFT_OK;
     cluster->is_new = status == WEFT_NOT_FOUND && !has_documents(node) && !config->new_cluster;
     if (config->new_cluster && stored.renewed && !config->store_copied) {
         node_log(node, NODE_LOG_NOTICE, "new_cluster_done",
@@ -93,6 +94,7 @@ void cluster_id_committed(struct node *node, enum weft_status status)
     if (cluster->batch && cluster->batch == node->storage.inflight) {
         cluster->batch = NULL;
         cluster->due = status != WEFT_OK;
+        cluster->is_stored |= status == WEFT_OK;
     }
 }
 

@@ -211,8 +211,9 @@ uint32_t node_unready(const struct node *node)
     why |= node->storage.hangs ? NODE_UNREADY_HANGING : 0U;
     why |= node->draining ? NODE_UNREADY_DRAINING : 0U;
     why |= node->exposed ? NODE_UNREADY_EXPOSED : 0U;
-    bool is_ready = catch_up_is_done(node) && node->opened &&
-                    node->cluster.identity.ids.count > 0 && spread_ready(node);
+    const struct cluster_identity *identity = &node->cluster.identity;
+    bool is_ready = catch_up_is_done(node) && node->opened && identity->ids.count > 0 &&
+                    identity->is_stored && spread_ready(node);
     why |= is_ready ? 0U : NODE_UNREADY_CATCHING_UP;
     return why;
 }

@@ -217,3 +217,20 @@ Test(cluster_id, a_copy_started_as_a_new_cluster_gets_a_new_id_only_once)
     cr_assert_not(cluster_ids_equal(&next, &own));
     cr_assert(rig_shows(staging, document, "text"));
 }
+
+Test(cluster_id, a_new_node_is_ready_only_when_it_would_get_ready_again_on_its_own)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    const struct cluster_ids ids = ask(a);
+    for (int step = 0; node_unready(b->node); step++) {
+        cr_assert_lt(step, 100, "it does not get ready");
+        rig_mesh(50);
+        rig_turn(b); // what this turn stores is not on the disk yet
+    }
+    rig_restart(b);
+    for (int i = 0; i < 4; i++)
+        rig_wait(b, CLUSTER_WAIT_MS);
+    cr_assert_eq(node_unready(b->node), 0);
+    expect(b, &ids);
+}
