@@ -21,6 +21,6 @@ node_sources += files(
   'rebuild.c',
   'replicas.c',
   'spread.c',
-  'spread_ask.c',
+  'spread_send.c',
   'upgrade.c',
 )
