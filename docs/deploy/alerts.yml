@@ -87,7 +87,7 @@ groups:
     expr: weft_slots_lost > 0
     labels: {severity: page}
     annotations:
-      summary: "The shard of {{ $labels.instance }} has lost its disks, or was restored from before a move"
+      summary: "The shard of {{ $labels.instance }} has accepted a loss, or was restored from before a move"
       runbook: >-
         Documents may be missing. Stop one of its nodes, empty its directory, and restore the shard's latest backup
         there. Then restart this node to clear the alert.

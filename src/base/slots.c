@@ -92,6 +92,11 @@ bool slot_set_includes(struct slot_set set, struct slot_set part)
     return missing == 0;
 }
 
+bool slot_set_equal(struct slot_set a, struct slot_set b)
+{
+    return memcmp(a.words, b.words, sizeof(a.words)) == 0;
+}
+
 // -------------------------------------------------------------------------------------------- text
 
 static bool parse_slot(uint32_t *slot_out, struct span digits)

@@ -44,6 +44,7 @@ uint32_t slot_set_count(struct slot_set set);
 bool slot_set_is_empty(struct slot_set set);
 /// Returns whether `set` has all slots of `part`.
 bool slot_set_includes(struct slot_set set, struct slot_set part);
+bool slot_set_equal(struct slot_set a, struct slot_set b);
 
 /// Reads slots and ranges such as "0-99,512". An empty text is the empty set.
 /// @return false if it is anything else. `*set_out` is then unchanged.

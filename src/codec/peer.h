@@ -123,10 +123,11 @@ enum peer_heartbeat_flag {
     PEER_COPYING = 64, // has never had everything, and knows of a member that has or had more
     // Serves PULL_BATCH, and its heartbeat has all fields. Nodes of version 0.9 do not set this.
     PEER_EXTENDED = 128,
-    PEER_KNOWS_NOTES = 256, // understands runs with a header of names, unlike version 0.9
-    PEER_USES_NOTES = 512,  // documents of its cluster have such runs
-    PEER_SHARDED = 1024,    // its heartbeat names its shard and the slots that it holds
-    PEER_IMPORTS = 2048,    // has copied from another shard, so its notices concern whole copies
+    PEER_KNOWS_NOTES = 256,   // understands runs with a header of names, unlike version 0.9
+    PEER_USES_NOTES = 512,    // documents of its cluster have such runs
+    PEER_SHARDED = 1024,      // its heartbeat names its shard and the slots that it holds
+    PEER_IMPORTS = 2048,      // has copied from another shard, so its notices concern whole copies
+    PEER_AWAITS_SLOTS = 4096, // started empty, and has not yet held all slots of its shard
 };
 
 enum peer_presence_flag {

@@ -417,19 +417,18 @@ const struct pack_kind record_kind_slots = {read_slots, write_slots};
 static const struct pack_field slots_fields[] = {
     PACK_FIELD(record_slots, held, record_kind_slots),
     PACK_FIELD(record_slots, wanted, record_kind_slots),
+    PACK_FIELD(record_slots, is_new, pack_kind_bool),
     {NULL, 0}};
 
 enum weft_status record_slots_encode(struct weft_buffer *out, const struct record_slots *slots)
 {
-    struct pack_writer writer = pack_writer_begin(out);
-    pack_struct(&writer, slots, slots_fields, 2);
-    return pack_writer_end(&writer);
+    return pack_encode_struct(out, slots, slots_fields, 3);
 }
 
 enum weft_status record_slots_decode(struct record_slots *slots_out, struct span value)
 {
     struct pack_reader reader = pack_reader_of(value);
-    struct record_slots slots;
+    struct record_slots slots = {0};
     pack_read_struct(&reader, &slots, slots_fields, 2);
     if (reader.failed || pack_left(&reader) > 0)
         return WEFT_MALFORMED;

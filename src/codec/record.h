@@ -215,6 +215,7 @@ WEFT_MUST_USE enum weft_status record_text_decode(struct span *text_out, struct 
 struct record_slots {
     struct slot_set held;   // it has all of their documents
     struct slot_set wanted; // its shard serves or copies them, so it may have edits for them
+    bool is_new;            // it started empty, and has not yet held all slots of its shard
 };
 extern const struct pack_kind record_kind_slots; // a struct slot_set, as text
 

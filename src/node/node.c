@@ -206,7 +206,7 @@ static enum weft_status open_store(struct node *node, const struct node_config *
     if (status)
         return status;
     catch_up_load(node);
-    handover_load(node);
+    handover_load(node, config);
     compare_checkpoint_start(node);
     return WEFT_OK;
 }

@@ -79,6 +79,8 @@ struct node_config {
     // The data was copied from another cluster, so this node starts a new cluster with its own id.
     // Happens only once per copy.
     bool new_cluster;
+    // If no member has the slots that this shard serves, serve them without their documents.
+    bool accept_lost_slots;
     bool store_copied; // this node is the first to use the store at its present place
     struct node_limits limits;
     uint32_t heartbeat_ms; // between peers; default 1,000

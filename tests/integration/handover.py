@@ -162,8 +162,21 @@ def restored_from_before_the_move():
         wait_until(lambda: b"may be missing" in b.get("/v1/shards").body, 30, "a warning")
 
 
+def expect_waiting(node, reason):
+    """Waits until a node explains why it lacks its slots, and checks that it does not answer for them."""
+    def explains():
+        try:
+            return reason in json.loads(node.get("/v1/shards").body).get("waiting", "")
+        except OSError:
+            return False
+
+    wait_until(explains, 30, lambda: f"the reason: {node.tail()}")
+    if node.ready() or node.get(node.document(MOVING[0])).status != 503:
+        raise Failed(f"{node.name} has answered")
+
+
 def new_node_waits_for_its_shard():
-    """an empty node serves nothing while the node that has its shard's documents is down"""
+    """an empty node serves nothing while the node that has its shard's documents is down, even after a restart"""
     with Cluster(0) as cluster:
         (a,), (b,) = cluster.add_shard("a"), cluster.add_shard("b")
         start_filled(cluster, a)
@@ -172,13 +185,31 @@ def new_node_waits_for_its_shard():
         b.stop()
         new = cluster.add("b-1")
         new.shard = "b"
-        new.start(wait=False)
-        wait_until(lambda: not new.ready() and "cluster" in new.tail(50), 30, "the cluster's id")
-        wait_until(lambda: b.gossip in json.loads(new.get("/v1/shards").body)["waiting"], 30, "the reason")
-        if new.get(new.document(MOVING[0])).status != 503:
-            raise Failed("it has answered")
+        expect_waiting(new.start(wait=False), b.gossip)
+        new.stop()
+        expect_waiting(new.start(wait=False), b.gossip)
         b.start()
         expect_text(new, MOVING[0], "changed at b")
+
+
+def lost_shard_waits_for_the_operator():
+    """a shard whose nodes all start empty serves nothing, until one of them is told to accept the loss"""
+    with Cluster(0) as cluster:
+        (a,), lost = cluster.add_shard("a"), cluster.add_shard("b", 2)
+        start_filled(cluster, a)
+        cluster.move(UPPER, "b")
+        for node in lost:
+            node.stop()
+            shutil.rmtree(node.data)
+        for node in lost:
+            node.start(wait=False)
+        for node in lost:
+            expect_waiting(node, "no node has this shard's documents")
+        lost[1].stop()
+        lost[1].options.append("--accept-lost-slots")
+        lost[1].start()
+        for node in lost:
+            expect_text(node, MOVING[0], MOVING[0])
 
 
 def directory_keeps_its_shard():
@@ -296,4 +327,5 @@ def join_through_an_alias():
 
 run(join_through_an_alias, there_and_back, redirects_avoid_dead_nodes,
     compacting_removes_old_copies, late_edits, restored_from_before_the_move,
-    new_node_waits_for_its_shard, directory_keeps_its_shard, access_control, staging_copy, shard_not_given)
+    new_node_waits_for_its_shard, lost_shard_waits_for_the_operator, directory_keeps_its_shard,
+    access_control, staging_copy, shard_not_given)

@@ -17,6 +17,7 @@
 #define LONG_US_MAX 15000000
 #define ANSWER_US_MAX 20000000
 #define MAP_BYTES_MAX 4096
+#define LOSS_POLLS 5
 
 struct span shards_name(uint32_t shard)
 {
@@ -252,6 +253,19 @@ static uint32_t count_in(const char *text, const char *part)
     return count;
 }
 
+/// Does what an operator does when a node has kept saying that its shard's documents are lost.
+static void accept_loss(struct sim_node *node)
+{
+    bool is_asking = strstr(maps.texts[node->slot], "no node has this shard's documents") != NULL;
+    node->loss_polls = is_asking ? node->loss_polls + 1 : 0;
+    if (node->loss_polls != LOSS_POLLS)
+        return;
+    if (node->cluster->ledger.loss_count == 0)
+        world_fail(&node->cluster->world, "n%u reports a loss, but no disk was lost", node->slot);
+    node->accepts_loss = true;
+    sim_node_drain(node, true);
+}
+
 bool shards_are_at_rest(struct cluster *cluster, char *why, size_t why_size)
 {
     struct world *world = &cluster->world;
@@ -266,6 +280,8 @@ bool shards_are_at_rest(struct cluster *cluster, char *why, size_t why_size)
         continue;
     if (maps.pending > 0)
         world_fail(world, "%u nodes do not show their map", maps.pending);
+    for (uint32_t i = 0; i < cluster->node_count; i++)
+        accept_loss(cluster->nodes[i]);
     for (uint32_t i = 0; i < cluster->node_count; i++) {
         const char *map = strstr(maps.texts[i], "\"shards\"");
         snprintf(why, why_size, "n%u has the map %.*s", i, (int)why_size - 32, maps.texts[i]);

@@ -227,6 +227,7 @@ static enum weft_status create(struct sim_node *node)
     if (cluster->plan.shard_count > 0) {
         config.shard = shards_name(node->shard);
         config.client_address = span_of(SIM_SHARD_URL);
+        config.accept_lost_slots = node->accepts_loss;
     }
     node->frame_bytes_max =
         config.limits.frame_bytes_max == 0 ? 65536 : config.limits.frame_bytes_max;

@@ -59,7 +59,9 @@ struct sim_node {
     uint64_t work; // done in this turn (work.h)
     bool turn_pending;
     bool draining;
-    bool forget_name; // started without a name: it takes the stored one
+    bool accepts_loss;   // its next life is started with --accept-lost-slots
+    uint32_t loss_polls; // how often in a row it has asked for that option
+    bool forget_name;    // started without a name: it takes the stored one
     uint32_t frame_bytes_max;
     size_t memory_bytes; // allocated by the process
     struct connection *connections[SIM_SLOTS_MAX];

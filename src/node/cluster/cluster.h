@@ -232,7 +232,7 @@ struct digest_sweep {
 
 enum job_stage {
     JOB_IDLE,
-    JOB_ASKING,          // which slots the contact holds
+    JOB_REQUESTING,      // which slots the contact holds
     JOB_COMPARING,       // documents
     JOB_FETCHING_COPIES, // recovery copies
     JOB_CONFIRMING,      // that the contact is still the same process
@@ -266,7 +266,7 @@ struct contact {
     uint32_t address_index; // of the next address to try
     uint32_t failures;      // since the last success
     bool failed;            // another address must be tried
-    bool asking;            // a PULL_SHARD is in progress
+    bool inflight;          // a PULL_SHARD is in progress
     bool was_listed;        // its shard has been in the map
     bool logged;            // that its shard is unreachable
     // From its last response:
@@ -283,7 +283,9 @@ struct handover {
     struct record_slots next;   // to be staged
     bool is_recorded;           // the store has a record; otherwise `stored` is the default
     bool is_staged;
-    bool logged;                 // that there is no map
+    bool logged_map;             // that there is no map
+    bool logged_slots;           // that no member has the slots
+    bool accepts_loss;           // --accept-lost-slots
     bool is_copy;                // --new-cluster has found the map of another cluster in the store
     bool is_registered;          // this process has written its line
     bool is_registering;         // that line is not on disk yet

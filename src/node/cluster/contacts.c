@@ -149,7 +149,7 @@ static void replace(struct node *node, struct contact *contact)
     member->access_retry_ms = 0;
     member->pull_after_ms =
         node->now_ms + (contact->failures++ < QUICK_FAILURES_MAX ? 0 : PULL_RETRY_MS);
-    contact->failed = contact->asking = false;
+    contact->failed = contact->inflight = false;
     contact->job.stage = JOB_IDLE;
     if (!contact->logged && node->now_ms - member->lone_ms >= UNREACHABLE_MS) {
         contact->logged = true;
@@ -183,9 +183,10 @@ void contacts_request_status(struct node *node, struct contact *contact)
     struct peer_message request = {.type = PEER_PULL_SHARD};
     request.self.incarnation = node->storage.incarnation;
     struct pack_writer writer = node_begin_message(node, &request);
-    contact->asking = pack_writer_end(&writer) == WEFT_OK &&
-                      pull_send(node, PULL_SHARD, &contact->member, span_of_buffer(&node->message));
-    contact->failed |= !contact->asking;
+    contact->inflight =
+        pack_writer_end(&writer) == WEFT_OK &&
+        pull_send(node, PULL_SHARD, &contact->member, span_of_buffer(&node->message));
+    contact->failed |= !contact->inflight;
 }
 
 void contacts_status(struct node *node, struct contact *contact, const struct peer_message *message)
@@ -205,7 +206,7 @@ void contacts_status(struct node *node, struct contact *contact, const struct pe
     if (contact->logged)
         node_log(node, NODE_LOG_NOTICE, "shard_reachable", "shard=%s", contact->shard);
     contact->member.met = true;
-    contact->asking = contact->logged = false;
+    contact->inflight = contact->logged = false;
     contact->process = message->self.incarnation;
     contact->held = message->slots;
     contact->released = message->released;
@@ -235,7 +236,7 @@ void contacts_run(struct node *node)
             replace(node, contact);
         // The other shard may get access control at any time, so an insecure node asks again.
         bool is_due = !member->met || (node->insecure && contact->job.stage == JOB_IDLE);
-        if (is_due && !contact->asking && node->now_ms >= member->pull_after_ms) {
+        if (is_due && !contact->inflight && node->now_ms >= member->pull_after_ms) {
             member->pull_after_ms = node->now_ms + SHARD_EXCHANGE_MS;
             contacts_request_status(node, contact);
         }

@@ -25,7 +25,7 @@ void contacts_run(struct node *node);
 /// Gives each shard in the map the URL of a node that answers: its contact, or this node. Without a
 /// proxy, the nodes of a shard have different URLs, and redirects must avoid those that are down.
 void contacts_choose_urls(struct node *node);
-/// Asks a contact about its slots. `contact->asking` is true until it has answered.
+/// Asks a contact about its slots. `contact->inflight` is true until it has answered.
 void contacts_request_status(struct node *node, struct contact *contact);
 /// Handles the response.
 void contacts_status(struct node *node, struct contact *contact,

@@ -165,6 +165,7 @@ void gossip_beat(struct node *node, bool now)
     message.flags |= upgrade_flags(node);
     if (shard_map_is_active(node) || !shard_map_is_first(node)) {
         message.flags |= PEER_SHARDED | (node->cluster.handover.imports > 0 ? PEER_IMPORTS : 0U);
+        message.flags |= handover_awaits_slots(node) ? PEER_AWAITS_SLOTS : 0U;
         message.shard = span_of_text(node->shard);
         message.slots = node->cluster.handover.stored.held;
     }

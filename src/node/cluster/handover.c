@@ -27,10 +27,11 @@
 #define JOB_PAUSE_MS 500U
 #define JOB_FRESH_MS 2000U // a copy that took longer is brought up to date before the switch
 #define JOB_ROUNDS_MAX 3U  // of that, so that busy documents cannot hold up the switch
+#define LOST_HELP "restore a backup; without one, restart a node with --accept-lost-slots"
 
 // -------------------------------------------------------------------------------------- the record
 
-void handover_load(struct node *node)
+void handover_load(struct node *node, const struct node_config *config)
 {
     struct handover *handover = &node->cluster.handover;
     struct span value;
@@ -38,19 +39,28 @@ void handover_load(struct node *node)
         node->store->get(node->store, &value, STORE_META, span_of_text(RECORD_META_SLOTS));
     handover->is_recorded = status != WEFT_NOT_FOUND;
     handover->is_copy = handover->is_recorded && node->cluster.identity.renewing;
-    handover->stored = (struct record_slots){0};
+    handover->accepts_loss = config->accept_lost_slots;
+    handover->stored = (struct record_slots){.is_new = status == WEFT_NOT_FOUND};
     if (status == WEFT_NOT_FOUND && shard_map_is_first(node))
-        handover->stored = (struct record_slots){slot_set_all(), slot_set_all()};
+        handover->stored = (struct record_slots){.held = slot_set_all(), .wanted = slot_set_all()};
     else if (status != WEFT_NOT_FOUND && (status || record_slots_decode(&handover->stored, value)))
         handover->stored.wanted = slot_set_all(); // it may have edits for any slot
     handover->next = handover->stored;
 }
 
+/// Returns whether the record on disk is up to date.
+static bool is_stored(const struct handover *handover)
+{
+    const struct record_slots *next = &handover->next;
+    const struct record_slots *stored = &handover->stored;
+    return handover->is_recorded && slot_set_equal(next->held, stored->held) &&
+           slot_set_equal(next->wanted, stored->wanted) && next->is_new == stored->is_new;
+}
+
 static void stage_record(struct node *node)
 {
     struct handover *handover = &node->cluster.handover;
-    if (memcmp(&handover->next, &handover->stored, sizeof(handover->next)) == 0 &&
-        handover->is_recorded)
+    if (is_stored(handover))
         return;
     node->scratch.size = 0;
     if (record_slots_encode(&node->scratch, &handover->next) ||
@@ -91,7 +101,7 @@ void handover_join(struct node *node)
 {
     struct handover *handover = &node->cluster.handover;
     if (!handover->is_recorded && !catch_up_was_complete(node))
-        handover->stored = handover->next = (struct record_slots){0};
+        handover->stored = handover->next = (struct record_slots){.is_new = true};
 }
 
 /// Records that a new node holds no slots, in the batch that stores the cluster's id or the
@@ -113,9 +123,10 @@ void handover_heartbeat(struct node *node, struct member *member,
     bool is_sharded = heartbeat->flags & PEER_SHARDED;
     if (is_sharded)
         handover_join(node);
+    struct slot_set held = is_sharded ? heartbeat->slots : slot_set_all();
+    member->released = slot_set_difference(member->released, held);
     if (member->lag > 0 || (!is_sharded && !handover->is_recorded))
         return;
-    struct slot_set held = is_sharded ? heartbeat->slots : slot_set_all();
     member->released = slot_set_difference(slot_set_all(), held);
     if (catch_up_is_serving(node) && !(heartbeat->flags & PEER_CATCHING_UP))
         handover->next.held = slot_set_union(handover->next.held, held);
@@ -183,7 +194,8 @@ void handover_map_changed(struct node *node)
 /// a while, they only repeat each other's work.
 static const struct member *find_leader(const struct node *node)
 {
-    const uint32_t unfit = PEER_READ_ONLY | PEER_DRAINING | PEER_LEAVING | PEER_CATCHING_UP;
+    const uint32_t unfit =
+        PEER_READ_ONLY | PEER_DRAINING | PEER_LEAVING | PEER_CATCHING_UP | PEER_AWAITS_SLOTS;
     const struct member *leader = NULL;
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         const struct member *member = node->cluster.members[i];
@@ -262,10 +274,10 @@ static void register_node(struct node *node)
 static void log_missing_map(struct node *node)
 {
     struct handover *handover = &node->cluster.handover;
-    if (handover->logged || node->now_ms - node->started_ms < MAP_PATIENCE_MS ||
+    if (handover->logged_map || node->now_ms - node->started_ms < MAP_PATIENCE_MS ||
         shard_map_is_first(node))
         return;
-    handover->logged = true;
+    handover->logged_map = true;
     node_log(node, NODE_LOG_WARNING, "shard_map_missing",
              "help=\"--join must lead to another shard, and the first one needs --shard a\"");
 }
@@ -286,28 +298,42 @@ static void release_slots(struct node *node)
     }
     handover->next.held = slot_set_intersection(handover->next.held, wanted);
     handover->next.wanted = wanted;
+    handover->next.is_new &= !slot_set_includes(handover->next.held, node->access.map->served);
     handover->recovering = slot_set_intersection(handover->recovering, node->access.map->served);
 }
 
-/// Returns whether this process has started without any data of its shard.
-static bool has_new_store(const struct node *node)
+/// Returns the slots that this shard serves although no member holds them. A member that is not
+/// running may have copied any slot since it was last heard.
+static struct slot_set find_lost_slots(const struct node *node)
 {
-    const struct cluster_identity *identity = &node->cluster.identity;
-    return identity->is_new || (identity->renewing && !node->cluster.handover.is_copy);
+    for (uint32_t i = 0; i < node->cluster.member_count; i++)
+        if (node->cluster.members[i]->state == MEMBER_HERE && !is_running(node->cluster.members[i]))
+            return (struct slot_set){0};
+    return slot_set_intersection(
+        slot_set_difference(node->access.map->served, node->cluster.handover.next.held),
+        handover_released(node));
 }
 
-/// Handles slots that this shard serves although no member holds them, as after it was restored
-/// from a backup. It takes whatever the other shards still have of them.
+/// Logs once why a new node does not get ready.
+static void log_missing_slots(struct node *node)
+{
+    char status[HANDOVER_STATUS_BYTES];
+    if (node->cluster.handover.logged_slots || node->now_ms - node->started_ms < MAP_PATIENCE_MS ||
+        !handover_status(status, node)[0])
+        return;
+    node->cluster.handover.logged_slots = true;
+    node_log(node, NODE_LOG_ERROR, "slots_awaited", "reason=\"%s\"", status);
+}
+
+/// Takes whatever the other shards still have of lost slots, as after this shard was restored from
+/// a backup that is older than their move.
 static void recover_slots(struct node *node)
 {
     struct handover *handover = &node->cluster.handover;
     const struct shard_map *map = node->access.map;
-    struct slot_set lost = slot_set_difference(map->served, handover->next.held);
-    lost = slot_set_intersection(lost, handover_released(node));
-    struct rule_range lines = shard_map_lines(node);
-    if (slot_set_is_empty(lost) ||
-        (has_new_store(node) && next_stranger(&(struct shard_line){0}, node, &lines)))
-        return; // a new node may not have met the member that has them
+    struct slot_set lost = find_lost_slots(node);
+    if (slot_set_is_empty(lost))
+        return;
     struct slot_set fresh = slot_set_difference(lost, handover->recovering);
     if (!slot_set_is_empty(fresh)) {
         node_log(node, NODE_LOG_ERROR, "slots_missing",
@@ -367,7 +393,7 @@ static void begin_job(struct node *node, struct contact *contact, const struct s
     job->stamp = drain_stamp(node, contact->shard, slots);
     job->began_ms = node->now_ms;
     job->is_compared = job->is_ahead = false;
-    job->stage = JOB_ASKING;
+    job->stage = JOB_REQUESTING;
     contacts_request_status(node, contact);
 }
 
@@ -447,14 +473,14 @@ static void advance_job(struct node *node, struct contact *contact, bool leads)
         return;
     job->copied = slot_set_intersection(job->copied, incoming_from(map, source));
     job->drained = slot_set_intersection(job->drained, draining_from(map, source));
-    if (!contact->member.met || contact->asking || contact->failed)
+    if (!contact->member.met || contact->inflight || contact->failed)
         return;
     switch (job->stage) {
     case JOB_IDLE:
         if (leads && node->now_ms >= job->next_ms)
             begin_job(node, contact, source);
         break;
-    case JOB_ASKING:
+    case JOB_REQUESTING:
         job->process = contact->process;
         job->copied = slot_set_intersection(job->copied, contact->held);
         job->drained = slot_set_intersection(job->drained, contact->released);
@@ -486,11 +512,11 @@ static bool is_settled(const struct node *node)
 {
     const struct handover *handover = &node->cluster.handover;
     const struct shard_map *map = node->access.map;
-    return !map->is_moving && handover->is_recorded && slot_set_is_empty(handover->late) &&
+    return !map->is_moving && is_stored(handover) && !handover->stored.is_new &&
+           slot_set_is_empty(handover->late) &&
            slot_set_includes(map->wanted, node->storage.touched) &&
-           memcmp(&handover->stored.held, &map->wanted, sizeof(map->wanted)) == 0 &&
-           memcmp(&handover->stored.wanted, &map->wanted, sizeof(map->wanted)) == 0 &&
-           memcmp(&handover->next, &handover->stored, sizeof(handover->next)) == 0;
+           slot_set_equal(handover->stored.held, map->wanted) &&
+           slot_set_equal(handover->stored.wanted, map->wanted);
 }
 
 void handover_run(struct node *node)
@@ -516,7 +542,10 @@ void handover_run(struct node *node)
     if (is_settled(node))
         return;
     release_slots(node);
-    bool leads = catch_up_is_serving(node) && !node->draining && !find_leader(node);
+    if (handover_awaits_slots(node))
+        log_missing_slots(node);
+    bool leads = catch_up_is_serving(node) && !node->draining && !handover_awaits_slots(node) &&
+                 !find_leader(node);
     for (uint32_t i = 0; i < node->cluster.contact_count; i++)
         advance_job(node, node->cluster.contacts[i], leads);
     const struct shard *own = shard_map_find(node, span_of_text(node->shard));
@@ -579,11 +608,13 @@ const char *handover_status(char out[HANDOVER_STATUS_BYTES], const struct node *
     }
     struct rule_range lines = shard_map_lines(node);
     struct shard_line line;
-    if (!slot_set_is_empty(missing) && has_new_store(node) && next_stranger(&line, node, &lines)) {
-        snprintf(out, HANDOVER_STATUS_BYTES,
-                 "the node at %.*s may have this shard's documents; start it, or if it is gone for "
-                 "good, restart node %s",
-                 (int)line.gossip.size, (const char *)line.gossip.data, node->name);
+    if (!slot_set_is_empty(missing) && handover_awaits_slots(node)) {
+        if (next_stranger(&line, node, &lines))
+            snprintf(out, HANDOVER_STATUS_BYTES,
+                     "the node at %.*s may have this shard's documents; start it, or " LOST_HELP,
+                     (int)line.gossip.size, (const char *)line.gossip.data);
+        else if (!slot_set_is_empty(find_lost_slots(node)))
+            snprintf(out, HANDOVER_STATUS_BYTES, "no node has this shard's documents; " LOST_HELP);
     }
     for (uint32_t i = 0; i < node->cluster.contact_count && !out[0]; i++) {
         const struct contact *contact = node->cluster.contacts[i];

@@ -24,7 +24,14 @@
 #include "node/state.h"
 
 /// Reads which slots this node holds.
-void handover_load(struct node *node);
+void handover_load(struct node *node, const struct node_config *config);
+/// Returns whether this node started empty, and waits for a member that has its shard's documents.
+/// There is no timeout, because a node that is down, or a backup, may have them.
+static inline bool handover_awaits_slots(const struct node *node)
+{
+    return node->cluster.handover.next.is_new && !node->cluster.handover.accepts_loss;
+}
+
 /// Returns whether the map still names the nodes of the cluster that this one was copied from.
 static inline bool handover_has_foreign_map(const struct node *node)
 {

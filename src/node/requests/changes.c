@@ -533,8 +533,7 @@ void handle_watch_changes(struct node *node, struct request_id id,
 
 bool changes_have_moved(const struct node *node)
 {
-    struct slot_set served = served_slots(node);
-    return memcmp(&served, &node->requests.changes->slots, sizeof(served)) != 0;
+    return !slot_set_equal(served_slots(node), node->requests.changes->slots);
 }
 
 void changes_end(struct node *node, struct request *request)

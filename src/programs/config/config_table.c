@@ -35,6 +35,8 @@ static const struct config_option table[] = {
      .help = "gossip address of a node of the cluster to join; may be repeated"},
     {"new_cluster", CONFIG_SWITCH, NUMBER(new_cluster, 0, 1, 0),
      .help = "start a separate cluster from a copy of another one's data; takes effect once"},
+    {"accept_lost_slots", CONFIG_SWITCH, NUMBER(accept_lost_slots, 0, 1, 0),
+     .help = "if this shard has lost all its disks and backups, serve it without its documents"},
     {"node", CONFIG_TEXT, .offset = FIELD(node_name), .value = "NAME",
      .help = "name of this node; default: the name it had before, or a new one"},
     {"shard", CONFIG_TEXT, .offset = FIELD(shard), .value = "NAME",

@@ -302,6 +302,7 @@ static int open_node(struct serve *serve)
                                  .seeds = seeds,
                                  .seed_count = options->join_count,
                                  .new_cluster = options->new_cluster,
+                                 .accept_lost_slots = options->accept_lost_slots,
                                  .store_copied = store_lmdb_is_copy(serve->store),
                                  .limits = limits,
                                  .heartbeat_ms = options->heartbeat_ms,

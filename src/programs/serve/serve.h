@@ -55,10 +55,11 @@ struct serve_options {
     const char *const *joins; // gossip addresses of members
     size_t join_count;
     bool new_cluster; // start a new cluster with data copied from another one; happens only once
-    const char *node_name;            // NULL: use the stored name, or choose one
-    const char *shard;                // NULL: the stored one, if any
-    const char *cluster_key_path;     // NULL: no key, so the cluster can only use loopback
-    const char *public_url;           // SCHEME://HOST[:PORT][/PATH] for browsers; NULL: `listen`
+    bool accept_lost_slots;       // serve a shard that has lost all its disks without its documents
+    const char *node_name;        // NULL: use the stored name, or choose one
+    const char *shard;            // NULL: the stored one, if any
+    const char *cluster_key_path; // NULL: no key, so the cluster can only use loopback
+    const char *public_url;       // SCHEME://HOST[:PORT][/PATH] for browsers; NULL: `listen`
     const char *const *allow_origins; // more origins that browsers may use, as SCHEME://HOST[:PORT]
     size_t allow_origin_count;
     struct tls_files tls; // for the clients' port; NULL: no TLS
