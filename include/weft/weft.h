@@ -15,7 +15,7 @@
 #include <weft/version.h>
 
 #define WEFT_VERSION_MAJOR 0
-#define WEFT_VERSION_MINOR 9
-#define WEFT_VERSION_PATCH 1
+#define WEFT_VERSION_MINOR 10
+#define WEFT_VERSION_PATCH 0
 
 #endif
