@@ -100,7 +100,8 @@ async function bundle(path, source, { minify = true, define = {}, plugins = [] }
     if (!input.startsWith("<")) inputs.add(join(web, input));
   const [{ contents, text }] = result.outputFiles;
   if (!minify || !SMALLER.has(path)) return Buffer.from(contents);
-  return Buffer.from((await minifyAgain(text, { module: true, ecma: 2021, compress: { passes: 2 } })).code);
+  const compress = { passes: 2, lhs_constants: false, sequences: false }; // these two would make the gzip larger
+  return Buffer.from((await minifyAgain(text, { module: true, ecma: 2021, compress })).code);
 }
 
 // Bundles the editor page's modules into /editor/, in parts that are loaded when needed. Each has a hash in its name.

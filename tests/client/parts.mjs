@@ -460,6 +460,26 @@ async function aForkedClientSubmitsItsBranchAndStartsOverALimitedNumberOfTimes()
   assert.deepEqual([name, reason, permanent, stuck, room.state], ["error", "broken", true, true, "ended"]);
 }
 
+function orphansAreRepeatedInTheirClusterUntilTheyAreAcked() {
+  const { room, here, sent, join, take } = roomOf("mine"), { link } = room;
+  const session = new Session({ urls: ["ws://node/"] });
+  const repeatsIn = (cluster) => {
+    room.closed();
+    room.open({ ...link, clusters: [cluster] });
+    join(here.replica.doc.version());
+    return take().includes("ORPHANS");
+  };
+  session.add(room, null);
+  repeatsIn("ours");
+  room.giveUpBranch("fork");
+  const { ref } = sent.findLast(({ type }) => type === "ORPHANS");
+  take();
+  join(Uint8Array.of(0));
+  assert.deepEqual([take(), repeatsIn("theirs"), repeatsIn("ours")], ["", false, true]);
+  session.handle(decodeMessage(encode([68, 2 ** 32 - 1, 1, ref])));
+  assert(!repeatsIn("ours"));
+}
+
 async function aSyncPointWithoutAVersionIsCheckedBeforeItCountsAsAFork() {
   const { room, here, join, take } = roomOf("mine"), digest = new Uint8Array(16), version = here.replica.doc.version();
   join(version);
@@ -675,6 +695,7 @@ await run([
   continuousTypingIsSavedInFewTransactions, aRemoteCursorStaysPutUntilItsTextArrives,
   sendingIsPacedByDurableAcks,
   aForkedClientSubmitsItsBranchAndStartsOverALimitedNumberOfTimes,
+  orphansAreRepeatedInTheirClusterUntilTheyAreAcked,
   aSyncPointWithoutAVersionIsCheckedBeforeItCountsAsAFork,
   anEpochLearnedFromAnotherTabIsAnnouncedBeforeSending,
   aRefusedDeltaIsResentOnceTheNodeSaysWhatItLacks,

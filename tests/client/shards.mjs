@@ -9,8 +9,10 @@ import { join } from "node:path";
 import { WeftProvider } from "../../src/web/bindings/yjs.js";
 import { slotOf } from "../../src/web/client/http.js";
 import { followChanges, listDocuments } from "../../src/web/client/list.js";
+import { decode } from "../../src/web/client/msgpack.js";
 import * as Y from "../../src/web/node_modules/yjs/dist/yjs.mjs"; // the copy that the provider uses
 import { Cluster, nameIn, until } from "../browser/support/cluster.mjs";
+import { ORPHANS } from "../browser/support/gate.mjs";
 import { run } from "../browser/support/tap.mjs";
 import { Device, sameText, synced, WebSocket } from "./support.mjs";
 
@@ -42,12 +44,18 @@ async function request(node, name, options = {}) {
 const put = (name, body) => request(slotOf(name) < 512 ? a : b, name, { method: "PUT", body });
 
 // A device that knows only shard a. `sockets` are all that it has made; connected() lists the URLs of the open ones.
-function deviceOf(person = "ada", origin = a.origin) {
+// detain(data) may return a promise, for which that message and all later ones on its socket wait.
+function deviceOf(person = "ada", origin = a.origin, detain = () => null) {
   const device = new Device([origin]), sockets = [];
   class Socket extends WebSocket {
     constructor(url, protocol) {
       super(url.replace("wss:", "ws:"), protocol); // so that a test can pretend to use TLS
       sockets.push(this);
+    }
+
+    send(data) {
+      this.turn = (detain(data) ?? this.turn)?.then(() => super.send(data));
+      if (!this.turn) super.send(data);
     }
   }
   const options = { token: tokenOf(person), WebSocket: Socket };
@@ -116,6 +124,28 @@ async function editsOfAClosedDocumentReachItsShard() {
   await ada.open(nameIn(AT_A, "other"));
   await until("b has them", async () => await request(b, name) === "written offline");
   await closeAll();
+}
+
+async function editsForARecoveryCopyFollowAMove() {
+  let moving;
+  const ada = deviceOf("ada", a.origin, (data) =>
+    (decode(data)[0] === ORPHANS && !moving ? (moving = cluster.move("0-9", "b")) : null));
+  const name = nameIn("0-9", "deleted"), doc = await ada.open(name);
+  doc.text.insert(0, "early");
+  await doc.flush();
+  doc.disconnect();
+  doc.text.insert(5, " and late");
+  const epoch = Buffer.from(doc.epoch).toString("hex");
+  await request(a, name, { method: "DELETE" });
+  doc.connect();
+  await until("the copy at b has them", async () => {
+    const response = await fetch(`${b.origin}/v1/recovery/${name}?epoch=${epoch}`,
+      { headers: { Authorization: `Bearer ${token}` }, redirect: "error" });
+    return (await response.text()).includes("early and late");
+  });
+  await moving;
+  await closeAll();
+  await cluster.move("0-9", "a");
 }
 
 async function aRedirectDoesNotHideWhatOthersWroteDuringAnAbsence() {
@@ -255,6 +285,7 @@ try {
     documentsOfAShardShareOneSocketAndTheUnusedOneCloses,
     typingPresenceAndYjsContinueThroughAMoveAndBack,
     editsOfAClosedDocumentReachItsShard,
+    editsForARecoveryCopyFollowAMove,
     aRedirectDoesNotHideWhatOthersWroteDuringAnAbsence,
     requestsKeepTheirCredentialOnTheWayToAnotherOrigin,
     aSecureClientIsNeverSentToAnInsecureShard,

@@ -80,6 +80,7 @@ export class Room {
     this.retryMs = RETRY_MS;
     this.restarts = 0; // times in a row that the replica has started over
     this.redirects = 0; // `moved` errors since a node last gave another answer to JOIN
+    this.orphans = new Map(); // ORPHANS that no node has acked yet, by ref; each with the `link` that it was sent on
   }
 
   /** The state to save for the next JOIN, even after a restart. */
@@ -369,6 +370,10 @@ export class Room {
     this.host.joined(empty, empty || known === null);
     this.retryMs = RETRY_MS;
     this.allow(right ?? MANAGE);
+    for (const orphan of this.orphans.values()) {
+      if (orphan.link !== this.link && mayWrite(this.right) && this.link.clusters.includes(orphan.link.clusters[0]))
+        this.sendOrphan(orphan);
+    }
     return mayComment(this.right) || !this.host.refused() ? this.push(this.nodeVersion) : this.giveUpRefused();
   }
 
@@ -516,13 +521,19 @@ export class Room {
     const isCarriedOver = reason === "epoch" && isSameLog(this.name, epoch, next); // by the host
     if (!empty && mayWrite(this.right) && !isCarriedOver)
       for (const delta of doc.deltas(writeVersion(version), PIECE_BYTES))
-        this.link.send({ type: "ORPHANS", ref: this.link.ref(), document: this.name,
+        this.sendOrphan({ type: "ORPHANS", ref: this.link.ref(), document: this.name,
           epoch: epoch ?? FIRST_EPOCH, delta });
     this.forget();
     this.unsubscribe();
     this.reset("out");
     this.host.giveUp(reason, next, last, left);
     this.join();
+  }
+
+  // Until the message is acked, it is repeated on each later connection to this cluster, such as after a redirect.
+  sendOrphan(message) {
+    this.orphans.set(message.ref, { ...message, link: this.link });
+    this.link.send(message);
   }
 
   // -------------------------------------------------------------------------------------------------------- errors

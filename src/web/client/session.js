@@ -26,6 +26,7 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
 const REFUSED_MAX = 5; // report an error after this many failures, if we have never been connected
 const NAME_LENGTH_MAX = 400; // in a URL. A longer name is invalid, and must not make the connection fail
 const TOO_BIG = 1009; // WebSocket close code: the message was too large
+const NO_ROOM = 2 ** 32 - 1; // in the ACK of an ORPHANS message, whose `number` is that message's ref
 const FRAME_BYTES_MIN = 32768 + 64; // the frame size that a node must accept for a delta to fit
 
 let refs = 0; // unique across sessions, because a room may move from one to another
@@ -108,14 +109,14 @@ export class Session {
     this.tries = 0;
     this.fresh = false;
     this.ended = null;
-    this.setStatus("connecting");
+    this.#setStatus("connecting");
     this.connect();
   }
 
   stop() {
     this.drop();
     this.clear("retry");
-    this.setStatus("disconnected");
+    this.#setStatus("disconnected");
   }
 
   /** The device says that the network is back. */
@@ -129,7 +130,7 @@ export class Session {
 
   // --------------------------------------------------------------------------------------------------------- inside
 
-  setStatus(status) {
+  #setStatus(status) {
     if (this.status === status) return;
     this.status = status;
     this.changed(status);
@@ -151,7 +152,7 @@ export class Session {
     await null; // wait for other documents opened in this turn
     const failure = await this.credentials.renew(true), { texts } = this.credentials;
     if (this.attempt !== socketWanted) return; // stopped meanwhile
-    if (failure !== null) this.withoutToken(failure, texts.length === 0);
+    if (failure !== null) this.#withoutToken(failure, texts.length === 0);
     if (this.attempt !== socketWanted) return;
     this.set("connect", CONNECT_MS, () => this.lose());
     let socket;
@@ -172,8 +173,8 @@ export class Session {
       const link = { send: (message) => this.send(message), ref: nextRef };
       for (const [room, token] of this.rooms) if (this.credentials.has(token)) room.joinEarly(link);
     });
-    socket.onmessage = mine((event) => this.inOrder(() => this.receive(event.data)));
-    socket.onclose = mine((event) => this.inOrder(() => this.onClose(event.code, event.reason)));
+    socket.onmessage = mine((event) => this.#inOrder(() => this.receive(event.data)));
+    socket.onclose = mine((event) => this.#inOrder(() => this.#onClose(event.code, event.reason)));
     socket.onerror = () => {}; // a close follows
   }
 
@@ -186,19 +187,19 @@ export class Session {
   }
 
   // Decompression is asynchronous, so whatever arrives meanwhile must wait.
-  inOrder(call) {
+  #inOrder(call) {
     if (this.queued === null) call();
     else this.queued.push(call);
   }
 
-  async inflate(message) {
+  async #inflate(message) {
     const queued = (this.queued = []);
     const inflated = await inflateMessage(message, this.limits?.frame_bytes).catch(() => null);
     if (this.queued !== queued) return; // the socket was closed
     const { socket } = this;
     this.queued = null;
     hold(() => (inflated === null ? this.lose() : this.handle(inflated)));
-    for (const call of queued) if (this.socket === socket) hold(() => this.inOrder(call));
+    for (const call of queued) if (this.socket === socket) hold(() => this.#inOrder(call));
   }
 
   receive(data) {
@@ -215,16 +216,17 @@ export class Session {
   }
 
   handle(message) {
-    if (message.type === "HELLO") this.onHello(message);
-    else if (message.type === "COMPRESSED_DELTA") this.inflate(message);
+    if (message.type === "HELLO") this.#onHello(message);
+    else if (message.type === "COMPRESSED_DELTA") this.#inflate(message);
     else if (message.type === "MOVE") this.move(message.retryAfterMs);
-    else if (message.type === "JOINED") this.ofRef(message, (room) => this.numbers.set(message.room, room));
-    else if (message.type === "ERROR" && message.ref !== null) this.ofRef(message, () => {});
-    else if (message.type === "ERROR" && message.room === null) this.onError(message);
-    else if (message.room !== undefined && message.room !== null) this.numbers.get(message.room)?.receive(message);
+    else if (message.type === "JOINED") this.#ofRef(message, (room) => this.numbers.set(message.room, room));
+    else if (message.type === "ERROR" && message.ref !== null) this.#ofRef(message, () => {});
+    else if (message.type === "ERROR" && message.room === null) this.#onError(message);
+    else if (message.room === NO_ROOM) for (const room of this.rooms.keys()) room.orphans.delete(message.number);
+    else this.numbers.get(message.room)?.receive(message);
   }
 
-  ofRef(message, found) {
+  #ofRef(message, found) {
     for (const room of this.rooms.keys()) {
       if (room.ref !== message.ref) continue;
       found(room);
@@ -237,7 +239,7 @@ export class Session {
       this.send({ type: "LEAVE", room: message.room });
   }
 
-  onHello({ version, heartbeatMs, limits, cluster, aliases, person, personName }) {
+  #onHello({ version, heartbeatMs, limits, cluster, aliases, person, personName }) {
     this.clusters = cluster === null ? [] : [cluster, ...aliases];
     this.person = person;
     this.personName = personName; // the name under which the node records this user's edits
@@ -253,8 +255,8 @@ export class Session {
     this.connections++;
     this.pingMs = heartbeatMs;
     this.set("ping", this.pingMs, () => this.listen());
-    this.setStatus("connected");
-    this.openAll();
+    this.#setStatus("connected");
+    this.#openAll();
     return undefined;
   }
 
@@ -262,13 +264,13 @@ export class Session {
   async renew() {
     const mine = this.socket, before = String(this.credentials.texts), failure = await this.credentials.renew();
     if (this.socket !== mine || !this.ready) return;
-    if (failure !== null) this.withoutToken(failure);
+    if (failure !== null) this.#withoutToken(failure);
     if (String(this.credentials.texts) !== before) this.send({ type: "AUTH", credentials: this.credentials.texts });
-    this.openAll(failure === null ? 0 : RENEW_MS);
+    this.#openAll(failure === null ? 0 : RENEW_MS);
   }
 
   // alone: there is no other token with which to connect.
-  withoutToken(error, alone) {
+  #withoutToken(error, alone) {
     hold(() => {
       if (alone) this.wait();
       this.failed({ reason: "no_token", detail: String(error), permanent: false });
@@ -276,7 +278,7 @@ export class Session {
   }
 
   // Opens the rooms that are not open yet and have a token.
-  openAll(waitMs = 0) {
+  #openAll(waitMs = 0) {
     let { due } = this.credentials;
     for (const [room, token] of this.rooms) {
       if (!this.credentials.has(token)) due = 0;
@@ -337,16 +339,16 @@ export class Session {
   // The node is shutting down or cannot serve the request: try the next one. Back off once all have been tried.
   move(retryAfterMs) {
     const others = this.urls.length > 1 && this.tries < this.urls.length - 1;
-    const backoff = this.backoff();
+    const backoff = this.#backoff();
     this.next();
     this.wait(others ? 0 : Math.max(retryAfterMs, backoff));
   }
 
-  onClose(code, reason) {
+  #onClose(code, reason) {
     if (code === TOO_BIG) return this.end({ code: CODE.TOO_LARGE, reason: "too_large", detail: "a message" });
     if (code === CODE.UNAUTHORIZED && this.credentials.renewable && !(this.fresh && reason !== "expired")) {
       this.credentials.forget(); // get new ones: once, or for as long as they are expired
-      this.wait(this.fresh ? this.backoff() : 0);
+      this.wait(this.fresh ? this.#backoff() : 0);
       this.fresh = true;
     } else if (CODE.isPermanent(code) && code !== CODE.HELLO_TIMEOUT) this.end({ code, reason, detail: "" });
     else if (code === CODE.DRAINING) this.move(0);
@@ -355,8 +357,8 @@ export class Session {
   }
 
   // An error about the connection itself, for example because all tokens have expired.
-  onError({ code, detail }) {
-    if (code === CODE.UNAUTHORIZED) this.onClose(code, detail);
+  #onError({ code, detail }) {
+    if (code === CODE.UNAUTHORIZED) this.#onClose(code, detail);
   }
 
   // The connection is dead: try the next node after a delay.
@@ -376,14 +378,14 @@ export class Session {
       detail: `${url} is not there${page ? `, or refuses ${refuses}` : ""}` });
   }
 
-  backoff() {
+  #backoff() {
     const whole = Math.min(BACKOFF_MS * 2 ** this.tries++, BACKOFF_MAX_MS);
     return whole / 2 + (Math.random() * whole) / 2;
   }
 
-  wait(ms = this.backoff()) {
+  wait(ms = this.#backoff()) {
     this.drop();
-    this.setStatus("reconnecting");
+    this.#setStatus("reconnecting");
     this.set("retry", ms, () => this.connect());
   }
 
@@ -405,7 +407,7 @@ export class Session {
     this.drop();
     this.clear("retry");
     this.ended = { ...error, permanent: true };
-    this.setStatus("disconnected");
+    this.#setStatus("disconnected");
     this.failed(this.ended);
   }
 }
