@@ -48,16 +48,19 @@ export class Lister {
   #shards = [{ url: null }];
 
   // url: of a node. get(path, url) resolves to a checked() response from below a shard's URL, or for null from the
-  // node; it must not follow redirects. pagesMax: the most requests to one shard for one list.
-  constructor({ url, get, pagesMax = Infinity }) {
-    Object.assign(this, { url, get, pagesMax });
+  // node; it must not follow redirects.
+  constructor({ url, get }) {
+    Object.assign(this, { url, get });
   }
 
-  /** Resolves to the first `limit` documents for which keep(row) is true. See listDocuments() in list.d.ts. */
-  async list({ limit = 100, keep = () => true, ...query }) {
+  /**
+   * Resolves to the first `limit` documents for which keep(row) is true. See listDocuments() in list.d.ts.
+   * pagesMax: the most requests to one shard. If a shard needs more, `incomplete` is "unfinished".
+   */
+  async list({ limit = 100, keep = () => true, pagesMax = Infinity, ...query }) {
     for (let tries = 1; ; tries++) {
       const shards = this.#shards, parts = await Promise.all(shards.map(({ name, url }) =>
-        this.#read(url, query, limit, keep).catch((error) => ({ name, error, rows: [], slots: [] }))));
+        this.#read(url, query, { limit, keep, pagesMax }).catch((error) => ({ name, error, rows: [], slots: [] }))));
       const isWhole = new Set(parts.flatMap(({ slots }) => slots)).size === SLOT_COUNT;
       const failed = isWhole ? [] : parts.filter(({ error }) => error && ![307, 409].includes(error.status));
       if (!isWhole && (shards[0].url !== null || failed.length === 0)) await this.#loadShards();
@@ -79,11 +82,13 @@ export class Lister {
     if (serving?.length > 0) this.#shards = serving.map((shard) => ({ ...shard, url: shardUrl(shard, this.url) }));
   }
 
-  // Reads one more row than is needed. `slots` are those that all pages covered. A page may be empty before the end.
-  async #read(url, { after = "", ...query }, limit, keep) {
+  // Reads more than `limit` rows, because one shard may have all of the first documents. `slots` are those that all
+  // pages covered. A page may be empty before the end.
+  async #read(url, { after = "", ...query }, { limit, keep, pagesMax }) {
     const part = { rows: [], slots: parseSlots(`0-${SLOT_COUNT - 1}`) };
-    for (let page = 0; page < this.pagesMax && after !== null && part.rows.length <= limit; page++) {
-      const wanted = { ...query, after, limit: Math.min(limit + 1 - part.rows.length, PAGE_MAX) };
+    for (let page = 0; after !== null && part.rows.length <= limit; page++) {
+      if (page === pagesMax) return { ...part, incomplete: "unfinished" };
+      const wanted = { ...query, after, limit: Math.min(limit + 1, PAGE_MAX) };
       const response = await this.get(`v1/docs?${queryOf(wanted)}`, url), slots = response.headers.get("Weft-Slots");
       const { documents, next, incomplete } = await response.json(), served = new Set(parseSlots(slots ?? ""));
       if (slots !== null) part.slots = part.slots.filter((slot) => served.has(slot));
@@ -100,7 +105,8 @@ function merge(parts, query, limit) {
   const rows = parts.flatMap((part) => part.rows), names = new Set();
   if (parts.length > 1) rows.sort(orderOf(query));
   const documents = rows.filter(({ name }) => !names.has(name) && names.add(name));
-  return { documents: documents.slice(0, limit), more: documents.length > limit };
+  const more = documents.length > limit || parts.some(({ incomplete }) => incomplete === "unfinished");
+  return { documents: documents.slice(0, limit), more };
 }
 
 // Returns the get() of a Lister, which also takes a signal.

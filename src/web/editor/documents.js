@@ -10,7 +10,7 @@ import { fetchAny, isRefusal, requestAny } from "./nodes.js";
 import { authorization, credentialsFor, database, entered } from "./passes.js";
 import { isRandomName, titleOf } from "./titles.js";
 
-const PAGES_MAX = 50; // the most pages to search
+const PAGES_MAX = 50; // the most pages to read from one shard, unless the user asks for more rows than that
 const SEARCH_CHARACTERS = 64; // a node accepts 256 bytes
 const REMEMBERED = 500;
 const SYSTEM = ".weft/"; // documents of the nodes themselves, such as the access list
@@ -29,13 +29,13 @@ const SYSTEM = ".weft/"; // documents of the nodes themselves, such as the acces
  * @property {boolean} [damaged]
  */
 
-const lister = new Lister({ url: ownNode(), get: fetchAny, pagesMax: PAGES_MAX });
+const lister = new Lister({ url: ownNode(), get: fetchAny });
 
 async function request(search, count, inTrash) {
-  const { documents, incomplete, missing } = await lister.list({ sort: "changed", limit: count + 1,
+  const { documents, more, incomplete, missing } = await lister.list({ sort: "changed", limit: count + 1,
     trashed: Number(inTrash), search: [...search].slice(0, SEARCH_CHARACTERS).join(""),
-    keep: ({ name }) => !name.startsWith(SYSTEM) });
-  return { rows: documents, gap: incomplete, missing };
+    keep: ({ name }) => !name.startsWith(SYSTEM), pagesMax: Math.max(count, PAGES_MAX) });
+  return { rows: documents, more, gap: incomplete, missing };
 }
 
 // Remembers rows for the offline list. They replace earlier ones of the same documents.
@@ -93,7 +93,8 @@ export async function findDocuments(search, count, inTrash = false) {
   });
   if (!offline) rememberRows(listed.filter(isSent));
   const rows = [...first, ...listed.filter(isSent)].filter(({ trashed = false }) => trashed === inTrash);
-  return { rows: rows.slice(0, count), more: rows.length > count, offline, gap: answer?.gap, missing: answer?.missing };
+  const more = rows.length > count || answer?.more === true;
+  return { rows: rows.slice(0, count), more, offline, gap: answer?.gap, missing: answer?.missing };
 }
 
 /** Whether the user manages all documents of a node with access control. */

@@ -26,6 +26,7 @@ const GAPS = {
   failed: "The server can't search whole texts right now. Only titles and first lines are searched.",
   off: "This server only searches titles and first lines.",
   moving: "Some documents are moving to other servers, and may be missing here for a moment.",
+  unfinished: "There are too many documents to check at once, so some may be missing. Choose “Show more” to continue.",
 };
 
 let limit = SHOWN;
@@ -145,6 +146,7 @@ function explainNone({ search, offline, gap, stranger }) {
     return ["Nothing has been shared with you yet",
       explainAccount() ?? "You need a link to open a document. Ask someone to send you one."];
   }
+  if (gap === "unfinished") return ["Nothing found yet", "Only the most recent documents were checked."];
   if (gap === "unreachable" || gap === "moving") return ["Nothing found yet", "This page will keep trying."];
   const nothing = gap === "indexing" ? "Nothing found yet" : "Nothing found";
   const advice = wordsOf(search).length > 0 ? "Check the spelling, or try fewer words."
@@ -157,7 +159,7 @@ function explainNone({ search, offline, gap, stranger }) {
 
 /** Shows what was found. `still`: the rows keep their places. */
 function show(still) {
-  const { search, rows, more, stranger } = found;
+  const { search, rows, more, gap, stranger } = found;
   if (still) renewRows(rows);
   else putRows(rows);
   const count = $("documents").childElementCount;
@@ -168,7 +170,7 @@ function show(still) {
   $("create").hidden = $("import").hidden = stranger || !creates;
   $("find").hidden = $("list_tabs").hidden = stranger;
   $("list_count").setAttribute("aria-live", search === "" ? "off" : "polite");
-  say("list_count", more ? `More than ${count} documents`
+  say("list_count", more && gap !== "unfinished" ? `More than ${count} documents`
     : count > 0 || search !== "" ? plural(count, "document") : "");
   showNote(found);
   [$("none_title").textContent, $("none_text").textContent] = explainNone(found);
