@@ -1,39 +1,30 @@
 // SPDX-License-Identifier: MIT
-// A search over all documents. It follows which ones change, and keeps an index of their words.
+// A search over all documents, with or without shards. It follows which ones change, and indexes their words.
 //
 //   node search.mjs http://127.0.0.1:9338 8080        (Node.js 18 or newer)
 //   curl 'http://127.0.0.1:8080/?q=shopping'          ["notes","todo"]
 import { createServer } from "node:http";
+import { followChanges } from "../../src/web/client/list.js"; // in your own program: "weft-client/list"
 
 const [weft = "http://127.0.0.1:9338", port = "8080"] = process.argv.slice(2);
-const headers = process.env.WEFT_TOKEN ? { Authorization: `Bearer ${process.env.WEFT_TOKEN}` } : {};
+const token = process.env.WEFT_TOKEN, headers = token ? { Authorization: `Bearer ${token}` } : {};
 const words = new Map(); // a document's name -> the words in it
-let since = ""; // Nothing yet: weft begins with all documents. Save it together with an index that you keep on disk.
+
+// Follows a redirect to the document's shard. fetch() would drop the token if the shard has another origin.
+async function read(url) {
+  const response = await fetch(url, { headers, redirect: "manual" });
+  if (response.status !== 307) return response;
+  await response.body?.cancel();
+  const target = new URL(response.headers.get("Location"), url);
+  if (url.startsWith("https:") && target.protocol !== "https:") throw new Error(`insecure redirect to ${target}`);
+  return fetch(target, { headers, redirect: "error" });
+}
 
 async function update(name) {
-  const response = await fetch(`${weft}/v1/docs/${encodeURIComponent(name)}`, { headers });
+  const response = await read(`${weft}/v1/docs/${encodeURIComponent(name)}`);
   if (response.status === 404) words.delete(name);
   else if (response.ok) words.set(name, new Set((await response.text()).toLowerCase().match(/[\p{L}\p{N}]+/gu)));
   else throw new Error(`${name}: ${response.status}`);
-}
-
-async function take(event) {
-  const field = (name) => event.match(new RegExp(`^${name}: (.*)$`, "m"))?.[1];
-  const { documents = [], reset } = JSON.parse(field("data") ?? "{}");
-  if (reset) words.clear(); // all documents that still exist follow
-  for (const name of documents) await update(name);
-  since = field("id") ?? since;
-}
-
-async function follow() {
-  const response = await fetch(`${weft}/v1/changes?since=${since}`, { headers });
-  if (!response.ok) throw new Error(await response.text());
-  let rest = "";
-  for await (const piece of response.body.pipeThrough(new TextDecoderStream())) {
-    const events = (rest + piece).split("\n\n");
-    rest = events.pop();
-    for (const event of events) await take(event);
-  }
 }
 
 createServer((request, response) => {
@@ -45,8 +36,8 @@ createServer((request, response) => {
   console.log(`searching ${weft} at http://127.0.0.1:${this.address().port}/?q=WORD`);
 });
 
-// If the connection breaks, it goes on where it was.
-for (;;) {
-  await follow().catch((error) => console.error(error.message));
-  await new Promise((wake) => setTimeout(wake, 1000));
-}
+// This starts with all documents of all shards, and retries after an error. If you keep the index on disk, save each
+// event's `since` with it, and pass that as an option. After a reset, documents in the index may no longer exist.
+await followChanges(weft, async ({ documents, reset }) => {
+  for (const name of new Set([...(reset ? words.keys() : []), ...documents])) await update(name);
+}, { token, onError: (error) => console.error(error.message) });

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: MIT
 // The client in a cluster with shards and access control. Each shard has its own origin, as without a proxy.
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
 import { createHmac } from "node:crypto";
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 
 import { WeftProvider } from "../../src/web/bindings/yjs.js";
 import { slotOf } from "../../src/web/client/http.js";
@@ -245,6 +248,25 @@ async function aFollowerOfAllChangesMissesNoDocumentAndResumes() {
   await cluster.move("0-9", "a");
 }
 
+async function theSearchExampleIndexesAllShards() {
+  const names = [nameIn(AT_A, "example/a"), nameIn(AT_B, "example/b"), nameIn(AT_B, "example/c")];
+  for (const name of names.slice(0, 2)) await put(name, "quince");
+  const example = fileURLToPath(new URL("../../docs/examples/search.mjs", import.meta.url));
+  const search = spawn(process.execPath, [example, a.origin, "0"],
+    { env: { ...process.env, WEFT_TOKEN: token }, stdio: ["ignore", "pipe", "ignore"] });
+  try {
+    const [url] = /\S+q=/.exec(await once(search.stdout, "data"));
+    const finds = (wanted) => until(`it finds ${wanted}`, async () =>
+      String(await (await fetch(`${url}quince`)).json()) === String(wanted));
+    await finds(names.slice(0, 2));
+    await put(names[2], "quince");
+    await request(b, names[1], { method: "DELETE" });
+    await finds([names[0], names[2]]);
+  } finally {
+    search.kill();
+  }
+}
+
 async function whileAShardIsDownListsSaySoAndItsDocumentsWait() {
   const ada = deviceOf(), doc = await ada.open(nameIn(AT_B, "waits")), other = await ada.open(nameIn(AT_A, "goes on"));
   await synced(doc);
@@ -291,6 +313,7 @@ try {
     aSecureClientIsNeverSentToAnInsecureShard,
     listsAndSearchesHaveEachDocumentOnceInTheOrderOfOneNode,
     aFollowerOfAllChangesMissesNoDocumentAndResumes,
+    theSearchExampleIndexesAllShards,
     whileAShardIsDownListsSaySoAndItsDocumentsWait,
     aDocumentWhoseShardWasRemovedAsksTheGivenNodesAgain,
   ]);
