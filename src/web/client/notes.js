@@ -79,6 +79,7 @@ export class Notes {
   #core = null; // a RichDocument for the document's current replica
   #reported; // the one that the last events were about
   #watchers = new Set();
+  #isBox = new Map(); // by id, for certified()
   #pending = null; // during edit(): { notes, values }, which the core gets after all edits of the text
 
   /**
@@ -97,6 +98,7 @@ export class Notes {
     if (this.#core?.doc !== doc) {
       this.#core = new RichDocument(doc);
       this.#core.changes(true);
+      this.#isBox.clear();
       this.reset();
     }
     return this.#core;
@@ -165,6 +167,26 @@ export class Notes {
     const nextSeq = () => Number(this.core.doc.nextSeq(this.#agent)), before = this.#agent, first = nextSeq();
     call();
     return { agent: this.#agent.toString(16), first: this.#agent === before ? first : 0, end: nextSeq() };
+  }
+
+  /**
+   * Attaches a JSON value to the comment that this agent writes next. The value is in a box without lines, so someone
+   * who may only comment can neither write it nor change it.
+   */
+  certify(value) {
+    this.edit(() => this.create({ $certified: value }));
+  }
+
+  /** Returns the value that certify() attached to a comment, or undefined. None survives a renewal. */
+  certified(comment) {
+    const [agent, next] = comment.split("."), seq = BigInt(next) - 1n, id = `${agent}.${seq}`;
+    const value = seq < 0n ? undefined : this.values(id).$certified;
+    if (value === undefined) return undefined;
+    if (!this.#isBox.has(id)) { // a comment can have any values, too
+      this.#isBox.set(id, this.core.noteRuns().some((run) =>
+        run.agent === BigInt(`0x${agent}`) && run.seq <= seq && seq < run.end));
+    }
+    return this.#isBox.get(id) ? value : undefined;
   }
 
   /**

@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Carries an agent's last notes over a renewal, if they came too late to be part of it. renewal.js does the same for
 // text, and calls this. Ids don't survive a renewal, so formatting is compared as JSON, and comments by their place.
-import { check } from "../core/core.js";
 import { canonicalJson } from "../core/json.js";
 import { RichDocument, ROOT } from "../core/rich.js";
 
-const NOTES = 3; // the kind of run
-const RUN_BYTES = 56; // of struct run in core_past.c
 const COMPARISONS_MAX = 100; // each reads the whole document
 
 // Gives each comment a key that is the same before and after a renewal.
@@ -40,12 +37,7 @@ export class LateNotes {
     this.#old = new RichDocument(old);
     this.#begun = new RichDocument(begun);
     this.#isLate = (id) => id?.startsWith(`${agent.toString(16)}.`) && BigInt(id.split(".")[1]) >= known;
-    check(old.exports.doc_runs(old.handle), "runs");
-    this.#formatted = old.records(RUN_BYTES, (data, at) => [
-      data.getBigUint64(at, true) === agent && data.getUint32(at + 32, true) === NOTES &&
-        data.getBigUint64(at + 8, true) >= known,
-      data.getUint32(at + 44, true),
-    ]).includes(true);
+    this.#formatted = this.#old.noteRuns().some((run) => run.agent === agent && run.seq >= known);
   }
 
   /** Whether the old document is now at the point where it was renewed. Its text is known to be. */

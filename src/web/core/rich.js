@@ -15,6 +15,8 @@ const ROOT_SEQ = 0xffffffffffffffffn;
 const [NONE, REF, JSON_VALUE] = [0, 1, 2]; // enum weft_rich_type
 const [BARE, HEADLESS] = [1, 2]; // enum weft_rich_start
 const NODE_LINE = 2; // enum weft_rich_node_kind
+const RUN_NOTES = 3; // enum weft_run_kind
+const RUN_BYTES = 56; // of struct run in core_past.c
 const CHANGES = ["root", "element", "box", "marks", "comment"];
 const encoder = new TextEncoder();
 
@@ -191,6 +193,16 @@ export class RichDocument {
       const kind = CHANGES[reader.number()], id = reader.id(), from = reader.number();
       return { kind, id, from, to: from + reader.number() };
     }, "rich_changes", discard);
+  }
+
+  /** The runs of notes that are not comments: [{ agent, seq, end }], as BigInts. It reads the whole log. */
+  noteRuns() {
+    this.#call("doc_runs");
+    return this.doc.records(RUN_BYTES, (data, at) => {
+      const [agent, seq] = [at, at + 8].map((field) => data.getBigUint64(field, true));
+      const [kind, length, textBytes] = [at + 32, at + 40, at + 44].map((field) => data.getUint32(field, true));
+      return [kind === RUN_NOTES && { agent, seq, end: seq + BigInt(length) }, textBytes];
+    }).filter(Boolean);
   }
 
   /** ProseMirror's JSON, as text. */

@@ -19,6 +19,7 @@ import { awaitName, me, needsName, ownName, postponeQuestion } from "../me.js";
 import { notice, unnotice } from "../notices.js";
 import { personOf } from "../people.js";
 import { shorten } from "./card.js";
+import { conflictsOf, recordDecision, repair } from "./decisions.js";
 import { Margin } from "./margin.js";
 import { ReviewList } from "./review_list.js";
 import { decorating } from "./schema.js";
@@ -63,17 +64,15 @@ function textNear(doc, pos) {
   return word.from < word.to ? word : { from: $from.start(), to: $from.end() };
 }
 
-// Of two people who accept and reject a replacement at the same time, each deletes one of its texts. So a decision is
-// recorded as a resolved comment on the text that it keeps. Decisions with the same `round` did not know of each other.
+// Decides on a replacement, and leaves a comment about it; see decisions.js.
 function decideReplacement({ doc, editor: { view } }, accepted, id) {
   const { state } = view, suggestion = listSuggestions(state.doc).find((each) => each.id === id);
   if (!suggestion) return;
   const tr = decide(state.tr, accepted, id).setMeta(ALLOWED, true);
-  const step = doc.rich.notes.track(() => view.dispatch(tr));
+  const decision = recordDecision(doc, id, accepted, () => view.dispatch(tr));
   const quote = `replace “${shorten(suggestion.deletion)}” with “${shorten(suggestion.insertion)}”`;
-  const round = doc.comments.list().filter(({ data }) => data?.suggestion === id && data.round >= 0).length;
   const record = addComment(`${accepted ? "Accepted" : "Rejected"} the suggestion to ${quote}.`,
-    { time: Date.now(), quote, suggestion: id, accepted, round, step });
+    { time: Date.now(), quote, ...decision });
   const kept = { from: tr.mapping.map(suggestion.from, -1), to: tr.mapping.map(suggestion.to) };
   if (record(selecting(view.state, kept), () => {})) doc.comments.resolve(doc.comments.list().at(-1).id);
 }
@@ -215,17 +214,10 @@ export class Review {
     if (news) speak(`${this.personOf(news.author).name} commented`);
   }
 
-  // If a rejection has deleted the new text, and an acceptance the old one, the acceptance is undone. That revives the
-  // same characters, so any number of pages may do it. Both people are notified until they dismiss the notice.
+  // Repairs contradicting decisions. Both people are notified until they dismiss the notice.
   #settleConflicts() {
-    const decisions = this.items.filter(({ data }) => data?.round >= 0);
-    const conflicts = decisions.filter(({ isOrphan, data }) => isOrphan && data.accepted).flatMap((acceptance) => {
-      const { suggestion, round } = acceptance.data;
-      return decisions.filter(({ data }) => data.suggestion === suggestion && data.round === round && !data.accepted)
-        .map((rejection) => ({ acceptance, rejection }));
-    });
-    for (const { acceptance: { id, data }, rejection } of conflicts)
-      if (rejection.isOrphan && this.mayDecide && this.doc.rich.notes.revert(data.step, id)) return this.refresh();
+    const conflicts = conflictsOf(this.items);
+    if (this.mayDecide && conflicts.some((conflict) => repair(this.doc, conflict))) return this.refresh();
     const isNew = (item) => this.isMine(item) && !remembered("warned", []).includes(item.id);
     const { acceptance, rejection } = conflicts.find((pair) => Object.values(pair).some(isNew)) ?? {};
     const [own, other] = acceptance && isNew(acceptance) ? [acceptance, rejection] : [rejection, acceptance];
