@@ -97,6 +97,7 @@ static struct tree_at place_left(const struct rga *rga, struct tree_at parent, s
 struct op_keys rga_keys(struct op_key id, uint32_t side, const struct op *parent, uint32_t offset)
 {
     bool left = (side & OP_FLAG) != 0;
+    assert(parent || !left); // the root has no left children
     bool outer = left != ((side & OP_BEHIND) != 0);
     if (outer)
         id = op_key(parent ? parent->lamport + offset : 0, (uint32_t)id.order | OP_KEY_OUTER);

@@ -15,6 +15,7 @@
 // docs/reference/delta-format.md is the normative text, and docs/decisions/0071 has the reasons.
 #include "doc/authors.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -98,6 +99,7 @@ static const struct record *record_of(const struct authors_index *index, uint64_
 static struct span payload_from(const struct authors_index *index, uint32_t row, size_t offset)
 {
     struct span payload = oplog_payload(&index->rga->log, oplog_at(&index->rga->log, row));
+    assert(payload.data); // read_receipt() and read_claim() skip rows that are too short
     return (struct span){payload.data + offset, payload.size - offset};
 }
 

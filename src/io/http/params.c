@@ -242,7 +242,7 @@ static void read_fields(struct http_params_reader *reader)
     }
     if (endpoint->kind != ENDPOINT_EDIT || (endpoint->flags & ENDPOINT_ACCESS_LIST))
         return;
-    if (endpoint->when == WHEN_IF_NONE_MATCH && !span_is(none_match, "*"))
+    if (endpoint->when == WHEN_IF_NONE_MATCH && !(none_match.data && span_is(none_match, "*")))
         fail(reader, 400, WIRE_BAD_REQUEST, "If-None-Match must be *");
     read_if_match(reader);
     read_prefer(reader);

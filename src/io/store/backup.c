@@ -195,6 +195,8 @@ static int copy_compressed(MDB_env *env, int fd, z_stream *zlib)
     }
     close(ends[0]); // ends a copy that is still writing
     pthread_join(thread, NULL);
+    zlib->next_in = NULL; // `piece` ends with this function
+    zlib->avail_in = 0;
     if (code != 0)
         return code;
     return copy.code != 0 ? copy.code : deflate_into(fd, zlib, Z_FINISH);

@@ -114,6 +114,7 @@ static int check_documents(const char *path, struct checking *checking)
         code = source_list(&source, "", check_document, checking);
     if (code == EXIT_FINE)
         code = source_files(&source, "", check_file, checking);
+    checking->source = NULL;
     source_close(&source);
     return code;
 }

@@ -3,6 +3,7 @@
 // differ, it finds the first operation that differs. If they are equal, it also compares the texts,
 // except when it checks all documents. With --all it compares recovery copies and files, too.
 // With shards, the nodes of each shard are compared with each other.
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -69,6 +70,7 @@ static int fetch_digest(struct source *node, const char *name, char digest_out[H
 static int compare_digests(struct verification *verification, const char *name, size_t *odd_out,
                            char digests[NODES_MAX][HEX_DIGEST_BYTES])
 {
+    assert(verification->count > 0);
     uint64_t until_ms = clock_monotonic_ms() + verification->wait_ms;
     for (;;) {
         *odd_out = 0;

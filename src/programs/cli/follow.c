@@ -224,7 +224,7 @@ static void take_turns(struct reader *reader, int (*step)(struct reader *, struc
         code = print_error(EXIT_USAGE, "\"%s\" names no node", all->urls);
     uint64_t started_ms = waiting_ms(all);
     weft_buffer_init(&reader->event, NULL);
-    for (size_t i = 0; code == EXIT_FINE && !is_done(reader); i = (i + 1) % count) {
+    for (size_t i = 0; code == EXIT_FINE && !is_done(reader); i = i + 1 < count ? i + 1 : 0) {
         code = step(reader, &remotes[i]);
         if (code != EXIT_FINE || is_done(reader))
             break;

@@ -32,22 +32,22 @@ struct remote {
     CURL *curl;
     char base[REMOTE_URL_BYTES];   // http://HOST:PORT without a slash at the end, or the directory
     char socket[LOCAL_PATH_BYTES]; // for a directory; otherwise empty
-    char shard[SHARD_NAME_BYTES_MAX +
-               1];                // requests go below /shard/NAME/; empty: they have no prefix
+    int directory_fd;              // keeps `socket` valid
+    // Requests go below /shard/NAME/; empty: they have no prefix.
+    char shard[SHARD_NAME_BYTES_MAX + 1];
     pthread_mutex_t *lock;        // the caller holds it, except while a request waits; NULL: none
-    int directory_fd;             // keeps `socket` valid
     const char *other_url;        // see remote_init_other(); NULL for a node
     struct remote_stream *stream; // during remote_follow()
     FILE *file;                   // of the current request
     // From the last answer:
     long status;
+    struct weft_buffer body;
     char where[REMOTE_URL_BYTES + 40]; // who was asked last, after any redirects; for messages
     char slots[SLOT_SET_TEXT_BYTES];   // that a list covers; empty without shards
-    struct weft_buffer body;
-    char etag[64];       // digest in hex, and any format; or empty
-    char epoch[52];      // in hex, or empty
-    char version[1024];  // the token for ?base=, or empty
-    char durability[32]; // durable, replicated:N, or empty
+    char etag[64];                     // digest in hex, and any format; or empty
+    char epoch[52];                    // in hex, or empty
+    char version[1024];                // the token for ?base=, or empty
+    char durability[32];               // durable, replicated:N, or empty
 };
 
 /// Receives a response that does not end. Both functions return false to close the connection.
