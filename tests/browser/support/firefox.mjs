@@ -5,7 +5,16 @@ import { createRequire } from "node:module";
 
 const { firefox } = createRequire(new URL("../../../src/web/package.json", import.meta.url))("playwright-core");
 
+// Firefox reports a failed connection like an uncaught exception, even if the page handles it. Chromium only logs it.
+const NETWORK_FAILURES = [
+  /^Firefox can’t establish a connection to the server at \S+\n/,
+  /^The connection to \S+ was interrupted while the page was loading\.\n/,
+  /^Cross-Origin Request Blocked: .* \(Reason: CORS request did not succeed\)/, // no response, so no fault of CORS
+];
+const USER_ACTIONS = ["input.performActions", "browsingContext.navigate", "browsingContext.reload"];
+
 let active = null; // the page whose window has the focus
+let activation; // resolves when it has got it
 
 // Runs in the browser's own window. tab: the browsing context of a page.
 function input(tab, text, done) {
@@ -30,7 +39,11 @@ function allowClipboardData() {
 }
 
 async function completePage(page, { hasTouch }) {
-  const { _session: session, rawTouchscreen } = page._connection.toImpl(page).delegate, context = session.sessionId;
+  const inner = page._connection.toImpl(page), addPageError = inner.addPageError.bind(inner);
+  const { _session: session, rawTouchscreen } = inner.delegate, context = session.sessionId;
+  inner.addPageError = (error, location) => {
+    if (!NETWORK_FAILURES.some((message) => message.test(error.stack))) addPageError(error, location);
+  };
   const { contexts: [own] } = await session.send("browsingContext.getTree", { "moz:scope": "chrome" });
   const call = async (work, ...values) => {
     const { exceptionDetails } = await session.send("script.evaluate", { awaitPromise: true,
@@ -39,17 +52,19 @@ async function completePage(page, { hasTouch }) {
         .getBrowsingContextById("${context}"), ...${JSON.stringify(values)})` });
     if (exceptionDetails) throw new Error(exceptionDetails.text);
   };
-  // Only one window has the focus, so a page takes it when it gets input.
+  // Only one window has the focus, so a page takes it when it gets input or loads an address.
   const send = session.send.bind(session);
+  // Playwright sends the steps of a click at once. They wait for the same activation, which keeps them in order.
   const activate = async () => {
-    if (active !== page) await send("browsingContext.activate", { context });
+    if (active !== page) activation = send("browsingContext.activate", { context });
     active = page;
+    await activation;
   };
   session.send = async (method, parameters) => {
-    if (method === "input.performActions") await activate();
+    if (USER_ACTIONS.includes(method)) await activate();
     return send(method, parameters);
   };
-  active = page;
+  active = null; // the new window takes the focus
   // Playwright ignores a download that is no navigation.
   for (const step of ["WillBegin", "End"])
     session.prependListener(`browsingContext.download${step}`, (event) => (event.navigation ??= event.url));
@@ -80,6 +95,7 @@ async function completePage(page, { hasTouch }) {
 export async function launchFirefox(options) {
   const browser = await firefox.launch({ ...options, channel: "moz-firefox", args: ["--remote-allow-system-access"],
     firefoxUserPrefs: { "ui.prefersReducedMotion": 1, "dom.events.testing.asyncClipboard": true,
+      "browser.download.alwaysOpenPanel": false, // the panel would take the focus from the page
       "ui.primaryPointerCapabilities": 6, "ui.allPointerCapabilities": 6 } }); // a mouse: it is fine, and hovers
   const newContext = browser.newContext.bind(browser);
   browser.newContext = async ({ permissions, ...device } = {}) => {
