@@ -491,7 +491,7 @@ async function everyViewIsAccessible() {
   const berta = await write(name, "Berta", PHONE);
   await select(berta, "for this.", { after: true });
   await select(page, "on a phone", { after: true });
-  await page.waitForSelector(".weft-names >> text=Berta");
+  await page.waitForSelector(`.weft-names >> text="${IS_PHONE ? "B" : "Berta"}"`); // a phone has room for an initial
   await berta.waitForSelector(".weft-names >> text=A");
   await page.waitForSelector(IS_PHONE ? "#outline button" : "#outline [aria-current=true] >> text=Room booking",
     { state: "attached" });
