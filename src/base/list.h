@@ -77,7 +77,7 @@ static inline struct list_node *list_pop(struct list *list)
 {
     struct list_node *node = list->first;
     if (node)
-        list_remove(list, node);
+        list_remove(list, node); // NOLINT(*.Malloc): it does not see that `first` moves on
     return node;
 }
 

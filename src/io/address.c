@@ -141,7 +141,7 @@ int address_open_socket(struct sockaddr_storage *address, socklen_t *size)
 
 bool address_of_socket(struct address *address_out, int fd)
 {
-    struct sockaddr_storage storage;
+    struct sockaddr_storage storage = {0};
     socklen_t size = sizeof(storage);
     struct address address;
     if (getsockname(fd, (struct sockaddr *)&storage, &size) != 0)

@@ -23,12 +23,12 @@
 const struct jwk_algorithm *jwk_algorithm_find(const char *name)
 {
     static const struct jwk_algorithm algorithms[] = {
-        {"HS256", JWK_SECRET, "SHA256", false}, {"EdDSA", JWK_ED25519, NULL, false},
-        {"RS256", JWK_RSA, "SHA256", false},    {"RS384", JWK_RSA, "SHA384", false},
-        {"RS512", JWK_RSA, "SHA512", false},    {"PS256", JWK_RSA, "SHA256", true},
-        {"PS384", JWK_RSA, "SHA384", true},     {"PS512", JWK_RSA, "SHA512", true},
-        {"ES256", JWK_P256, "SHA256", false},   {"ES384", JWK_P384, "SHA384", false},
-        {"ES512", JWK_P521, "SHA512", false},
+        {"HS256", "SHA256", JWK_SECRET, false}, {"EdDSA", NULL, JWK_ED25519, false},
+        {"RS256", "SHA256", JWK_RSA, false},    {"RS384", "SHA384", JWK_RSA, false},
+        {"RS512", "SHA512", JWK_RSA, false},    {"PS256", "SHA256", JWK_RSA, true},
+        {"PS384", "SHA384", JWK_RSA, true},     {"PS512", "SHA512", JWK_RSA, true},
+        {"ES256", "SHA256", JWK_P256, false},   {"ES384", "SHA384", JWK_P384, false},
+        {"ES512", "SHA512", JWK_P521, false},
     };
     for (size_t i = 0; name && i < sizeof(algorithms) / sizeof(algorithms[0]); i++)
         if (strcmp(name, algorithms[i].name) == 0)

@@ -28,8 +28,8 @@ enum jwk_kind { JWK_SECRET, JWK_RSA, JWK_P256, JWK_P384, JWK_P521, JWK_ED25519 }
 /// A way to sign tokens (RFC 7518, 3.1).
 struct jwk_algorithm {
     const char *name;
-    enum jwk_kind kind; // of its keys
     const char *digest; // as OpenSSL calls it; NULL: none
+    enum jwk_kind kind; // of its keys
     bool pss;           // RSA with PSS padding
 };
 

@@ -126,7 +126,8 @@ static bool opened(struct edge *edge, const struct edge_message *message)
         return false;
     if (slot >= edge->slot_count) {
         uint32_t count = slot < SLOTS_FIRST ? SLOTS_FIRST : slot * 2;
-        struct client_behind **clients = realloc(edge->clients, count * sizeof(struct client *));
+        struct client_behind **clients =
+            realloc(edge->clients, count * sizeof(struct client_behind *));
         if (!clients)
             return false;
         memset(clients + edge->slot_count, 0,

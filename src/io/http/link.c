@@ -182,6 +182,7 @@ static void make(struct http_requests *requests, struct http_connection *connect
     } else {
         http_problem(connection, 413, WIRE_TOO_LARGE, "the names are too long for a link", NULL);
     }
+    link->creator = NULL; // `claims` ends with this function
 }
 
 void http_link_make(struct http_requests *requests, struct http_connection *connection,

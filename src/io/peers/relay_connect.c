@@ -2,6 +2,7 @@
 // Implements io/peers/relay_connect.h.
 #include "io/peers/relay_connect.h"
 
+#include <assert.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
@@ -101,6 +102,7 @@ static void connect_outer(struct relay_conn *conn, const struct sockaddr *addres
 /// Returns the address whose turn it is.
 static const struct sockaddr *pick_address(const struct addrinfo *found, unsigned turn)
 {
+    assert(found); // getaddrinfo() only succeeds with at least one address
     unsigned count = 0;
     for (const struct addrinfo *at = found; at; at = at->ai_next)
         count++;

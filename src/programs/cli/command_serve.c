@@ -61,7 +61,7 @@ static int configure(struct config **config_out, const struct arguments *argumen
 
 static int run_serve(const struct arguments *arguments)
 {
-    struct config *config;
+    struct config *config = NULL;
     int code = configure(&config, arguments);
     if (code != EXIT_FINE)
         return code;
@@ -105,7 +105,7 @@ static void print_setting(void *context, const struct config_option *option, con
 static int run_print(const struct arguments *arguments)
 {
     static const char *const columns[] = {"name", "value", "from", NULL};
-    struct config *config;
+    struct config *config = NULL;
     struct output output;
     int code = configure(&config, arguments);
     if (code != EXIT_FINE)
@@ -130,7 +130,7 @@ const struct command config_print_command = {
 
 static int run_config_check(const struct arguments *arguments)
 {
-    struct config *config;
+    struct config *config = NULL;
     int code = configure(&config, arguments);
     if (code != EXIT_FINE)
         return code;

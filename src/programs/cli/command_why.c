@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // weft why: explains in sentences why a character stands where it does, or why it is gone.
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -74,6 +75,7 @@ static int find_text(struct weft_id *id_out, const struct query *query, const ch
         weft_doc_id_at(id_out, query->doc, WEFT_UTF8, (uint64_t)(first - text.data)) != WEFT_OK)
         code = print_error(EXIT_USAGE, "\"%.80s\" is not valid UTF-8", word);
     if (code == EXIT_FINE) {
+        assert(first);
         size_t rest = text.size - (size_t)(first - text.data) - 1;
         if (memmem(first + 1, rest, word, size))
             remark("\"%.80s\" occurs more than once; this is the first", word);
@@ -362,7 +364,7 @@ static int follow_to_element(struct weft_id *id, const struct query *query)
 
 static int explain(const struct query *query, const char *word)
 {
-    struct weft_id id;
+    struct weft_id id = {0};
     struct why why;
     int code = find_queried(&id, query, word);
     if (code == EXIT_FINE)

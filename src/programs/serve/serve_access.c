@@ -55,10 +55,10 @@ void serve_find_url(char url_out[SERVE_URL_BYTES], const struct serve *serve, co
     char text[ADDRESS_TEXT_BYTES];
     struct address address = *clients_address(serve->clients);
     struct address dialed;
-    if (address_is_any(&address) && !gossip)
+    bool is_any = address_is_any(&address);
+    if (is_any && !gossip)
         (void)address_of_machine(&address); // without a network the address stays unchanged
-    else if (address_is_any(&address) &&
-             address_parse(&dialed, span_of_text(gossip + strlen("tcp://")), -1))
+    else if (is_any && address_parse(&dialed, span_of_text(gossip + strlen("tcp://")), -1))
         memcpy(address.host, dialed.host, sizeof(address.host));
     address_format(text, &address);
     snprintf(url_out, SERVE_URL_BYTES, "http%s://%s", serve->tls ? "s" : "", text);
