@@ -163,7 +163,7 @@ void gossip_beat(struct node *node, bool now)
         (disk_is_well(node) ? 0U : PEER_READ_ONLY) | (node->leaving ? PEER_LEAVING : 0U) |
         (node->cluster.identity.seeking ? PEER_SEEKING : 0U) | (node->guard ? PEER_GUARDED : 0U);
     message.flags |= upgrade_flags(node);
-    if (shard_map_is_active(node) || !shard_map_is_first(node)) {
+    if (handover_is_sharded(node)) {
         message.flags |= PEER_SHARDED | (node->cluster.handover.imports > 0 ? PEER_IMPORTS : 0U);
         message.flags |= handover_awaits_slots(node) ? PEER_AWAITS_SLOTS : 0U;
         message.shard = span_of_text(node->shard);

@@ -104,6 +104,13 @@ void handover_join(struct node *node)
         handover->stored = handover->next = (struct record_slots){.is_new = true};
 }
 
+bool handover_is_sharded(const struct node *node)
+{
+    const struct handover *handover = &node->cluster.handover;
+    return shard_map_is_active(node) || !shard_map_is_first(node) || handover->is_recorded ||
+           handover->stored.is_new;
+}
+
 /// Records that a new node holds no slots, in the batch that stores the cluster's id or the
 /// map. After a restart, a node of the first shard without a record would hold them all.
 static void record_join(struct node *node)

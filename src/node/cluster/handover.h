@@ -46,6 +46,9 @@ void handover_committed(struct node *node, enum weft_status status);
 void handover_map_changed(struct node *node);
 /// Notes that the cluster has shards already. If this node is new, it then holds no slots.
 void handover_join(struct node *node);
+/// Returns whether this node knows that the cluster has shards, even if it has no map yet. If not,
+/// its members assume that it holds all slots.
+bool handover_is_sharded(const struct node *node);
 /// Notes which slots a member holds, after its lag has been updated.
 void handover_heartbeat(struct node *node, struct member *member,
                         const struct peer_message *heartbeat);
