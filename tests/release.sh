@@ -127,12 +127,11 @@ need_helm() {
   micromamba create --yes --quiet --prefix "$PWD/build/helm" --channel conda-forge kubernetes-helm >&2
 }
 
+# What continuous integration never runs comes first, because it is the most likely to fail.
 test_release() {
-  test_default
-  test_rest
-  other_browsers
-  phase "./dev up and ./dev test on Debian 13"
-  if test_on_debian trixie; then check "Debian 13" 0; else check "Debian 13" 1; fi
+  build_tests
+  phase "building (optimised)"
+  ninja_in build "${everything[@]}"
   phase "building the last release"
   if (build_last_release); then check "last release" 0; else check "last release" 1; fi
   phase "installing the packages, upgrading a cluster"
@@ -141,7 +140,12 @@ test_release() {
   if (package >/dev/null); then run_suites build --setup long --suite release; else check "./dev package" 1; fi
   phase "building from subprojects/ without network"
   if packagecache && fallback_build; then check fallback 0; else check "subprojects/ fallback" 1; fi
-  torture_suites
   phase "fuzzing"
   if fuzz 30; then check fuzz 0; else check fuzz 1; fi
+  torture_suites
+  other_browsers
+  phase "./dev up and ./dev test on Debian 13"
+  if test_on_debian trixie; then check "Debian 13" 0; else check "Debian 13" 1; fi
+  test_default
+  test_rest
 }
