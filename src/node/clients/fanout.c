@@ -34,8 +34,10 @@ static bool grow_ring(struct node *node, struct room *room)
     struct frame **ring = node_alloc(node, capacity * sizeof(struct frame *));
     if (!ring)
         return false;
-    for (uint64_t i = room->ring_first; i < room->ring_end; i++)
+    for (uint64_t i = room->ring_first; i < room->ring_end; i++) {
+        assert(room->ring_capacity > 0);
         ring[i % capacity] = room->ring[i % room->ring_capacity];
+    }
     node_free(node, room->ring, room->ring_capacity * sizeof(struct frame *));
     room->ring = ring;
     room->ring_capacity = capacity;

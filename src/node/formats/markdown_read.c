@@ -261,6 +261,7 @@ static void set_marks(struct converter *converter)
     static const char *const names[MARK_OTHER] = {[MARK_BOLD] = "bold",
                                                   [MARK_ITALIC] = "italic",
                                                   [MARK_STRIKE] = "strike",
+                                                  [MARK_UNDERLINE] = "underline",
                                                   [MARK_CODE] = "code"};
     struct values *marks = &converter->marks;
     for (enum mark_type type = MARK_BOLD; type < MARK_OTHER; type++)

@@ -78,11 +78,12 @@ static struct span find_line(struct span text, struct span name)
 /// @return The size of the copy.
 static size_t copy_shortened(uint8_t *out, struct span text, uint64_t characters_max)
 {
+    if (text.size == 0)
+        return 0;
     uint64_t size;
     if (utf8_take(&size, text, characters_max))
         text.size = (size_t)size;
-    if (text.size > 0)
-        memcpy(out, text.data, text.size);
+    memcpy(out, text.data, text.size);
     return text.size;
 }
 
