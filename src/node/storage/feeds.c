@@ -158,6 +158,7 @@ void feeds_set_own(struct node *node, struct feed *feed)
 /// just start earlier.
 static void add_to_index(struct node *node, struct feed *feed, uint64_t sequence, uint64_t number)
 {
+    assert(feed->index || feed->index_count == 0);
     const struct feed_index_entry *last =
         feed->index_count > 0 ? &feed->index[feed->index_first + feed->index_count - 1] : NULL;
     if (last && sequence - last->sequence < JOURNAL_INDEX_STEP &&

@@ -231,7 +231,8 @@ static int compare_tails(const void *a, const void *b)
 }
 
 /// Collects the numbers of a document's journal entries.
-/// @return how many, or SIZE_MAX when memory runs out.
+/// @param numbers_out Owned by the caller; NULL when memory runs out.
+/// @return how many.
 static size_t numbers_of(uint64_t **numbers_out, const struct listing *listing, struct span name)
 {
     uint64_t hash = hash_of(name);
@@ -251,7 +252,7 @@ static size_t numbers_of(uint64_t **numbers_out, const struct listing *listing, 
         end++;
     *numbers_out = malloc((end - low + 1) * sizeof(**numbers_out));
     if (!*numbers_out)
-        return SIZE_MAX;
+        return 0;
     for (size_t i = low; i < end; i++)
         (*numbers_out)[i - low] = tails[i].number;
     return end - low;
@@ -292,7 +293,7 @@ static bool list_one(void *context, struct span name, const struct doc_store_hea
     if (record_is_file(name) != listing->files || is_hidden(listing->source, name))
         return true;
     size_t count = numbers_of(&numbers, listing, name);
-    if (count == SIZE_MAX) {
+    if (!numbers) {
         listing->status = WEFT_NO_MEMORY;
         return false;
     }
