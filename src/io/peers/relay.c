@@ -148,9 +148,9 @@ static void open_gate(struct peers_relay *relay, struct relay_gate *gate,
 int peers_relay_listen(struct peers_relay *relay, struct peers_address *address,
                        const struct peers_address *inner)
 {
-    struct relay_gate *gate;
+    struct relay_gate *gate = NULL;
     int failed = make_gate(&gate, address);
-    if (failed == 0) {
+    if (gate) {
         gate->inward = true;
         *address = peers_address_with_port(address, gate->port);
         open_gate(relay, gate, inner);
@@ -161,8 +161,8 @@ int peers_relay_listen(struct peers_relay *relay, struct peers_address *address,
 uint16_t peers_relay_open_gate(struct peers_relay *relay, const struct peers_address *loopback,
                                const struct peers_address *to)
 {
-    struct relay_gate *gate;
-    if (make_gate(&gate, loopback) != 0)
+    struct relay_gate *gate = NULL;
+    if (make_gate(&gate, loopback) != 0 || !gate)
         return 0;
     uint16_t port = gate->port;
     open_gate(relay, gate, to);
