@@ -234,7 +234,7 @@ static int take_room(int *fd_out, const struct store_lmdb *store, uint64_t bytes
 
 int store_lmdb_space_probe_disk(struct store_lmdb *store, uint64_t bytes)
 {
-    int fd;
+    int fd = -1;
     int code = take_room(&fd, store, bytes);
     if (code == 0)
         close(fd);
@@ -248,7 +248,7 @@ void store_lmdb_space_reserve(struct store_lmdb *store)
     if (store->reserve_fd >= 0 || statvfs(store->path, &disk) != 0)
         return;
     uint64_t half = (uint64_t)disk.f_bavail * disk.f_frsize / 2;
-    int fd;
+    int fd = -1;
     if (half > 0 && take_room(&fd, store, half < most ? half : most) == 0)
         store->reserve_fd = fd;
 }
