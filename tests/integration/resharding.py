@@ -70,8 +70,12 @@ class Site:
             self.edges[name] = cluster.edge(nodes[0])
             self.edges[name].prefix, self.edges[name].options = nodes[0].prefix, ["--trust-proxy", "10.77.0.0/16"]
         self.start("a")
-        self.manager = self.link()
-        self.env = {"WEFT_TOKEN": self.manager, "SSL_CERT_FILE": self.proxy.certificate}
+        self.manager = self.link("*", "manage", "--name", "Anna")
+        self.operator = None  # a link that may also move slots, but only for 15 minutes
+
+    def env_for(self, command):
+        token = self.operator if command == "shard" else self.manager
+        return {"WEFT_TOKEN": token, "SSL_CERT_FILE": self.proxy.certificate}
 
     def nodes(self):
         return [node for name in self.active for node in self.shards[name]]
@@ -91,7 +95,7 @@ class Site:
             process.wait_ready(PATIENCE)
 
     def command(self, *arguments, check=True):
-        return weft(*arguments, env=self.env, check=check, timeout=PATIENCE)
+        return weft(*arguments, env=self.env_for(arguments[0]), check=check, timeout=PATIENCE)
 
     def retry(self, *arguments):
         """Runs a command until it succeeds, since the proxy needs a moment to notice which nodes are back."""
@@ -106,7 +110,8 @@ class Site:
 
     def spawn(self, *arguments):
         with open(f"{self.cluster.folder}/{arguments[0]}.log", "ab") as log:
-            return subprocess.Popen([BINARY, *arguments], env=environment(**self.env), stdout=log, stderr=log)
+            return subprocess.Popen([BINARY, *arguments], env=environment(**self.env_for(arguments[0])),
+                                    stdout=log, stderr=log)
 
     def get(self, path, start=None, key=None, redirects=3):
         """Returns status and body, like `curl -L`. The status is 0 if there was no response."""
@@ -266,9 +271,11 @@ class People:
 
     def _find_wrong_tokens(self, acked, names):
         wrong = collections.defaultdict(list)
-        for name in names:
-            held = collections.Counter(re.findall(r"<\d+>", self.site.read(path_of(name))[1].decode()))
-            deleting = {event["token"] for event in self.events if event["event"] == "deleting"}
+        responses = {name: self.site.read(path_of(name)) for name in names}
+        deleting = {event["token"] for event in self.events if event["event"] == "deleting"}
+        for name, (status, body) in responses.items():
+            assert status in (200, 307, 404), f"{name}: {status} {body}"
+            held = collections.Counter(re.findall(r"<\d+>", body.decode()))
             for event in acked[name]:
                 allowed = (0,) if event["event"] == "deleted" else (0, 1) if event["token"] in deleting else (1,)
                 if held[event["token"]] not in allowed:
@@ -378,6 +385,7 @@ def check_revocation(site):
 
 
 def grow_and_shrink(site, people, rng):
+    site.operator = site.link()
     for name in "bc":
         site.name_shard(name)
         site.start(name)
