@@ -41,8 +41,8 @@ enum config_kind {
 };
 
 /// A row of the table.
-struct config_option {
-    const char *name; // with underscores
+struct config_option { // NOLINT(*.Padding): its fields are grouped by meaning
+    const char *name;  // with underscores
     enum config_kind kind;
     size_t offset;       // of the field in struct serve_options
     size_t count_offset; // of the field with a list's length
