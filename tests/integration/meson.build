@@ -85,5 +85,7 @@ foreach scenario : scenarios
       suite: 'torture', timeout: 3600, protocol: 'tap', is_parallel: false)
   endif
 endforeach
-test('torture_attack', python, args: files('attack.py'), env: scenario_env, depends: [weft_binary, libweft],
+# It measures time, so malloc and free must not fill every block, as meson would have them do.
+test('torture_attack', python, args: files('attack.py'), env: scenario_env + {'MALLOC_PERTURB_': '0'},
+  depends: [weft_binary, libweft],
   suite: 'torture', timeout: 3600, protocol: 'tap', is_parallel: false)
