@@ -96,6 +96,7 @@ export async function launchFirefox(options) {
   const browser = await firefox.launch({ ...options, channel: "moz-firefox", args: ["--remote-allow-system-access"],
     firefoxUserPrefs: { "ui.prefersReducedMotion": 1, "dom.events.testing.asyncClipboard": true,
       "browser.download.alwaysOpenPanel": false, // the panel would take the focus from the page
+      "remote.bidi.dismiss_file_pickers.enabled": true, // while one is open, its button opens no other
       "ui.primaryPointerCapabilities": 6, "ui.allPointerCapabilities": 6 } }); // a mouse: it is fine, and hovers
   const newContext = browser.newContext.bind(browser);
   browser.newContext = async ({ permissions, ...device } = {}) => {
