@@ -288,11 +288,12 @@ async function nodesRenewALogThatHasGrownUnlessItHasLabelsAndAppsDoNotNotice() {
 
 async function linesThatANodeAckedAfterARenewalElsewhereAreAppendedEvenAfterARestart() {
   const dataAt = async (at) => (await at.get("/v1/docs/late.yjs/data")).json();
-  const patch = (at, data) =>
-    fetch(`${at.origin}/v1/docs/late.yjs/data`, { method: "PATCH", body: JSON.stringify(data) });
+  const patch = (at, data, headers) =>
+    fetch(`${at.origin}/v1/docs/late.yjs/data`, { method: "PATCH", body: JSON.stringify(data), headers });
   await visit(new Device(node), "late.yjs", "early");
-  await patch(node, { title: "Early", trashed: true });
-  await until("both nodes have it", async () => (await dataAt(second)).trashed);
+  // A node shows another node's edit before it is on its own disk, so reading it there would not be enough.
+  const { headers } = await patch(node, { title: "Early", trashed: true }, { Prefer: "wait=replicated:2" });
+  assert.equal(headers.get("X-Weft-Durability"), "replicated:2");
   await second.kill();
   assert.equal(await post("late.yjs", "renew"), 200);
   await node.kill(); // before it drops its copy

@@ -123,7 +123,7 @@ def unknown_kinds():
         writer.insert(1, "-")
         writer.wait_acked()
         writer.disconnect()
-        cluster.wait_equal("later", holds=lambda text: text == "a-b")
+        cluster.wait_stored("later", holds=lambda text: text == "a-b")
         shown = {weft("dump", node.url, "later", "--runs", "-o", "ndjson").stdout for node in cluster}
         if len(shown) != 1 or b'"kind-9"' not in next(iter(shown)):
             raise Failed(f"dump: {shown}")

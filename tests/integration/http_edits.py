@@ -188,7 +188,7 @@ def an_unanswered_edit_is_retried_on_another_node():
             check_once(second.text("doubt"), tokens)
             first.start()
             cluster.wait_joined()
-            check_once(cluster.wait_equal("doubt"), tokens)
+            check_once(cluster.wait_stored("doubt"), tokens)
         cluster.verify("doubt")
 
 

@@ -51,7 +51,7 @@ def labels_reach_every_node():
                 expect(show(node.url, label), text, f"text at {label} at {node.name}")
         weft("label", cluster[1].url, NAME, "again", "--delete")
         weft("label", cluster[1].url, NAME, "first")  # moves
-        cluster.wait_equal(NAME)
+        cluster.wait_stored(NAME)
         wanted = labels(cluster[0].url)
         expect([row[0] for row in wanted], ["\u00fcber", "first"], "labels that are left")
         cluster[0].kill()

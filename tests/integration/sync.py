@@ -110,7 +110,7 @@ def an_upload_during_a_renewal():
         (node, other), file = cluster, pathlib.Path(cluster.folder, "folder", "a")
         put(node, "a", "one\n")
         sync(node, file.parent)
-        cluster.wait_equal("a")
+        cluster.wait_stored("a")
         other.kill()
         file.write_text("one\nmine\n")
         sync(node, file.parent)

@@ -339,6 +339,14 @@ class Cluster:
             raise Failed(f"{name}: equal digests, but {len(texts)} texts")
         return texts.pop()
 
+    def wait_stored(self, name, holds=None):
+        """Like wait_equal(), but also until a kill loses nothing: nodes show each other's edits before storing them."""
+        text = self.wait_equal(name, holds=holds)
+        for node in self.running():
+            wait_until(lambda node=node: node.get(node.document(name)).headers.get("X-Weft-Durability") == "durable",
+                       20, f"{name} is on the disk of {node.name}")
+        return text
+
     def verify(self, *what):
         return weft("verify", *(what or ("--all",)), "--nodes",
                     ",".join(node.url for node in self.running()))
