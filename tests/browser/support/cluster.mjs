@@ -8,6 +8,7 @@ import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseSlots, slotOf } from "../../../src/web/client/http.js";
+import { waits } from "./tap.mjs";
 
 const binary = process.env.WEFT_BINARY;
 // A node refuses settings that it does not know, as ours are.
@@ -26,19 +27,23 @@ export const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
 
 // Waits until a condition is truthy and answers its value. What it throws counts as not yet.
 export async function until(what, condition, ms = 60000) {
-  const end = Date.now() + ms * slow;
-  let last = "";
-  for (;;) {
-    const asked = Date.now();
-    try {
-      const value = await condition();
-      if (value) return value;
-      last = String(value);
-    } catch (error) {
-      last = error.message;
+  const end = Date.now() + ms * slow, wait = { what, last: "no result yet" };
+  waits.add(wait);
+  try {
+    for (;;) {
+      const asked = Date.now();
+      try {
+        const value = await condition();
+        if (value) return value;
+        wait.last = String(value);
+      } catch (error) {
+        wait.last = error.message;
+      }
+      if (Date.now() > end) throw new Failed(`not after ${ms} ms: ${what} (${wait.last})`);
+      await sleep(Math.min(20 + 4 * (Date.now() - asked), 100)); // leaves a busy page time for its own work
     }
-    if (Date.now() > end) throw new Failed(`not after ${ms} ms: ${what} (${last})`);
-    await sleep(Math.min(20 + 4 * (Date.now() - asked), 100)); // leaves a busy page time for its own work
+  } finally {
+    waits.delete(wait);
   }
 }
 

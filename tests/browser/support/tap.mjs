@@ -3,6 +3,10 @@
 // does not stop the other tests. A test that cannot run here returns the reason.
 export const diagnostic = (text) => console.log(String(text).replace(/^/gm, "# "));
 
+// What until() is waiting for: { what, last }. A test may run out of time before its wait does.
+export const waits = new Set();
+const describeWaits = () => [...waits].map(({ what, last }) => `\nwaiting until ${what} (${last})`).join("");
+
 const titleOf = ({ name }) => name.replace(/[A-Z]|\d+/g, (start) => ` ${start.toLowerCase()}`);
 
 export async function run(tests, { skip = null, eachMs = 240000 } = {}) {
@@ -18,10 +22,11 @@ export async function run(tests, { skip = null, eachMs = 240000 } = {}) {
   let failed = 0, number = 0;
   for (const test of chosen) {
     number++;
+    waits.clear();
     const start = Date.now();
     let timer;
     const late = new Promise((_, fail) => {
-      timer = setTimeout(() => fail(new Error(`longer than ${eachMs} ms`)), eachMs);
+      timer = setTimeout(() => fail(new Error(`longer than ${eachMs} ms${describeWaits()}`)), eachMs);
     });
     try {
       const missing = await Promise.race([test(), late]);
