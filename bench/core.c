@@ -11,9 +11,8 @@
 static const char usage[] =
     "usage: weft bench core [TRACE ...] [-o table|ndjson] [--seconds S]\n"
     "\n"
-    "Replays editing traces and times it. Without TRACE (a file, or a part of a trace's name): "
-    "all\n"
-    "in $WEFT_TRACES, else in ../shared/traces beside the source tree, else made-up ones.\n"
+    "Replays editing traces and times it. Without TRACE (a file, or a part of a trace's name):\n"
+    "all in the folder $WEFT_TRACES, or made-up ones if there are none.\n"
     "  -o FORMAT     table (the default), or ndjson: one object a trace\n"
     "  --seconds S   how long each figure may be repeated, default 1\n";
 
@@ -211,9 +210,9 @@ static void measure_generated(struct run *run)
 /// Measures the found traces whose path has one of the words in it, all when there are none.
 static void measure_found(struct run *run, char **words, int word_count)
 {
-    char dir[TRACE_PATH_SIZE];
+    const char *dir = trace_find_dir();
     struct trace_files files = {.count = 0};
-    if (trace_find_dir(dir) && trace_files_find(&files, dir) != WEFT_OK)
+    if (dir && trace_files_find(&files, dir) != WEFT_OK)
         run->exit_code = 1;
     size_t measured = 0;
     for (size_t i = 0; i < files.count; i++) {
@@ -226,10 +225,10 @@ static void measure_found(struct run *run, char **words, int word_count)
         measure_file(run, files.paths[i]);
     }
     if (measured == 0 && word_count > 0) {
-        fprintf(stderr, "%s: no trace of that name in %s\n", run->program, dir);
+        fprintf(stderr, "%s: no trace of that name in $WEFT_TRACES\n", run->program);
         run->exit_code = 1;
     } else if (measured == 0) {
-        fprintf(stderr, "%s: no traces in %s: made-up ones instead\n", run->program, dir);
+        fprintf(stderr, "%s: no traces in $WEFT_TRACES: made-up ones instead\n", run->program);
         measure_generated(run);
     }
     trace_files_finish(&files);

@@ -2,13 +2,12 @@
 // Finds editing traces in $WEFT_TRACES, reads them, and prepares them for libraries that count positions differently.
 import fs from "node:fs";
 import path from "node:path";
-import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
 
 // Returns the paths of the traces whose names match or contain one of the words; all of them if there are no words.
 export function find(words) {
-  const root = process.env.WEFT_TRACES ?? fileURLToPath(new URL("../../../shared/traces", import.meta.url));
-  if (!fs.existsSync(root)) throw new Error(`no traces in ${root}: set WEFT_TRACES`);
+  const root = process.env.WEFT_TRACES;
+  if (!root || !fs.existsSync(root)) throw new Error("no traces: set WEFT_TRACES to their folder");
   const all = fs.readdirSync(root, { recursive: true }).filter((name) => /\.json(\.gz)?$/.test(name)).sort();
   const exact = (word) => all.some((name) => nameOf(name) === word); // friendsforever is not friendsforever_flat
   const is = (name, word) => exact(word) ? nameOf(name) === word : nameOf(name).includes(word);

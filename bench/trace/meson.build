@@ -2,7 +2,6 @@
 trace_lib = static_library('weft_trace',
   files('replay.c', 'trace.c', 'trace_find.c', 'trace_generate.c', 'trace_read.c', 'trace_write.c'),
   include_directories: root_inc,
-  c_args: '-DWEFT_SOURCE_ROOT="@0@"'.format(meson.project_source_root()),
   dependencies: [doc_dep, jansson, zlib],
   gnu_symbol_visibility: 'hidden')
 trace_dep = declare_dependency(

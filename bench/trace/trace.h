@@ -117,10 +117,8 @@ bool trace_set_end_text(struct trace *trace, const uint8_t *text, size_t size);
 
 // ---------------------------------------------------------------------------------- finding traces
 
-/// Finds the folder with recorded traces: $WEFT_TRACES, otherwise ../shared/traces next to the
-/// source tree.
-/// @return false if there is no such folder; path_out still names the last place that was tried.
-bool trace_find_dir(char path_out[TRACE_PATH_SIZE]);
+/// Returns the folder with recorded traces, $WEFT_TRACES, or NULL if that names no folder.
+const char *trace_find_dir(void);
 
 /// The trace files in a folder and its direct subfolders, sorted by path.
 struct trace_files {

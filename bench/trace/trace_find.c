@@ -13,14 +13,10 @@ static bool is_dir(const char *path)
     return stat(path, &about) == 0 && S_ISDIR(about.st_mode);
 }
 
-bool trace_find_dir(char path_out[TRACE_PATH_SIZE])
+const char *trace_find_dir(void)
 {
-    const char *chosen = getenv("WEFT_TRACES");
-    if (chosen && chosen[0] != '\0')
-        snprintf(path_out, TRACE_PATH_SIZE, "%s", chosen);
-    else
-        snprintf(path_out, TRACE_PATH_SIZE, "%s/../shared/traces", WEFT_SOURCE_ROOT);
-    return is_dir(path_out);
+    const char *dir = getenv("WEFT_TRACES");
+    return dir && is_dir(dir) ? dir : NULL;
 }
 
 static bool ends_with(const char *name, const char *end)

@@ -15,7 +15,7 @@ from support.tap import Skip, run, sanitized, slow
 
 
 def traces_folder():
-    root = os.environ.get("WEFT_TRACES") or os.path.join(os.environ["WEFT_SOURCE"], "../shared/traces")
+    root = os.environ.get("WEFT_TRACES", "")
     return root if os.path.isdir(root) else None
 
 

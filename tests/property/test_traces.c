@@ -204,12 +204,12 @@ Test(traces, recorded_histories_give_the_expected_text_however_they_are_replayed
 {
     struct property p = property_start("recorded traces", 1);
     property_next(&p);
-    char dir[TRACE_PATH_SIZE];
+    const char *dir = trace_find_dir();
     struct trace_files files = {.count = 0};
-    if (trace_find_dir(dir))
+    if (dir)
         cr_assert_eq(trace_files_find(&files, dir), WEFT_OK);
     if (files.count == 0)
-        cr_skip_test("no recorded traces in %s; WEFT_TRACES names a folder", dir);
+        cr_skip_test("no recorded traces: set WEFT_TRACES to their folder");
     for (size_t i = 0; i < files.count; i++) {
         struct trace trace;
         char error[TRACE_ERROR_SIZE] = "";

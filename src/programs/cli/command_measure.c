@@ -47,10 +47,9 @@ const struct command bench_core_command = {
     .name = "bench core",
     .arguments = "[TRACE...] [-o table|ndjson] [--seconds S]",
     .summary = "Measure the speed, size and memory use of libweft on editing histories.",
-    .details =
-        "TRACE is a file, or a part of the name of a trace in $WEFT_TRACES or in\n"
-        "../shared/traces beside the source tree; without one: all there are, else made-up ones.\n"
-        "Each figure is repeated for S seconds, default 1.",
+    .details = "TRACE is a file, or a part of the name of a trace in the folder $WEFT_TRACES.\n"
+               "Without TRACE, all traces there are measured, or made-up ones if there are none.\n"
+               "Each figure is repeated for S seconds, default 1.",
     .examples = {"weft bench core", "weft bench core trace.json.gz -o ndjson --seconds 3"},
     .raw = true,
 };
