@@ -167,6 +167,7 @@ static void end_turn(struct node *node)
     checkpoint_prune_journal(node, JOURNAL_PRUNE_CHECKPOINTS);
     handle_pending_flags(node);
     cluster_id_stage(node);
+    members_stage(node);
     upgrade_stage(node);
     catch_up_run(node);
     if (node->access.list) {

@@ -394,10 +394,11 @@ enum weft_status members_start(struct node *node, const struct node_config *conf
     return node->gossip_address[0] ? remember(node) : WEFT_OK;
 }
 
-/// Stores the members for the next start.
-static void save_members(struct node *node)
+void members_stage(struct node *node)
 {
-    if (node->store->health(node->store) != STORE_WRITABLE)
+    // Stored members become seeds, which would keep a new node waiting even without --join.
+    if (!node->cluster.members_dirty || !node->opened || node->storage.pending->failed ||
+        cluster_id_is_awaited(node) || node->store->health(node->store) != STORE_WRITABLE)
         return;
     node->cluster.members_dirty = false;
     node->scratch.size = 0;
@@ -482,10 +483,6 @@ void members_tick(struct node *node)
             members_dial(node, member);
     }
     note_namesake(node);
-    // Stored members become seeds, which would keep a new node waiting even without --join.
-    if (node->cluster.members_dirty && node->opened && !node->storage.pending->failed &&
-        !cluster_id_is_awaited(node))
-        save_members(node);
 }
 
 void members_finish(struct node *node)

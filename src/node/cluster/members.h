@@ -33,6 +33,9 @@ struct member *members_heartbeat(struct node *node, const struct peer_message *m
 /// Drops silent pipes, dials members without a connection and stores the members. Called every
 /// tick.
 void members_tick(struct node *node);
+/// Stages the members for the next start, if they have changed. Called every turn, so that a node
+/// never has a member's edits on its disk without knowing that member.
+void members_stage(struct node *node);
 /// Marks members of that name as forgotten.
 /// @param up_out Set to true if one of them was heard just now.
 /// @return NULL, or the reason why it failed; static.

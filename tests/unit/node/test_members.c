@@ -336,3 +336,19 @@ Test(members, pages_from_any_member_are_allowed_until_that_member_is_forgotten)
         a, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("b")});
     cr_assert_str_eq(pages_of(a), "http://a:9338 http://c:9338");
 }
+
+Test(members, a_member_is_stored_in_the_turn_in_which_it_is_met)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_put(a, document, "text");
+    const struct request_params list = {.endpoint = &endpoint_list_members};
+    for (int step = 0; !strstr(a->response.body, b->gossip); step++) {
+        cr_assert_lt(step, 100, "they do not meet");
+        rig_mesh(50);
+        rig_submit(a, &list); // commits, but no tick passes
+    }
+    rig_restart(a);
+    rig_submit(a, &list);
+    cr_assert_not_null(strstr(a->response.body, b->gossip), "%s", a->response.body);
+}
