@@ -227,7 +227,7 @@ enum weft_status node_create(struct node **node_out, const struct node_config *c
     }
     search_start(node, config);
     access_list_refresh(node);
-    handover_map_changed(node);
+    handover_start(node);
     node->pending_flags = 0; // nobody is connected yet
     cluster_id_check(node);
     cluster_id_stage(node);

@@ -7,6 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/slots.h"
+
+#include "shards.h"
 #include "sim_client.h"
 #include "sim_node.h"
 #include "sim_request.h"
@@ -161,7 +164,7 @@ static void expect_recovery_copy(struct cluster *cluster, const struct survey *s
     }
     if (room_of(cluster, 0)->epochs_lost == 0 || mine == 0)
         world_fail(world, "the client was not told that its epoch lost");
-    if (survey->views[0][0].epoch.counter != 1)
+    if (survey->views[1][0].epoch.counter != 1)
         world_fail(world, "the document is not in its second epoch");
 }
 
@@ -685,6 +688,55 @@ static void large_document(struct cluster *cluster)
     request_large(cluster, 2, &(struct request_params){.endpoint = &endpoint_delete_document});
 }
 
+// In these, the even nodes are shard a, and the odd ones are shard b.
+
+static void move_all_to_b(struct cluster *cluster)
+{
+    shards_move(cluster->nodes[2], 0, SLOT_COUNT - 1, 1);
+    run(cluster, 25 * SECOND_US);
+}
+
+/// Only n0 has the late edits: it restarts before it can announce them.
+static void moved_with_a_recovery_copy(struct cluster *cluster)
+{
+    start_nodes(cluster);
+    start_client(cluster, 0, 0);
+    type(cluster, 0, 20);
+    settle(cluster, 0, 1);
+    sim_client_go_offline(cluster->clients[0], cluster->world.now_us + 6 * SECOND_US);
+    type(cluster, 0, 20);
+    sim_user_delete_document(cluster, cluster->nodes[2], 0);
+    run(cluster, SECOND_US);
+    sim_user_create_document(cluster, cluster->nodes[2], 0);
+    run(cluster, SECOND_US);
+    isolate(cluster, 0);
+    run(cluster, 6 * SECOND_US);
+    settle(cluster, 0, 1);
+    sim_node_crash(cluster->nodes[0]);
+    sim_node_start(cluster->nodes[0]);
+    sim_network_heal(&cluster->network);
+    run(cluster, 5 * SECOND_US);
+    move_all_to_b(cluster);
+}
+
+/// Shard b is backed up after the switch, but before it can fetch an edit that only n0 has.
+static void restored_during_a_move(struct cluster *cluster)
+{
+    start_nodes(cluster);
+    sim_user_create_document(cluster, cluster->nodes[0], 0);
+    run(cluster, 2 * SECOND_US);
+    isolate(cluster, 0);
+    sim_user_insert(cluster, cluster->nodes[0], 0, 0, 5, 1);
+    move_all_to_b(cluster);
+    sim_node_take_backup(cluster->nodes[1]);
+    sim_network_heal(&cluster->network);
+    simulation_agree(cluster, "the move");
+    sim_node_crash(cluster->nodes[1]);
+    sim_node_restore(cluster->nodes[1]);
+    sim_node_start(cluster->nodes[1]);
+    run(cluster, 5 * SECOND_US);
+}
+
 static const struct scenario scenarios[] = {
     {"large-document", "whatever one does with a large document, nobody else waits for long", 3, 1,
      large_document, expect_bound},
@@ -720,6 +772,10 @@ static const struct scenario scenarios[] = {
      rights_change, expect_bound},
     {"impostors", "blame never names the wrong person without saying that an edit was passed on", 3,
      3, impostors, NULL},
+    {"moved-with-a-recovery-copy", "a move takes along what only one node has in a recovery copy",
+     7, 1, moved_with_a_recovery_copy, expect_recovery_copy},
+    {"restored-during-a-move", "a backup made during a move gets the rest from the old shard", 3, 0,
+     restored_during_a_move, expect_bound},
 };
 
 static bool run_scenario(const struct scenario *scenario, uint64_t seed, bool verbose)
@@ -727,8 +783,11 @@ static bool run_scenario(const struct scenario *scenario, uint64_t seed, bool ve
     static struct cluster cluster; // large
     struct simulation_result result = {0};
     char replay[96];
+    bool has_shards = scenario->script == moved_with_a_recovery_copy ||
+                      scenario->script == restored_during_a_move;
     struct fault_plan plan = {
         .node_count = scenario->nodes,
+        .shard_count = has_shards ? 2 : 0,
         .client_count = scenario->clients,
         .document_count = 1,
         .guarded = scenario->script == rights_change || scenario->script == impostors,

@@ -250,6 +250,8 @@ struct job {
     uint64_t began_ms;
     uint64_t next_ms;                   // when the next one may begin
     uint32_t rounds;                    // jobs that took too long for a switch
+    uint32_t visits;                    // jobs that have drained these slots, with this stamp
+    uint64_t first_visited;             // the contact's incarnation in the first of them
     struct journal_position checkpoint; // up to which earlier jobs have compared `slots`
     struct journal_position reached;    // the same for this one
     bool is_compared;
@@ -263,7 +265,6 @@ struct job {
 struct contact {
     struct member member; // for pulls. Its incarnation is an alias, and it is named after its shard
     char shard[SHARD_NAME_BYTES_MAX + 1];
-    uint32_t address_index; // of the next address to try
     uint32_t failures;      // since the last success
     bool failed;            // another address must be tried
     bool inflight;          // a PULL_SHARD is in progress
@@ -274,6 +275,12 @@ struct contact {
     struct slot_set held;
     struct slot_set released; // see handover_released()
     struct job job;
+};
+
+/// Slots that were on their way from another shard, according to the store at the start.
+struct unfinished_move {
+    char shard[SHARD_NAME_BYTES_MAX + 1];
+    struct slot_set slots;
 };
 
 /// The slots that this node has (handover.h).
@@ -294,6 +301,8 @@ struct handover {
     struct slot_set recovering;  // served, held by no member, and requested from all other shards
     uint64_t feed;               // the one that counts imports; 0: none yet
     uint64_t imports;
+    struct unfinished_move unfinished[SHARDS_MAX];
+    uint32_t unfinished_count;
 };
 
 // --------------------------------------------------------------------------------------- the layer

@@ -42,7 +42,6 @@ static struct contact *add(struct node *node, struct span shard)
     contact->member.flags = PEER_EXTENDED;
     contact->member.lone_ms = node->now_ms;
     contact->failed = true;
-    contact->address_index = (uint32_t)node_random(node); // spreads the load
     node->cluster.contacts[node->cluster.contact_count++] = contact;
     return contact;
 }
@@ -123,18 +122,37 @@ void contacts_heartbeat(struct node *node, const struct peer_message *heartbeat)
 
 // --------------------------------------------------------------------------------------- addresses
 
-/// Takes the next address of the contact's shard from the map, if that has any.
-static void choose_address(struct node *node, struct contact *contact)
+/// Reads the addresses of the contact's shard from the map, and returns their number.
+static uint32_t read_addresses(struct span addresses[SHARD_NODES_MAX], const struct node *node,
+                               const struct contact *contact)
 {
-    struct span addresses[SHARD_NODES_MAX];
     uint32_t count = 0;
     struct shard_line line;
     for (struct rule_range lines = shard_map_lines(node);
          count < SHARD_NODES_MAX && shard_map_next_line(&line, &lines);)
         if (line.kind == SHARD_LINE_NODE && span_is(line.shard, contact->shard))
             addresses[count++] = line.address;
-    if (count > 0)
-        set_address(contact, addresses[contact->address_index++ % count]);
+    return count;
+}
+
+uint32_t contacts_count_addresses(const struct node *node, const struct contact *contact)
+{
+    struct span addresses[SHARD_NODES_MAX];
+    return read_addresses(addresses, node, contact);
+}
+
+/// Takes the next address of the contact's shard from the map, if that has any.
+static void choose_address(struct node *node, struct contact *contact)
+{
+    struct span addresses[SHARD_NODES_MAX];
+    uint32_t count = read_addresses(addresses, node, contact);
+    if (count == 0)
+        return;
+    uint32_t current = 0;
+    while (current < count && !span_is(addresses[current], contact->member.pull_address))
+        current++;
+    uint64_t next = current < count ? current + 1 : node_random(node); // spreads the load
+    set_address(contact, addresses[next % count]);
 }
 
 /// Starts over with another node. The new alias cuts off everything that was asked of the old one.

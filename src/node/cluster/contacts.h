@@ -22,6 +22,8 @@ bool contacts_is_foreign(const struct node *node, const struct peer_message *mes
 void contacts_heartbeat(struct node *node, const struct peer_message *heartbeat);
 /// Adds and removes contacts as the map says, and replaces those that have failed.
 void contacts_run(struct node *node);
+/// Returns how many nodes of the contact's shard are in the map. Some may be gone for good.
+uint32_t contacts_count_addresses(const struct node *node, const struct contact *contact);
 /// Gives each shard in the map the URL of a node that answers: its contact, or this node. Without a
 /// proxy, the nodes of a shard have different URLs, and redirects must avoid those that are down.
 void contacts_choose_urls(struct node *node);

@@ -396,8 +396,11 @@ static void begin_job(struct node *node, struct contact *contact, const struct s
         return;
     if (!slot_set_includes(job->slots, slots))
         job->checkpoint = (struct journal_position){0};
+    uint64_t stamp = drain_stamp(node, contact->shard, slots);
+    if (stamp != job->stamp)
+        job->visits = 0;
     job->slots = slots;
-    job->stamp = drain_stamp(node, contact->shard, slots);
+    job->stamp = stamp;
     job->began_ms = node->now_ms;
     job->is_compared = job->is_ahead = false;
     job->stage = JOB_REQUESTING;
@@ -437,6 +440,22 @@ static void announce_job(struct node *node, struct contact *contact)
     job->stage = JOB_REPLICATING;
 }
 
+/// Counts a job that has drained slots, and turns to the next node of their old shard. Those nodes
+/// have the same documents, but a recovery copy has only the edits that its node had received.
+/// @return Whether every node that answers has been visited.
+static bool end_visit(struct node *node, struct contact *contact)
+{
+    struct job *job = &contact->job;
+    bool is_repeated = job->visits > 0 && job->process == job->first_visited;
+    if (job->visits++ == 0)
+        job->first_visited = job->process;
+    if (is_repeated || job->visits >= contacts_count_addresses(node, contact))
+        return true;
+    job->next_ms = node->now_ms;
+    contact->failed = true;
+    return false;
+}
+
 /// Writes the next lines of the map, now that all running members have what a job has fetched.
 static void end_job(struct node *node, struct contact *contact)
 {
@@ -446,7 +465,7 @@ static void end_job(struct node *node, struct contact *contact)
     job->next_ms = node->now_ms + JOB_PAUSE_MS;
     contact->failures = 0;
     if (!slot_set_is_empty(job->drained) &&
-        drain_stamp(node, contact->shard, job->slots) == job->stamp &&
+        drain_stamp(node, contact->shard, job->slots) == job->stamp && end_visit(node, contact) &&
         publish(node, shard_map_drained(node, name, job->drained, list_agent(node))))
         node_log(node, NODE_LOG_NOTICE, "slots_drained", "slots=%u from=%s",
                  slot_set_count(job->drained), contact->shard);
@@ -514,6 +533,39 @@ static void advance_job(struct node *node, struct contact *contact, bool leads)
     }
 }
 
+void handover_start(struct node *node)
+{
+    struct handover *handover = &node->cluster.handover;
+    const struct shard_map *map = node->access.map;
+    for (uint32_t i = 0; map && i < map->count; i++) {
+        const struct shard *source = &map->shards[i];
+        struct slot_set slots = slot_set_intersection(
+            slot_set_union(incoming_from(map, source), draining_from(map, source)),
+            handover->stored.held);
+        if (slot_set_is_empty(slots) || strcmp(source->name, node->shard) == 0)
+            continue;
+        struct unfinished_move *move = &handover->unfinished[handover->unfinished_count++];
+        memcpy(move->shard, source->name, sizeof(move->shard));
+        move->slots = slots;
+    }
+    handover_map_changed(node);
+}
+
+/// Drains once more what was moving here when this store was last used. It may be a backup, and
+/// the map may say by now that the move has ended. A shard that was removed never answers.
+static void resume_moves(struct node *node)
+{
+    struct handover *handover = &node->cluster.handover;
+    for (uint32_t i = handover->unfinished_count; i-- > 0;) {
+        struct unfinished_move *move = &handover->unfinished[i];
+        struct span shard = span_of_text(move->shard);
+        const struct contact *contact = contacts_find(node, shard);
+        if (contact && contact->member.met &&
+            publish(node, shard_map_drain(node, shard, move->slots, list_agent(node))))
+            *move = handover->unfinished[--handover->unfinished_count];
+    }
+}
+
 /// Returns whether there is nothing to do, which is so in almost every turn.
 static bool is_settled(const struct node *node)
 {
@@ -545,6 +597,7 @@ void handover_run(struct node *node)
     }
     if (node->access.changed)
         access_list_refresh(node);
+    resume_moves(node);
     node->metrics.slots_moving = 0;
     if (is_settled(node))
         return;

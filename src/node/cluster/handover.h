@@ -5,8 +5,9 @@
 //   the map says     the node of shard b with the smallest incarnation ...
 //   at a to b        compares these slots with a node of a. Once its running members have the
 //                    result, it writes `at b` and `from a`.
-//   from a           compares again. Once no member of a holds the slots any more, and its own
-//                    running members have the result, it deletes the line.
+//   from a           compares again, with each node of a in turn. Once no member of a holds the
+//                    slots any more, and its own running members have the result, it deletes the
+//                    line.
 //
 // Each node keeps two rules, which are all that safety needs:
 //
@@ -25,6 +26,8 @@
 
 /// Reads which slots this node holds.
 void handover_load(struct node *node, const struct node_config *config);
+/// Notes which moves are unfinished according to the stored map. Called once that has been read.
+void handover_start(struct node *node);
 /// Returns whether this node started empty, and waits for a member that has its shard's documents.
 /// There is no timeout, because a node that is down, or a backup, may have them.
 static inline bool handover_awaits_slots(const struct node *node)
