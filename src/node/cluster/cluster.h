@@ -265,11 +265,11 @@ struct job {
 struct contact {
     struct member member; // for pulls. Its incarnation is an alias, and it is named after its shard
     char shard[SHARD_NAME_BYTES_MAX + 1];
-    uint32_t failures;      // since the last success
-    bool failed;            // another address must be tried
-    bool inflight;          // a PULL_SHARD is in progress
-    bool was_listed;        // its shard has been in the map
-    bool logged;            // that its shard is unreachable
+    uint32_t failures; // since the last success
+    bool failed;       // another address must be tried
+    bool inflight;     // a PULL_SHARD is in progress
+    bool was_listed;   // its shard has been in the map
+    bool logged;       // that its shard is unreachable
     // From its last response:
     uint64_t process; // its incarnation
     struct slot_set held;

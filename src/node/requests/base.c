@@ -15,7 +15,6 @@
 #include "node/access/shard_map.h"
 #include "node/basics/basics.h"
 #include "node/cluster/catch_up.h"
-#include "node/cluster/cluster_id.h"
 #include "node/cluster/members.h"
 #include "node/requests/request.h"
 #include "node/rooms/authors.h"
@@ -171,7 +170,7 @@ static bool is_lost(struct node *node, struct span name, struct span token)
         if (slot_set_has(&map->shards[i].draining, slot_of(name)))
             return false; // its old shard may have it
     if (members_count(node) == 0)
-        return !cluster_id_find_unanswered(node); // an address in --join may be a member
+        return true;
     for (const struct base_miss *miss = requests->misses; miss < requests->misses + BASE_MISSES_MAX;
          miss++)
         if (miss->hash == token_hash)
