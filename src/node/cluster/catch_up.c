@@ -102,15 +102,27 @@ static bool has_slot(const struct node *node, struct span name)
            slot_set_has(&node->cluster.handover.stored.held, slot);
 }
 
+/// Returns whether this node waits for a member to replace a damaged journal entry, which may have
+/// belonged to any document.
+static bool awaits_repair(const struct node *node)
+{
+    if (!node->cluster.unsure || node->now_ms - node->started_ms >= UNSURE_PATIENCE_MS)
+        return false;
+    for (uint32_t i = 0; i < node->cluster.member_count; i++)
+        if (node->cluster.members[i]->state == MEMBER_HERE && !node->cluster.members[i]->unsure)
+            return true;
+    return false;
+}
+
 bool catch_up_is_done(const struct node *node)
 {
-    return catch_up_is_serving(node) && has_all_slots(node);
+    return catch_up_is_serving(node) && has_all_slots(node) && !awaits_repair(node);
 }
 
 bool catch_up_knows(struct node *node, struct span name)
 {
     const struct catch_up *catch_up = &node->cluster.catch_up;
-    if (!has_slot(node, name))
+    if (!has_slot(node, name) || awaits_repair(node))
         return false;
     if (catch_up->stage == CATCH_UP_SERVING)
         return !is_unreadable(catch_up, name) || has_document(node, name);

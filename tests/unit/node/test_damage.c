@@ -307,6 +307,51 @@ Test(damage, a_node_with_a_damaged_entry_asks_its_peers_before_reporting_what_it
     cr_assert_gt(rig_page(a, question).feeds.count, 0);
 }
 
+/// Two nodes have a document. The first restarts without its entry, and is cut off.
+static void begin_with_lost_entry(void)
+{
+    memset(all, 0, sizeof(all));
+    all[0] = rig_start("a", NULL, NULL);
+    all[1] = rig_start("b", NULL, "a");
+    rig_mesh(2000);
+    rig_put(all[1], "other", "text");
+    rig_put(all[1], document, "old");
+    rig_put(all[1], document, "old, and new");
+    rig_mesh(2000);
+    cr_assert(rig_shows(all[0], document, "old, and new"));
+    only(NULL, NULL, 100);
+    restart_damaged(all[0]);
+}
+
+Test(damage, a_node_with_a_damaged_entry_serves_nothing_until_it_has_compared)
+{
+    begin_with_lost_entry();
+    struct rig *a = all[0];
+    cr_assert_eq(rig_request(a, &endpoint_get_text, document, ""), 503, "%s", a->response.body);
+    only(NULL, NULL, 2 * CATCHING_UP_MS);
+    cr_assert_eq(rig_request(a, &endpoint_get_text, document, ""), 503);
+    cr_assert_eq(rig_request(a, &endpoint_list_documents, "", ""), 503);
+    only(a, all[1], 3000);
+    cr_assert(rig_shows(a, document, "old, and new"));
+    cr_assert_eq(rig_request(a, &endpoint_list_documents, "", ""), 200);
+}
+
+Test(damage, a_node_with_a_damaged_entry_does_not_wait_forever_for_its_members)
+{
+    begin_with_lost_entry();
+    only(NULL, NULL, UNSURE_PATIENCE_MS);
+    cr_assert(rig_shows(all[0], "other", "text"));
+}
+
+Test(damage, a_single_node_with_a_damaged_entry_serves_at_once)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    rig_put(a, "other", "text");
+    rig_put(a, document, "damaged");
+    restart_damaged(a);
+    cr_assert(rig_shows(a, "other", "text"));
+}
+
 /// Whether others may adopt what it says it holds.
 static bool is_sure(struct rig *rig)
 {
