@@ -210,6 +210,9 @@ def lost_shard_waits_for_the_operator():
         lost[1].start()
         for node in lost:
             expect_text(node, MOVING[0], MOVING[0])
+        for event in ("accept_lost_slots_set", "loss_accepted"):
+            if event not in lost[1].tail(200):
+                raise Failed(f"{event} was not logged: {lost[1].tail(200)}")
 
 
 def directory_keeps_its_shard():

@@ -256,8 +256,9 @@ static uint32_t count_in(const char *text, const char *part)
 /// Does what an operator does when a node has kept saying that its shard's documents are lost.
 static void accept_loss(struct sim_node *node)
 {
-    bool is_asking = strstr(maps.texts[node->slot], "no node has this shard's documents") != NULL;
-    node->loss_polls = is_asking ? node->loss_polls + 1 : 0;
+    bool reports_loss =
+        strstr(maps.texts[node->slot], "no node has this shard's documents") != NULL;
+    node->loss_polls = reports_loss ? node->loss_polls + 1 : 0;
     if (node->loss_polls != LOSS_POLLS)
         return;
     if (node->cluster->ledger.loss_count == 0)

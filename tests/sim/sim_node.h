@@ -60,7 +60,7 @@ struct sim_node {
     bool turn_pending;
     bool draining;
     bool accepts_loss;   // its next life is started with --accept-lost-slots
-    uint32_t loss_polls; // how often in a row it has asked for that option
+    uint32_t loss_polls; // consecutive polls in which it has reported a loss
     bool forget_name;    // started without a name: it takes the stored one
     uint32_t frame_bytes_max;
     size_t memory_bytes; // allocated by the process

@@ -298,6 +298,7 @@ struct handover {
     bool is_registering;         // that line is not on disk yet
     struct slot_set late;        // slots that need a `from` line
     struct slot_set late_staged; // slots whose line is not on disk yet
+    struct slot_set given_away;  // released by this process, and not held since
     struct slot_set recovering;  // served, held by no member, and requested from all other shards
     uint64_t feed;               // the one that counts imports; 0: none yet
     uint64_t imports;

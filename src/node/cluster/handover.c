@@ -40,6 +40,10 @@ void handover_load(struct node *node, const struct node_config *config)
     handover->is_recorded = status != WEFT_NOT_FOUND;
     handover->is_copy = handover->is_recorded && node->cluster.identity.renewing;
     handover->accepts_loss = config->accept_lost_slots;
+    if (handover->accepts_loss)
+        node_log(node, NODE_LOG_WARNING, "accept_lost_slots_set",
+                 "help=\"remove --accept-lost-slots once the shard is ready; with it, an empty "
+                 "node does not wait for its shard's documents\"");
     handover->stored = (struct record_slots){.is_new = status == WEFT_NOT_FOUND};
     if (status == WEFT_NOT_FOUND && shard_map_is_first(node))
         handover->stored = (struct record_slots){.held = slot_set_all(), .wanted = slot_set_all()};
@@ -303,7 +307,9 @@ static void release_slots(struct node *node)
         handover->late_staged = slot_set_union(handover->late_staged, handover->late);
         handover->late = (struct slot_set){0};
     }
+    handover->given_away = slot_set_union(handover->given_away, handover->next.held);
     handover->next.held = slot_set_intersection(handover->next.held, wanted);
+    handover->given_away = slot_set_difference(handover->given_away, handover->next.held);
     handover->next.wanted = wanted;
     handover->next.is_new &= !slot_set_includes(handover->next.held, node->access.map->served);
     handover->recovering = slot_set_intersection(handover->recovering, node->access.map->served);
@@ -332,6 +338,26 @@ static void log_missing_slots(struct node *node)
     node_log(node, NODE_LOG_ERROR, "slots_awaited", "reason=\"%s\"", status);
 }
 
+/// Reports slots that no member holds. Those that this node has given away are not lost: a decision
+/// made with an outdated map has overruled their move, and the other shard still has them.
+static void report_lost_slots(struct node *node, struct slot_set slots)
+{
+    const struct handover *handover = &node->cluster.handover;
+    uint32_t count = slot_set_count(slot_set_difference(slots, handover->given_away));
+    if (count == 0) {
+        node_log(node, NODE_LOG_NOTICE, "slots_returning", "slots=%u", slot_set_count(slots));
+        return;
+    }
+    if (handover->next.is_new)
+        node_log(node, NODE_LOG_WARNING, "loss_accepted",
+                 "slots=%u reason=\"this node started empty, with --accept-lost-slots\"", count);
+    node_log(node, NODE_LOG_ERROR, "slots_missing",
+             "slots=%u reason=\"no member has them; fetching what other shards still have\"",
+             count);
+    node->metrics.slots_lost = slot_set_count(
+        slot_set_difference(slot_set_union(handover->recovering, slots), handover->given_away));
+}
+
 /// Takes whatever the other shards still have of lost slots, as after this shard was restored from
 /// a backup that is older than their move.
 static void recover_slots(struct node *node)
@@ -343,16 +369,13 @@ static void recover_slots(struct node *node)
         return;
     struct slot_set fresh = slot_set_difference(lost, handover->recovering);
     if (!slot_set_is_empty(fresh)) {
-        node_log(node, NODE_LOG_ERROR, "slots_missing",
-                 "slots=%u reason=\"no member has them; fetching what other shards still have\"",
-                 slot_set_count(fresh));
+        report_lost_slots(node, fresh);
         for (uint32_t i = 0; i < node->cluster.contact_count; i++) {
             struct span shard = span_of_text(node->cluster.contacts[i]->shard);
             if (!publish(node, shard_map_drain(node, shard, fresh, list_agent(node))))
                 return;
         }
         handover->recovering = slot_set_union(handover->recovering, fresh);
-        node->metrics.slots_lost = slot_set_count(handover->recovering);
     }
     for (uint32_t i = 0; i < map->count; i++)
         lost = slot_set_difference(lost, map->shards[i].draining);
@@ -635,6 +658,19 @@ static const struct member *find_holder(const struct node *node, struct slot_set
     return NULL;
 }
 
+/// Returns whether this node and all running members have started empty. Any other member recovers
+/// missing slots without an operator.
+static bool is_shard_empty(const struct node *node)
+{
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (is_running(member) &&
+            (member->flags & (PEER_SHARDED | PEER_AWAITS_SLOTS)) == PEER_SHARDED)
+            return false;
+    }
+    return handover_awaits_slots(node);
+}
+
 static void describe_job(char *out, const struct node *node, const struct contact *contact)
 {
     const struct member *leader = find_leader(node);
@@ -668,7 +704,7 @@ const char *handover_status(char out[HANDOVER_STATUS_BYTES], const struct node *
     }
     struct rule_range lines = shard_map_lines(node);
     struct shard_line line;
-    if (!slot_set_is_empty(missing) && handover_awaits_slots(node)) {
+    if (!slot_set_is_empty(missing) && is_shard_empty(node)) {
         if (next_stranger(&line, node, &lines))
             snprintf(out, HANDOVER_STATUS_BYTES,
                      "the node at %.*s may have this shard's documents; start it, or " LOST_HELP,

@@ -262,6 +262,46 @@ Test(redirects, operators_read_and_edit_the_map_without_access_control)
     cr_assert_eq(rig->response.status, 400);
 }
 
+/// Returns whether a node's status has this text.
+static bool reports(struct rig *rig, const char *text)
+{
+    cr_assert_eq(request_at(rig, "", &endpoint_list_shards), 200);
+    return strstr(rig->response.body, text) != NULL;
+}
+
+Test(redirects, slots_that_return_because_a_move_was_overruled_are_not_lost)
+{
+    struct rig *rig = start_split();
+    assign(rig, "512-1023", "a");
+    rig_mesh(500);
+    cr_assert_eq(node_metrics(rig->node)->slots_lost, 0);
+    cr_assert(reports(rig, "\"draining\":\"512-1023\""));
+    cr_assert_eq(rig_request(rig, &endpoint_get_text, document, ""), 503, "b may have edits");
+}
+
+Test(redirects, slots_that_a_restored_node_lacks_are_lost)
+{
+    struct rig *rig = start_split();
+    rig_restart(rig);
+    assign(rig, "512-1023", "a");
+    rig_mesh(500);
+    cr_assert_eq(node_metrics(rig->node)->slots_lost, 512);
+}
+
+Test(redirects, a_new_node_reports_a_loss_only_if_all_members_are_new)
+{
+    struct rig *a = start_split();
+    assign(a, "512-1023", "a");
+    rig_mesh(500);
+    struct rig *c = rig_start("c", NULL, "a");
+    rig_mesh(3000);
+    cr_assert_not(reports(c, "--accept-lost-slots"), "%s", c->response.body);
+    a->seed = "c";
+    rig_restart_on(a, NULL);
+    rig_mesh(10000);
+    cr_assert(reports(c, "--accept-lost-slots"), "%s", c->response.body);
+}
+
 Test(redirects, a_missing_document_is_not_denied_right_after_its_slot_has_arrived)
 {
     struct request_params read = {.endpoint = &endpoint_get_text, .document = rig_text(document)};
