@@ -67,6 +67,7 @@ struct member {
     uint64_t access_edits;    // how many edits of the access list it has confirmed
     uint64_t imports;         // how much of handover.feed it has on its disk
     struct slot_set released; // slots that it does not hold; everything that it stored is here
+    uint64_t slots_ms;        // when it last said which slots it holds
     struct contact *contact;  // NULL, unless this is a part of that contact and no real member
 };
 

@@ -136,6 +136,7 @@ void handover_heartbeat(struct node *node, struct member *member,
         handover_join(node);
     struct slot_set held = is_sharded ? heartbeat->slots : slot_set_all();
     member->released = slot_set_difference(member->released, held);
+    member->slots_ms = node->now_ms;
     if (member->lag > 0 || (!is_sharded && !handover->is_recorded))
         return;
     member->released = slot_set_difference(slot_set_all(), held);
@@ -315,13 +316,16 @@ static void release_slots(struct node *node)
     handover->recovering = slot_set_intersection(handover->recovering, node->access.map->served);
 }
 
-/// Returns the slots that this shard serves although no member holds them. A member that is not
-/// running may have copied any slot since it was last heard.
+/// Returns the slots that this shard serves although no member holds them. A member may have copied
+/// any slot since its last heartbeat, so that must be clearly newer than the arrival of the slots.
 static struct slot_set find_lost_slots(const struct node *node)
 {
-    for (uint32_t i = 0; i < node->cluster.member_count; i++)
-        if (node->cluster.members[i]->state == MEMBER_HERE && !is_running(node->cluster.members[i]))
+    uint64_t fresh_ms = node->access.map->gained_ms + node->heartbeat_ms;
+    for (uint32_t i = 0; i < node->cluster.member_count; i++) {
+        const struct member *member = node->cluster.members[i];
+        if (member->state == MEMBER_HERE && (!is_running(member) || member->slots_ms < fresh_ms))
             return (struct slot_set){0};
+    }
     return slot_set_intersection(
         slot_set_difference(node->access.map->served, node->cluster.handover.next.held),
         handover_released(node));

@@ -288,6 +288,23 @@ Test(redirects, slots_that_a_restored_node_lacks_are_lost)
     cr_assert_eq(node_metrics(rig->node)->slots_lost, 512);
 }
 
+Test(redirects, slots_are_not_lost_if_the_switch_overtakes_the_heartbeat_of_their_holder)
+{
+    struct rig *a = start_split();
+    rig_restart(a);
+    struct rig *c = rig_start("c", NULL, "a");
+    assign(a, "512-1023", "b to a");
+    rig_mesh(5000);
+    struct rig *leader = a->node->storage.incarnation < c->node->storage.incarnation ? a : c;
+    struct rig *holder = leader == a ? c : a;
+    holder->node->cluster.handover.next.held = slot_set_all(); // as at the end of a copy
+    assign(leader, "512-1023", "a");
+    rig_settle(leader);
+    rig_mesh(5000);
+    cr_assert_eq(node_metrics(leader->node)->slots_lost, 0);
+    cr_assert_eq(request_at(leader, "a", &endpoint_list_documents), 200);
+}
+
 Test(redirects, a_new_node_reports_a_loss_only_if_all_members_are_new)
 {
     struct rig *a = start_split();
