@@ -258,7 +258,7 @@
 #define CHANGES_SCAN_MAX 2048U    // records read in one step
 #define CHANGES_SCAN_BYTES 2048U  // a record counts once more for this many bytes
 #define CHANGES_LOG_MAX 32768U    // changes in each of the two shared logs: usually 2 MB
-#define CHANGES_STEPS 256U        // in one turn, however little time they take
+#define CHANGES_STEPS 32U         // in one turn, so that a round of small events is spread out
 // Followers who are up to date get 2 ms in a row, and up to half of the time. The others, who need
 // scans of their own, get a tenth.
 #define CHANGES_CURRENT_MS 2U

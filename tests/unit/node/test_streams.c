@@ -166,6 +166,26 @@ Test(streams, all_followers_get_a_burst_of_changes_within_two_seconds)
     }
 }
 
+Test(streams, a_round_for_many_followers_is_spread_over_several_turns)
+{
+    enum { followers = 150 };
+    struct rig *rig = rig_start("a", NULL, NULL);
+    for (int i = 0; i < followers; i++)
+        rig_submit(rig, &(struct request_params){.endpoint = &endpoint_watch_changes,
+                                                 .after = rig_text("now")});
+    for (int i = 0; i < 10; i++)
+        rig_wait(rig, 100);
+    rig_put_many(rig, "n", 1, "text", "");
+    uint32_t end = rig->streamed.count + followers;
+    for (uint32_t delay_ms = CHANGES_MS; rig->streamed.count < end;) {
+        uint32_t before = rig->streamed.count;
+        cr_assert_gt(delay_ms, 0, "the node asks for the next turn");
+        rig_wait(rig, delay_ms);
+        cr_assert_leq(rig->streamed.count - before, followers / 4);
+        delay_ms = node_turn_delay_ms(rig->node);
+    }
+}
+
 Test(streams, a_first_read_of_all_documents_can_be_resumed)
 {
     enum { rest = 10 };
