@@ -134,6 +134,7 @@ test_release() {
   ninja_in build "${everything[@]}"
   phase "building the last release"
   if (build_last_release); then check "last release" 0; else check "last release" 1; fi
+  torture_suites
   phase "installing the packages, upgrading a cluster"
   need mmdebstrap systemd-container prometheus qemu-user
   need_helm
@@ -142,7 +143,6 @@ test_release() {
   if packagecache && fallback_build; then check fallback 0; else check "subprojects/ fallback" 1; fi
   phase "fuzzing"
   if fuzz 30; then check fuzz 0; else check fuzz 1; fi
-  torture_suites
   other_browsers
   phase "./dev up and ./dev test on Debian 13"
   if test_on_debian trixie; then check "Debian 13" 0; else check "Debian 13" 1; fi
