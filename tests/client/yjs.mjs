@@ -126,12 +126,15 @@ class Course {
   async settle() {
     await Promise.all([this.renewing, this.restarting]);
     for (const { doc } of this.pages) doc.connect();
-    const expected = shown(this.all);
-    await until("everybody has everything", () => this.pages.every(({ doc, ydoc }) =>
+    const agree = () => until("everybody has everything", () => this.pages.every(({ doc, ydoc }) =>
       doc.synced && Y.equalSnapshots(Y.snapshot(ydoc), Y.snapshot(this.all))), 40000);
+    await agree();
     await this.open(new Device(cluster.nodes)); // somebody who was never here
     await synced(this.pages.at(-1).doc);
-    for (const { ydoc } of this.pages) assert.deepEqual(shown(ydoc), expected);
+    assert.equal(textOf(this.pages.at(-1)), textOf(this.pages[0]));
+    // When edits arrive, Yjs makes edits of its own to clean up formatting. They can change what is bold.
+    await agree();
+    for (const { ydoc } of this.pages) assert.deepEqual(shown(ydoc), shown(this.all));
     assert.equal(this.replaced, undefined);
   }
 }
@@ -148,7 +151,7 @@ async function everybodyHasEveryEditWhateverHappens() {
       await course.settle();
       diagnostic(`seed ${seed}: ${JSON.stringify(course.counts)}, ${settling - begun} + ${Date.now() - settling} ms`);
     } catch (error) {
-      error.message = `seed ${seed}: ${error.message}`;
+      diagnostic(`seed ${seed} failed`);
       throw error;
     } finally {
       await Promise.all([course.restarting, ...course.pages.map(close)]);
