@@ -95,8 +95,9 @@ bool record_key_recent_decode(uint64_t *wall_ms_out, struct span *document_out, 
 // u64: a journal number of another node. The key continues with a kind and an incarnation.
 #define RECORD_META_CHECKPOINT "checkpoint/"
 #define RECORD_META_SHARD "shard" // str: the name of the node's shard, if it was ever given
-#define RECORD_META_SLOTS                                                                          \
-    "slots" // two sets of slots: those that are held, and those that are wanted
+#define RECORD_META_SLOTS "slots" // see struct record_slots
+// str: slots whose move here may be unfinished. The key continues with their old shard.
+#define RECORD_META_MOVE "move/"
 #define RECORD_META_PROBE "probe" // u64: written to find out whether there is space
 
 enum record_entry_kind {

@@ -688,7 +688,7 @@ static void large_document(struct cluster *cluster)
     request_large(cluster, 2, &(struct request_params){.endpoint = &endpoint_delete_document});
 }
 
-// In these, the even nodes are shard a, and the odd ones are shard b.
+// In these, the nodes belong to the shards in turn: n0 to shard a, n1 to shard b, and so on.
 
 static void move_all_to_b(struct cluster *cluster)
 {
@@ -719,7 +719,8 @@ static void moved_with_a_recovery_copy(struct cluster *cluster)
     move_all_to_b(cluster);
 }
 
-/// Shard b is backed up after the switch, but before it can fetch an edit that only n0 has.
+/// Shard b is backed up after the switch, but before it can fetch an edit that only n0 has. When it
+/// is restored, shard a is down: b learns from shard c that the move has ended, and restarts.
 static void restored_during_a_move(struct cluster *cluster)
 {
     start_nodes(cluster);
@@ -731,10 +732,18 @@ static void restored_during_a_move(struct cluster *cluster)
     sim_node_take_backup(cluster->nodes[1]);
     sim_network_heal(&cluster->network);
     simulation_agree(cluster, "the move");
+    sim_node_crash(cluster->nodes[0]);
+    sim_node_crash(cluster->nodes[3]);
     sim_node_crash(cluster->nodes[1]);
     sim_node_restore(cluster->nodes[1]);
     sim_node_start(cluster->nodes[1]);
+    run(cluster, 20 * SECOND_US);
+    sim_node_crash(cluster->nodes[1]);
+    sim_node_start(cluster->nodes[1]);
     run(cluster, 5 * SECOND_US);
+    sim_node_start(cluster->nodes[0]);
+    sim_node_start(cluster->nodes[3]);
+    run(cluster, 15 * SECOND_US);
 }
 
 static const struct scenario scenarios[] = {
@@ -774,20 +783,25 @@ static const struct scenario scenarios[] = {
      3, impostors, NULL},
     {"moved-with-a-recovery-copy", "a move takes along what only one node has in a recovery copy",
      7, 1, moved_with_a_recovery_copy, expect_recovery_copy},
-    {"restored-during-a-move", "a backup made during a move gets the rest from the old shard", 3, 0,
+    {"restored-during-a-move", "a backup made during a move gets the rest from the old shard", 4, 0,
      restored_during_a_move, expect_bound},
 };
+
+static uint32_t count_shards(const struct scenario *scenario)
+{
+    if (scenario->script == restored_during_a_move)
+        return 3;
+    return scenario->script == moved_with_a_recovery_copy ? 2 : 0;
+}
 
 static bool run_scenario(const struct scenario *scenario, uint64_t seed, bool verbose)
 {
     static struct cluster cluster; // large
     struct simulation_result result = {0};
     char replay[96];
-    bool has_shards = scenario->script == moved_with_a_recovery_copy ||
-                      scenario->script == restored_during_a_move;
     struct fault_plan plan = {
         .node_count = scenario->nodes,
-        .shard_count = has_shards ? 2 : 0,
+        .shard_count = count_shards(scenario),
         .client_count = scenario->clients,
         .document_count = 1,
         .guarded = scenario->script == rights_change || scenario->script == impostors,

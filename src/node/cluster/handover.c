@@ -27,6 +27,7 @@
 #define JOB_PAUSE_MS 500U
 #define JOB_FRESH_MS 2000U // a copy that took longer is brought up to date before the switch
 #define JOB_ROUNDS_MAX 3U  // of that, so that busy documents cannot hold up the switch
+#define MOVE_KEY_BYTES (sizeof(RECORD_META_MOVE) + SHARD_NAME_BYTES_MAX)
 #define LOST_HELP "restore a backup; without one, restart a node with --accept-lost-slots"
 
 // -------------------------------------------------------------------------------------- the record
@@ -560,20 +561,56 @@ static void advance_job(struct node *node, struct contact *contact, bool leads)
     }
 }
 
+// -------------------------------------------------------------------------------- unfinished moves
+
+static struct span move_key(char out[MOVE_KEY_BYTES], const char *shard)
+{
+    snprintf(out, MOVE_KEY_BYTES, RECORD_META_MOVE "%s", shard);
+    return span_of_text(out);
+}
+
+/// Returns the slots that an earlier process had yet to drain from a shard.
+static struct slot_set load_move(struct node *node, const char *shard)
+{
+    char key[MOVE_KEY_BYTES];
+    struct span value;
+    struct slot_set slots;
+    enum weft_status status =
+        node->store->get(node->store, &value, STORE_META, move_key(key, shard));
+    if (status == WEFT_NOT_FOUND)
+        return (struct slot_set){0};
+    return !status && !record_text_decode(&value, value) && slot_set_parse(&slots, value)
+               ? slots
+               : slot_set_all(); // it may have been any of them
+}
+
+static void stage_move(struct node *node, const struct unfinished_move *move)
+{
+    char key[MOVE_KEY_BYTES];
+    char text[SLOT_SET_TEXT_BYTES];
+    node->scratch.size = 0;
+    if (record_text_encode(&node->scratch, span_of_text(slot_set_format(text, move->slots))) ||
+        node->store->put(node->store, STORE_META, move_key(key, move->shard),
+                         span_of_buffer(&node->scratch)))
+        journal_fail(node);
+}
+
 void handover_start(struct node *node)
 {
     struct handover *handover = &node->cluster.handover;
     const struct shard_map *map = node->access.map;
     for (uint32_t i = 0; map && i < map->count; i++) {
         const struct shard *source = &map->shards[i];
-        struct slot_set slots = slot_set_intersection(
-            slot_set_union(incoming_from(map, source), draining_from(map, source)),
-            handover->stored.held);
+        struct slot_set slots =
+            slot_set_union(incoming_from(map, source), draining_from(map, source));
+        slots = slot_set_union(slots, load_move(node, source->name));
+        slots = slot_set_intersection(slots, handover->stored.held);
         if (slot_set_is_empty(slots) || strcmp(source->name, node->shard) == 0)
             continue;
         struct unfinished_move *move = &handover->unfinished[handover->unfinished_count++];
         memcpy(move->shard, source->name, sizeof(move->shard));
         move->slots = slots;
+        stage_move(node, move); // a newer map may arrive, and the node may stop, before it resumes
     }
     handover_map_changed(node);
 }
@@ -583,15 +620,29 @@ void handover_start(struct node *node)
 static void resume_moves(struct node *node)
 {
     struct handover *handover = &node->cluster.handover;
+    char key[MOVE_KEY_BYTES];
     for (uint32_t i = handover->unfinished_count; i-- > 0;) {
         struct unfinished_move *move = &handover->unfinished[i];
         struct span shard = span_of_text(move->shard);
         const struct contact *contact = contacts_find(node, shard);
-        if (contact && contact->member.met &&
-            publish(node, shard_map_drain(node, shard, move->slots, list_agent(node))))
-            *move = handover->unfinished[--handover->unfinished_count];
+        if (!contact || !contact->member.met ||
+            !publish(node, shard_map_drain(node, shard, move->slots, list_agent(node))))
+            continue;
+        if (node->store->remove(node->store, STORE_META, move_key(key, move->shard)))
+            journal_fail(node);
+        *move = handover->unfinished[--handover->unfinished_count];
     }
 }
+
+static bool awaits_resume(const struct node *node, const char *shard)
+{
+    for (uint32_t i = 0; i < node->cluster.handover.unfinished_count; i++)
+        if (strcmp(node->cluster.handover.unfinished[i].shard, shard) == 0)
+            return true;
+    return false;
+}
+
+// ---------------------------------------------------------------------------------------- the turn
 
 /// Returns whether there is nothing to do, which is so in almost every turn.
 static bool is_settled(const struct node *node)
@@ -719,8 +770,9 @@ const char *handover_status(char out[HANDOVER_STATUS_BYTES], const struct node *
     for (uint32_t i = 0; i < node->cluster.contact_count && !out[0]; i++) {
         const struct contact *contact = node->cluster.contacts[i];
         const struct shard *source = shard_map_find(node, span_of_text(contact->shard));
-        if (source && !slot_set_is_empty(
-                          slot_set_union(incoming_from(map, source), draining_from(map, source))))
+        if (source && (awaits_resume(node, contact->shard) ||
+                       !slot_set_is_empty(incoming_from(map, source)) ||
+                       !slot_set_is_empty(draining_from(map, source))))
             describe_job(out, node, contact);
     }
     if (!out[0] && node->metrics.slots_lost > 0) {

@@ -26,7 +26,8 @@
 
 /// Reads which slots this node holds.
 void handover_load(struct node *node, const struct node_config *config);
-/// Notes which moves are unfinished according to the stored map. Called once that has been read.
+/// Stages a record for each move that is unfinished according to the stored map. Called once that
+/// has been read, before the first commit.
 void handover_start(struct node *node);
 /// Returns whether this node started empty, and waits for a member that has its shard's documents.
 /// There is no timeout, because a node that is down, or a backup, may have them.

@@ -30,8 +30,7 @@ void members_finish(struct node *node);
 /// Handles a heartbeat: notes its sender and the members that the sender knows.
 /// @return The sender; NULL if it does not count as a member.
 struct member *members_heartbeat(struct node *node, const struct peer_message *message);
-/// Drops silent pipes, dials members without a connection and stores the members. Called every
-/// tick.
+/// Drops silent pipes, and dials members without a connection. Called every tick.
 void members_tick(struct node *node);
 /// Stages the members for the next start, if they have changed. Called every turn, so that a node
 /// never has a member's edits on its disk without knowing that member.
