@@ -35,6 +35,7 @@ PEOPLE = 200
 MEMORY_MB = 600  # documents 1.25 * 128, bodies and answers 4 * 16, unfinished messages 64, and what libraries take
 OPTIONS = ["--max-documents-bytes", "128MiB", "--max-document-bytes", "16MiB"]
 LONG = 1 << 20  # characters of a long line
+IP_BIND_ADDRESS_NO_PORT = 24  # ip(7); Python has a name for it only since 3.12
 ASKED_FOR = ("replace_texts", "crowd")  # only if WEFT_ATTACKS names them: a known limit (docs/reference/guarantees.md)
 
 
@@ -211,10 +212,21 @@ def talk_nonsense(host, _):
             connection.sendall(random.choice([b"\0SP\0\0p\0\0", b"GET ", b"\x16\3\1"]) + random.randbytes(2000))
 
 
+def connect_as_attacker(to, timeout=10):
+    """Connects from an address of its own. If bind() chose the port, all nodes would share one range of ports, and it
+    would run out. The attacks would then fail, and their threads would keep the nodes off the processor while they
+    search for a port."""
+    connection = socket.socket()
+    connection.setsockopt(socket.IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1)
+    connection.settimeout(timeout)
+    connection.bind(("127.99.0.1", 0))
+    connection.connect(to)
+    return connection
+
+
 def attack(hosts):
-    """All of it at once, from an address of its own, until it is killed."""
-    connect = socket.create_connection
-    socket.create_connection = lambda to, timeout=10: connect(to, timeout, source_address=("127.99.0.1", 0))
+    """All of it at once, until it is killed."""
+    socket.create_connection = connect_as_attacker
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     wanted = os.environ.get("WEFT_ATTACKS", "")
     threads = []
