@@ -145,6 +145,8 @@ void fanout_notify_quiet(struct node *node)
         documents_remember(node, room->document);
         epoch_erase_copies(node, room); // including one that was being written
         catalog_update(node, room);
+        if (!room->epoch_notice) // the node may have stalled since an edit arrived in this turn
+            fanout_flush(node, room, &room->unpublished);
         struct frame *sync_point =
             room->subscription_count ? fanout_sync_point(node, room, true) : NULL;
         if (sync_point)

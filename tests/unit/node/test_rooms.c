@@ -159,6 +159,21 @@ Test(rooms, a_point_with_the_current_digest_follows_a_second_of_quiet)
     author_finish(&author);
 }
 
+Test(rooms, a_point_follows_its_edits_if_the_node_stalls_before_the_end_of_the_turn)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_mesh(3000);
+    rig_greet(a, 0, 0);
+    rig_join(a, 0, document);
+    rig_put(b, document, "text");
+    rig_wait(b, 100);
+    rig_hear(a, b);
+    rig_wait(a, ROOM_QUIET_MS);
+    cr_assert_not_null(rig_find(a, 0, WIRE_NODE_DELTA));
+    cr_assert_not_null(rig_find(a, 0, WIRE_SYNC_POINT));
+}
+
 Test(rooms, joining_waits_for_edits_that_are_not_on_disk)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
