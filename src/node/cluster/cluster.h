@@ -97,6 +97,7 @@ struct cluster_identity {
 struct seed {
     char *address; // owned
     bool dialing;
+    bool is_configured; // it is in --join, and not only a stored member or a node in the map
 };
 
 /// A connection to a peer.
@@ -282,6 +283,11 @@ struct contact {
 struct unfinished_move {
     char shard[SHARD_NAME_BYTES_MAX + 1];
     struct slot_set slots;
+    enum {
+        MOVE_NEW,      // its record is neither staged nor on disk
+        MOVE_RECORDED, // it waits for its shard to answer
+        MOVE_ENDING,   // the removal of its record is in a batch
+    } stage;
 };
 
 /// The slots that this node has (handover.h).

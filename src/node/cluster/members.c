@@ -320,6 +320,8 @@ struct member *members_heartbeat(struct node *node, const struct peer_message *m
     }
     if (member->state == MEMBER_FORGOTTEN) {
         member->state = MEMBER_HERE; // it was forgotten, but it is still running
+        if (!member->dialed)
+            members_note_dialing(node, member);
         node->cluster.members_dirty = true;
         node_log(node, NODE_LOG_NOTICE, "member_returned", "peer=%s address=%s", member->name,
                  member->gossip_address);
@@ -391,6 +393,8 @@ enum weft_status members_start(struct node *node, const struct node_config *conf
     for (size_t i = 0; i < config->seed_count; i++)
         if (members_add_seed(node, config->seeds[i]))
             return WEFT_NO_MEMORY;
+    for (uint32_t i = 0; i < node->cluster.seed_count; i++)
+        node->cluster.seeds[i].is_configured = true;
     return node->gossip_address[0] ? remember(node) : WEFT_OK;
 }
 

@@ -59,13 +59,16 @@ void members_dial(struct node *node, struct member *member)
     }
 }
 
-/// Returns whether the member at a seed's address is connected or has left for good.
-static bool needs_no_dialing(const struct node *node, const char *address)
+/// Returns whether the member at a seed's address is connected or gone. One that was forgotten may
+/// be running after all, and may know no address to dial. So it is dialed while --join names it.
+static bool needs_no_dialing(const struct node *node, const struct seed *seed)
 {
     for (uint32_t i = 0; i < node->cluster.member_count; i++) {
         const struct member *member = node->cluster.members[i];
-        if (strcmp(member->gossip_address, address) == 0 &&
-            (member->pipe_count > 0 || member->state != MEMBER_HERE))
+        bool is_gone = member->state == MEMBER_LEFT ||
+                       (member->state == MEMBER_FORGOTTEN && !seed->is_configured);
+        if (strcmp(member->gossip_address, seed->address) == 0 &&
+            (member->pipe_count > 0 || is_gone))
             return true;
     }
     return false;
@@ -77,7 +80,7 @@ static void dial_seeds(struct node *node)
 {
     node->cluster.seeds_ms = node->now_ms;
     for (uint32_t i = 0; i < node->cluster.seed_count; i++)
-        if (!needs_no_dialing(node, node->cluster.seeds[i].address))
+        if (!needs_no_dialing(node, &node->cluster.seeds[i]))
             dial(node, node->cluster.seeds[i].address);
 }
 
@@ -113,7 +116,7 @@ enum weft_status members_add_seed(struct node *node, struct span address)
         return WEFT_NO_MEMORY;
     memcpy(copy, address.data, address.size);
     copy[address.size] = '\0';
-    node->cluster.seeds[node->cluster.seed_count++] = (struct seed){copy, false};
+    node->cluster.seeds[node->cluster.seed_count++] = (struct seed){.address = copy};
     return WEFT_OK;
 }
 

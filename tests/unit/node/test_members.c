@@ -192,6 +192,42 @@ Test(members, a_forgotten_member_rejoins_when_it_is_heard_from)
     cr_assert(rig_shows(a, document, "heard"));
 }
 
+Test(members, a_forgotten_seed_is_still_dialed)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_mesh(3000);
+    switch_off(a);
+    rig_cut(a, b);
+    rig_submit(
+        b, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("a")});
+    cr_assert_eq(b->response.status, 200);
+    rig_wait(b, 8000);
+    a->gossip[0] = 't';
+    rig_restart_on(a, NULL); // with an empty disk, it knows no address
+    rig_mesh(8000);
+    expect_members(a, 1, 1);
+    expect_members(b, 1, 1);
+}
+
+Test(members, a_forgotten_member_that_is_no_seed_is_not_dialed)
+{
+    struct rig *a = rig_start("a", NULL, NULL);
+    struct rig *b = rig_start("b", NULL, "a");
+    rig_mesh(3000);
+    switch_off(b);
+    rig_restart(a); // it now knows b from its store
+    rig_wait(a, 1000);
+    rig_submit(
+        a, &(struct request_params){.endpoint = &endpoint_forget_node, .target = rig_text("b")});
+    cr_assert_eq(a->response.status, 200);
+    b->gossip[0] = 't';
+    b->seed = NULL;
+    rig_restart_on(b, NULL); // another cluster has its address now
+    rig_mesh(12000);
+    expect_members(a, 0, 0);
+}
+
 /// A heartbeat of a node that knows of `count` others.
 static void hear_beat(struct rig *rig, const char *name, uint64_t incarnation, uint32_t count)
 {
