@@ -95,6 +95,13 @@ void handover_committed(struct node *node, enum weft_status status)
         node->cluster.beat_soon = true;
         node->pending_flags |= NODE_MAP_CHANGED;
     }
+    for (uint32_t i = handover->unfinished_count; i-- > 0;) {
+        struct unfinished_move *move = &handover->unfinished[i];
+        if (status)
+            move->stage = MOVE_NEW;
+        else if (move->stage == MOVE_ENDING)
+            *move = handover->unfinished[--handover->unfinished_count];
+    }
     handover->is_staged = handover->is_registering = false;
     if (shard_map_is_active(node))
         handover->late_staged = (struct slot_set){0};
@@ -477,7 +484,13 @@ static bool end_visit(struct node *node, struct contact *contact)
     bool is_repeated = job->visits > 0 && job->process == job->first_visited;
     if (job->visits++ == 0)
         job->first_visited = job->process;
-    if (is_repeated || job->visits >= contacts_count_addresses(node, contact))
+    uint32_t count = contacts_count_addresses(node, contact);
+    if (is_repeated && job->visits - 1 < count)
+        node_log(node, NODE_LOG_WARNING, "nodes_skipped",
+                 "shard=%s answered=%u listed=%u reason=\"a recovery copy that only another node "
+                 "has stays there\"",
+                 contact->shard, job->visits - 1, count);
+    if (is_repeated || job->visits >= count)
         return true;
     job->next_ms = node->now_ms;
     contact->failed = true;
@@ -584,7 +597,7 @@ static struct slot_set load_move(struct node *node, const char *shard)
                : slot_set_all(); // it may have been any of them
 }
 
-static void stage_move(struct node *node, const struct unfinished_move *move)
+static void stage_move(struct node *node, struct unfinished_move *move)
 {
     char key[MOVE_KEY_BYTES];
     char text[SLOT_SET_TEXT_BYTES];
@@ -592,6 +605,14 @@ static void stage_move(struct node *node, const struct unfinished_move *move)
     if (record_text_encode(&node->scratch, span_of_text(slot_set_format(text, move->slots))) ||
         node->store->put(node->store, STORE_META, move_key(key, move->shard),
                          span_of_buffer(&node->scratch)))
+        journal_fail(node);
+    move->stage = MOVE_RECORDED;
+}
+
+static void remove_move(struct node *node, const char *shard)
+{
+    char key[MOVE_KEY_BYTES];
+    if (node->store->remove(node->store, STORE_META, move_key(key, shard)))
         journal_fail(node);
 }
 
@@ -601,10 +622,12 @@ void handover_start(struct node *node)
     const struct shard_map *map = node->access.map;
     for (uint32_t i = 0; map && i < map->count; i++) {
         const struct shard *source = &map->shards[i];
+        struct slot_set recorded = load_move(node, source->name);
         struct slot_set slots =
             slot_set_union(incoming_from(map, source), draining_from(map, source));
-        slots = slot_set_union(slots, load_move(node, source->name));
-        slots = slot_set_intersection(slots, handover->stored.held);
+        slots = slot_set_intersection(slot_set_union(slots, recorded), handover->stored.held);
+        if (slot_set_is_empty(slots) && !slot_set_is_empty(recorded))
+            remove_move(node, source->name);
         if (slot_set_is_empty(slots) || strcmp(source->name, node->shard) == 0)
             continue;
         struct unfinished_move *move = &handover->unfinished[handover->unfinished_count++];
@@ -616,22 +639,38 @@ void handover_start(struct node *node)
 }
 
 /// Drains once more what was moving here when this store was last used. It may be a backup, and
-/// the map may say by now that the move has ended. A shard that was removed never answers.
-static void resume_moves(struct node *node)
+/// the map may say by now that the move has ended. The line is written only once the old shard
+/// answers, because it would bring a removed one back into the map.
+static void resume_move(struct node *node, struct unfinished_move *move)
+{
+    struct span shard = span_of_text(move->shard);
+    const struct contact *contact = contacts_find(node, shard);
+    if (move->stage == MOVE_NEW)
+        stage_move(node, move);
+    if (move->stage == MOVE_ENDING)
+        return;
+    if (!shard_map_find(node, shard))
+        node_log(node, NODE_LOG_WARNING, "move_abandoned",
+                 "slots=%u from=%s reason=\"that shard was removed; if this shard was restored "
+                 "from a backup, it may lack the last edits before the move\"",
+                 slot_set_count(move->slots), move->shard);
+    else if (!contact || !contact->member.met ||
+             !publish(node, shard_map_drain(node, shard, move->slots, list_agent(node))))
+        return;
+    remove_move(node, move->shard);
+    move->stage = MOVE_ENDING;
+}
+
+/// @return The slots of all unfinished moves.
+static struct slot_set resume_moves(struct node *node)
 {
     struct handover *handover = &node->cluster.handover;
-    char key[MOVE_KEY_BYTES];
-    for (uint32_t i = handover->unfinished_count; i-- > 0;) {
-        struct unfinished_move *move = &handover->unfinished[i];
-        struct span shard = span_of_text(move->shard);
-        const struct contact *contact = contacts_find(node, shard);
-        if (!contact || !contact->member.met ||
-            !publish(node, shard_map_drain(node, shard, move->slots, list_agent(node))))
-            continue;
-        if (node->store->remove(node->store, STORE_META, move_key(key, move->shard)))
-            journal_fail(node);
-        *move = handover->unfinished[--handover->unfinished_count];
+    struct slot_set slots = {0};
+    for (uint32_t i = 0; i < handover->unfinished_count; i++) {
+        resume_move(node, &handover->unfinished[i]);
+        slots = slot_set_union(slots, handover->unfinished[i].slots);
     }
+    return slots;
 }
 
 static bool awaits_resume(const struct node *node, const char *shard)
@@ -675,8 +714,10 @@ void handover_run(struct node *node)
     }
     if (node->access.changed)
         access_list_refresh(node);
-    resume_moves(node);
     node->metrics.slots_moving = 0;
+    struct slot_set unfinished = resume_moves(node);
+    if (node->cluster.handover.unfinished_count > 0)
+        node->metrics.slots_moving = slot_set_count(unfinished);
     if (is_settled(node))
         return;
     release_slots(node);
@@ -695,7 +736,8 @@ void handover_run(struct node *node)
         recover_slots(node);
     }
     if (own)
-        node->metrics.slots_moving = slot_set_count(slot_set_union(own->incoming, own->draining));
+        node->metrics.slots_moving = slot_set_count(
+            slot_set_union(unfinished, slot_set_union(own->incoming, own->draining)));
     stage_record(node);
 }
 

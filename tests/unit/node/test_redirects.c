@@ -7,6 +7,8 @@
 #include "base/spans.h"
 #include "node/access/list.h"
 #include "node/access/shard_map.h"
+#include "node/cluster/contacts.h"
+#include "node/cluster/handover.h"
 #include "node/rooms/edit.h"
 #include "node/rooms/room.h"
 #include "node/storage/doc_store.h"
@@ -267,6 +269,58 @@ static bool reports(struct rig *rig, const char *text)
 {
     cr_assert_eq(request_at(rig, "", &endpoint_list_shards), 200);
     return strstr(rig->response.body, text) != NULL;
+}
+
+/// Stages an edit of the map, and lets it reach the disk.
+static void store_map(struct rig *rig, enum weft_status status)
+{
+    cr_assert_eq(status, WEFT_OK);
+    edit_stage_new(rig->node, rig->node->access.list, EDIT_MADE_HERE, 0);
+    access_list_refresh(rig->node);
+    rig_wait(rig, 100);
+    rig_settle(rig);
+}
+
+/// Starts a node on a store in which slots are arriving from b. It then learns that this has ended.
+static struct rig *start_restored_during_a_move(void)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    struct slot_set slots;
+    cr_assert(slot_set_parse(&slots, rig_text("0-9")));
+    assign(rig, "0-1023", "a");
+    store_map(rig, shard_map_drain(rig->node, rig_text("b"), slots, 99));
+    rig_restart(rig);
+    rig_settle(rig);
+    store_map(rig, shard_map_drained(rig->node, rig_text("b"), slots, 99));
+    return rig;
+}
+
+Test(redirects, an_unfinished_move_is_reported_until_its_shard_is_removed)
+{
+    char status[HANDOVER_STATUS_BYTES];
+    struct rig *rig = start_restored_during_a_move();
+    rig_restart(rig);
+    rig_mesh(500);
+    cr_assert_not_null(strstr(handover_status(status, rig->node), "shard b does not answer"));
+    cr_assert_eq(node_metrics(rig->node)->slots_moving, 10);
+    store_map(rig, shard_map_remove(rig->node, rig_text("b"), 99));
+    rig_mesh(500);
+    cr_assert_eq(node_metrics(rig->node)->slots_moving, 0);
+    cr_assert_null(shard_map_find(rig->node, rig_text("b")));
+}
+
+Test(redirects, an_unfinished_move_is_resumed_after_a_failed_commit)
+{
+    struct rig *rig = start_restored_during_a_move();
+    contacts_find(rig->node, rig_text("b"))->member.met = true;
+    sim_store_fail_next(rig->store, WEFT_NO_MEMORY);
+    rig_turn(rig);
+    cr_assert(rig_commit(rig));
+    cr_assert_eq(node_metrics(rig->node)->commits_failed, 1);
+    rig_turn(rig);
+    rig_settle(rig);
+    rig_restart(rig);
+    cr_assert_eq(slot_set_count(shard_map_find(rig->node, rig_text("b"))->draining), 10);
 }
 
 Test(redirects, slots_that_return_because_a_move_was_overruled_are_not_lost)
