@@ -123,6 +123,13 @@ class Course {
     await sleep(this.random() < 0.5 ? this.below(20) : 0);
   }
 
+  describe() {
+    const pages = this.pages.map(({ doc, ydoc }) => ({ status: doc.status, synced: doc.synced, log: doc.text.length,
+      epoch: Buffer.from(doc.epoch ?? []).toString("hex"),
+      complete: Y.equalSnapshots(Y.snapshot(ydoc), Y.snapshot(this.all)) }));
+    return JSON.stringify({ ...this.counts, replaced: this.replaced, pages });
+  }
+
   async settle() {
     await Promise.all([this.renewing, this.restarting]);
     for (const { doc } of this.pages) doc.connect();
@@ -151,8 +158,7 @@ async function everybodyHasEveryEditWhateverHappens() {
       await course.settle();
       diagnostic(`seed ${seed}: ${JSON.stringify(course.counts)}, ${settling - begun} + ${Date.now() - settling} ms`);
     } catch (error) {
-      diagnostic(`seed ${seed} failed`);
-      throw error;
+      throw new Error(`seed ${seed}: ${course.describe()}\n${error.stack.slice(0, 2000)}`);
     } finally {
       await Promise.all([course.restarting, ...course.pages.map(close)]);
     }
@@ -334,6 +340,24 @@ async function offlineWorkSurvivesRenewalsWithoutAProvider() {
   await laptop.stop();
 }
 
+// A node also shows an empty log if it has heard of a renewal, and the other node dies before it has sent the text.
+async function aLogThatIsEmptyAfterARenewalIsNotTakenForDeleted() {
+  const page = await open(new Device(node), "emptied.yjs"), url = `${node.origin}/v1/docs/emptied.yjs`;
+  let replaced = false;
+  page.provider.on("replaced", () => (replaced = true));
+  page.ydoc.getText("text").insert(0, "saved");
+  await page.doc.flush();
+  page.doc.disconnect();
+  page.ydoc.getText("text").insert(5, " and offline");
+  assert.ok((await fetch(url, { method: "PUT", body: "" })).ok);
+  assert.ok((await fetch(`${url}/renew`, { method: "POST" })).ok);
+  page.doc.connect();
+  const other = await open(new Device(node), "emptied.yjs");
+  await until("the other page has the text", () => replaced || textOf(other) === "saved and offline");
+  assert.equal(replaced, false);
+  await Promise.all([page, other].map(close));
+}
+
 async function oldTextStaysOutOfANewDocumentWithTheSameName() {
   await Promise.all([["reused.yjs", "DELETE", ""], ["erased.yjs", "POST", "/erase"], ["erased", "POST", "/erase"]]
     .map(async ([name, method, path]) => {
@@ -424,6 +448,7 @@ await run([
   aLineIsReadWhicheverPartOfItArrivesLast, aNewLineGoesInFrontOfAnUnfinishedOne,
   nodesRenewALogThatHasGrownUnlessItHasLabelsAndAppsDoNotNotice,
   linesThatANodeAckedAfterARenewalElsewhereAreAppendedEvenAfterARestart, offlineWorkSurvivesRenewalsWithoutAProvider,
+  aLogThatIsEmptyAfterARenewalIsNotTakenForDeleted,
   oldTextStaysOutOfANewDocumentWithTheSameName, anObserverThatThrowsIsReportedAndSavingGoesOn,
   contentThatAYDocComesWithIsWrittenOnlyIfTheLogLacksIt, aReaderWhoseAppWritesAtTheStartKeepsFollowing,
   aDeletedDocumentEndsTheProviderAndIsNotWrittenAgain, everybodyHasEveryEditWhateverHappens,

@@ -207,10 +207,12 @@ export class Replication {
     if (reason === REFUSED && copy !== null) this.#document.refused.push(copy);
     const { name } = this.#document, begun = this.#core.create({ name, epoch: next.epoch });
     applyBeginning(begun, next.doc);
-    const isSame = sameEpoch(epoch, next.epoch), deleted = reason === "epoch" && !isSame && begun.length === 0;
-    const renewed = !(elsewhere || erased || reason === REFUSED || begun.length === 0 || isSame);
+    // The epochs of a log say whether it was deleted. Its text may be empty only because it has not arrived yet.
+    const isLog = isSameLog(name, epoch, next.epoch), isEmpty = begun.length === 0 && !isLog;
+    const isSame = sameEpoch(epoch, next.epoch), deleted = reason === "epoch" && !isSame && isEmpty;
+    const renewed = !(elsewhere || erased || reason === REFUSED || isEmpty || isSame);
     const unsent = replica.waiting([], next.given.version ?? new Map());
-    const goesOn = renewed && isSameLog(name, epoch, next.epoch) && (unsent.length === 0 || mayWrite(this.right));
+    const goesOn = renewed && isLog && (unsent.length === 0 || mayWrite(this.right));
     const { changes = null, late = null } = goesOn ? this.#lateInLog(begun, unsent)
       : renewed && !isYjsLog(name) ? this.#lateInText(begun) : {};
     const reapplies = changes !== null && (late !== null || changes.length > 0);
