@@ -161,8 +161,8 @@ WEFT_MUST_USE enum weft_status request_change_text(struct node *node,
 /// Applies the changes of a PATCH as the document's agent.
 /// @return WEFT_OK; with the document unchanged: WEFT_MALFORMED, WEFT_RANGE (a position or a text
 /// to find does not fit) or WEFT_LIMIT; or an error of the edits themselves.
-WEFT_MUST_USE enum weft_status request_apply_patch(struct node *node, struct span body,
-                                                   struct weft_doc *doc);
+WEFT_MUST_USE enum weft_status
+request_apply_patch(struct node *node, const struct request_params *params, struct weft_doc *doc);
 
 /// Like weft_doc_replace_text(), but with diff_words_by_lines(). After an error, a part of the text
 /// may have changed.

@@ -48,7 +48,7 @@ enum weft_status request_change_text(struct node *node, const struct request_par
     if (status)
         return status;
     if (params->json)
-        status = request_apply_patch(node, params->body, doc);
+        status = request_apply_patch(node, params, doc);
     else if (params->base.size > 0)
         status = request_replace_lines(node, params->body, doc);
     else

@@ -257,6 +257,8 @@ enum weft_status epoch_renew(struct node *node, struct room *room)
         status = weft_doc_insert_initial(room->doc, content.data, content.size);
     if (status)
         journal_fail(node); // otherwise the text would be lost
+    else
+        yjs_log_renewed(node, room);
 out:
     weft_buffer_finish(&content);
     weft_buffer_finish(&version);

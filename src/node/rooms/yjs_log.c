@@ -97,33 +97,86 @@ static void search(struct node *node)
         logs->searched = false;
 }
 
-// -------------------------------------------------------------------------------------- late lines
+// ------------------------------------------------------------------------------------------- lines
 
-/// Takes the next whole line from `rest`, with its brackets.
-static bool next_line(struct span *line_out, struct span *rest)
+static bool is_opening(uint8_t byte)
 {
-    size_t start = SIZE_MAX;
-    for (size_t at = 0; at < rest->size; at++) {
-        uint8_t byte = rest->data[at];
-        if (byte == '(' || byte == '[') {
-            start = at;
-        } else if ((byte == ')' || byte == ']') && start != SIZE_MAX) {
-            *line_out = (struct span){rest->data + start, at + 1 - start};
-            *rest = (struct span){rest->data + at + 1, rest->size - at - 1};
-            return true;
-        }
-    }
-    return false;
+    return byte == '(' || byte == '[';
 }
 
-/// Adds the lines of a text to a set of hashes.
+static bool is_closing(uint8_t byte)
+{
+    return byte == ')' || byte == ']';
+}
+
+static bool is_base64(uint8_t byte)
+{
+    uint8_t letter = byte | 0x20;
+    return (letter >= 'a' && letter <= 'z') || (byte >= '0' && byte <= '9') || byte == '+' ||
+           byte == '/' || byte == '=';
+}
+
+static bool is_finished(struct span line)
+{
+    return is_closing(line.data[line.size - 1]);
+}
+
+/// Takes the next line from `rest`, with its brackets. It may be unfinished.
+static bool next_line(struct span *line_out, struct span *rest)
+{
+    size_t start = 0;
+    while (start < rest->size && !is_opening(rest->data[start]))
+        start++;
+    if (start == rest->size)
+        return false;
+    size_t end = start + 1;
+    while (end < rest->size && is_base64(rest->data[end]))
+        end++;
+    if (end < rest->size && is_closing(rest->data[end]))
+        end++;
+    *line_out = (struct span){rest->data + start, end - start};
+    *rest = (struct span){rest->data + end, rest->size - end};
+    return true;
+}
+
+struct end_search {
+    uint64_t at;  // in scalars
+    uint64_t end; // behind the last closing bracket; 0: none was read
+};
+
+static void find_end(void *context, const uint8_t *text, size_t size)
+{
+    struct end_search *search = context;
+    for (size_t i = 0; i < size; i++) {
+        search->at += (text[i] & 0xc0) != 0x80;
+        if (is_closing(text[i]))
+            search->end = search->at;
+    }
+}
+
+uint64_t yjs_log_end(const struct weft_doc *doc)
+{
+    enum { WINDOW = 256 };
+    struct end_search search = {0};
+    for (uint64_t from = weft_doc_length(doc, WEFT_SCALARS); from > 0 && search.end == 0;) {
+        uint64_t length = from < WINDOW ? from : WINDOW;
+        from -= length;
+        search.at = from;
+        (void)!weft_doc_read(doc, WEFT_SCALARS, from, length, find_end, &search);
+    }
+    return search.end;
+}
+
+// -------------------------------------------------------------------------------------- late lines
+
+/// Adds the finished lines of a text to a set of hashes.
 /// @param new_out Receives the lines that were not in the set; may be NULL.
 static enum weft_status add_lines(struct weft_buffer *new_out, struct idmap *known,
                                   struct span text)
 {
     for (struct span line; next_line(&line, &text);) {
         uint64_t hash = XXH3_64bits(line.data, line.size);
-        if (idmap_find(known, hash))
+        if (!is_finished(line) || idmap_find(known, hash))
             continue;
         if (idmap_set(known, hash, known) ||
             (new_out && weft_buffer_append(new_out, line.data, line.size)))
@@ -167,8 +220,7 @@ static enum weft_status append_late(struct node *node, struct room *room,
                  : WEFT_LIMIT;
     if (status)
         goto out;
-    status = weft_doc_insert(room->doc, WEFT_UTF8, weft_doc_length(room->doc, WEFT_UTF8), late.data,
-                             late.size);
+    status = weft_doc_insert(room->doc, WEFT_SCALARS, yjs_log_end(room->doc), late.data, late.size);
     edit_stage_new(node, room, EDIT_MADE_HERE, 0);
 out:
     idmap_finish(&known);
@@ -302,6 +354,28 @@ static void write_late_values(struct node *node, struct room *room)
 }
 
 // ---------------------------------------------------------------------------------------- renewing
+
+void yjs_log_renewed(struct node *node, struct room *room)
+{
+    static const struct span none;
+    struct weft_buffer text;
+    size_t deleted = 0; // bytes
+    if (!yjs_is_log(document_name(room->document)))
+        return;
+    weft_buffer_init(&text, &node->allocator);
+    enum weft_status status = weft_doc_text(&text, room->doc);
+    struct span rest = span_of_buffer(&text);
+    for (struct span line; status == WEFT_OK && next_line(&line, &rest);) {
+        if (is_finished(line) || line.size < YJS_UNFINISHED_MIN)
+            continue;
+        size_t index = (size_t)(line.data - text.data) - deleted;
+        status = weft_doc_set_agent(room->doc, authors_agent(node, room, none, none));
+        if (status == WEFT_OK)
+            status = weft_doc_delete(room->doc, WEFT_UTF8, index, line.size);
+        deleted += line.size;
+    }
+    weft_buffer_finish(&text); // after an error, the rest stays until the next renewal
+}
 
 static bool note_label(void *context, const struct weft_label *label)
 {

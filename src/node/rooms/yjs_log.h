@@ -15,6 +15,12 @@ void yjs_log_edited(struct node *node, struct room *room);
 /// are made again. Call it while the room still has the old document, which need not be a log.
 /// @param from The version with which the next epoch begins.
 void yjs_log_renewing(struct node *node, const struct room *room, struct span from);
+/// Deletes the unfinished lines of a log that this node has just renewed: their rest belongs to the
+/// old epoch, and never comes. The caller stages the edits. The document need not be a log.
+void yjs_log_renewed(struct node *node, struct room *room);
+/// Returns where a new line goes, in scalars: behind the last finished one. A long line arrives in
+/// pieces, so one that is added at the very end might split it.
+uint64_t yjs_log_end(const struct weft_doc *doc);
 /// Notes that a recovery copy of a document was staged. The document need not be a log.
 void yjs_log_copied(struct node *node, struct span name);
 /// Looks through all recovery copies once more, for example because slots have arrived.
