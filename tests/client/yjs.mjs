@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 
 import { WeftProvider } from "../../src/web/bindings/yjs.js";
+import { lateLines, linesOf } from "../../src/web/client/yjs_log.js";
 import * as Y from "../../src/web/node_modules/yjs/dist/yjs.mjs"; // the copy that the provider uses
 import { Cluster, sleep, until } from "../browser/support/cluster.mjs";
 import { gate, READ, WRITE } from "../browser/support/gate.mjs";
@@ -20,8 +21,8 @@ const rounds = Number(process.env.WEFT_ROUNDS ?? 1);
 const firstSeed = Number(process.env.WEFT_SEED ?? Math.floor(Math.random() * 2 ** 31));
 const cluster = await Cluster.start(2), [node, second] = cluster.nodes;
 
-// A device's visit to a page: { device, doc, ydoc, provider, sockets }.
-async function open(device, name, { ydoc = new Y.Doc(), ...options } = {}) {
+// A device's visit to a page: { device, doc, ydoc, provider, sockets }. written: a Set that gets the page's own lines.
+async function open(device, name, { ydoc = new Y.Doc(), written, ...options } = {}) {
   const sockets = new Set();
   const Tracked = class extends WebSocket {
     constructor(...args) {
@@ -30,6 +31,11 @@ async function open(device, name, { ydoc = new Y.Doc(), ...options } = {}) {
     }
   };
   const doc = await device.open(name, { WebSocket: Tracked });
+  const insert = doc.text.insert.bind(doc.text);
+  doc.text.insert = (index, line) => {
+    written?.add(line);
+    insert(index, line);
+  };
   const provider = new WeftProvider(ydoc, doc, options);
   await provider.ready;
   return { device, doc, ydoc, provider, sockets };
@@ -45,7 +51,8 @@ const shown = (ydoc) => [ydoc.getText("text").toDelta(), ydoc.getXmlFragment("pa
 class Course {
   constructor(seed) {
     Object.assign(this, { random: seeded(seed), name: `yjs-${seed}.yjs`, pages: [], all: new Y.Doc() });
-    this.counts = { edits: 0, merges: 0, renewals: 0, kills: 0 };
+    this.counts = { edits: 0, merges: 0, renewals: 0, kills: 0, spliced: 0 };
+    this.written = new Set();
   }
 
   below(count) {
@@ -57,13 +64,19 @@ class Course {
   }
 
   async open(device) {
-    const page = await open(device, this.name, { least: LEAST });
+    const page = await open(device, this.name, { least: LEAST, written: this.written });
     page.ydoc.on("update", (update, origin) => {
       if (origin === page.provider) return;
       this.counts.edits++;
       Y.applyUpdate(this.all, update);
     });
     page.provider.on("replaced", ({ reason }) => (this.replaced = reason));
+    // If a line were written into another, their pieces could look like a third one. Yjs refuses nearly all such lines,
+    // so the documents would rarely show it.
+    page.doc.on("change", ({ source }) => {
+      if (source === page.provider) return;
+      this.counts.spliced += linesOf(page.doc.text.toString()).filter((line) => !this.written.has(line)).length;
+    });
     this.pages.push(page);
   }
 
@@ -142,7 +155,7 @@ class Course {
     // When edits arrive, Yjs makes edits of its own to clean up formatting. They can change what is bold.
     await agree();
     for (const { ydoc } of this.pages) assert.deepEqual(shown(ydoc), shown(this.all));
-    assert.equal(this.replaced, undefined);
+    assert.deepEqual([this.replaced, this.counts.spliced], [undefined, 0]);
   }
 }
 
@@ -228,6 +241,28 @@ async function aNewLineGoesInFrontOfAnUnfinishedOne() {
   assert.equal(page.doc.text.toString().lastIndexOf("("), page.doc.text.length - 9);
   await close(page);
   await other.destroy();
+}
+
+// Two pages encode the same state differently, and the log has both lines. Each page writes its own line once more.
+async function twoPagesThatMergeAtOnceDoNotDeleteEachOthersLine() {
+  const pages = await Promise.all([true, false].map((gc) =>
+    open(new Device(node), "both.yjs", { ydoc: new Y.Doc({ gc }) })));
+  const text = pages[0].ydoc.getText("text");
+  text.insert(0, "Hello, world");
+  await until("it arrives", () => textOf(pages[1]) === "Hello, world");
+  text.delete(5, 7);
+  await until("the deletion arrives", () => textOf(pages[1]) === "Hello");
+  for (let times = 0; times < 10; times++) {
+    await Promise.all(pages.map(({ provider }) => provider.merge()));
+    await Promise.all(pages.map(({ doc }) => doc.flush()));
+    assert.equal(await readLog("both.yjs"), "Hello");
+  }
+  await Promise.all(pages.map(close));
+}
+
+// The node that a page meets after a renewal may have only a part of the initial text so far.
+function lateLinesGoInFrontOfAnUnfinishedLineOfTheInitialText() {
+  assert.deepEqual(lateLines("(AAAA)(late)", "(AAAA)(BB", "(AAAA)(BB"), [{ index: 6, deleted: 0, text: "(late)" }]);
 }
 
 const post = async (name, action, { at = node, body } = {}) =>
@@ -446,6 +481,7 @@ async function aDeletedDocumentEndsTheProviderAndIsNotWrittenAgain() {
 await run([
   peopleSeeEachOtherAndDisappearWhenTheyLeave, editsByAReaderAreSentOnceItGainsWriteAccess,
   aLineIsReadWhicheverPartOfItArrivesLast, aNewLineGoesInFrontOfAnUnfinishedOne,
+  twoPagesThatMergeAtOnceDoNotDeleteEachOthersLine, lateLinesGoInFrontOfAnUnfinishedLineOfTheInitialText,
   nodesRenewALogThatHasGrownUnlessItHasLabelsAndAppsDoNotNotice,
   linesThatANodeAckedAfterARenewalElsewhereAreAppendedEvenAfterARestart, offlineWorkSurvivesRenewalsWithoutAProvider,
   aLogThatIsEmptyAfterARenewalIsNotTakenForDeleted,

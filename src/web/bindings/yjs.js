@@ -3,8 +3,8 @@
 // lines with Yjs updates (docs/reference/yjs-format.md), and each page merges them with Yjs.
 //
 // Lines never change, and new ones go between whole lines. A page deletes a line only after it has applied that line,
-// and after a node has stored a line with that page's whole state. So nothing is lost when two pages merge lines at
-// once: each has rewritten everything that it deletes.
+// and after a node has stored a line behind it with that page's whole state. So nothing is lost when two pages merge
+// lines at once: each has rewritten everything that it deletes, and they cannot both delete the other's new line.
 import { Awareness, applyAwarenessUpdate, encodeAwarenessUpdate, removeAwarenessStates } from "y-protocols/awareness";
 import * as Y from "yjs";
 
@@ -100,7 +100,7 @@ export class WeftProvider extends Emitter {
   #onSynced() {
     if (this.doc.synced) {
       this.#wasWriter = mayWrite(this.doc);
-      this.#flush();
+      if (this.#preloaded) this.#writeMissing();
     }
     for (const event of ["sync", "synced"]) this.emit(event, this.doc.synced);
   }
@@ -184,6 +184,7 @@ export class WeftProvider extends Emitter {
   #readAll() {
     const lines = linesOf(this.doc.text.toString()), before = this.#known;
     this.#known = new Set(lines);
+    this.#torn = true;
     this.#read(lines.filter((line) => !before.has(line)));
     this.#size = this.#longest = 0;
     lines.forEach((line) => this.#count(line));
@@ -201,10 +202,7 @@ export class WeftProvider extends Emitter {
   #receive(changes) {
     const deletes = changes.some(({ deleted }) => deleted > 0);
     if (deletes) this.#later("missing", 1000 + 4000 * Math.random(), () => this.#writeMissing());
-    if (deletes || changes.some(({ text }) => text.replace(LINE, "") !== "")) {
-      this.#torn = true;
-      return this.#readAll();
-    }
+    if (deletes || changes.some(({ text }) => text.replace(LINE, "") !== "")) return this.#readAll();
     const lines = changes.flatMap(({ text }) => linesOf(text));
     this.#read(lines);
     return lines.forEach((line) => this.#count(line));
@@ -275,10 +273,11 @@ export class WeftProvider extends Emitter {
     covered.delete(whole);
     this.#write(whole);
     await doc.flush();
-    if (this.#ended || !text.toString().includes(whole)) return;
+    const end = text.toString().lastIndexOf(whole);
+    if (this.#ended || end < 0) return;
     doc.undo.stop(); // if the document is renewed now, the client reapplies these edits one by one
     const ranges = [];
-    for (const { index, 0: line } of text.toString().matchAll(LINE)) {
+    for (const { index, 0: line } of text.toString().slice(0, end).matchAll(LINE)) {
       if (!covered.has(line)) continue;
       if (ranges.at(-1)?.end === index) ranges.at(-1).end += line.length;
       else ranges.push({ index, end: index + line.length });

@@ -187,7 +187,7 @@ export class Replication {
   // The same for a Yjs log, where the edits of earlier pages can be reapplied too.
   #lateInLog(begun, unsent) {
     const agents = [...new Set(unsent.map(({ agent }) => agent))];
-    return { changes: agents.length > 0 ? lateLines(this.replica.doc.text(), this.#next.doc.text(), begun.length) : [],
+    return { changes: agents.length > 0 ? lateLines(this.replica.doc.text(), this.#next.doc.text(), begun.text()) : [],
       late: agents.map((agent) => this.#lateNotes(begun, agent)).find((late) => late?.prepare()) };
   }
 

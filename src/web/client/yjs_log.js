@@ -13,8 +13,11 @@ export const isYjsLog = (name) => name.endsWith(".yjs");
 export const isSameLog = (name, a, b) =>
   isYjsLog(name) && Boolean(a && b) && equalBytes(a.subarray(LINEAGE_AT), b.subarray(LINEAGE_AT));
 
-/** Returns the changes that append to a renewed log whatever lines of the old one it lacks. */
-export function lateLines(old, renewed, index) {
+/**
+ * Returns the changes that add to a renewed log whatever lines of the old one it lacks. They are changes to `initial`,
+ * the text that it began with. That may end in the middle of a line whose rest is still on its way.
+ */
+export function lateLines(old, renewed, initial) {
   const known = new Set(linesOf(renewed)), text = linesOf(old).filter((line) => !known.has(line)).join("");
-  return text === "" ? [] : [{ index, deleted: 0, text }];
+  return text === "" ? [] : [{ index: initial.lastIndexOf(")") + 1, deleted: 0, text }];
 }
