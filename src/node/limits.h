@@ -111,7 +111,6 @@
 // A Yjs log is renewed when it has this many deleted characters, plus a share of its length.
 #define YJS_DELETED_MIN (24U << 10)
 #define YJS_DELETED_SHARE 8U
-#define YJS_UNFINISHED_MIN 256U // bytes; a renewal keeps less, which may be ordinary text
 #define YJS_DELAY_MS 2000U  // until a log is renewed, and again until its recovery copy is dropped
 #define YJS_TASKS_MAX 8192U // logs that wait for that
 #define YJS_COPIES_MAX 16U  // of one log, dropped at a time

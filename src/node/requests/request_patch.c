@@ -27,7 +27,7 @@ struct patch {
     struct weft_buffer splices; // in the order in which they apply
     uint64_t length;            // of the text after them
     uint64_t inserted_bytes;
-    uint64_t unfinished; // scalars behind the last finished line of a Yjs log
+    uint64_t unfinished; // scalars of the unfinished lines at the end of a Yjs log
     // Only for `find`: the text after the first `text_splices`.
     bool has_text;
     struct weft_buffer text;
@@ -198,8 +198,11 @@ static enum weft_status resolve_change(struct patch *patch, struct pack_reader *
     splice.text = pack_read_str(reader);
     if (reader->failed || (elements != 1 && elements != 3))
         return WEFT_MALFORMED;
-    if (elements == 1 && splice.text.size > 0 && splice.text.data[0] == '(')
+    if (elements == 1 && patch->unfinished > 0) {
+        if (!yjs_log_is_whole(splice.text))
+            return refuse(patch, WEFT_RANGE, "append only whole lines to a .yjs document");
         splice.index -= patch->unfinished;
+    }
     return add_splice(patch, splice);
 }
 

@@ -109,11 +109,12 @@ static bool is_closing(uint8_t byte)
     return byte == ')' || byte == ']';
 }
 
+/// Accepts the alphabet for URLs too, so that such lines are not lost, although pages skip them.
 static bool is_base64(uint8_t byte)
 {
     uint8_t letter = byte | 0x20;
     return (letter >= 'a' && letter <= 'z') || (byte >= '0' && byte <= '9') || byte == '+' ||
-           byte == '/' || byte == '=';
+           byte == '/' || byte == '=' || byte == '-' || byte == '_';
 }
 
 static bool is_finished(struct span line)
@@ -139,32 +140,50 @@ static bool next_line(struct span *line_out, struct span *rest)
     return true;
 }
 
-struct end_search {
-    uint64_t at;  // in scalars
-    uint64_t end; // behind the last closing bracket; 0: none was read
+bool yjs_log_is_whole(struct span text)
+{
+    for (struct span line; text.size > 0;) {
+        uint8_t first = text.data[0];
+        if (first <= ' ')
+            text = (struct span){text.data + 1, text.size - 1};
+        else if (!is_opening(first) || !next_line(&line, &text) || !is_finished(line))
+            return false;
+    }
+    return true;
+}
+
+/// What a search from the end of the text found in one window. Positions are in scalars.
+struct window {
+    uint64_t at;
+    bool is_last;     // it has a character that no unfinished line can have
+    uint64_t opening; // the first one behind all such characters; UINT64_MAX: none
 };
 
-static void find_end(void *context, const uint8_t *text, size_t size)
+static void read_window(void *context, const uint8_t *text, size_t size)
 {
-    struct end_search *search = context;
+    struct window *window = context;
     for (size_t i = 0; i < size; i++) {
-        search->at += (text[i] & 0xc0) != 0x80;
-        if (is_closing(text[i]))
-            search->end = search->at;
+        if (is_opening(text[i]) && window->opening == UINT64_MAX)
+            window->opening = window->at;
+        if (!is_opening(text[i]) && !is_base64(text[i]))
+            *window = (struct window){window->at, true, UINT64_MAX};
+        window->at += (text[i] & 0xc0) != 0x80;
     }
 }
 
 uint64_t yjs_log_end(const struct weft_doc *doc)
 {
     enum { WINDOW = 256 };
-    struct end_search search = {0};
-    for (uint64_t from = weft_doc_length(doc, WEFT_SCALARS); from > 0 && search.end == 0;) {
-        uint64_t length = from < WINDOW ? from : WINDOW;
-        from -= length;
-        search.at = from;
-        (void)!weft_doc_read(doc, WEFT_SCALARS, from, length, find_end, &search);
+    uint64_t end = weft_doc_length(doc, WEFT_SCALARS);
+    for (uint64_t to = end; to > 0;) {
+        uint64_t from = to > WINDOW ? to - WINDOW : 0;
+        struct window window = {.at = from, .opening = UINT64_MAX};
+        (void)!weft_doc_read(doc, WEFT_SCALARS, from, to - from, read_window, &window);
+        if (window.opening != UINT64_MAX)
+            end = window.opening;
+        to = window.is_last ? 0 : from;
     }
-    return search.end;
+    return end;
 }
 
 // -------------------------------------------------------------------------------------- late lines
@@ -365,8 +384,11 @@ void yjs_log_renewed(struct node *node, struct room *room)
     weft_buffer_init(&text, &node->allocator);
     enum weft_status status = weft_doc_text(&text, room->doc);
     struct span rest = span_of_buffer(&text);
-    for (struct span line; status == WEFT_OK && next_line(&line, &rest);) {
-        if (is_finished(line) || line.size < YJS_UNFINISHED_MIN)
+    const uint8_t *last_end = rest.data;
+    for (struct span line; status == WEFT_OK && next_line(&line, &rest); last_end = rest.data) {
+        // A bracket in other text is no line.
+        bool is_among_lines = line.data == last_end && (rest.size == 0 || is_opening(rest.data[0]));
+        if (is_finished(line) || !is_among_lines)
             continue;
         size_t index = (size_t)(line.data - text.data) - deleted;
         status = weft_doc_set_agent(room->doc, authors_agent(node, room, none, none));

@@ -18,8 +18,10 @@ void yjs_log_renewing(struct node *node, const struct room *room, struct span fr
 /// Deletes the unfinished lines of a log that this node has just renewed: their rest belongs to the
 /// old epoch, and never comes. The caller stages the edits. The document need not be a log.
 void yjs_log_renewed(struct node *node, struct room *room);
-/// Returns where a new line goes, in scalars: behind the last finished one. A long line arrives in
-/// pieces, so one that is added at the very end might split it.
+/// Returns whether a text has only finished lines and white space.
+bool yjs_log_is_whole(struct span text);
+/// Returns where a new line goes, in scalars: at the end, but in front of any unfinished lines
+/// there. A long line arrives in pieces, and must not be split.
 uint64_t yjs_log_end(const struct weft_doc *doc);
 /// Notes that a recovery copy of a document was staged. The document need not be a log.
 void yjs_log_copied(struct node *node, struct span name);

@@ -13,7 +13,8 @@
 TestSuite(yjs_log, .fini = rig_finish_all);
 
 /// Sends a PATCH that deletes the first characters, and then appends a text.
-static void append(struct rig *rig, const char *name, uint64_t deleted, const char *text)
+/// @return The status.
+static uint16_t append(struct rig *rig, const char *name, uint64_t deleted, const char *text)
 {
     struct weft_buffer body;
     weft_buffer_init(&body, NULL);
@@ -30,8 +31,8 @@ static void append(struct rig *rig, const char *name, uint64_t deleted, const ch
                                              .document = rig_text(name),
                                              .body = {body.data, body.size},
                                              .json = true});
-    cr_assert_eq(rig->response.status, 200);
     weft_buffer_finish(&body);
+    return rig->response.status;
 }
 
 static void renew(struct rig *rig)
@@ -62,18 +63,26 @@ Test(yjs_log, an_appended_line_goes_in_front_of_an_unfinished_one)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
     char text[2000];
-    snprintf(text, sizeof(text), "(AAAA)ü(%01000d", 0);
+    snprintf(text, sizeof(text), "(AAAA)ü(%0600d(%0400d", 0, 0);
     rig_put(rig, LOG, text);
-    append(rig, LOG, 0, "(BBBB)");
-    append(rig, LOG, 6, "(CCCC)");
-    snprintf(text, sizeof(text), "(BBBB)(CCCC)ü(%01000d", 0);
+    cr_assert_eq(append(rig, LOG, 0, "(BBBB)"), 200);
+    cr_assert_eq(append(rig, LOG, 6, " [CCCC]\n"), 200);
+    cr_assert_eq(append(rig, LOG, 0, "(DD"), 422);
+    cr_assert_eq(append(rig, LOG, 0, "DD)"), 422);
+    snprintf(text, sizeof(text), "ü(BBBB) [CCCC]\n(%0600d(%0400d", 0, 0);
     cr_assert(rig_shows(rig, LOG, text));
-    append(rig, LOG, 1010, "(DDDD)"); // deletes most of the unfinished line
-    append(rig, LOG, 0, "more");
-    cr_assert(rig_shows(rig, LOG, "(DDDD)0000more"));
+    cr_assert_eq(append(rig, LOG, 1013, "(DDDD)"), 200); // deletes most of the unfinished lines
+    cr_assert(rig_shows(rig, LOG, "(DDDD)0000"));
+}
 
+Test(yjs_log, other_text_is_appended_at_the_end)
+{
+    struct rig *rig = rig_start("a", NULL, NULL);
+    rig_put(rig, LOG, "Notes (about Yjs");
+    cr_assert_eq(append(rig, LOG, 0, "(see above)"), 200);
+    cr_assert(rig_shows(rig, LOG, "Notes (about Yjs(see above)"));
     rig_put(rig, document, "(plain)(text");
-    append(rig, document, 0, "(BBBB)");
+    cr_assert_eq(append(rig, document, 0, "(BBBB)"), 200);
     cr_assert(rig_shows(rig, document, "(plain)(text(BBBB)"));
 }
 
@@ -113,14 +122,13 @@ Test(yjs_log, late_pieces_make_a_line_only_if_they_fit_together)
 Test(yjs_log, a_renewal_deletes_unfinished_lines_and_keeps_other_text)
 {
     struct rig *rig = rig_start("a", NULL, NULL);
-    char text[2000];
-    snprintf(text, sizeof(text), "(AAAA)ü(%0500d(BBBB) (a remark)(%0500d", 0, 0);
+    const char *text = "(AA(BBBB)(ü remark) :((CC_C)(DD(EE";
     rig_put(rig, LOG, text);
     rig_put(rig, document, text);
     renew(rig);
     cr_assert_eq(rig_request(rig, &endpoint_renew_document, document, ""), 200);
     rig_restart(rig);
     rig_mesh(3 * YJS_DELAY_MS);
-    cr_assert(rig_shows(rig, LOG, "(AAAA)ü(BBBB) (a remark)"));
+    cr_assert(rig_shows(rig, LOG, "(BBBB)(ü remark) :((CC_C)"));
     cr_assert(rig_shows(rig, document, text));
 }
